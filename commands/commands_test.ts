@@ -51,7 +51,7 @@ Deno.test("a first session: create, produce, consume from an offset, list", () =
     equal(`${info.brokers[0].host}:${info.brokers[0].port}`, broker.address);
   }));
 
-Deno.test("consume takes every form of where to read from and to", () =>
+Deno.test("consume accepts every form of start and end offset", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t", "-p", "2"]);
     const lines = Array.from(
@@ -105,7 +105,7 @@ Deno.test("consume takes every form of where to read from and to", () =>
     ]);
   }));
 
-Deno.test("consume ends where partitions do, and says so where that is before --to-offset", () =>
+Deno.test("consume stops at the log end offset, and reports if that is before --to-offset", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t", "-p", "2"]);
     const consume = async (...flags: string[]) => {
@@ -194,7 +194,7 @@ Deno.test("ndjson copies records exactly", () =>
     );
   }));
 
-Deno.test("produce splits keys, adds headers, sends tombstones and bytes that are no text", () =>
+Deno.test("produce splits keys, adds headers, and sends tombstones and binary data", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t"]);
     await printed(
@@ -259,7 +259,7 @@ Deno.test("a record that cannot be sent exits with 1 and names its line", () =>
     }
   }));
 
-Deno.test("what scripts read of a topic is true of it", () =>
+Deno.test("machine-readable topic output is accurate", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t", "--partitions", "3"]);
     const again = ["topic", "create", "t", "--if-not-exists", "-o", "json"];
@@ -274,7 +274,7 @@ Deno.test("what scripts read of a topic is true of it", () =>
     }
   }));
 
-Deno.test("exit codes tell what went wrong", () =>
+Deno.test("exit codes identify the failure", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t"]);
     const cases: [argv: string[], exitCode: number, stderr: RegExp][] = [
@@ -441,7 +441,7 @@ Deno.test("topics are altered, configured, purged and deleted", () =>
     equal(await printed(broker, ["topic", "list", "-o", "json"]), "[]\n");
   }));
 
-Deno.test("purge takes Kafka's file of offsets, and names what is wrong in it", () =>
+Deno.test("purge accepts Kafka's offsets file, and reports errors in it", () =>
   withBroker(async (broker) => {
     await printed(broker, ["topic", "create", "t"]);
     await printed(broker, ["produce", "t"], "a\nb\n");

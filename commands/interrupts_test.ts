@@ -1,5 +1,5 @@
-// Commands that wait for a cluster end soon after Ctrl-C, on a simulated host where
-// nobody listens.
+// Commands that wait for a cluster exit soon after Ctrl-C, on a simulated host with no
+// broker listening.
 
 import { equal, ok } from "node:assert/strict";
 import { run } from "../core/tools/cli/run.ts";
@@ -22,7 +22,7 @@ for (
     "perf consume t -n 10",
   ]
 ) {
-  Deno.test(`kq ${line} ends soon after Ctrl-C where nobody listens`, async () => {
+  Deno.test(`kq ${line} exits soon after Ctrl-C if no broker is listening`, async () => {
     await loadLazyModules();
     const sim = simHost(1);
     const { host } = sim;

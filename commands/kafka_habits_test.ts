@@ -1,5 +1,5 @@
-// The flags of Apache Kafka's tools, given to the commands that stand for them:
-// each is taken, or its message says what is there instead.
+// The flags of Apache Kafka's tools, passed to the equivalent commands: each is accepted,
+// or its error names the alternative.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { parseArgs } from "../core/tools/cli/args/parse_args.ts";
@@ -22,7 +22,7 @@ const CONFIG = "alter bootstrap-controller bootstrap-server broker " +
   "entity-default entity-name entity-type force ip ip-defaults topic user " +
   "user-defaults zookeeper";
 
-/** By kq's command: what Kafka's tool for it takes. */
+/** By kq command: the flags of the equivalent Kafka tool. */
 const FLAGS: { readonly [command: string]: string } = {
   "topic create":
     `${TOPIC} config if-not-exists partitions replica-assignment replication-factor`,
@@ -72,7 +72,7 @@ const FLAGS: { readonly [command: string]: string } = {
     "threads timeout topic",
 };
 
-Deno.test("every flag of Kafka's tools is taken, or leads to what is there instead", async () => {
+Deno.test("every flag of Kafka's tools is accepted, or points to the alternative", async () => {
   const lost: string[] = [];
   for (const [name, flags] of Object.entries(FLAGS)) {
     const entry = commands.find((other) => other.name === name)!;
@@ -97,7 +97,7 @@ Deno.test("every flag of Kafka's tools is taken, or leads to what is there inste
 
 const SWITCH = { kind: "switch", doc: "" } as const;
 
-Deno.test("command lines of Kafka's tools work where they mean one thing", async () => {
+Deno.test("command lines of Kafka's tools work if they are unambiguous", async () => {
   const directory = await Deno.makeTempDir({ prefix: "kq-habits-" });
   const broker = await startTestBroker(`${directory}/data`);
   const kq = async (line: string, stdin = "") => {
@@ -140,7 +140,7 @@ Deno.test("command lines of Kafka's tools work where they mean one thing", async
   }
 });
 
-Deno.test("configItems() parts keys, and leaves commas of values alone", () => {
+Deno.test("configItems() splits settings, and keeps commas in values", () => {
   const cases: [text: string, items: string[]][] = [
     ["a=1", ["a=1"]],
     ["retention.ms=1,segment.ms=2", ["retention.ms=1", "segment.ms=2"]],

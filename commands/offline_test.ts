@@ -1,10 +1,10 @@
-// Commands that need no cluster, and a cluster that is not there.
+// Commands that need no cluster, and an unreachable cluster.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { commands } from "./mod.ts";
 
-Deno.test("every command helps, with an example of itself", async () => {
+Deno.test("every command has help, with an example of itself", async () => {
   for (const { name, summary } of commands) {
     const { exitCode, stdout } = await runCommand([
       ...name.split(" "),
@@ -43,14 +43,14 @@ Deno.test("a cluster that is down exits with 7 and the addresses, in time", asyn
   }
 });
 
-Deno.test("version says how it was built", async () => {
+Deno.test("version reports how it was built", async () => {
   const { stdout } = await runCommand(["version"]);
   match(stdout, /^kq \d+\.\d+\.\d+\+source \(source\)\n$/);
   const { stdout: json } = await runCommand(["version", "-o", "json"]);
   equal(JSON.parse(json).kind, "source");
 });
 
-Deno.test("config defaults lists keys, and finds those that were meant", async () => {
+Deno.test("config defaults lists settings, and suggests the intended ones", async () => {
   const { stdout } = await runCommand([
     "config",
     "defaults",
@@ -75,7 +75,7 @@ Deno.test("config defaults lists keys, and finds those that were meant", async (
   match(stderr, /did you mean "segment\.bytes"/);
 });
 
-Deno.test("log dump and verify tell of damage", async () => {
+Deno.test("log dump and verify report corruption", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const missing = await runCommand(["log", "dump", `${folder}/none`]);

@@ -1,5 +1,5 @@
-// Retention by a broker of its own process: what its clients see while old
-// segments go, and what is there after it was killed on the way.
+// Retention in a broker process: what its clients see while old segments are deleted, and
+// what remains if it is killed meanwhile.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { createAdmin } from "../core/client/admin.ts";
@@ -53,7 +53,7 @@ async function withBroker(
   }
 }
 
-/** The first offset of the log, and the one after its last. */
+/** The log start offset and the log end offset. */
 async function ends(broker: BrokerProcess): Promise<[number, number]> {
   const admin = createAdmin(host, bootstrap(broker));
   const [earliest, latest] = await admin.listOffsets(
@@ -77,7 +77,7 @@ async function until(
   throw new Error(`It never came to it that ${what}`);
 }
 
-/** Sends records one by one until there are enough. @returns How many. */
+/** Sends records one by one until there are enough. @returns The number sent. */
 async function sendUntil(
   producer: Producer,
   isEnough: () => boolean,
@@ -91,7 +91,7 @@ async function sendUntil(
   return count;
 }
 
-/** Reads offsets from the first record on, more slowly than old ones go, until one asks it to stop. */
+/** Reads offsets from the first record on, more slowly than retention deletes them, until told to stop. */
 async function readSlowly(
   broker: BrokerProcess,
   offsets: number[],
@@ -120,7 +120,7 @@ const kq = (broker: BrokerProcess, line: string) =>
     },
   });
 
-Deno.test("while old segments go, a slow reader skips ahead, and everything else goes on", () =>
+Deno.test("while old segments are deleted, a slow reader skips ahead and everything else continues", () =>
   withBroker(
     { "retention.ms": "1000", "segment.bytes": "1500" },
     async (broker) => {
@@ -128,7 +128,7 @@ Deno.test("while old segments go, a slow reader skips ahead, and everything else
       let isSent = false;
       const seen: number[] = [];
       const reading = readSlowly(broker, seen, () => isSent);
-      // There are holes where the reader was too slow.
+      // There are gaps where the reader was too slow.
       const hasHole = () =>
         seen.some((offset, i) => i > 0 && offset > seen[i - 1] + 1);
       const sentCount = await sendUntil(
@@ -141,7 +141,7 @@ Deno.test("while old segments go, a slow reader skips ahead, and everything else
       ok(seen.every((offset, i) => i === 0 || offset > seen[i - 1]), `${seen}`);
       equal((await ends(broker))[1], sentCount);
 
-      // Nothing comes any more: the active segment ages out as well.
+      // With no new records, the active segment expires too.
       await until("the topic is empty", async () => {
         const [earliest, latest] = await ends(broker);
         return earliest === latest;
@@ -176,7 +176,7 @@ Deno.test("while old segments go, a slow reader skips ahead, and everything else
     },
   ));
 
-Deno.test("retention.bytes bounds what is on the disk, for a changed value soon", () =>
+Deno.test("retention.bytes limits disk usage, and a changed value applies soon", () =>
   withBroker(
     { "retention.bytes": "20000", "segment.bytes": "2000" },
     async (broker, folder) => {
@@ -189,7 +189,7 @@ Deno.test("retention.bytes bounds what is on the disk, for a changed value soon"
         [...Deno.readDirSync(`${folder}/data/t-0`)]
           .map(({ name }) => name)
           .filter((name) => /\.log(\.deleted)?$/.test(name))
-          // One may be gone since it was listed.
+          // A file may have been deleted since it was listed.
           .map((name) => host.disk.stat(`${folder}/data/t-0/${name}`))
           .reduce((sum, info) => sum + (info?.sizeBytes ?? 0), 0);
       await until(
@@ -207,7 +207,7 @@ Deno.test("retention.bytes bounds what is on the disk, for a changed value soon"
     },
   ));
 
-Deno.test("a broker that is killed while segments go has a start, and no hole, afterwards", () =>
+Deno.test("a broker killed during segment deletion restarts with a valid log start and no gap", () =>
   withBroker(
     { "retention.bytes": "3000", "segment.bytes": "600" },
     async (first, folder) => {
@@ -218,7 +218,7 @@ Deno.test("a broker that is killed while segments go has a start, and no hole, a
         const sending = sendUntil(producer, () => false).catch(() => 0);
         await sleep(host.clock, 500 + round * 40);
         [startBefore] = await ends(broker);
-        // By then the start that a client has seen is on the disk.
+        // By then the log start offset that a client has seen is on disk.
         await sleep(host.clock, 1000);
         broker.process.kill("SIGKILL");
         await broker.process.status;
@@ -230,7 +230,7 @@ Deno.test("a broker that is killed while segments go has a start, and no hole, a
         const read = () =>
           kq(broker, "consume t --from-beginning --until-end -f %o,");
         let { stdout, exitCode } = await read();
-        // Segments go on going: who stands where one was is told so.
+        // Segments are still being deleted, and a read positioned in one fails, so retry.
         for (let i = 0; i < 20 && exitCode !== 0; i++) {
           ({ stdout, exitCode } = await read());
         }

@@ -144,7 +144,7 @@ test(
 );
 
 test(
-  "compact erases a value from every replica, or says where it remains",
+  "compact erases a value from every replica, or reports where it remains",
   async (cluster, expect) => {
     await cluster.fill("users", ["private"], " -c cleanup.policy=compact");
     await cluster.kq("produce users -p 1 --key k --tombstone");

@@ -3,7 +3,7 @@ import { DAY_MS } from "../core/platform/base/units.ts";
 import { startTestBroker } from "../core/testing/fixtures/command_world.ts";
 import { brokerState } from "../core/tools/admin/broker_state.ts";
 
-Deno.test("commands that look through a cluster", async ({ step }) => {
+Deno.test("commands that survey a cluster", async ({ step }) => {
   const folder = await Deno.makeTempDir({ prefix: "kq-test-" });
   const broker = await startTestBroker(folder, [
     "--override",
@@ -95,7 +95,7 @@ Deno.test("commands that look through a cluster", async ({ step }) => {
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("each figure that people are paged for becomes a sentence", () => {
+Deno.test("each metric that operators alert on is explained in a sentence", () => {
   for (
     const [name, attribute, well, ill, said] of [
       ["OfflineLogDirectoryCount", "Value", 0, 1, /directory has failed/],

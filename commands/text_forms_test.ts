@@ -1,6 +1,5 @@
-// Every kind of text that people write for kq, in every form in which their programs
-// save it. What comes of each is the table of docs/files.md: this test makes the
-// forms, and compares.
+// Every kind of input file of kq, in every form in which programs save text. The table in
+// docs/files.md lists the outcomes: this test generates the forms, and compares.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { encodeLatin1 } from "../core/platform/base/bytes.ts";
@@ -26,15 +25,15 @@ import { readOffsetFile } from "./shared/offset_file.ts";
 interface Kind {
   /** Its name on the disk. */
   readonly file: string;
-  /** With `ö` where a comment or a value may have it. */
+  /** Contains `ö` in a comment or a value, if allowed. */
   readonly text: string;
-  /** The same with other separators, where it may have others. */
+  /** The same text with other separators, if the format allows them. */
   readonly tabs?: string;
-  /** The same with blanks that may be of any kind. */
+  /** The same text with spaces that may be of any kind. */
   readonly blanks?: string;
-  /** The same in the quotes that a spreadsheet, or a habit, puts. */
+  /** The same text with the quotes that a spreadsheet or a user would add. */
   readonly quoted?: string;
-  /** What was understood. @throws {Error} With what a user would be told. */
+  /** Returns the parsed content. @throws {Error} With the message that a user would see. */
   read(path: string): Promise<unknown>;
 }
 
@@ -78,7 +77,7 @@ const FORMS: { readonly [row: string]: Form } = {
   ],
 };
 
-/** Reads as the commands do that have no cluster to ask. */
+/** Reads files as the commands that need no cluster do. */
 function offlineKinds(directory: string): { readonly [column: string]: Kind } {
   const host = denoHost();
   const process = new FakeProcess({ env: { XDG_CONFIG_HOME: directory } });
@@ -193,7 +192,7 @@ function understood(texts: ReadonlyMap<string, string>) {
   return [config["client.id"], config["linger.ms"]];
 }
 
-/** Reads by whole command lines. */
+/** Reads files through whole command lines. */
 function clusterKinds(
   broker: TestBroker,
 ): { readonly [column: string]: Kind } {
@@ -203,7 +202,7 @@ function clusterKinds(
       ...["--timeout", "60s"],
     ]);
     if (exitCode !== 0) {
-      // A busy machine adds lines on what is waited for.
+      // On a busy machine, commands also report that they are waiting.
       const lines = stderr.split("\n");
       throw new Error(lines.find((line) => line.startsWith("kq ")) ?? stderr);
     }
@@ -248,7 +247,7 @@ function clusterKinds(
   };
 }
 
-/** The row's word for what came of a form. */
+/** The table's word for the outcome of a form. */
 async function outcome(
   kind: Kind,
   path: string,
@@ -294,7 +293,7 @@ function documented(): { [row: string]: { [column: string]: string } } {
   ]));
 }
 
-Deno.test("each kind of text comes out in each form as docs/files.md says", async () => {
+Deno.test("each kind of text in each form has the outcome that docs/files.md lists", async () => {
   const directory = await Deno.makeTempDir({ prefix: "kq-forms-" });
   const broker = await startTestBroker(`${directory}/data`);
   try {

@@ -1,4 +1,4 @@
-// What people type, against a broker in this process: times, names, habits.
+// Typical user input, against a broker in this process: times, names and habits.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import {
@@ -54,7 +54,7 @@ Deno.test("a time without separators moves offsets and deletes records by its da
     equal(left.stdout, "1 2 ");
   }));
 
-Deno.test("offsets that are not in the file are never restored in silence", () =>
+Deno.test("offsets that are missing from the file are never silently skipped", () =>
   withBroker(async (broker, directory) => {
     await broker.kq(["topic", "create", "t", "-p", "2"]);
     await broker.kq(["produce", "t", "-p", "1"], { stdin: "a\nb\nc\n" });
@@ -103,7 +103,7 @@ Deno.test("offsets that are not in the file are never restored in silence", () =
     equal(stdout, "t,1,2\n");
   }));
 
-Deno.test("-o name prints what is there, and an existing topic has its partitions", () =>
+Deno.test("-o name prints what exists, and an existing topic has its partitions", () =>
   withBroker(async (broker) => {
     const printed = async (...argv: string[]) => (await broker.kq(argv)).stdout;
     await broker.kq(["topic", "create", "t", "-p", "3"]);

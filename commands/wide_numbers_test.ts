@@ -1,5 +1,5 @@
-// 64-bit numbers that others choose keep their last digit on their way through a
-// broker, its files and the commands.
+// Client-chosen 64-bit numbers keep their full precision through a broker, its files and
+// the commands.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { createAdmin } from "../core/client/admin.ts";
@@ -110,7 +110,7 @@ Deno.test("settings keep their last digit", () =>
     }
   }));
 
-Deno.test("times of records keep their last digit in what commands read and print", () =>
+Deno.test("record timestamps keep their last digit in command input and output", () =>
   withBroker(async (kq, _restart, bootstrap) => {
     await kq("topic create t");
     const lines = NUMBERS.map((number) =>

@@ -9,14 +9,14 @@ import type {
 /** In the tab's storage: unlike a cookie, it is not sent to other ports of the host. */
 const SESSION_KEY = "kq-session";
 
-/** Told to the window when one has logged in or out, or the session has ended. */
+/** Dispatched on the window after a login or logout, or when the session ends. */
 export const SESSION_CHANGED = "kq-session-changed";
 
 export async function sessionInfo(): Promise<SessionInfo> {
   return await (await ask("session", {})).json();
 }
 
-/** @param user `null` where the secret is a token. */
+/** @param user `null` if the secret is a token. */
 export async function logIn(
   user: string | null,
   secret: string,
@@ -30,7 +30,7 @@ export async function logIn(
 }
 
 export async function logOut(): Promise<void> {
-  // A broker that does not answer must not keep the tab logged in.
+  // An unresponsive broker must not keep the tab logged in.
   await ask("session", { method: "DELETE" }).catch(() => {});
   keepSession(null);
 }
@@ -89,7 +89,7 @@ function noResponse(): never {
   throw new Error("The broker that serves this page is not responding.");
 }
 
-/** Gives the lines that each further piece of a text completes, save empty ones. */
+/** Returns a function that yields the non-empty lines completed by each further chunk of text. */
 function lineSplitter(): (piece: string) => string[] {
   let rest = "";
   return (piece) => {

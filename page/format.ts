@@ -1,4 +1,4 @@
-// Figures and names as people read them. What is not known is a dash.
+// Formats numbers and names for display. An unknown value is a dash.
 
 import { UNSEEN } from "../core/broker/features/console/call.ts";
 
@@ -44,7 +44,7 @@ export const duration = known((seconds) => {
   return `${count(seconds / size)} ${unit}`;
 });
 
-/** In the browser's zone; Swedish has the order of ISO 8601. */
+/** In the browser's time zone; the Swedish locale uses ISO 8601 order. */
 export const moment = known((timeMs) => {
   const time = new Date(timeMs);
   return timeMs < 0 || Number.isNaN(time.getTime())
@@ -61,7 +61,7 @@ export function sum(figures: readonly Figure[]): number | null {
   return values.length === 0 ? null : values.reduce((a, b) => a + b);
 }
 
-/** Control codes as escapes, so that they are seen and do nothing. */
+/** Escapes control characters, so that they are visible and harmless. */
 export function visible(text: string): string {
   return text.replaceAll(UNSEEN, (mark) => {
     const code = mark.charCodeAt(0);

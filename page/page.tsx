@@ -1,4 +1,4 @@
-// The console: its frame, and which screen is in it.
+// The console's frame, and the selection of the current screen.
 
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";

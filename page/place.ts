@@ -1,4 +1,5 @@
-// Where one is, as `#/SCREEN?NAME=VALUE`: every view, a search too, has an address.
+// The current location, as `#/SCREEN?NAME=VALUE`. Every view, including a search, has a
+// URL.
 
 import { useLayoutEffect, useState } from "preact/hooks";
 

@@ -12,7 +12,7 @@ interface Look {
 
 let looks: readonly Look[] = [];
 
-/** Adds what the brokers say now. @returns Rates a second, at each look. */
+/** Adds the brokers' current values. @returns Rates per second, for each sample. */
 export function noteTraffic(brokers: readonly BrokerRow[]) {
   const seconds = Date.now() / 1000;
   looks = [...looks.filter((look) => look.seconds > seconds - KEPT_SECONDS), {
@@ -27,7 +27,7 @@ export function noteTraffic(brokers: readonly BrokerRow[]) {
   };
 }
 
-/** By the count's growth; by a broker's own mean where it is seen first, or has restarted. */
+/** From the counter's growth; from a broker's own mean rate if it is new or has restarted. */
 function ratesOf(
   field: "bytesIn" | "bytesOut" | "recordsIn",
 ): (number | null)[] {

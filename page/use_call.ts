@@ -27,19 +27,19 @@ const NOTHING: Output<never> = {
   exitCode: null,
 };
 const EVERY_MS = 5000;
-/** What takes long is asked for less often: after so many times its own time, up to a limit. */
+/** Slow calls are repeated less often: after this many times their duration, up to a limit. */
 const REST_FACTOR = 100;
 const REST_MAX_MS = 30_000;
 const PAINT_MS = 150;
 const CHARACTERS_MAX = 50e6;
-/** Of a command that has no end. */
+/** The rows kept from a command that never ends. */
 export const TAIL_ROWS = 1000;
 
 /**
- * Runs a call, again when it changes.
+ * Runs a call, and reruns it when it changes.
  *
- * @param mode `again`: over and over while the page is seen. `once`: with its rows shown
- * as they come. `tail`: the same, and only the last ones are kept.
+ * @param mode `again`: repeatedly while the page is visible. `once`: with rows shown as
+ * they arrive. `tail`: the same, but only the last rows are kept.
  */
 export function useCall<T>(
   call: Call | null,
@@ -84,7 +84,7 @@ async function repeat<T>(
     await new Promise((done) =>
       setTimeout(done, Math.min(Math.max(restMs, EVERY_MS), REST_MAX_MS))
     );
-    // A tab that nobody sees gets no frames.
+    // A hidden tab gets no animation frames.
     await new Promise(requestAnimationFrame);
   }
 }

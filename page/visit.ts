@@ -1,4 +1,4 @@
-// Who looks at the page, for all of its parts.
+// The current visitor, shared by all parts of the page.
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";

@@ -1,11 +1,11 @@
-// The table of Apache Kafka's scripts in docs/commands.md: each command of kq beside
-// them works as it stands there, in that order.
+// The table of Apache Kafka's scripts in docs/commands.md: each kq command in it works as
+// written, in that order.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { startBroker, startCoordinator } from "./released/outcomes.ts";
 
-/** Started by the test itself, or sent by it. */
+/** The test itself starts these servers and sends these signals. */
 const SERVERS = /^(kq broker start|kq coordinator start|kill) /;
 
 Deno.test("kq's commands beside Kafka's scripts work as shown", async () => {

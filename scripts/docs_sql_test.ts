@@ -1,4 +1,4 @@
-// docs/sql.md: its tables are those of the code, its tour gives what it shows, and its
+// docs/sql.md: its tables match the code, its tour produces the output shown, and its
 // test passes.
 
 import { deepStrictEqual, equal, ok } from "node:assert/strict";
@@ -32,7 +32,7 @@ function parseLine(line: string) {
   return { words, stdin: printed?.replaceAll("\\n", "\n"), to };
 }
 
-Deno.test("the tour of docs/sql.md gives what it shows", async () => {
+Deno.test("the tour of docs/sql.md produces the output shown", async () => {
   const work = await Deno.makeTempDir({ prefix: "kq-docs-sql-" });
   const broker = await startTestBroker(`${work}/data`);
   const [, tour] = /```console\n([^]*?)```/.exec(page)!;

@@ -1,5 +1,5 @@
-// README and the pages under docs/: what they take from the code is as the code
-// has it, their links lead somewhere, and no line is too wide for a terminal.
+// README and the pages under docs/: generated parts match the code, links resolve, and no
+// line is too wide for a terminal.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { formatMap } from "./layers.ts";
@@ -27,7 +27,7 @@ function rows(markdown: string): string[] {
     .map((line) => line.replace(/ +/g, " ").replace(/-+/g, "---"));
 }
 
-/** What a heading's link ends with, as GitHub makes it. */
+/** A heading's anchor, as GitHub generates it. */
 function anchorOf(heading: string): string {
   return heading.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "")
     .replaceAll(" ", "-");
@@ -40,7 +40,7 @@ function anchorsOf(markdown: string): string[] {
   );
 }
 
-/** A path with its `..` taken out. */
+/** A path with `..` resolved. */
 function resolve(from: string, to: string): string {
   return new URL(to, `file:///${from}`).pathname.slice(1);
 }
@@ -66,7 +66,7 @@ Deno.test("README links to every page under docs/", () => {
   }
 });
 
-Deno.test("links lead to files and headings that are there", () => {
+Deno.test("links lead to existing files and headings", () => {
   const broken: string[] = [];
   for (const [path, text] of pages) {
     for (const [, link] of text.matchAll(/\]\(([^)\s]+)\)/g)) {

@@ -63,7 +63,7 @@ Deno.test("late_records.ts waits for late readings, and drops later ones", () =>
   ]);
 });
 
-Deno.test("idle_devices.ts tells who is silent, once, and who is back", () => {
+Deno.test("idle_devices.ts reports an idle device once, and reports its return", () => {
   const driver = testDriver(idleDevices);
   const signals = driver.input("signals", TEXT);
   driver.advance(1000);

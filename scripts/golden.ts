@@ -15,7 +15,7 @@ import {
 } from "../core/testing/fixtures/golden_messages.ts";
 import { parseExactJson } from "../core/platform/wire/kafka/json.ts";
 
-/** Checks one line; what is wrong, or `null`. */
+/** Checks one line; returns the problem, or `null`. */
 function checkLine(text: string): string | null {
   const line: unknown = parseExactJson(text);
   return isBatchLine(line)

@@ -1,7 +1,7 @@
 // The project's own lint rules, listed under `lint.plugins` in deno.json:
 //
 //   kq/layers     imports follow the table of scripts/layers.ts
-//   kq/rings      no files import each other in a ring
+//   kq/rings      no import cycles
 //   kq/world      only the host reaches the world; each ban names its replacement
 //   kq/cost       no static import of modules that slow down every start
 //   kq/tidy       no index.ts, no marks of unfinished work
@@ -18,7 +18,7 @@ const ROOT = new URL("..", import.meta.url).pathname;
 interface Ban {
   /** What to use instead, or why not. */
   readonly instead: string;
-  /** Whether the file at this path may use it all the same. */
+  /** Whether the file at this path is exempt. */
   readonly except?: (path: string) => boolean;
 }
 
@@ -102,16 +102,16 @@ const WORLD_MODULES: Readonly<Record<string, string>> = {
   "node:worker_threads": "startWorker (core/platform/host/deno/worker.ts)",
 };
 
-/** Modules of Node that cost milliseconds at start; fine once somebody needs them. */
+/** Node modules that cost milliseconds at startup; importing them on demand is fine. */
 const SLOW_MODULES = new Set(["node:zlib", "node:crypto", "node:readline"]);
 
-/** A file's path from the project's root; `null` for one that is not of the project. */
+/** A file's path from the project's root; `null` if it is outside the project. */
 function pathOf(filename: string): string | null {
   if (!filename.startsWith("/")) return filename;
   return filename.startsWith(ROOT) ? filename.slice(ROOT.length) : null;
 }
 
-/** Rules of files of the project that are no tests. */
+/** A rule for the project's files other than tests. */
 function ruleForCode(
   visitor: (
     context: Deno.lint.RuleContext,
@@ -126,7 +126,7 @@ function ruleForCode(
   };
 }
 
-/** Calls `meet` with each module that a file names: static, again exported, dynamic. */
+/** Calls `meet` with each module that a file references: static imports, re-exports, dynamic imports. */
 function visitImports(
   meet: (
     specifier: string,
@@ -194,7 +194,7 @@ const ringsRule: Deno.lint.Rule = {
 };
 
 const worldRule = ruleForCode((context, path) => {
-  // The world of the console's page is a browser.
+  // The console's page runs in a browser.
   if (path.startsWith("page/")) return {};
   const report = (node: Deno.lint.Node, name: string) => {
     const ban = Object.hasOwn(BANNED, name)
@@ -230,7 +230,7 @@ const worldRule = ruleForCode((context, path) => {
     MemberExpression(node) {
       const name = memberName(node);
       if (name === null || !isGlobal(name.split(".")[0])) return;
-      if (name === "process.getBuiltinModule") return; // Judged by its argument.
+      if (name === "process.getBuiltinModule") return; // Checked by its argument.
       report(node, name);
     },
     TSQualifiedName(node) {
@@ -286,9 +286,9 @@ function memberName(node: Deno.lint.MemberExpression): string | null {
 }
 
 /**
- * Names that a file declares itself, so that they mean no global in it. Deno's
- * plugins are given no scopes, so this reads the text; parameters count where
- * they carry a type, as they all do.
+ * Names that a file declares itself, which therefore shadow globals in it. Deno's plugins
+ * get no scopes, so this reads the text; parameters count if they have a type, as they
+ * all do.
  */
 function declaredNames(text: string): ReadonlySet<string> {
   const names = new Set<string>();

@@ -32,7 +32,7 @@ Deno.test("kq/layers follows static, type, dynamic and export imports", () => {
   deepStrictEqual(lint("core/log/a.ts", `import fc from "fast-check";`), []);
 });
 
-Deno.test("kq/rings refuses an import that closes a ring, of types too", () => {
+Deno.test("kq/rings rejects an import that closes a cycle, including type imports", () => {
   // core/platform/config/table.ts imports value.ts.
   const source = `import type { A } from "./table.ts";`;
   deepStrictEqual(lint("core/platform/config/value.ts", source), [
@@ -88,7 +88,7 @@ Deno.test("kq/world bans what reaches the world, and names the replacement", () 
   }
 });
 
-Deno.test("kq/world leaves pure things and own names alone", () => {
+Deno.test("kq/world allows pure functions and locally declared names", () => {
   for (
     const source of [
       "new Date(5).toISOString();",
@@ -124,7 +124,7 @@ Deno.test("kq/world lets the host, main.ts, cli and commands do their part", () 
   deepStrictEqual(lint("core/tools/cli/output.ts", "Date.now();").length, 1);
 });
 
-Deno.test("kq/cost refuses static imports that slow down every start", () => {
+Deno.test("kq/cost rejects static imports that slow down every start", () => {
   deepStrictEqual(lint("core/log/a.ts", `import { crc32 } from "node:zlib";`), [
     "kq/cost: A static import of node:zlib slows down every start: use " +
     'process.getBuiltinModule("node:zlib") when it is needed',
@@ -135,7 +135,7 @@ Deno.test("kq/cost refuses static imports that slow down every start", () => {
   );
 });
 
-Deno.test("kq/tidy refuses index.ts and marks of unfinished work", () => {
+Deno.test("kq/tidy rejects index.ts and marks of unfinished work", () => {
   deepStrictEqual(lint("core/log/index.ts", "export {};"), [
     "kq/tidy: index.ts says nothing: name the file after its export",
   ]);

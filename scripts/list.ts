@@ -1,26 +1,26 @@
 // Lists what can be run in scripts/: see scripts/list.
 //
-// A script is in the list where its header, the comment that it begins with, has a
-// line with `short:` (a command that takes no longer than a minute or two) or with
-// `usage:`. What it is for is the header's first sentence.
+// A script is listed if its header comment has a line with `short:` (a command that takes
+// no longer than a minute or two) or with `usage:`. Its description is the header's first
+// sentence.
 
-/** A script that is there to be run. */
+/** A runnable script. */
 interface Command {
   /** From the project's root. */
   readonly path: string;
-  /** What it is for. */
+  /** Its description. */
   readonly is: string;
   /** How to run a short form of it, or how to run it at all. */
   readonly run: string;
 }
 
-/** What a script's text says of it; `null` if it is none to be run. */
+/** Describes a script from its text; `null` if it is not meant to be run. */
 export function describeScript(path: string, text: string): Command | null {
   const comment = text.replace(/^#!.*\n/, "").match(/^(?:(?:#|\/\/).*\n)+/);
   if (comment === null) return null;
   const header = comment[0].replaceAll(/^(#|\/\/) ?/gm, "");
   const run = /^ *short: (.*)$/m.exec(header) ?? /usage: (.*)$/m.exec(header);
-  // Programs that only other scripts start name themselves otherwise.
+  // Programs that only other scripts start use a different name in their usage.
   if (run === null || !run[1].includes("scripts/")) return null;
   const [paragraph] = header.split(/\n\s*\n/);
   const [sentence] = paragraph.replaceAll(/\s+/g, " ").trim()

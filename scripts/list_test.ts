@@ -21,8 +21,8 @@ Deno.test("describeScript() reads a script's own header", () => {
   strictEqual(describeScript("a.ts", "// A part of others.\n\nfoo();"), null);
 });
 
-Deno.test("every kill run and benchmark says how to run a short form of it", () => {
-  // The one is a process that transaction_kills.ts starts.
+Deno.test("every kill run and benchmark documents how to run a short form of it", () => {
+  // This one is a process that transaction_kills.ts starts.
   const parts = ["kills/transactions/copier.ts"];
   let count = 0;
   for (const folder of ["kills", "benchmarks"]) {

@@ -1,14 +1,14 @@
-// Files that import each other in a ring: none of them can be read, tested or
-// moved without the others. Types count as well.
+// Finds import cycles: none of the files in one can be read, tested or moved without the
+// others. Type imports count as well.
 
 import { layerOf } from "./layers.ts";
 
-/** Paths of a file's own imports; both from the project's root. */
+/** Returns the paths of a file's direct imports; all paths are from the project's root. */
 export type ImportsOf = (path: string) => readonly string[];
 
 /**
- * The way back from an imported file to the one that imports it, both included.
- * Layers stand above each other, so that a ring can only be within one.
+ * The import path from an imported file back to its importer, both included. Layers are
+ * ordered, so a cycle can only be within one layer.
  *
  * @returns `null` if there is none.
  */
@@ -52,7 +52,7 @@ export function importsIn(path: string, text: string): string[] {
   );
 }
 
-/** Files of the project whose root this is; each is read once. */
+/** Reads the imports of files under a project root; each file is read once. */
 export function importsUnder(root: string): ImportsOf {
   const known = new Map<string, readonly string[]>();
   return (path) => {

@@ -10,18 +10,18 @@ const imports: Record<string, readonly string[]> = {
 };
 const importsOf: ImportsOf = (path) => imports[path] ?? [];
 
-Deno.test("ringThrough() gives the way back to who imports", () => {
+Deno.test("ringThrough() returns the import path back to the importer", () => {
   deepStrictEqual(
     ringThrough("core/log/a.ts", "core/log/b.ts", importsOf),
     ["core/log/b.ts", "core/log/c.ts", "core/log/a.ts"],
   );
 });
 
-Deno.test("ringThrough() finds none from outside a ring, or through another layer", () => {
+Deno.test("ringThrough() finds no cycle from outside one, or through another layer", () => {
   strictEqual(ringThrough("core/log/d.ts", "core/log/a.ts", importsOf), null);
 });
 
-Deno.test("importsIn() sees imports of values and types, and what is exported again", () => {
+Deno.test("importsIn() finds value imports, type imports and re-exports", () => {
   const text = `
 import "./effect.ts";
 import { a } from "./a.ts";

@@ -1,13 +1,13 @@
-// Runs the simulation scenarios for a seed: the same seed is the same run.
+// Runs the simulation scenarios for a seed; the same seed gives the same run.
 //
-//   deno task sim                 one seed by chance
+//   deno task sim                 one random seed
 //   deno task sim 123             that seed
 //   deno task sim 1-500           each of these seeds
 //   deno task sim 123 coordinator one scenario of it
 //   deno task sim kept            the seeds of testdata/sim_seeds.txt
 //
-// With KQ_WORKERS=off, the simulated hosts have no threads.
-// A failure prints what to run to see it again, and the end of its trace.
+// With KQ_WORKERS=off, the simulated hosts have no threads. A failure prints the command
+// that reproduces it, and its last log lines.
 //
 // short: scripts/deno task sim 1
 
@@ -67,7 +67,7 @@ export function parseSeeds(text: string): Job[] {
   return jobs;
 }
 
-/** What the arguments ask for; `null` if they make no sense. */
+/** The jobs that the arguments select; `null` if they are invalid. */
 export function parseArguments(args: readonly string[]): Job[] | null {
   const [what = String(Math.floor(Math.random() * 1e9)), scenario] = args;
   if (
@@ -89,7 +89,7 @@ export function parseArguments(args: readonly string[]): Job[] | null {
   );
 }
 
-/** Runs what is asked for; the number of failures. */
+/** Runs the jobs; returns the number of failures. */
 export async function runJobs(
   jobs: readonly Job[],
   print: (line: string) => void,

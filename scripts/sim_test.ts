@@ -7,7 +7,7 @@ import {
 import { caseCount } from "../core/testing/thoroughness.ts";
 import { parseArguments, parseSeeds, runJobs, scenarios } from "./sim.ts";
 
-Deno.test("sim runs every scenario for a few seeds, and the kept ones", async () => {
+Deno.test("sim runs every scenario for a few seeds, and for the saved regression seeds", async () => {
   const jobs = [
     ...parseArguments([`1-${caseCount(1, 3)}`]) ?? [],
     ...parseArguments(["kept"]) ?? [],
@@ -38,12 +38,12 @@ Deno.test("parseSeeds() reads seeds with what they found", () => {
   ]);
 });
 
-Deno.test("scenarios have names of their own", () => {
+Deno.test("scenario names are unique", () => {
   const names = scenarios.map(({ name }) => name);
   strictEqual(new Set(names).size, names.length);
 });
 
-Deno.test("runScenario() gives a failure and the end of its trace", async () => {
+Deno.test("runScenario() returns a failure with its last log lines", async () => {
   const failing: Scenario = {
     name: "failing",
     shows: "nothing",

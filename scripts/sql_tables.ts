@@ -1,5 +1,5 @@
-// The tables of docs/sql.md that come from the code: functions, types' formats, and what
-// WITH takes.
+// The tables of docs/sql.md that come from the code: functions, the formats of types, and
+// the options of WITH.
 //
 //   deno run scripts/sql_tables.ts
 
@@ -13,7 +13,7 @@ interface FunctionText {
   readonly does?: string;
 }
 
-/** A table of a group: for each name its first signature, and what it does. */
+/** The table of a function group: each name with its first signature and its description. */
 function functionTable(title: string, rows: readonly FunctionText[]): string[] {
   return [
     `### ${title}`,

@@ -2,7 +2,7 @@
 // printed.
 //
 //   alice write --topic orders        User:alice, Write, the topic "orders"
-//   '*' read --topic app- --prefix    everybody, Read, all topics that begin so
+//   '*' read --topic app- --prefix    all principals, Read, all topics with that prefix
 
 import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { Row, RowShape } from "../../core/tools/cli/formats/rows.ts";
@@ -79,7 +79,7 @@ export function resourcesOf(
   ];
 }
 
-/** @throws {UsageError} If none is named. */
+/** @throws {UsageError} If the flags name no resource. */
 export function neededResources(
   flags: FlagValues<typeof resourceFlags>,
 ): Resource[] {
@@ -96,7 +96,7 @@ export function principalOf(who: string): string {
   return who.startsWith("User:") ? who : `User:${who}`;
 }
 
-/** @throws {UsageError} If there is no such operation, or a resource knows none. */
+/** @throws {UsageError} If the operation is unknown, or does not apply to a resource. */
 export function operationOf(
   text: string,
   resources: readonly Resource[],
@@ -177,7 +177,7 @@ export function ruleRow(entry: AclEntry): Row {
   };
 }
 
-/** A rule in one sentence. */
+/** Describes an ACL in one sentence. */
 export function ruleText(entry: AclEntry): string {
   const {
     principal,

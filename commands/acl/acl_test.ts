@@ -6,7 +6,7 @@ import {
   type TestBroker,
 } from "../../core/testing/fixtures/command_world.ts";
 
-/** Runs command lines; names have no blanks. */
+/** Runs command lines; names must not contain spaces. */
 type Kq = (line: string) => Promise<{
   readonly exitCode: number;
   readonly rows: readonly Record<string, unknown>[];
@@ -37,7 +37,7 @@ async function withBroker(
 const AUTHORIZER = "authorizer.class.name=" +
   "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-Deno.test("rules are added, decide, and go without taking others along", () =>
+Deno.test("ACLs are added, take effect, and are removed without affecting others", () =>
   withBroker(
     [AUTHORIZER, "super.users=User:ANONYMOUS;User:root"],
     async (kq) => {
@@ -94,14 +94,14 @@ Deno.test("rules are added, decide, and go without taking others along", () =>
     },
   ));
 
-Deno.test("a broker without access control says so, and keeps no rule", () =>
+Deno.test("a broker without an authorizer reports that, and stores no ACL", () =>
   withBroker([], async (kq) => {
     const { exitCode, stderr } = await kq("acl add alice read --topic t");
     equal(exitCode, 1);
     match(stderr, /No Authorizer is configured/);
   }));
 
-Deno.test("quotas are set, listed and taken away", () =>
+Deno.test("quotas are set, listed and deleted", () =>
   withBroker([], async (kq) => {
     await kq("quota set --user alice produce=10MB/s requests=50%");
     await kq("quota set --user-defaults --client c consume=1MiB");

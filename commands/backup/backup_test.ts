@@ -151,7 +151,7 @@ test("a second backup uploads only what is new, and each can be restored", async
   deepEqual(await records(b, "t"), await records(a, "t"));
 });
 
-test("a restore overwrites nothing unasked", async (world) => {
+test("a restore overwrites nothing by default", async (world) => {
   const { a } = world;
   await a.write("t", ["old"]);
   await a.write("u", ["u"]);
@@ -473,7 +473,7 @@ test("group settings are restored, and replaced only with --overwrite", async ({
   equal(await settings(b), await settings(a));
 });
 
-test("without an authorizer, a backup has no passwords, and says so", async ({ a, b }) => {
+test("without an authorizer, a backup has no passwords, and reports that", async ({ a, b }) => {
   await a.kq("user create alice --password-file -", "secret");
   await fails(
     a.attempt(CREATE),

@@ -22,7 +22,7 @@ const COORDINATOR_FOLDER = "coordinator";
 
 export interface BrokerCoordinator {
   readonly quorum?: MetadataQuorum;
-  /** Resolves if a controller in this process cannot go on. */
+  /** Resolves if a controller in this process fails fatally. */
   readonly failed?: Promise<Error>;
   /** Opens a session. No file is written before the first call. */
   connect(logger: Logger): Promise<ZnodeClient>;

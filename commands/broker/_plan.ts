@@ -22,7 +22,7 @@ interface PlanFlags {
   readonly concurrency: number | undefined;
   readonly detach: boolean;
   readonly output: OutputFormat;
-  /** A command that goes on where this one was interrupted. */
+  /** The command line that resumes this one after an interrupt. */
   readonly again: string;
 }
 
@@ -41,7 +41,7 @@ export async function printPlan(
 }
 
 /**
- * Does a plan.
+ * Executes a plan.
  *
  * @param begun Reassignments that an earlier call started, which are also waited for.
  * @returns The exit code.

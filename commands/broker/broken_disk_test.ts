@@ -1,5 +1,5 @@
-// A broker of its own process on disks that fail or fill up: what its clients
-// see, and what is there when the disk is well again.
+// A broker process on disks that fail or fill up: what its clients see, and which data
+// remains after the disk recovers.
 
 import { equal, match, ok } from "node:assert/strict";
 import { MIB } from "../../core/platform/base/units.ts";
@@ -88,7 +88,7 @@ Deno.test({
       const rejected = await produce(1);
       equal(rejected.errorCode, KAFKA_STORAGE_ERROR);
       match(rejected.errorMessage!, /one\/t-1\/0+\.log/);
-      // It does not come back while the process lives, whatever fsync says.
+      // The directory stays offline until a restart, even if fsync succeeds again.
       await Deno.remove(control);
       equal((await produce(1)).errorCode, KAFKA_STORAGE_ERROR);
       equal((await produce(0)).errorCode, NONE);
@@ -105,7 +105,7 @@ Deno.test({
       match(broker.stderr(), /The log directory ".*\/one" has failed: .*t-1/);
       await broker.stop();
 
-      // After a repair, all that was acknowledged is there.
+      // After a repair, all acknowledged records are present.
       broker = await startBrokerProcess(properties, env);
       client = await connect(broker);
       for (const index of [0, 1, 2]) {
@@ -122,7 +122,7 @@ Deno.test({
     }),
 });
 
-/** A file system of its own in memory, as root only may make one. */
+/** A separate in-memory file system, which only root can create. */
 async function withSmallDisk(
   sizeMib: number,
   use: (path: string) => Promise<void>,
@@ -164,7 +164,7 @@ async function endOffset(client: TestClient): Promise<number> {
 for (const minFreeMib of [8, 0]) {
   Deno.test({
     name:
-      `a disk that fills up refuses records and takes them again by itself, with ${minFreeMib} MiB kept free`,
+      `a full disk rejects records and accepts them again automatically, with ${minFreeMib} MiB kept free`,
     ...WITH_MOUNTS,
     fn: () =>
       withSmallDisk(48, async (path) => {
@@ -194,7 +194,7 @@ for (const minFreeMib of [8, 0]) {
           minFreeMib > 0 ? /is nearly full/ : /[Nn]o space/,
         );
         equal(await endOffset(client), acknowledgedCount);
-        // Somebody makes room: the broker goes on as it is.
+        // Once space is freed, the broker continues without a restart.
         const admin = createAdmin(host, {
           "bootstrap.servers": `${broker.address.host}:${broker.address.port}`,
         });

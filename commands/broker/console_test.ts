@@ -26,7 +26,7 @@ const reading = (topic: string): Call => ({
   flags: { "until-end": true },
 });
 
-/** A token for alice; the key that proves it goes into a file. */
+/** Issues a token for alice, and writes its verification key to a file. */
 function issueToken(keysPath: string): string {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   Deno.writeTextFileSync(
@@ -48,7 +48,7 @@ function issueToken(keysPath: string): string {
   }`;
 }
 
-Deno.test("the console of a broker with TLS, logins and rights", async ({ step }) => {
+Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ step }) => {
   const folder = await Deno.makeTempDir({ prefix: "kq-test-" });
   const token = issueToken(`${folder}/keys.json`);
   const { broker, httpsPort, localPort, kq } = await startSecuredConsole(

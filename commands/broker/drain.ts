@@ -31,7 +31,7 @@ import {
 } from "../../core/tools/reassignment/placement.ts";
 import { requireVisible } from "../../core/tools/admin/visibility.ts";
 
-/** Topics may be made on it meanwhile where the cluster cannot be told to leave it out. */
+/** If the cluster cannot exclude the broker from placement, new topics may land on it during the drain. */
 const ROUNDS_MAX = 5;
 
 export default command({
@@ -109,7 +109,7 @@ function noteCrowding(
   );
 }
 
-/** Partitions that are on their way from these brokers already. */
+/** Partitions that are already being reassigned away from these brokers. */
 function leavingOf(
   { moving }: Placement,
   ids: readonly number[],
@@ -157,7 +157,7 @@ function planDrain(
   );
 }
 
-/** Has others in sync lead, before any data moves. */
+/** Moves leadership to other in-sync replicas before any data moves. */
 async function handOver(
   admin: Admin,
   partitions: readonly PlacedPartition[],

@@ -1,4 +1,4 @@
-// Servers as `kq … start` makes them, seen as dashboards and collectors of logs see them.
+// Servers started by `kq … start`, as dashboards and log collectors see them.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -43,7 +43,7 @@ function expectNames(
   deepEqual(wanted.filter((name) => !names.has(name)), []);
 }
 
-/** Runs a command until the function that it gives is called. */
+/** Runs a command until the returned function is called. */
 function begin(...words: string[]): () => Promise<number> {
   const process = new FakeProcess({});
   const running = run(words, { host, process, table: commands });
@@ -66,7 +66,7 @@ async function askInOldVersion(address: string): Promise<void> {
   io.close();
 }
 
-Deno.test("a broker that is watched", async ({ step }) => {
+Deno.test("monitoring a broker", async ({ step }) => {
   const folder = await Deno.makeTempDir();
   const port = freePorts();
   const keys = [
@@ -173,7 +173,7 @@ Deno.test("a broker that is watched", async ({ step }) => {
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("coordinators are ready once they have a leader, and tell ZooKeeper's names", async () => {
+Deno.test("coordinators are ready once they have a leader, and report ZooKeeper's names", async () => {
   const folder = await Deno.makeTempDir();
   const ports = [freePorts(4), freePorts(4)];
   const start = (id: number) =>

@@ -99,7 +99,7 @@ async function reload(admin: Admin, id: number, isDryRun: boolean) {
   };
 }
 
-/** The files of all listeners that speak TLS, each by its listener's own key. */
+/** The store files of all TLS listeners, each under its listener-specific setting. */
 function storesOf(entries: readonly ConfigEntry[]) {
   const entryOf = (key: string) => entries.find(({ name }) => name === key);
   const pairs = (key: string) =>

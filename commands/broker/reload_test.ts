@@ -1,4 +1,4 @@
-// Keys of TLS that change while a broker runs.
+// TLS keys that change while a broker runs.
 
 import { doesNotMatch, equal, match } from "node:assert/strict";
 import type { TlsIdentity } from "../../core/platform/host/tls/tls.ts";
@@ -12,7 +12,7 @@ const [first, second] = [testAuthority("first"), testAuthority("second")];
 const hosts = ["localhost", "127.0.0.1"];
 const OWN = "listener.name.ssl.ssl";
 
-/** A broker with a certificate of the first authority, which trusts both. */
+/** A broker that has a certificate from the first CA and trusts both CAs. */
 async function site(...settings: string[]) {
   const folder = await Deno.makeTempDir({ prefix: "kq-reload-" });
   const write = (name: string, text: string) =>
@@ -62,7 +62,7 @@ async function site(...settings: string[]) {
   };
 }
 
-Deno.test("kq broker reload has renewed files count at once, and leaves nothing set", async () => {
+Deno.test("kq broker reload applies renewed files at once, and leaves no override", async () => {
   await using at = await site();
   at.show(identity(second, "server", { hosts }));
   const { exitCode, stdout, stderr } = await at.kq(["broker", "reload"]);
@@ -79,7 +79,7 @@ Deno.test("kq broker reload has renewed files count at once, and leaves nothing 
   );
 });
 
-Deno.test("keys that would shut somebody out are refused, and those before stay", async () => {
+Deno.test("keys that would lock out a peer are rejected, and the previous ones stay in use", async () => {
   await using at = await site();
   const good = identity(first, "server", { hosts });
   for (
@@ -113,7 +113,7 @@ Deno.test("keys that would shut somebody out are refused, and those before stay"
   );
 });
 
-Deno.test("a key that is set while a broker runs is kept encrypted, also by a new secret", async () => {
+Deno.test("a key that is set at runtime is stored encrypted, also after the secret changes", async () => {
   await using at = await site("password.encoder.secret=one");
   const { chain, privateKey } = identity(second, "server", { hosts });
   const set = await at.set(
@@ -138,7 +138,7 @@ Deno.test("a key that is set while a broker runs is kept encrypted, also by a ne
   equal(await at.showsSecond(), true);
 });
 
-Deno.test("bad input 46: a key that all may read, and a certificate that has expired, are named", async () => {
+Deno.test("bad input 46: a world-readable key and an expired certificate are reported", async () => {
   await using at = await site();
   at.show(identity(first, "server", { hosts, days: -5 }));
   Deno.chmodSync(`${at.folder}/own.pem`, 0o644);

@@ -318,7 +318,8 @@ async function start(
         page: async () =>
           (await import("../../core/platform/host/deno/page.ts")).builtPage(),
       },
-      // Only once the listeners are bound, so that a port in use leaves no trace.
+      // Called only after the listeners are bound, so that a port conflict leaves no
+      // state behind.
       connectZnodes: (logger) => coordinator.connect(logger),
       quorum: coordinator.quorum,
       logger: note,
@@ -331,7 +332,7 @@ async function start(
     return { broker, coordinator };
   } catch (error) {
     await coordinator.close();
-    // After a power cut the ensemble may come later: systemd is to try again.
+    // After a power failure the ensemble may start later, so systemd should retry.
     const isPassing = (manager !== null || index > 0) &&
       exitCodeOf(error) === ExitCode.UNREACHABLE;
     if (isPassing) throw error;

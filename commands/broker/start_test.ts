@@ -1,4 +1,4 @@
-// What a broker says that cannot start, and how one stops.
+// The errors of a broker that cannot start, and broker shutdown.
 
 import { equal, match } from "node:assert/strict";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
@@ -27,7 +27,7 @@ async function rejected(argv: string[], stderr: RegExp): Promise<void> {
 
 const FREE = ["--override", "listeners=PLAINTEXT://127.0.0.1:0"];
 
-Deno.test("a broker says in one line when it is ready, and stops within a second", () =>
+Deno.test("a broker prints one line when it is ready, and stops within a second", () =>
   withFolder(async (folder) => {
     const broker = await startTestBroker(`${folder}/data`, [
       "--override",
@@ -43,7 +43,7 @@ Deno.test("a broker says in one line when it is ready, and stops within a second
     match(broker.process.stderr, /broker 7 stopped\n$/);
   }));
 
-Deno.test("a broker names keys without effect, and refuses unknown ones", () =>
+Deno.test("a broker reports settings that have no effect, and rejects unknown ones", () =>
   withFolder(async (folder) => {
     const path = `${folder}/server.properties`;
     await Deno.writeTextFile(
@@ -79,7 +79,7 @@ Deno.test("a broker names keys without effect, and refuses unknown ones", () =>
     await rejected([path, "--config", path], /given twice/);
   }));
 
-Deno.test("a data directory that cannot be used is named, with what to do", () =>
+Deno.test("an unusable data directory is reported with a remedy", () =>
   withFolder(async (folder) => {
     const at = (path: string) => [...FREE, "--override", `log.dirs=${path}`];
     await Deno.writeTextFile(`${folder}/file`, "");
@@ -102,7 +102,7 @@ Deno.test("a data directory that cannot be used is named, with what to do", () =
     await rejected(at(`${folder}/data`), /meta\.properties.*version/);
   }));
 
-Deno.test("a listener that cannot be bound is named, with what to do", () =>
+Deno.test("a listener that cannot be bound is reported with a remedy", () =>
   withFolder(async (folder) => {
     const on = (listener: string) => [
       "--override",
@@ -131,7 +131,7 @@ Deno.test("a listener that cannot be bound is named, with what to do", () =>
     );
   }));
 
-Deno.test("brokers on an ensemble are one cluster, and what cannot join it is told why", () =>
+Deno.test("brokers on an ensemble form one cluster, and a broker that cannot join reports why", () =>
   withFolder(async (folder) => {
     const server = await startZnodeServer(denoHost(), {
       port: 0,
@@ -156,7 +156,7 @@ Deno.test("brokers on an ensemble are one cluster, and what cannot join it is to
     equal(sent.exitCode, 0, sent.stderr);
     const read = await second.kq(["consume", "t", "--until-end"]);
     equal(read.stdout.trim().split("\n").sort().join(), "a,b,c");
-    // No coordinator of its own.
+    // No embedded coordinator.
     equal(
       [...Deno.readDirSync(`${folder}/1`)].some(({ name }) =>
         name === "coordinator"
@@ -185,7 +185,7 @@ Deno.test("brokers on an ensemble are one cluster, and what cannot join it is to
     await server.stop();
   }));
 
-Deno.test("what a cluster cannot do is refused in one line", () =>
+Deno.test("unsupported cluster setups are rejected with a one-line error", () =>
   withFolder(async (folder) => {
     const server = await startZnodeServer(denoHost(), {
       port: 0,
@@ -221,7 +221,7 @@ Deno.test("what a cluster cannot do is refused in one line", () =>
       /The Cluster ID \S+ doesn't match stored clusterId \S+ in meta\.properties/,
     );
 
-    // A cluster on its way to KRaft.
+    // A cluster that is migrating to KRaft.
     const controller =
       '{"version":2,"brokerid":3000,"timestamp":"1","kraftControllerEpoch":7}';
     const made = await runCommand([
@@ -236,7 +236,7 @@ Deno.test("what a cluster cannot do is refused in one line", () =>
     await server.stop();
   }));
 
-Deno.test("an ensemble that cannot be reached is named, with what to do", () =>
+Deno.test("an unreachable ensemble is reported with a remedy", () =>
   withFolder(async (folder) => {
     const at = (connect: string) => [
       ...FREE,

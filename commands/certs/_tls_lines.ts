@@ -16,7 +16,7 @@ ssl.truststore.location=${directory}/ca.crt
 `;
 }
 
-/** For Java's clients and kq's, and for those of librdkafka. */
+/** For Java, kq and librdkafka clients. */
 export function clientFiles(
   directory: string,
   name: string,
@@ -42,7 +42,7 @@ ssl.key.location=${directory}/${name}.pem
 /** Users of a new cluster; each has its password in `cluster/NAME.password`. */
 export const FIRST_USERS = ["broker", "admin"];
 
-/** For a cluster with TLS on every link and SCRAM at its brokers, by name. */
+/** The files, by name, for a cluster with TLS on every connection and SCRAM on its brokers. */
 export function clusterFiles(directory: string): Record<string, string> {
   const stores = (key: string, trust: string) =>
     `${key}.type=PEM

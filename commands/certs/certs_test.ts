@@ -1,4 +1,5 @@
-// From `kq certs create` to a broker that knows its clients by their certificates.
+// From `kq certs create` to a broker that authenticates its clients by their
+// certificates.
 
 import { equal, match } from "node:assert/strict";
 import {
@@ -6,7 +7,7 @@ import {
   startTestBroker,
 } from "../../core/testing/fixtures/command_world.ts";
 
-Deno.test("certificates of kq certs create say who may do what", async () => {
+Deno.test("certificates from kq certs create identify principals for authorization", async () => {
   const folder = await Deno.makeTempDir();
   const certs = `${folder}/certs`;
   try {

@@ -22,7 +22,7 @@ import {
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 const DAY_MS = 86_400_000;
-/** Clocks are not all right. */
+/** Allows for clock skew. */
 const EARLIER_MS = DAY_MS;
 const AUTHORITY_DAYS = 3650;
 const PASSWORD_BYTES = 24;
@@ -159,7 +159,7 @@ export default command({
   },
 });
 
-/** What is there stays: passwords are in use, and lines may have been added. */
+/** Existing files are kept: passwords are in use, and lines may have been added. */
 function writeCluster(
   host: CommandContext["host"],
   directory: string,
@@ -212,7 +212,7 @@ function readAuthority(
   }
 }
 
-/** What brokers on this machine are reached by. */
+/** The names by which brokers on this machine are reached. */
 async function ownNames({ host }: CommandContext): Promise<string[]> {
   const own = await host.net.ownName().catch((error) => {
     if (error instanceof HostError) return "localhost";
@@ -233,7 +233,7 @@ function checkHost(host: string): void {
   );
 }
 
-/** It becomes a file's name, and is not one of the others. */
+/** The name becomes a file name, and must not collide with the other files. */
 function checkClient(name: string): void {
   if (/^[\w@-][\w.@-]{0,62}$/.test(name) && !["ca", "server"].includes(name)) {
     return;
@@ -250,7 +250,7 @@ function writeText(
   text: string,
   isSecret: boolean,
 ): void {
-  // A new file, so that it has the rights of a secret one whatever was there.
+  // Writes a new file, so that it gets a secret's permissions whatever the old file had.
   const temporary = `${path}.tmp`;
   if (disk.stat(temporary) !== null) disk.remove(temporary);
   const file = disk.open(temporary, isSecret ? "secret" : "create");

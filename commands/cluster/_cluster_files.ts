@@ -20,11 +20,11 @@ import { readWhole, replaceFileUnsynced } from "../../core/log/replace_file.ts";
 import { freePorts, takenPort } from "../shared/free_ports.ts";
 
 export interface LocalCluster {
-  /** Absolute. */
+  /** An absolute path. */
   readonly directory: string;
-  /** As many as there are, or three, if omitted. */
+  /** Defaults to the existing number of brokers, or three. */
   readonly brokerCount: number | undefined;
-  /** The first broker's; those it had, or 9092, if omitted; 0: any free ones. */
+  /** The first broker's port. Defaults to the previous ports, or 9092; 0 picks free ports. */
   readonly port: number | undefined;
   /** `KEY=VALUE` each, for all brokers. */
   readonly overrides: readonly string[];
@@ -33,7 +33,7 @@ export interface LocalCluster {
 export const DEFAULT_BROKERS = 3;
 export const DEFAULT_PORT = 9092;
 
-/** What differs between the brokers, and so cannot be given for all. */
+/** Settings that differ between brokers, and so cannot be set for all of them. */
 const OWN_KEYS: readonly string[] = [
   ...["broker.id", "node.id", "log.dir", "log.dirs", "zookeeper.connect"],
   ...["listeners", "advertised.listeners"],
@@ -47,7 +47,7 @@ export function brokerData(directory: string, id: number): string {
   return `${directory}/broker-${id}/data`;
 }
 
-/** How many brokers a folder has. */
+/** The number of brokers configured in a folder. */
 export function configuredBrokers(disk: Disk, directory: string): number {
   let count = 0;
   while (disk.stat(brokerFile(directory, count + 1)) !== null) count++;
@@ -55,9 +55,9 @@ export function configuredBrokers(disk: Disk, directory: string): number {
 }
 
 /**
- * Writes each broker's configuration, as far as it is not there already.
+ * Writes the parts of each broker's configuration that do not exist yet.
  *
- * @param connect The ensemble, as `zookeeper.connect` has it.
+ * @param connect The ensemble, in the format of `zookeeper.connect`.
  * @returns The files, by broker.
  * @throws {UsageError} If the folder holds a larger cluster.
  */
@@ -94,10 +94,10 @@ export async function configureBrokers(
 }
 
 /**
- * Reads the configuration that the brokers are to have, before any file is written.
+ * Validates the brokers' configuration before any file is written.
  *
- * @throws {ConfigError} For the first mistake, with its place.
- * @throws {UsageError} For a key that each broker has for itself.
+ * @throws {ConfigError} For the first error, with its location.
+ * @throws {UsageError} For a per-broker setting.
  */
 export function checkOverrides(
   disk: Disk,
@@ -122,7 +122,7 @@ function keyAndValue(text: string): [key: string, value: string] {
   return [text.slice(0, end).trim(), text.slice(end + 1)];
 }
 
-/** `null` for a broker that listens where its file says. */
+/** `null` for a broker that keeps the port in its file. */
 async function portsOf(
   host: Host,
   { directory, port }: LocalCluster,
@@ -148,7 +148,7 @@ async function portsOf(
   return inFiles.map((each, index) => each === null ? first + index : null);
 }
 
-/** Where a broker listens by its file; `null` if there is none. */
+/** The port in a broker's file; `null` if there is none. */
 function portOf(disk: Disk, directory: string, id: number): number | null {
   const path = brokerFile(directory, id);
   const file = readWhole(disk, path);
@@ -157,7 +157,7 @@ function portOf(disk: Disk, directory: string, id: number): number | null {
   return parseAddresses("listeners", listeners)[0]?.port ?? null;
 }
 
-/** Sets keys in a `.properties` file, and leaves what else is in it. */
+/** Sets keys in a `.properties` file, and keeps the rest of it. */
 function setProperties(
   disk: Disk,
   path: string,

@@ -25,7 +25,7 @@ import {
 import type { StartupApply } from "../shared/startup_flags.ts";
 import { type GroupMember, ProcessGroup } from "../shared/process_group.ts";
 
-/** The coordinators' ports come some way after the brokers'. */
+/** The gap between the brokers' ports and the coordinators' ports. */
 const PORTS_BETWEEN = 100;
 
 /** Processes whose command was killed stop by themselves, which takes a moment. */
@@ -34,9 +34,9 @@ const WORD_AFTER_MS = 1000;
 const LOOK_EVERY_MS = 20;
 
 interface WantedCluster extends LocalCluster {
-  /** As many as there are, or as the number of brokers suggests, if omitted. */
+  /** Defaults to the existing number, or to one derived from the number of brokers. */
   readonly coordinatorCount: number | undefined;
-  /** Of the first broker's console; the others have the next ones. */
+  /** The port of the first broker's console; the others use the following ones. */
   readonly consolePort: number | undefined;
   /** The port of the first broker's schema registry; the others use the following ones. */
   readonly registryPort: number | undefined;
@@ -45,7 +45,7 @@ interface WantedCluster extends LocalCluster {
   readonly hasFaults: boolean;
 }
 
-/** Runs it until it is asked to stop. @returns The exit code. */
+/** Runs the cluster until a stop is requested. @returns The exit code. */
 export async function runLocalCluster(
   context: CommandContext,
   wanted: WantedCluster,
@@ -98,7 +98,7 @@ export async function runLocalCluster(
       ...groups.map((each) => each.failed),
     ]);
   } finally {
-    // Brokers hand over what they lead, which takes an ensemble.
+    // Brokers stop first, because controlled shutdown needs the ensemble.
     await groups[1].stop();
     await groups[0].stop();
   }
@@ -172,13 +172,13 @@ async function untilAllKnown(
     const admin = createAdmin(host, { "bootstrap.servers": address });
     try {
       while (!interrupted.aborted) {
-        // With nothing known yet, this very broker is asked.
+        // The client has no metadata yet, so the request goes to this broker.
         const { controllerId, nodes } = await admin.describeCluster();
         if (controllerId >= 0 && nodes.length >= addresses.length) return;
         await sleep(host.clock, LOOK_EVERY_MS);
       }
     } catch (error) {
-      // It has ended since, and is started again.
+      // The broker has exited since, and is being restarted.
       if (!(error instanceof ClusterUnreachableError)) throw error;
     } finally {
       admin.close();
@@ -186,7 +186,7 @@ async function untilAllKnown(
   }));
 }
 
-/** Waits for what a command that was killed has left running. */
+/** Waits for the processes that a killed command left running to exit. */
 async function untilFormerEnded(
   { host, note, interrupted }: CommandContext,
   directory: string,

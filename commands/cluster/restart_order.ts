@@ -123,7 +123,7 @@ function hurtsOf(
     }
   }
   const online = voters.filter(({ isOnline }) => isOnline);
-  // The only node of a cluster cannot restart without an outage, which is no news.
+  // A single-node cluster cannot restart without an outage, so that is not reported.
   const isNeededVoter = online.some(({ id }) => ids.includes(id)) &&
     online.length <= majorityOf(voters.length) &&
     facts.liveBrokers.size > ids.length;

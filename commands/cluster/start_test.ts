@@ -1,5 +1,5 @@
-// A whole cluster by one command: that it serves, outlives its processes and itself,
-// and what it refuses.
+// Starting a whole cluster with one command: serving, surviving crashes and restarts, and
+// rejecting bad input.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
@@ -30,7 +30,7 @@ async function leadersAndReplicas(bootstrap: string) {
   return partitions as { leader: number; replicas: number[]; isr: number[] }[];
 }
 
-Deno.test("a cluster starts with one command, and again on its data however it ended", () =>
+Deno.test("a cluster starts with one command, and restarts on its data however it stopped", () =>
   withFolder(async (folder) => {
     const port = freePorts(3);
     const argv = ["cluster", "start", "--data", folder];
@@ -79,7 +79,7 @@ Deno.test("a cluster starts with one command, and again on its data however it e
     const gone = await kq("topic", "describe", "--unavailable-partitions");
     deepEqual([gone.exitCode, gone.stdout], [0, ""]);
 
-    // Nobody is left to stop the others.
+    // No process is left to stop the others.
     await first.stop("SIGKILL");
     const again = new RunningKq(argv);
     equal((await again.until(READY))[1], bootstrap, "the same cluster");
@@ -110,7 +110,7 @@ Deno.test("a cluster starts with one command, and again on its data however it e
     match(fewer.stderr, /holds a cluster of 3 brokers, not 2/);
   }));
 
-Deno.test("a cluster that cannot start says why in one line, and leaves nothing running", () =>
+Deno.test("a cluster that cannot start reports why in one line, and leaves nothing running", () =>
   withFolder(async (folder) => {
     const rejected = async (argv: string[], stderr: RegExp) => {
       const kq = new RunningKq([

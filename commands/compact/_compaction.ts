@@ -8,7 +8,7 @@ import {
   isNotServed,
 } from "../../core/client/admin/compaction.ts";
 
-/** Passes results on. @throws {ExitError} If a broker is no broker of kq. */
+/** Returns the results unchanged. @throws {ExitError} If a broker is not a kq broker. */
 export function servedByKq<T extends { readonly error: Error | null }>(
   results: readonly T[],
 ): readonly T[] {

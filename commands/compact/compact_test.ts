@@ -48,7 +48,7 @@ function updates(count: number, keyCount = 5): string {
   ).join("\n");
 }
 
-Deno.test("compact compacts now, and says what became of it", () =>
+Deno.test("compact compacts immediately, and reports the result", () =>
   withBroker(async (broker) => {
     await printed(broker, "topic create t -c cleanup.policy=compact");
     await printed(broker, "produce t -i ndjson", updates(100));
@@ -77,7 +77,7 @@ Deno.test("compact compacts now, and says what became of it", () =>
     deepEqual([again.recordsBefore, again.recordsAfter], [5, 5]);
   }));
 
-Deno.test("compact refuses what is not compacted, and names what is not there", () =>
+Deno.test("compact rejects non-compacted topics, and reports missing ones", () =>
   withBroker(async (broker) => {
     await printed(broker, "topic create plain");
     const plain = await broker.kq(["compact", "plain"]);
@@ -90,7 +90,7 @@ Deno.test("compact refuses what is not compacted, and names what is not there", 
     equal(await printed(broker, "compact status -o json"), "[]\n");
   }));
 
-Deno.test("compact says that it goes on where it is not waited for", () =>
+Deno.test("compact reports that compaction continues if it does not wait", () =>
   withBroker(async (broker) => {
     await printed(broker, "topic create t -c cleanup.policy=compact");
     await printed(broker, "produce t -i ndjson", updates(2000));
@@ -110,7 +110,7 @@ Deno.test("compact says that it goes on where it is not waited for", () =>
     await printed(broker, "compact t --for 20s");
   }, ["log.cleaner.io.max.bytes.per.second=100"]));
 
-Deno.test("a damaged partition is set aside, shown, and told of by compact", () =>
+Deno.test("a corrupt partition is set aside, shown, and reported by compact", () =>
   withBroker(async (broker, directory) => {
     await printed(broker, "topic create t -c cleanup.policy=compact");
     await printed(broker, "produce t -i ndjson", updates(100));
@@ -129,7 +129,7 @@ Deno.test("a damaged partition is set aside, shown, and told of by compact", () 
     match(broker.process.stderr, /Cannot compact t-0: .*it is left as it is/);
   }));
 
-Deno.test("committed offsets are there after their topic was compacted", () =>
+Deno.test("committed offsets survive compaction of their topic", () =>
   withBroker(async (broker, directory) => {
     await printed(broker, "topic create t");
     await printed(broker, "produce t -i ndjson", updates(50));
@@ -153,7 +153,7 @@ Deno.test("committed offsets are there after their topic was compacted", () =>
     await next.stop();
   }, ["offsets.topic.num.partitions=3"]));
 
-Deno.test("a broker that is not kq's is said to be none, with exit code 3", async () => {
+Deno.test("a non-kq broker is reported with exit code 3", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const cluster = new FakeCluster(sim, 1);

@@ -61,7 +61,7 @@ export default command({
         await incompleteIfHidden(context, admin, "topics");
       }
       const all = servedByKq(await admin.describeCompaction(partitions));
-      // Of topics that nobody named, only those that it is about.
+      // If no topics were named, show only those that compaction applies to.
       const shown = all.filter(({ value, error }) =>
         flags.uncleanable
           ? value === null || value.uncleanableReason !== null

@@ -16,7 +16,7 @@ import { parseDuration } from "../../core/tools/cli/expressions/time_expression.
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 
-/** Nobody wants to wait longer after a key. */
+/** The longest acceptable delay after a key press. */
 const RESPONSE_TIMEOUT_MS = 300;
 
 const LISTS: Record<NameKind, (admin: Admin) => Promise<string[]>> = {
@@ -63,7 +63,7 @@ export default command({
     const found = await candidatesOf(
       splitLine(line).words.slice(1),
       table,
-      // Without a cluster the other words are still of use.
+      // Without a cluster, the other completions are still useful.
       (kind, flags) => namesOf(context, kind, flags).catch(() => []),
     );
     const kept = line.slice(0, line.length - word.length);
@@ -77,7 +77,7 @@ async function namesOf(
   flags: TypedFlags,
 ): Promise<string[]> {
   const { withAdmin } = await import("../../core/tools/admin/connect.ts");
-  // The shell has not put in its variables yet.
+  // The shell has not expanded its variables yet.
   const all = (wanted: string) =>
     flags.filter(([name]) => name === wanted).map(([, text]) =>
       text.replace(/^~\//, "$HOME/").replaceAll(

@@ -38,7 +38,7 @@ Deno.test("completion knows commands, flags and choices", async () => {
   match(stderr, /expected bash, zsh, fish, got "tcsh"/);
 });
 
-Deno.test("completion asks the line's cluster for names, which stay text", async () => {
+Deno.test("completion fetches names from the command line's cluster, and treats them as plain text", async () => {
   const directory = await Deno.makeTempDir();
   const broker = await startTestBroker(directory, [
     "--override=offsets.topic.num.partitions=1",
@@ -72,7 +72,7 @@ Deno.test("completion asks the line's cluster for names, which stay text", async
   }
 });
 
-Deno.test("bash's script hands over the line, and runs nothing of the answer", async () => {
+Deno.test("the bash script passes the line on, and executes nothing from the result", async () => {
   const { stdout: script } = await runCommand(["completion", "bash"]);
   const printed = await bash(`kq() { echo "$3"; echo '$(echo run) *'; }
 ${script}COMP_LINE="kq to x" COMP_POINT=5; _kq kq to; printf '%s|' "\${COMPREPLY[@]}"`);

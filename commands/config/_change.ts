@@ -36,16 +36,16 @@ type Flags = ConnectionFlags & {
   readonly "dry-run": boolean;
 };
 
-/** How long a change may take until the broker that is asked tells it. */
+/** How long to wait for the queried broker to report a change. */
 const SETTLE_MAX_MS = 2000;
 const POLL_MS = 25;
 
-/** Overriding entities that are named for each key; more are counted. */
+/** The maximum number of overriding entities listed per setting; the rest are counted. */
 const NAMED_MAX = 5;
 
 const UNKNOWN: KeyState = stateOf([], false);
 
-/** Changes the keys of one entity, all or none, and prints them. */
+/** Changes the settings of one entity atomically, and prints them. */
 export async function changeConfig(
   context: CommandContext,
   flags: Flags,
@@ -128,7 +128,7 @@ function noteOverrides(
   if (more > 0) context.note(`${key}: ${more} more override it`);
 }
 
-/** What will be in force, if the cluster takes the changes. */
+/** Predicts the effective values if the cluster accepts the changes. */
 function foresee(
   before: ConfigView,
   resource: ConfigResource,
@@ -163,7 +163,7 @@ function foresee(
   return { keys, overrides: before.overrides };
 }
 
-/** Waits until the brokers tell of the change; what they tell in the end is what is printed. */
+/** Waits until the brokers report the change; the last reported values are printed. */
 async function settle(
   { host: { clock } }: CommandContext,
   admin: Admin,
@@ -176,7 +176,7 @@ async function settle(
   const deadlineMs = clock.monotonicMs() + SETTLE_MAX_MS;
   for (;;) {
     const after = await configView(admin, resource, keys);
-    // Loggers change at once, and do not tell where a level is from.
+    // Loggers change at once, and do not report the source of a level.
     const isSettled = resource.type === ConfigResourceType.brokerLogger ||
       keys.every((key) =>
         isSame(key, resource, {
@@ -191,7 +191,7 @@ async function settle(
   }
 }
 
-/** Whether an entity's own part of a key is as foreseen; spelling is the broker's. */
+/** Whether an entity's own value of a setting is as predicted, ignoring the broker's formatting. */
 function isSame(
   key: string,
   resource: ConfigResource,
@@ -207,13 +207,13 @@ function isSame(
     state?.synonyms.some(({ source }) => source === own) ?? false;
   if (isOwn(foreseen) !== isOwn(reported)) return false;
   if (ownText(foreseen) !== ownText(reported)) return false;
-  // A broker may tell what is stored a moment before it acts on it.
+  // A broker may report a stored value shortly before it applies it.
   const [first] = reported?.synonyms ?? [];
   return first === undefined || first.name !== key ||
     plain(first.value) === plain(reported?.value);
 }
 
-/** Numbers and lists without what a broker may spell otherwise. */
+/** Normalizes numbers and lists, which a broker may format differently. */
 function plain(text: string | null | undefined): string {
   const listed = listItems(text).join(",");
   return /^[+-]?\d{1,15}(\.\d+)?$/.test(listed)

@@ -30,17 +30,17 @@ const SOURCE_NAMES = new Map<number, string>([
 /** Topics that one request asks about. */
 const TOPICS_PER_REQUEST = 500;
 
-/** Kafka's own name of where a value is from. */
+/** Kafka's name for a config source. */
 export function sourceName(source: number): string {
   return SOURCE_NAMES.get(source) ?? "UNKNOWN";
 }
 
-/** A key's value as it is in force. */
+/** The effective value of a setting. */
 export interface KeyState {
-  /** `null` if not set, or not to be seen. */
+  /** `null` if unset or hidden. */
   readonly value: string | null;
   readonly source: number;
-  /** All values there are, in the order in which they win. */
+  /** All values, in order of precedence. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly isSensitive: boolean;
 }
@@ -53,7 +53,7 @@ export interface Override {
   readonly value: string | null;
 }
 
-/** What is in force of some keys of one entity. */
+/** The effective values of some settings of one entity. */
 export interface ConfigView {
   /** By key; keys that the cluster does not know are missing. */
   readonly keys: ReadonlyMap<string, KeyState>;
@@ -62,8 +62,8 @@ export interface ConfigView {
 }
 
 /**
- * Reads what is in force of keys that are to be changed. For all brokers, it is
- * what a broker has that says nothing of its own.
+ * Reads the effective values of the settings to be changed. For all brokers, these are
+ * the values of a broker without overrides.
  *
  * @throws {KafkaError} If there is no such entity, or it cannot be changed.
  */
@@ -93,7 +93,7 @@ export async function configView(
   return { keys: states, overrides };
 }
 
-/** A key as it would be if only the sources from `source` on spoke. */
+/** The state of a setting if only the sources from `source` on applied. */
 function below(
   { synonyms, isSensitive }: KeyState,
   source: number,
@@ -101,7 +101,7 @@ function below(
   return stateOf(synonyms.filter((each) => each.source >= source), isSensitive);
 }
 
-/** A key whose values are those given, in the order in which they win. */
+/** The state of a setting with the given values, in order of precedence. */
 export function stateOf(
   synonyms: readonly ConfigSynonym[],
   isSensitive: boolean,
@@ -142,7 +142,7 @@ async function describeBrokers(
   );
 }
 
-/** Adds the topics that have a value of their own for what a broker's key says. */
+/** Adds the topics that override a broker setting. */
 async function addTopics(
   admin: Admin,
   keys: readonly string[],
@@ -163,7 +163,7 @@ async function addTopics(
         .map((name) => ({ type: ConfigResourceType.topic, name })),
       { keys: [...brokerKeys.keys()] },
     );
-    // A topic that has gone meanwhile overrides nothing.
+    // A topic that was deleted meanwhile overrides nothing.
     for (const { resource: { name }, entries } of described) {
       for (const entry of entries) {
         const key = brokerKeys.get(entry.name);

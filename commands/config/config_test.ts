@@ -1,5 +1,5 @@
-// What `kq config` says of scopes: what was in force, what is, and who keeps
-// another value.
+// How `kq config` reports scopes: the old and new effective values, and which entities
+// override them.
 
 import { deepEqual, equal } from "node:assert/strict";
 import {
@@ -97,7 +97,7 @@ Deno.test("config set names the narrower scopes that keep their own value", () =
     ]]);
   }));
 
-Deno.test("a dry run foresees what it does not do", () =>
+Deno.test("a dry run predicts the result and changes nothing", () =>
   withBroker(async (broker) => {
     await change(broker, "set broker default log.retention.ms=9000");
     const dry = await change(
@@ -134,7 +134,7 @@ Deno.test("a dry run foresees what it does not do", () =>
     ]);
   }));
 
-Deno.test("secrets are not printed, and refusals have their exit codes", () =>
+Deno.test("secrets are not printed, and rejected changes have their exit codes", () =>
   withBroker(async (broker) => {
     const cases: [args: string, exitCode: number, stderr: RegExp][] = [
       ["set broker 1 log.dirs=/x", 1, /Cannot update these configs dyn/],

@@ -108,7 +108,7 @@ function scopeOf(text: string): keyof typeof TABLES {
   );
 }
 
-/** What a release had other defaults for, as a file that sets them. */
+/** Prints the defaults that differed in an earlier release, as a file that sets them. */
 async function printFormer(
   { out }: CommandContext,
   release: string,

@@ -91,7 +91,7 @@ export default command({
   },
 });
 
-/** The values that stand behind each other are objects for programs, short texts for people. */
+/** Synonyms are objects in machine-readable formats, and short texts otherwise. */
 function rowOf(entry: ConfigEntry, format: OutputFormat) {
   const isForPeople = ["table", "wide", "csv"].includes(format);
   return {

@@ -47,22 +47,22 @@ export interface GroupReading {
   /** Where to begin in partitions without a committed offset. */
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;
-  /** Stops at the end as it is now. */
+  /** Stops at the current end offsets. */
   readonly untilEnd: boolean;
   readonly isolationLevel: IsolationLevel;
   readonly countMax: number;
   readonly idleMs: number;
   readonly limits: WaitLimits;
-  /** Reads these very partitions, without joining. */
+  /** Assigns the partitions manually, without joining the group. */
   readonly isByHand: boolean;
   readonly allowsPartial: boolean;
-  /** Takes in topics that come later too; `null` if topics are named. */
+  /** Also matches topics created later; `null` if topics are named. */
   readonly pattern: RegExp | null;
   readonly choose: (admin: Admin) => Promise<TopicPartition[]>;
 }
 
 const POLL_MS = 1000;
-/** How soon it is seen that all has been read, where there is an end. */
+/** How often a bounded read checks whether it is complete. */
 const END_POLL_MS = 20;
 const COMMIT_INTERVAL_MS = 5000;
 
@@ -72,7 +72,7 @@ export async function readAsGroup(
   request: GroupReading,
 ): Promise<number> {
   const { config } = request;
-  // What polls give and what has been printed are two things.
+  // Polled records have not necessarily been printed.
   config.set("enable.auto.commit", "false");
   config.set("auto.offset.reset", "earliest");
   if (!config.has("metadata.max.age.ms")) {
@@ -103,9 +103,9 @@ class GroupLoop {
   readonly #consumer: GroupConsumer;
   readonly #request: GroupReading;
   readonly #admin: Admin;
-  /** Where to stop, by partition; what is missing goes on. */
+  /** Where to stop, by partition; a partition without an entry has no end. */
   #ends = new Map<string, number>();
-  /** Partitions that were there at the start; later ones are read whole. */
+  /** Partitions that existed at the start; later ones are read from the beginning. */
   #atStart: ReadonlySet<string> = new Set();
   /** Partitions that had no leader at the start of a read with an end. */
   #skipped: ReadonlySet<string> = new Set();
@@ -268,7 +268,7 @@ class GroupLoop {
       return await this.#assigned(partitions);
     }
     const topics = new Set(all.map(({ topic }) => topic));
-    // What has an end is read up to there; what comes later has none.
+    // Partitions with an end offset are read up to it; later partitions have none.
     const isOpen = pattern !== null && this.#ends.size === 0;
     this.#consumer.subscribe(isOpen ? pattern : topics, {
       onAssigned: (added) => this.#assigned(added),
@@ -277,7 +277,7 @@ class GroupLoop {
     });
   }
 
-  /** Moves partitions in which the group has been nowhere yet. */
+  /** Seeks in partitions for which the group has no committed offset. */
   async #assigned(added: readonly TopicPartition[]): Promise<void> {
     this.#isAssigned = true;
     this.#consumer.pause(
@@ -369,8 +369,8 @@ class GroupLoop {
   }
 
   /**
-   * Prints, however long standard output takes. Heartbeats go on meanwhile, and end
-   * after `max.poll.interval.ms`, which is said.
+   * Prints, however long standard output blocks. Heartbeats continue meanwhile, and stop
+   * with a message after `max.poll.interval.ms`.
    */
   async #printWhileMember(chunks: readonly RecordChunk[]): Promise<boolean> {
     const { note, host: { clock } } = this.#context;
@@ -415,7 +415,7 @@ class GroupLoop {
     return hasPrinted;
   }
 
-  /** @returns How many of the records, from the first one on, are done with. */
+  /** @returns How many records, from the first one on, were processed. */
   async #printChunk(chunk: RecordChunk): Promise<number> {
     const { topic, partition, leaderEpoch, timestampType, records } = chunk;
     const end = this.#ends.get(partitionKey(chunk)) ?? Infinity;

@@ -23,19 +23,19 @@ interface LastRecordsRequest {
   readonly admin: Admin;
   readonly partitions: readonly TopicPartition[];
   readonly count: number;
-  /** The reader's own, so that it sees the same records. */
+  /** The reader's configuration, so that the search sees the same records. */
   readonly config: ReadonlyMap<string, string>;
   readonly isolationLevel: IsolationLevel;
   readonly limits: WaitLimits;
 }
 
-/** A partition from its first offset to its end, as a reader may see it. */
+/** The offset range of a partition that is visible to a reader. */
 interface Extent extends TopicPartition {
   readonly earliest: number;
   readonly latest: number;
 }
 
-/** What is being searched: `needed` records before `to`, of which none is before `from`. */
+/** A search for `needed` records before `to`, starting at `from`. */
 interface Search {
   readonly extent: Extent;
   from: number;
@@ -47,8 +47,8 @@ interface Search {
 }
 
 /**
- * @returns For each partition the offset from which on it has `count` records, or
- * its first one.
+ * @returns For each partition, the offset of its last `count` records, or its first
+ * offset.
  * @throws {ExitError} If the cluster takes too long.
  */
 export async function startsOfLast(
@@ -101,7 +101,7 @@ export async function startsOfLast(
 function begin(extent: Extent, count: number): Search {
   const { earliest, latest } = extent;
   const from = Math.max(earliest, latest - count);
-  // With no more offsets than records are wanted there is nothing to search.
+  // If the range has no more offsets than the wanted count, no search is needed.
   const isKnown = from === earliest || count === 0;
   return {
     extent,
@@ -122,7 +122,7 @@ function take(
   if (found.length > needed) found.splice(0, found.length - needed);
 }
 
-/** Ends a search, or takes it to the offsets before, twice as many. */
+/** Ends a search, or moves it to the preceding range of twice the size. */
 function goOn(search: Search): void {
   const { extent, from, to, found, needed } = search;
   if (found.length === needed) {

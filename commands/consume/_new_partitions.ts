@@ -4,18 +4,18 @@
 import type { Clock } from "../../core/platform/host/host.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 
-/** How often to look unless `metadata.max.age.ms` says otherwise. */
+/** The check interval, unless `metadata.max.age.ms` is set. */
 export const LOOK_INTERVAL_MS = 5000;
 
 export interface PartitionSource {
   /** All partitions of the topics that are read, as of now. */
   readonly list: () => Promise<readonly TopicPartition[]>;
   readonly intervalMs: number;
-  /** Whether what is missing is given up; else it is waited for. */
+  /** Whether missing partitions are dropped rather than waited for. */
   readonly forgets: boolean;
 }
 
-/** What has changed since the last look that was taken. */
+/** The changes since the last result that was taken. */
 export interface PartitionChange {
   readonly added: readonly TopicPartition[];
   readonly gone: readonly TopicPartition[];
@@ -41,8 +41,8 @@ export class NewPartitions {
   }
 
   /**
-   * What a look has found, once; `null` if that is nothing. Looks again when it is
-   * time.
+   * Returns the changes found by a check, once; `null` if there are none. Starts the next
+   * check when it is due.
    */
   take(): PartitionChange | null {
     const change = this.#change;
@@ -67,7 +67,7 @@ export class NewPartitions {
         : new Map([...this.#known, ...found]);
       if (added.length + gone.length > 0) this.#change = { added, gone };
     } catch {
-      // What the reader itself meets is told; this look comes again.
+      // The reader reports its own errors; this check is retried.
     } finally {
       this.#isLooking = false;
       this.#lookAtMs = this.#clock.monotonicMs() + this.#source.intervalMs;

@@ -31,16 +31,16 @@ interface ReadingLoop {
   readonly offline: readonly TopicPartition[];
   readonly allowsPartial: boolean;
   readonly printer: RecordPrinter;
-  /** Says which records are printed; without it, all are. */
+  /** Selects the records to print; without it, all are printed. */
   readonly search?: RecordSearch | null;
   /** Applied before the search. */
   readonly decoder?: RecordDecoder | null;
-  /** Stops after so many records. */
+  /** Stops after this many records. */
   readonly countMax: number;
   /** Gives up when no record comes for this long. */
   readonly idleMs: number;
   readonly limits: WaitLimits;
-  /** Where partitions may come and go; `null` if all are named. */
+  /** Tracks added and removed partitions; `null` if all are named. */
   readonly source: PartitionSource | null;
 }
 

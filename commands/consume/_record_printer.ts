@@ -16,7 +16,7 @@ import {
   toYaml,
 } from "../../core/tools/cli/formats/rows.ts";
 
-/** Prints records one by one; `end` makes the document whole. */
+/** Prints records one by one; `end` completes the document. */
 export interface RecordPrinter {
   /** Whether the output appears only with `end`, so that a failed read can leave none. */
   readonly isAtomic?: boolean;
@@ -33,7 +33,7 @@ const COLUMNS = [
   { field: "value", width: 0 },
 ];
 
-/** @throws {UsageError} If `format` is none. */
+/** @throws {UsageError} If `format` is invalid. */
 export function recordPrinter(
   out: Output,
   output: OutputFormat | "text",

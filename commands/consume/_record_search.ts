@@ -22,7 +22,7 @@ export class RecordSearch {
   #scannedBytes = 0;
   #foundCount = 0;
 
-  /** @throws {UsageError} If a condition is none. */
+  /** @throws {UsageError} If a condition is invalid. */
   constructor(flags: SearchFlags, nowMs: number) {
     this.#scannedMax = flags["max-scanned"] ?? Infinity;
     this.#conditions = [
@@ -32,12 +32,12 @@ export class RecordSearch {
     ];
   }
 
-  /** True once it has looked at as many records as it may. */
+  /** True once the scan limit is reached. */
   get isSpent(): boolean {
     return this.#scannedCount >= this.#scannedMax;
   }
 
-  /** Looks at one more record. */
+  /** Tests one more record. */
   finds(record: PrintedRecord): boolean {
     this.#scannedCount++;
     this.#scannedBytes += (record.key?.length ?? 0) +
@@ -48,7 +48,7 @@ export class RecordSearch {
     return isFound;
   }
 
-  /** @param foundMax After how many it was to stop. */
+  /** @param foundMax The limit on the number of matches. */
   summary(foundMax: number): string {
     const count = this.#scannedCount;
     const limit = this.#foundCount >= foundMax

@@ -229,7 +229,7 @@ export default withBackupSource(command({
     if (!config.has("auto.offset.reset")) {
       config.set("auto.offset.reset", "none");
     }
-    // Who reads does not make topics.
+    // Consuming must not auto-create topics.
     if (!config.has("allow.auto.create.topics")) {
       config.set("allow.auto.create.topics", "false");
     }
@@ -310,7 +310,8 @@ export default withBackupSource(command({
         ? all
         : await onlinePartitions(context, admin, all);
       const { from } = expressions;
-      // The last records, and no more of them than there may be: these are all there.
+      // The last N records, with a limit no higher than their total: they all exist
+      // already.
       const areLast = from.kind === "beforeEnd" &&
         countMax <= from.count * partitions.length;
       const mayEndEarly = flags["until-end"] && expressions.to === null &&
@@ -394,7 +395,7 @@ function startText(flags: {
   return flags["from-offset"];
 }
 
-/** One pattern for several; `chosen` says where one is none. */
+/** Combines several patterns into one; `chosen` reports an invalid one. */
 function anyOf(patterns: readonly string[]): RegExp {
   const all = patterns.map((text) => topicPattern(text).source);
   // Without the anchors, which subscriptions have anyway.
@@ -404,7 +405,7 @@ function anyOf(patterns: readonly string[]): RegExp {
   );
 }
 
-/** All partitions of the topics that are there at the moment. */
+/** All partitions of the topics that currently exist. */
 async function partitionsNow(
   admin: Admin,
   args: readonly string[],
@@ -430,7 +431,7 @@ async function chosen(
   args: readonly string[],
   flags: FlagValues<typeof FLAGS>,
 ) {
-  // A read without an end takes in topics that are created later.
+  // A read without an end includes topics that are created later.
   const unmatched = flags["until-end"] || flags["to-offset"] !== undefined
     ? "error"
     : "warning";

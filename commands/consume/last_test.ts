@@ -1,9 +1,9 @@
-// `kq consume -s -N`: the last records, whatever else takes offsets.
+// `kq consume -s -N`: the last records, even if markers or gaps use up offsets.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";
 
-Deno.test("consume -s -N counts records, not offsets, and ends where -n asks for no more", async () => {
+Deno.test("consume -s -N counts records, not offsets, and stops when -n is reached", async () => {
   const directory = await Deno.makeTempDir({ prefix: "kq-last-" });
   const broker = await startTestBroker(`${directory}/data`);
   try {

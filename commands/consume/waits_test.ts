@@ -1,5 +1,5 @@
-// What `kq consume` says and does where nothing comes, on a simulated cluster, where
-// minutes pass at once.
+// How `kq consume` behaves when no records arrive, on a simulated cluster with virtual
+// time.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -59,7 +59,7 @@ function fill(partition: FakePartition, ...values: string[]): void {
   }
 }
 
-Deno.test("consume says once what it waits for, goes on, and ends with --timeout", () =>
+Deno.test("consume reports once what it is waiting for, continues, and ends with --timeout", () =>
   scene(async ({ sim, fake, partition, consume }) => {
     const { clock } = sim.host;
     fill(partition, "a");
@@ -87,7 +87,7 @@ Deno.test("consume says once what it waits for, goes on, and ends with --timeout
     );
   }));
 
-Deno.test("consume with an end gives up after ten seconds, one without goes on", () =>
+Deno.test("consume with an end gives up after ten seconds; without one it keeps waiting", () =>
   scene(async ({ sim, fake, partition, consume }) => {
     fill(partition, "a");
     const bounded = consume("t -n 5");
@@ -108,7 +108,7 @@ Deno.test("consume with an end gives up after ten seconds, one without goes on",
     equal(await open.ended, 130);
   }));
 
-Deno.test("consume says what an open transaction holds back", () =>
+Deno.test("consume reports records held back by an open transaction", () =>
   scene(async ({ sim, partition, consume }) => {
     fill(partition, "a", "b");
     partition.lastStableOffset = 1;
@@ -146,7 +146,7 @@ Deno.test("consume reads new partitions, and new topics of a pattern, from their
     }
   }));
 
-Deno.test("consume ends where the reader of its output has gone, though nothing comes", () =>
+Deno.test("consume ends when its output pipe closes, even if no records arrive", () =>
   scene(async ({ partition, consume }) => {
     fill(partition, "a", "b");
     for (const flags of ["t", "t -g g"]) {
@@ -157,7 +157,7 @@ Deno.test("consume ends where the reader of its output has gone, though nothing 
     }
   }));
 
-Deno.test("a member whose output waits stays one, then leaves, and says so", () =>
+Deno.test("a member with blocked output stays in the group, then leaves and reports it", () =>
   scene(async ({ sim, partition, consume }) => {
     fill(partition, "a", "b");
     const { process, ended } = consume(

@@ -41,7 +41,7 @@ export function coordinatorLogins(
   };
 }
 
-/** An ensemble changes over by these, one after the other on all its servers. */
+/** To enable authentication, an ensemble sets these one at a time on all its servers. */
 const STEPS = [
   "quorum.auth.enableSasl",
   "quorum.auth.learnerRequireSasl",

@@ -31,7 +31,7 @@ import {
 } from "./_ensemble_servers.ts";
 import { withZooKeeper } from "../shared/zk.ts";
 
-/** The flags of the commands that change who is in an ensemble. */
+/** The flags of the commands that change an ensemble's membership. */
 export const changeFlags = {
   ...dryRunFlags,
   static: {
@@ -58,7 +58,7 @@ interface ChangeFlags extends ServersFlags {
   readonly auth: string | undefined;
 }
 
-/** What the servers say now. */
+/** The ensemble's current state, as its servers report it. */
 export async function ensembleOf(
   context: CommandContext,
   connect: string | undefined,
@@ -95,7 +95,7 @@ export async function printSteps(
   });
 }
 
-/** A change of whatever members there are now. */
+/** A change that applies to any current membership. */
 export const ANY_CHANGE = {
   joining: null,
   leaving: null,
@@ -107,7 +107,7 @@ const IN_STEP_MS = 30_000;
 const ASK_MS = 5000;
 const LOOK_EVERY_MS = 200;
 
-/** Does one change after another; the next once the ensemble serves with it. */
+/** Applies the changes one at a time, each after the ensemble serves with the previous one. */
 export async function reconfigure(
   context: CommandContext,
   status: EnsembleStatus,
@@ -118,7 +118,8 @@ export async function reconfigure(
     { address },
   ) => serverText(address)).join(",");
   for (const change of changes) {
-    // Each with a session of its own: the server of the one before may have gone.
+    // Each change uses its own session, because the previous session's server may be
+    // gone.
     await withZooKeeper(
       context,
       { ...flags, zookeeper: connect },
@@ -134,10 +135,7 @@ export async function reconfigure(
   }
 }
 
-/**
- * A voter that does not run is one that is missing: the others may have no quorum
- * with it among them.
- */
+/** A voter that is not running still counts, so the others may lose their quorum with it as a member. */
 export async function requireRunning(
   { host }: CommandContext,
   { id, client, quorum }: Member,

@@ -62,7 +62,7 @@ export interface ServersFlags extends ZkTlsFlags {
   readonly timeout: number | undefined;
 }
 
-/** Asks all of them at once, and then those that they name besides. */
+/** Queries all servers concurrently, and then any other servers that they list. */
 export async function askServers(
   context: CommandContext,
   argument: string | undefined,
@@ -119,7 +119,7 @@ function addressesOf(
   return addressesOfFile(context, config);
 }
 
-/** Servers have their clients' port in their lines, or all the same one. */
+/** The client port is in each server line, or is the same for all servers. */
 function addressesOfFile(
   { host }: CommandContext,
   path: string,

@@ -24,7 +24,7 @@ const READY_MS = 30_000;
 const LOOK_EVERY_MS = 50;
 const STOP_MS = 5_000;
 
-/** Runs it until it is asked to stop. @returns The exit code. */
+/** Runs the ensemble until a stop is requested. @returns The exit code. */
 export async function runLocalEnsemble(
   context: CommandContext,
   ensemble: LocalEnsemble,
@@ -91,7 +91,7 @@ async function stopAll(
   giveUp();
 }
 
-/** @returns Whether there is a leader, or a server that is alone, in time. */
+/** @returns Whether a leader or a standalone server appeared in time. */
 async function waitForLeader(
   host: Host,
   ports: readonly number[],

@@ -13,7 +13,7 @@ const LOOK_MS = 5000;
 
 /**
  * @param levels The text of `log.level`.
- * @param readAgain Gives that of now; `null` if there is no file.
+ * @param readAgain Returns the current text; `null` if there is no file.
  * @throws {ConfigError}
  */
 export function coordinatorLog(

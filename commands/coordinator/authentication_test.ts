@@ -1,4 +1,5 @@
-// Logins at a coordinator, by the files that ZooKeeper and its clients are given.
+// Authentication on a coordinator, configured by the same files as ZooKeeper and its
+// clients.
 
 import { equal, match } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -14,7 +15,7 @@ const DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule required";
 const PLAIN =
   "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
-/** A file of logins as the environment names it. */
+/** A JAAS file, as the environment refers to it. */
 async function loginsOf(folder: string, name: string, text: string) {
   const path = `${folder}/${name}.conf`;
   await Deno.writeTextFile(path, text);
@@ -44,7 +45,7 @@ async function startCoordinator(
   };
 }
 
-Deno.test("brokers that log in at the coordinator keep others out of what they keep there", async () => {
+Deno.test("brokers that authenticate to the coordinator protect their znodes from other clients", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
   const server = await loginsOf(
     folder,
@@ -82,7 +83,7 @@ Deno.test("brokers that log in at the coordinator keep others out of what they k
   match(acl.stdout, /sasl +kafka +cdrwa/);
   match(acl.stdout, /world +anyone +r\b/);
   equal((await zk({}, "get", "/brokers/topics/t")).exitCode, 0);
-  // Nobody else writes, and nobody else reads what passwords are proved by.
+  // Other users cannot write, and cannot read the password credentials.
   const eve = await client("eve", "x");
   for (const env of [{}, eve]) {
     const set = await zk(env, "set", "/brokers/topics/t", "x");
@@ -104,7 +105,7 @@ Deno.test("brokers that log in at the coordinator keep others out of what they k
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("lists of access need a login that they can name", async () => {
+Deno.test("znode ACLs need an authenticated identity", async () => {
   const result = await runCommand([
     ...["broker", "start", "--override", "zookeeper.connect=127.0.0.1:1"],
     ...["--override", "zookeeper.set.acl=true"],
@@ -117,7 +118,7 @@ Deno.test("lists of access need a login that they can name", async () => {
   );
 });
 
-Deno.test("a coordinator that requires a login serves nobody without one", async () => {
+Deno.test("a coordinator that requires authentication rejects unauthenticated clients", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
   const env = await loginsOf(
     folder,
@@ -137,7 +138,7 @@ Deno.test("a coordinator that requires a login serves nobody without one", async
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("logins between servers need their sections, and each step the one before", async () => {
+Deno.test("quorum authentication needs its JAAS sections, and each step needs the previous one", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-zk-login-" });
   for (
     const [key, reason] of [

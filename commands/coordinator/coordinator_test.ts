@@ -1,4 +1,4 @@
-// What a coordinator says that starts, that cannot, and what its commands tell.
+// The output of a coordinator that starts or fails to start, and of its commands.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -58,7 +58,7 @@ async function rejected(argv: string[], stderr: RegExp): Promise<void> {
   equal(result.stdout, "");
 }
 
-Deno.test("a coordinator says in one line when it is ready, and stops within a second", () =>
+Deno.test("a coordinator prints one line when it is ready, and stops within a second", () =>
   withFolder(async (folder) => {
     const server = await start(["--data", `${folder}/zk`, ...FREE]);
     match(
@@ -71,7 +71,7 @@ Deno.test("a coordinator says in one line when it is ready, and stops within a s
     match(server.process.stderr, /coordinator stopped\n$/);
   }));
 
-Deno.test("a coordinator takes every key as a flag and as an argument, and remarks on others", () =>
+Deno.test("a coordinator accepts every setting as a flag and as an argument, and warns about others", () =>
   withFolder(async (folder) => {
     const path = `${folder}/zoo.cfg`;
     await Deno.writeTextFile(
@@ -98,7 +98,7 @@ Deno.test("a coordinator takes every key as a flag and as an argument, and remar
     equal(await server.stop(), 0);
   }));
 
-Deno.test("a coordinator that cannot start says why in one line, with exit code 2", () =>
+Deno.test("a coordinator that cannot start reports why in one line, with exit code 2", () =>
   withFolder(async (folder) => {
     const data = `${folder}/zk`;
     const three = [1, 2, 3].flatMap((id) => [
@@ -143,7 +143,7 @@ Deno.test("a coordinator that cannot start says why in one line, with exit code 
     await server.stop();
   }));
 
-Deno.test("kq coordinator status ends with 1 where nobody serves", async () => {
+Deno.test("kq coordinator status exits with 1 if no server is serving", async () => {
   const result = await runCommand([
     ...["coordinator", "status", "127.0.0.1:1", "-o", "json"],
   ]);
@@ -183,7 +183,7 @@ Deno.test("a backup that is taken from a running server is verified, restored an
     await other.stop();
   }));
 
-Deno.test("kq coordinator verify names what is damaged, with exit code 1", () =>
+Deno.test("kq coordinator verify reports corruption, with exit code 1", () =>
   withFolder(async (folder) => {
     const data = `${folder}/zk`;
     await (await start(["--data", data, ...FREE])).stop();

@@ -1,5 +1,5 @@
-// Whole ensembles by the command line, in processes of their own: started and stopped
-// together, one of them killed, others brought in and taken out.
+// Whole ensembles run from the command line as separate processes: starting and stopping
+// them, killing a server, and adding and removing servers.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
@@ -22,7 +22,7 @@ async function statusOf(connect: string) {
   return JSON.parse(result.stdout);
 }
 
-/** Waits until so many voters serve. */
+/** Waits until `count` voters are serving. */
 async function untilServing(connect: string, count: number) {
   const deadlineMs = performance.now() + 60_000;
   for (;;) {
@@ -35,7 +35,7 @@ async function untilServing(connect: string, count: number) {
 
 const CONNECT = /^(127\.0\.0\.1:\d+(?:,127\.0\.0\.1:\d+)+)$/m;
 
-Deno.test("an ensemble starts with one command, outlives a server, and stops with one signal", () =>
+Deno.test("an ensemble starts with one command, survives the loss of a server, and stops with one signal", () =>
   withFolder(async (folder) => {
     const argv = ["coordinator", "start", "--ensemble", "3", "--data", folder];
     const first = new RunningKq(argv);
@@ -76,7 +76,7 @@ Deno.test("an ensemble starts with one command, outlives a server, and stops wit
     match(other.stderr, /holds an ensemble of 3 servers, not 5/);
   }));
 
-Deno.test("an ensemble of one is a server that is alone, and starts again", () =>
+Deno.test("an ensemble of one is a standalone server, and can restart", () =>
   withFolder(async (folder) => {
     const argv = ["coordinator", "start", "--ensemble", "1", "--data", folder];
     const first = new RunningKq(argv);
@@ -88,7 +88,7 @@ Deno.test("an ensemble of one is a server that is alone, and starts again", () =
     equal(await again.stop(), 0);
   }));
 
-Deno.test("servers come into a running ensemble and leave it, one at a time", () =>
+Deno.test("servers join and leave a running ensemble, one at a time", () =>
   withFolder(async (folder) => {
     const keys = ["reconfigEnabled=true", "skipACL=yes"];
     const three = new RunningKq([

@@ -60,7 +60,7 @@ const keyRows = {
   ...coordinatorRowsMonitor,
 };
 
-/** The flag of each key is the key itself; those without effect are arguments only. */
+/** Each setting has a flag of the same name; settings without effect are accepted only as arguments. */
 const keyFlags: FlagRows = Object.fromEntries(
   Object.entries<ConfigRow>(keyRows).filter(([, row]) => row.effect !== "none")
     .map(([key, row]) => [
@@ -143,7 +143,7 @@ export default command({
     "kq coordinator start --ensemble 3 --data /tmp/zk",
   ],
   finishesItself: true,
-  // Brokers that end with it hand over first what they lead.
+  // Lets brokers that stop at the same time transfer leadership first.
   outlivesParentMs: 2000,
   run: async (context, { flags, args }) => {
     const given = flags as GivenFlags;
@@ -263,7 +263,7 @@ function settingsOf(flags: GivenFlags, args: readonly string[]): Settings {
   return { file, overrides };
 }
 
-/** Without a file or servers it is somebody who tries it: nobody else should reach it. */
+/** Without a file or a server list this is a trial run, which other hosts should not reach. */
 function load(
   context: CommandContext,
   { file, overrides }: Settings,
@@ -277,11 +277,11 @@ function load(
       key.startsWith("server.") || key === "dynamicConfigFile"
     );
   const fallbacks = new Map<string, string>();
-  // ZooKeeper's own, where a zoo.cfg does not say; its examples say 2000.
+  // ZooKeeper's default if a zoo.cfg does not set it; its examples use 2000.
   if (file !== undefined) fallbacks.set("tickTime", "3000");
   else {
     fallbacks.set("dataDir", DEFAULT_DATA);
-    // A server line may have the clients' port.
+    // A server line may include the client port.
     const isInLine = overrides.some(({ key, text }) =>
       key === "dynamicConfigFile" ||
       (key.startsWith("server.") && text.includes(";"))
@@ -401,7 +401,7 @@ async function stop(
   try {
     await server.shutdown();
   } catch (error) {
-    // Its first failure is the one to tell.
+    // Report the first failure.
     if (failure === null) throw error;
   }
   if (failure !== null) {

@@ -38,7 +38,7 @@ export default command({
     if (output === "json") {
       await context.out.line(JSON.stringify(documentOf(status), null, 2));
     } else if (output === "name") {
-      // Those that do not answer are servers, too.
+      // Also lists the servers that do not respond.
       for (const { address } of servers) {
         await context.out.line(serverText(address));
       }
@@ -83,7 +83,7 @@ function rowOf(server: ServerStatus, { leader }: EnsembleStatus): Row {
     mode: server.mode,
     zxid: zxid === null ? null : `0x${zxid.toString(16)}`,
     epoch: zxid === null ? null : Number(zxid >> 32n),
-    // Two servers of one epoch are so many transactions apart.
+    // Within one epoch, the zxid difference is the number of transactions.
     behind: zxid === null || newest === null || zxid >> 32n !== newest >> 32n
       ? null
       : Math.max(0, Number(newest - zxid)),

@@ -95,7 +95,7 @@ function rowOf(files: string, file: CheckedFile) {
   };
 }
 
-/** A torn end is what a crash leaves, and no fault. */
+/** A torn tail is normal after a crash, and is not a fault. */
 function faultsOf(files: string, { files: checked }: CheckedFiles): string[] {
   return checked.filter(({ state, fault }) =>
     state === "damaged" || (state === "good" && fault !== "")

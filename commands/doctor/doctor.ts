@@ -159,7 +159,7 @@ function rejectionOf({ message }: ConfigError): Outcome[] {
   }]);
 }
 
-/** Where no broker is where it says, the rest would wait, or tell of another cluster. */
+/** If no broker is at its advertised address, the other checks would hang or describe another cluster. */
 async function both(
   { host }: CommandContext,
   checks: readonly Check[],

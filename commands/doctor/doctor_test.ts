@@ -1,12 +1,12 @@
-// What kq doctor prints, and how it ends.
+// The output and exit codes of kq doctor.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { DoctorScene } from "../../core/testing/fixtures/doctor_scene.ts";
 
-/** These go by the machine that runs the tests. */
+/** These checks depend on the machine that runs the tests. */
 const DOCTOR = ["doctor", "--skip=fsync", "--skip=disk", "--skip=open-files"];
 
-Deno.test("doctor tells well, unwell, wrong usage and no cluster apart", async () => {
+Deno.test("doctor distinguishes healthy, unhealthy, wrong usage and no cluster", async () => {
   await using scene = new DoctorScene();
   const code = async (...words: string[]) =>
     (await scene.run([...DOCTOR, ...words])).exitCode;
@@ -31,7 +31,7 @@ Deno.test("doctor tells well, unwell, wrong usage and no cluster apart", async (
   await scene.kq("cluster restart-order --yes");
 });
 
-Deno.test("doctor does not call well what it may not look at", async () => {
+Deno.test("doctor does not report as healthy what it is not authorized to check", async () => {
   await using scene = new DoctorScene();
   await scene.broker([
     "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
@@ -41,7 +41,7 @@ Deno.test("doctor does not call well what it may not look at", async () => {
   match(stdout, /^could not check .*open-listeners, .*\bdata\b/m);
 });
 
-Deno.test("doctor keeps a group's name text, on a terminal and in its command", async () => {
+Deno.test("doctor escapes a group's name, on a terminal and in its suggested command", async () => {
   await using scene = new DoctorScene();
   await scene.broker();
   await scene.kq("produce t", "a\n");

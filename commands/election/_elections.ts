@@ -87,9 +87,9 @@ export async function chosenPartitions(
 }
 
 /**
- * Prints who leads after an election.
+ * Prints the leaders after an election.
  *
- * @returns The exit code; what needed no election is no failure.
+ * @returns The exit code; a partition that needed no election is not a failure.
  */
 export async function printElected(
   context: CommandContext,

@@ -80,7 +80,7 @@ export default command({
     }),
 });
 
-/** Says of each partition who would lead, and from which offset on records may be lost. */
+/** Prints each partition's prospective leader, and the offset from which records may be lost. */
 async function noteLosses(
   context: CommandContext,
   admin: Admin,
@@ -96,7 +96,7 @@ async function noteLosses(
   for (const [id, partitions] of heirs) {
     const ends = id < 0
       ? []
-      // It is asked for what helps to decide, and the election does without.
+      // The offsets only inform the decision; the election works without them.
       : await admin.replicaEndOffsets(id, partitions).catch(() => []);
     const offsets = new Map(
       ends.map((each) => [partitionKey(each), each.offset]),

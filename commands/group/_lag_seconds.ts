@@ -19,9 +19,9 @@ import {
 } from "../../core/tools/admin/groups.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 
-/** The longest that the records of all partitions are waited for. */
+/** The maximum wait for the records of all partitions. */
 const FETCH_MS = 3000;
-/** One record is wanted of each partition; brokers give a whole batch at least. */
+/** Only one record per partition is needed; brokers return at least a whole batch. */
 const FETCH_BYTES = "1024";
 
 /**
@@ -71,7 +71,7 @@ export async function unreadAges(
       if (!seen.has(key) && !missing.has(key)) ages.set(key, 0);
     }
   } catch (error) {
-    // Who may only describe a topic still gets the lag in records.
+    // A user with only Describe permission on a topic still gets the lag in records.
     const isRejected = error instanceof KafkaError &&
       error.errorName === "TOPIC_AUTHORIZATION_FAILED";
     if (!isRejected) throw error;
@@ -85,11 +85,11 @@ export async function unreadAges(
 export interface GroupRate {
   readonly consumedPerSecond: number;
   readonly producedPerSecond: number;
-  /** Until the lag is gone; `null` if it does not shrink. */
+  /** The time until the lag reaches zero; `null` if it does not shrink. */
   readonly drainSeconds: number | null;
 }
 
-/** Looks at the groups a second time, after a while, and compares. */
+/** Samples the groups again after a delay, and compares. */
 export async function groupRates(
   host: Host,
   admin: Admin,

@@ -36,7 +36,7 @@ import {
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
-/** How long the rates are measured, where there is something to measure. */
+/** How long the rates are sampled, if there is something to measure. */
 const SAMPLE_MS = 1000;
 
 export default command({
@@ -306,7 +306,7 @@ async function print(
   });
 }
 
-/** The time to drain as people read it. */
+/** The time to drain in human-readable form. */
 function drainText(group: Row): string {
   if (group.isDraining === null) return group.lag === 0 ? "0s" : "-";
   if (!group.isDraining) {

@@ -94,7 +94,7 @@ async function withMember(
   }
 }
 
-Deno.test("a group goes on where it was left, and where it was sought", () =>
+Deno.test("a group resumes at its committed offset, and at the offset of a seek", () =>
   withGroups(async ({ kq, broker }) => {
     await kq("produce t -p 0", "a\nb\nc\nd\n");
     equal(
@@ -104,7 +104,7 @@ Deno.test("a group goes on where it was left, and where it was sought", () =>
     await kq("offset seek g t:0 2 --execute");
     equal(await kq("consume t --group g -n 1"), "c\n");
     equal(await kq("offset export g"), "t,0,3\n");
-    // From where the group stands, whatever else was said of the beginning.
+    // The committed offset takes precedence over the requested start.
     equal(await kq("consume t -g g -s earliest --until-end"), "d\n");
     equal(await kq("consume t -g g --until-end"), "");
     equal(await kq("consume t:0 -g by-hand -s 1 -n 1"), "b\n");
@@ -118,7 +118,7 @@ Deno.test("a group goes on where it was left, and where it was sought", () =>
     deepEqual([idle.exitCode, idle.stdout], [5, ""]);
   }));
 
-Deno.test("consume --group commits no more than it has printed when its output breaks off", () =>
+Deno.test("consume --group commits no more than it has printed when its output breaks", () =>
   withGroups(async ({ kq, broker }) => {
     const lines = Array.from({ length: 2000 }, (_, i) => `${i}`.padStart(99));
     await kq("produce t -p 0", lines.join("\n"));
@@ -135,7 +135,7 @@ Deno.test("consume --group commits no more than it has printed when its output b
     equal(rest.trim().split("\n").length, 2000 - Number(offset));
   }));
 
-Deno.test("offset reset knows every scenario, and takes what is out of range to the ends", () =>
+Deno.test("offset reset supports every scenario, and clamps out-of-range offsets", () =>
   withGroups(async (scene) => {
     const { kq, rows, broker, directory } = scene;
     await kq("topic create t -p 2");
@@ -208,7 +208,7 @@ Deno.test("offset reset knows every scenario, and takes what is out of range to 
     }
   }));
 
-Deno.test("an active group is refused by name of its members, and moved with --live", () =>
+Deno.test("an active group is rejected with its members' names, and moved with --live", () =>
   withGroups(async (scene) => {
     const { kq, rows, broker } = scene;
     await kq("produce t -p 0", "a\nb\nc\n");
@@ -227,7 +227,7 @@ Deno.test("an active group is refused by name of its members, and moved with --l
       equal(rejected.exitCode, 3, rejected.stderr);
       match(rejected.stderr, /active \(Stable\), held by holder\/\S+ \(t:0\)/);
       equal((await broker.kq(["group", "delete", "g", "--yes"])).exitCode, 3);
-      // What cannot be done at all fences nobody.
+      // An impossible request fences no member.
       const [{ memberId }] = group.members;
       await kq("topic create unread");
       const undone =
@@ -255,7 +255,7 @@ Deno.test("an active group is refused by name of its members, and moved with --l
     deepEqual(await rows("group list"), []);
   }));
 
-Deno.test("group describe tells the lag in records and in seconds", () =>
+Deno.test("group describe reports the lag in records and in seconds", () =>
   withGroups(async ({ kq, rows }) => {
     const tenSecondsAgo = Date.now() - 10_000;
     await kq(
@@ -276,7 +276,7 @@ Deno.test("group describe tells the lag in records and in seconds", () =>
     equal((await rows("group describe g"))[0].lag, 0);
   }));
 
-Deno.test("wait topic sees topics come and go", () =>
+Deno.test("wait topic detects topic creation and deletion", () =>
   withGroups(async ({ kq, broker }) => {
     const coming = kq(
       "wait topic late --partitions 2 --for 10s --interval 20ms",
@@ -295,7 +295,7 @@ Deno.test("wait topic sees topics come and go", () =>
     ]);
   }));
 
-Deno.test("offset delete forgets what no member reads, after a yes", () =>
+Deno.test("offset delete removes offsets that no member uses, after confirmation", () =>
   withGroups(async (scene) => {
     const { kq, rows, broker } = scene;
     await kq("topic create u");
@@ -336,7 +336,7 @@ Deno.test("offset delete forgets what no member reads, after a yes", () =>
     });
   }));
 
-Deno.test("config defaults --since gives one file, or one for each scope", () =>
+Deno.test("config defaults --since prints one file, or one for each scope", () =>
   withGroups(async ({ kq, rows }) => {
     const whole = await kq("config defaults --since 0.10");
     for (
@@ -365,7 +365,7 @@ Deno.test("consume --group reads as a member by either protocol", () =>
     equal((await rows("group describe g"))[0].lag, 0);
   }));
 
-Deno.test("consume --group with a pattern takes in topics that come later", () =>
+Deno.test("consume --group with a pattern includes topics that are created later", () =>
   withGroups(async ({ kq }) => {
     await kq("produce t -p 0", "a\n");
     const protocols = ["consumer", "classic"];

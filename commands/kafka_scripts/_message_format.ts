@@ -6,7 +6,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordChunk } from "../../core/client/consumer/fetched_data.ts";
 import type { Record as KafkaRecord } from "../../core/platform/record/record.ts";
 
-/** Gives the bytes to print for a record. */
+/** Returns the bytes to print for a record. */
 export type MessageFormat = (
   record: KafkaRecord & { readonly deliveryCount?: number },
   chunk: Omit<RecordChunk, "records">,

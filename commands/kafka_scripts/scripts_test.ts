@@ -35,7 +35,7 @@ async function script(world: BrokerWorld, line: string, stdin = "") {
   return { code, out: process.stdout, err: process.stderr };
 }
 
-Deno.test("the scripts take the flags of older releases of Kafka, and any form of their name", () =>
+Deno.test("the scripts accept the flags of older Kafka releases, and any form of their name", () =>
   withBrokers(1, async (world) => {
     equal(
       (await script(world, "/opt/kafka/bin/kafka-topics -create -topic t")).out,

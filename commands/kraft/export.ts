@@ -173,7 +173,7 @@ function exitError(error: unknown): unknown {
     return new ExitError(ExitCode.REFUSED, error.message);
   }
   if (!(error instanceof HostError)) return error;
-  // The error of a lock already says what to do.
+  // A lock error already includes the remedy.
   if (error.kind === "locked") {
     return new ExitError(ExitCode.REFUSED, error.message);
   }

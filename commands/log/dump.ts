@@ -132,7 +132,7 @@ function jsonRow(row: DumpRow): Row {
   return fields as Row;
 }
 
-/** `offset: 0 position: 0`, a row a line; records are set back. */
+/** One line per row, such as `offset: 0 position: 0`; records are indented. */
 function textLine(row: DumpRow): string {
   const { kind, ...fields } = jsonRow(row);
   const pairs = Object.entries(fields).map(([field, value]) =>

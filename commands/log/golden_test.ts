@@ -53,7 +53,7 @@ const base64 = (bytes: JsonBytes) =>
     ? encodeBase64(encodeUtf8(bytes))
     : bytes.base64;
 
-Deno.test("log dump gives the records that a consumer of Kafka read", async () => {
+Deno.test("log dump prints the records that a Kafka consumer read", async () => {
   const { host, root } = kafkaData();
   // Others are named after what a reader of committed records saw.
   const names = Object.keys(golden).filter((name) => /-\d+$/.test(name));

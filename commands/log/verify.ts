@@ -141,7 +141,7 @@ export default command({
 });
 
 interface FindingRow extends Finding {
-  /** Only where it was tried. */
+  /** Set only if a repair was attempted. */
   readonly isRepaired?: boolean;
 }
 
@@ -165,7 +165,7 @@ async function withoutTransient(
   return left;
 }
 
-/** What was found before a repair and whether it is gone, and what came up on the way. */
+/** The findings before a repair and whether each was fixed, plus any new findings. */
 function outcomes(
   before: readonly Finding[],
   after: readonly Finding[],
@@ -183,7 +183,7 @@ function outcomes(
   return rows;
 }
 
-/** How long reading takes, by how long it just took. */
+/** Estimates read times from the rate measured so far. */
 class ReadRate {
   readonly #host: Host;
   readonly #startMs: number;
@@ -193,7 +193,7 @@ class ReadRate {
     this.#startMs = host.clock.monotonicMs();
   }
 
-  /** @param readBytes What was read since this was made. */
+  /** @param readBytes The bytes read since this object was created. */
   estimateMs(bytes: number, readBytes: number): number {
     const elapsedMs = this.#host.clock.monotonicMs() - this.#startMs;
     return readBytes === 0 ? 0 : Math.ceil(elapsedMs * bytes / readBytes);
@@ -218,9 +218,9 @@ function summary(
   };
 }
 
-/** @throws {ExitError} REFUSED where a broker has it. */
+/** @throws {ExitError} REFUSED if a broker holds the lock. */
 function lockDirectory(disk: Disk, directory: string): () => void {
-  // A folder that lies somewhere else is no broker's.
+  // A folder outside a data directory belongs to no broker.
   const isBrokers = [META_PROPERTIES, LOCK_FILE].some((name) =>
     disk.stat(`${directory}/${name}`) !== null
   );

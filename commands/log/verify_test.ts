@@ -24,7 +24,7 @@ function writeFile(disk: Disk, path: string, bytes: Uint8Array): void {
   file.close();
 }
 
-Deno.test("log verify --repair makes again what Apache Kafka wrote beside its logs", async () => {
+Deno.test("log verify --repair rebuilds the files that Apache Kafka wrote beside its logs", async () => {
   const sim = simHost(1);
   const { disk } = sim.host;
   const files = readTar(gunzipSync(Deno.readFileSync(TAR)));
@@ -70,13 +70,13 @@ Deno.test("log verify --repair makes again what Apache Kafka wrote beside its lo
   deepEqual([again.exitCode, again.stdout], [0, "[]\n"], again.stderr);
   match(again.stderr, /no faults; the next start has nothing to rebuild/);
   indexes.forEach((path, i) => {
-    // Of that topic, entries are as far apart as its configuration says.
+    // That topic's configuration sets the distance between its entries.
     if (path.includes("/rolled-")) return;
     deepEqual(sim.disk.readFile(path), contents[i], path);
   });
 });
 
-Deno.test("log verify --repair leaves the directory of a running broker alone", async () => {
+Deno.test("log verify --repair does not touch the directory of a running broker", async () => {
   const directory = await Deno.makeTempDir();
   try {
     const broker = await startTestBroker(directory);
@@ -105,7 +105,7 @@ Deno.test("log verify --repair leaves the directory of a running broker alone", 
   }
 });
 
-Deno.test("log verify cuts nothing unless it is told to repair as well", async () => {
+Deno.test("log verify truncates nothing unless repair is also requested", async () => {
   const { exitCode, stderr } = await runCommand([
     "log",
     "verify",

@@ -197,7 +197,7 @@ export function onlyFlow(flows: readonly Flow[]): readonly Flow[] {
 
 export type Surveyed = FlowStatus & { readonly link: Link };
 
-/** Runs `use` with how flows stand, and ends their connections. */
+/** Runs `use` with the status of the flows, and closes their connections. */
 export async function withSurveys<T>(
   context: CommandContext,
   flows: readonly Flow[],

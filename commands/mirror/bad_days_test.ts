@@ -55,7 +55,7 @@ Deno.test("a record above the target's limit stops its topic there, until the li
   }));
 
 testBothWays(
-  "a topic made anew, or one that has lost records, stops; deleted records are named",
+  "a recreated topic, or one that has lost records, stops; deleted records are reported",
   {},
   async (world) => {
     const { a, b } = world;
@@ -97,7 +97,7 @@ testBothWays(
 );
 
 testBothWays(
-  "it goes on after the line was cut, and after either cluster was started again or anew",
+  "mirroring resumes after a network outage, and after either cluster is restarted or rebuilt",
   {},
   async (world) => {
     const { a, b, user: { net } } = world;
@@ -125,7 +125,7 @@ testBothWays(
 );
 
 testBothWays(
-  "copies that keep their names never go round",
+  "mirror topics that keep their names never form a loop",
   {},
   async (world, keeps) => {
     const { a, b } = world;
@@ -153,7 +153,7 @@ testBothWays(
   },
 );
 
-Deno.test("two directions copy each other's topics, and no copies", () =>
+Deno.test("two directions mirror each other's topics, but not the mirror topics", () =>
   withSites({
     keys: [
       "replication.policy.class=DefaultReplicationPolicy",
@@ -173,40 +173,44 @@ Deno.test("two directions copy each other's topics, and no copies", () =>
     );
   }));
 
-testBothWays("half a cluster holds up neither other topics nor a fail-over", {
-  brokerCount: 2,
-}, async (world) => {
-  const { a, b } = world;
-  const neighbour = values("n", 99).find((name) =>
-    shareOf(name) === shareOf("t")
-  )!;
-  for (const site of [a, b]) {
-    await site.kq("topic create t --replica-assignment 2");
-  }
-  await a.write(neighbour, ["0"]);
-  const mirror = world.start("--timeout 2s");
-  await world.caughtUp();
-  await b.brokers[1].stop();
-  await world.sleep(3000);
-  await a.write("t", ["waits"]);
-  await mirror.says(/t: partition 0 of its mirror topic has no leader/);
-  await a.write(neighbour, ["1"]);
-  await world.sleep(1000);
-  deepEqual(await b.read(neighbour), ["0", "1"]);
-  await b.start([1]);
-  await world.caughtUp();
-  world.user.net.refuseConnections("m0", "a1");
-  world.user.net.resetConnections("m0");
-  await mirror.says(/broker 2 of a: .*a1:9092/);
-  await a.brokers[1].stop();
-  equal(
-    (await world.mirror("promote --yes --timeout 1s")).rows[0].mayLoseMore,
-    true,
-  );
-  deepEqual(await b.read("t"), ["waits"]);
-});
+testBothWays(
+  "a partial cluster outage blocks neither other topics nor a failover",
+  {
+    brokerCount: 2,
+  },
+  async (world) => {
+    const { a, b } = world;
+    const neighbour = values("n", 99).find((name) =>
+      shareOf(name) === shareOf("t")
+    )!;
+    for (const site of [a, b]) {
+      await site.kq("topic create t --replica-assignment 2");
+    }
+    await a.write(neighbour, ["0"]);
+    const mirror = world.start("--timeout 2s");
+    await world.caughtUp();
+    await b.brokers[1].stop();
+    await world.sleep(3000);
+    await a.write("t", ["waits"]);
+    await mirror.says(/t: partition 0 of its mirror topic has no leader/);
+    await a.write(neighbour, ["1"]);
+    await world.sleep(1000);
+    deepEqual(await b.read(neighbour), ["0", "1"]);
+    await b.start([1]);
+    await world.caughtUp();
+    world.user.net.refuseConnections("m0", "a1");
+    world.user.net.resetConnections("m0");
+    await mirror.says(/broker 2 of a: .*a1:9092/);
+    await a.brokers[1].stop();
+    equal(
+      (await world.mirror("promote --yes --timeout 1s")).rows[0].mayLoseMore,
+      true,
+    );
+    deepEqual(await b.read("t"), ["waits"]);
+  },
+);
 
-Deno.test("a copy whose open transaction ended among deleted records stops", () =>
+Deno.test("a mirror topic stops if its open transaction ended among deleted records", () =>
   withSites({}, async (world) => {
     const open = await world.a.begin("x", "t", ["undecided"]);
     const first = world.start();
@@ -221,7 +225,7 @@ Deno.test("a copy whose open transaction ended among deleted records stops", () 
     deepEqual(await world.b.read("t"), []);
   }));
 
-Deno.test("it goes on behind MirrorMaker 2's last record, not where that has noted", () =>
+Deno.test("mirroring resumes after MirrorMaker 2's last record, not at its stored offset", () =>
   withSites({}, async (world) => {
     const { a, b } = world;
     await a.write("t", values("v", 6));

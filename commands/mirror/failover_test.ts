@@ -7,7 +7,7 @@ import {
 import { caseStride } from "../../core/testing/thoroughness.ts";
 
 testBothWays(
-  "a group goes on at the copy, and comes back without reading anything twice",
+  "a group resumes on the mirror topic, and fails back without reading anything twice",
   {},
   async (world, keeps) => {
     const { a, b } = world;
@@ -64,7 +64,7 @@ testBothWays(
       "home",
     ]);
     await world.mirror("check");
-    // And once more, as planned.
+    // Once more, as a planned failover.
     equal((await world.mirror("promote --yes")).rows[0].lost, 0);
     await b.write("t", ["again", "end"]);
     deepEqual(await b.read("t", "--group g -n 2"), ["home", "again"]);
@@ -73,7 +73,7 @@ testBothWays(
   },
 );
 
-testBothWays("a site that was built anew gets everything back", {
+testBothWays("a rebuilt site gets everything back", {
   keys: [
     "replication.policy.class=DefaultReplicationPolicy",
     "emit.heartbeats.enabled=true",
@@ -127,7 +127,7 @@ testBothWays(
 
 const QUIET = ["emit.heartbeats.enabled=false"];
 
-Deno.test("a transaction that was open at the fail-over is aborted on both sides", () =>
+Deno.test("a transaction that was open at the failover is aborted on both sides", () =>
   withSites({ keys: QUIET }, async (world) => {
     const { a, b } = world;
     await a.write("t", ["before"]);
@@ -135,7 +135,8 @@ Deno.test("a transaction that was open at the fail-over is aborted on both sides
     world.start();
     await world.caughtUp();
     equal((await world.mirror("promote --yes")).rows[0].abortedTransactions, 1);
-    // Its producer has the id and the number that the first one had at the source.
+    // This producer has the same id and sequence number as the first one had at the
+    // source.
     await b.write("t", ["after"]);
     const late = await b.begin("y", "t", ["late"]);
     match(
@@ -153,7 +154,7 @@ Deno.test("a transaction that was open at the fail-over is aborted on both sides
     await world.mirror("check");
   }));
 
-Deno.test("the way back cuts every replica, and waits for one that is down", () =>
+Deno.test("failback truncates every replica, and waits for one that is down", () =>
   withSites({ brokerCount: 2, keys: QUIET }, async (world) => {
     const { a, b } = world;
     await a.kq("topic create t --replica-assignment 1:2");
@@ -181,7 +182,7 @@ Deno.test("the way back cuts every replica, and waits for one that is down", () 
     ], ["new"]]);
   }));
 
-Deno.test("a source that took other records in place of lost ones is cut where it differs", () =>
+Deno.test("a source that accepted other records in place of lost ones is truncated where it diverges", () =>
   withSites({ keys: QUIET }, async (world) => {
     const { a } = world;
     for (const value of values("v", 3)) await a.write("t", [value]);
@@ -194,7 +195,7 @@ Deno.test("a source that took other records in place of lost ones is cut where i
     deepEqual(await a.read("t"), values("v", 3));
   }));
 
-Deno.test("checkpoints stand in for offsets that are not synced, and members hold up the way back", () =>
+Deno.test("checkpoints replace offsets that are not synced, and active members block failback", () =>
   withSites({
     keys: [
       ...QUIET,
@@ -221,7 +222,7 @@ Deno.test("checkpoints stand in for offsets that are not synced, and members hol
     deepEqual(await reading, ["v2", "v3"]);
   }));
 
-Deno.test("a key whose lost value has replaced the older one gets that back", () =>
+Deno.test("a key whose lost value replaced an older one gets the older value back", () =>
   withSites({ keys: QUIET }, async (world) => {
     const { a } = world;
     await a.kq("topic create t --config cleanup.policy=compact");

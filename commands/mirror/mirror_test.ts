@@ -59,7 +59,7 @@ testBothWays("records, partitions, settings and groups arrive", {
 });
 
 testBothWays(
-  "holes of compaction and deleted starts stay right for groups",
+  "group offsets stay correct across compaction gaps and deleted log starts",
   {},
   async (world, keeps) => {
     const { a, b } = world;
@@ -87,7 +87,7 @@ testBothWays(
 );
 
 testBothWays(
-  "processes share the work, and one that stood still copies nothing twice",
+  "processes share the work, and one that stalled mirrors nothing twice",
   { keys: ["takeover.ms=6000"] },
   async (world) => {
     const { a, b } = world, topics = values("t", 4);
@@ -139,7 +139,7 @@ testBothWays(
   },
 );
 
-Deno.test("a group that is set back at the source follows, one that reads at the target stays", () =>
+Deno.test("a group rewound at the source is rewound at the target, unless it consumes there", () =>
   withSites({}, async (world) => {
     const { a, b } = world;
     await a.write("t", values("v", 6));
@@ -162,7 +162,7 @@ const GUARDED = {
   "allow.everyone.if.no.acl.found": "true",
 };
 
-Deno.test("rights are copied where asked, save those to write", () => {
+Deno.test("ACLs are mirrored on request, except Write ACLs", () => {
   const site = { ...GUARDED, "super.users": "User:ANONYMOUS" };
   return withSites({
     a: site,
@@ -181,7 +181,7 @@ Deno.test("rights are copied where asked, save those to write", () => {
 });
 
 testBothWays(
-  "a topic that may not be written stops alone",
+  "a topic without Write permission stops, and the others continue",
   { b: GUARDED },
   async (world) => {
     await world.a.write("t", ["v"]);

@@ -44,7 +44,7 @@ const returnFlags = {
   ...outputFlags,
 } as const satisfies FlagRows;
 
-/** Of so many partitions it is said how their lost records are saved. */
+/** The maximum number of partitions that get a hint on saving their lost records. */
 const HINTS_MAX = 10;
 
 export default command({

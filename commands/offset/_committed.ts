@@ -33,10 +33,7 @@ interface Committed {
   readonly items: readonly { readonly name: string; error: Error | null }[];
 }
 
-/**
- * All offsets of groups, in order; a group that has none, and does not exist, is
- * an error of its item.
- */
+/** All offsets of the groups, in order; a group that has none and does not exist gets a per-item error. */
 export async function committedOf(
   context: CommandContext,
   admin: Admin,
@@ -114,9 +111,10 @@ function missingGroup(): KafkaError {
 }
 
 /**
- * Which partitions some `TOPIC[:PARTITIONS]` mean; all if there are none.
+ * Selects the partitions that `TOPIC[:PARTITIONS]` items match; all if there are no
+ * items.
  *
- * @throws {UsageError} If one is no such thing.
+ * @throws {UsageError} If an item is malformed.
  */
 export function topicFilter(
   texts: readonly string[],
@@ -130,7 +128,7 @@ export function topicFilter(
     );
 }
 
-/** Groups that failed, as rows of the outputs that have a place for errors. */
+/** Failed groups, as rows for the output formats that have an error field. */
 export function failedRows(
   items: readonly { readonly name: string; readonly error: Error | null }[],
   format: OutputFormat,

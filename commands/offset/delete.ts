@@ -162,7 +162,7 @@ async function deleteShareOffsets(
   }));
 }
 
-/** Says what to do where members read the topic. */
+/** Adds a remedy if members are consuming the topic. */
 function readable(error: Error | null): Error | null {
   const isRead = error instanceof KafkaError &&
     error.errorName === "GROUP_SUBSCRIBED_TO_TOPIC";

@@ -117,7 +117,7 @@ interface Load {
   readonly throughput: number;
 }
 
-/** Letters to cut values from: enough that neighbours differ. */
+/** Values are sliced from this many letters, enough for consecutive values to differ. */
 const LETTER_COUNT = 1 << 16;
 
 function randomValues(
@@ -134,7 +134,7 @@ function randomValues(
   };
 }
 
-/** @returns The first error so far, whenever it is asked. */
+/** @returns A function that returns the first error so far. */
 async function send(
   { host, out, interrupted }: CommandContext,
   producer: Producer,

@@ -25,7 +25,7 @@ import { type File, HostError } from "../../core/platform/host/host.ts";
 export interface SourceOptions {
   readonly input: "text" | "ndjson";
   readonly format: string | undefined;
-  /** Between key and value of a line. */
+  /** Separates the key and the value in a line. */
   readonly separator: string | undefined;
   /** There is nothing to read: one record without value. */
   readonly isSingleTombstone: boolean;
@@ -35,7 +35,7 @@ export interface SourceOptions {
   readonly recordBytesMax: number;
 }
 
-/** Gives records one by one; `null` at the end. */
+/** Returns records one by one; `null` at the end. */
 type NextRecord = () => InputRecord | null | Promise<InputRecord | null>;
 
 export interface RecordSource {
@@ -50,8 +50,8 @@ const LINE_END = Uint8Array.of(10);
 /**
  * The sources that a command line names, opened one after another.
  *
- * @throws {UsageError} At once where the options contradict each other or the
- * format cannot be read by; while reading, where a record is none.
+ * @throws {UsageError} Immediately if the options conflict or the format cannot be used
+ * for input; while reading, if a record is malformed.
  */
 export function recordSources(
   context: CommandContext,
@@ -94,15 +94,15 @@ function textSources(format: string, options: SourceOptions): OpenSource {
     const reader = new RecordReader(format, new ByteScanner(text, limit));
     return () => reader.next();
   };
-  // Refuses a wrong format before anything is sent.
+  // Rejects an invalid format before anything is sent.
   open(() => Promise.resolve(null));
   return open;
 }
 
-/** Most characters that stand for one byte: `\u0000`. */
+/** The maximum number of characters that encode one byte: `\u0000`. */
 const ENCODED_SIZE = 6;
 
-/** What one record may take of the input, with some room for its separators. */
+/** The input size limit for one record, with a margin for its separators. */
 function takeLimit(recordBytesMax: number, isEncoded: boolean): TakeLimit {
   const sizeBytes = recordBytesMax * (isEncoded ? ENCODED_SIZE : 1) +
     CHUNK_BYTES;
@@ -120,7 +120,7 @@ function isEncoded(part: FormatPart): boolean {
     : part.kind === "bytes" && part.form !== "raw";
 }
 
-/** A text as a format; `\\t` and other escapes of formats hold in it too. */
+/** Turns a literal text into a format; `\\t` and other format escapes still apply. */
 function escaped(separator: string): string {
   return separator.replaceAll("%", "%%");
 }
@@ -168,7 +168,7 @@ async function* opened(
   }
 }
 
-/** Ends when somebody interrupts, since standard input may never. */
+/** Ends on an interrupt, since standard input may never end. */
 function stdinChunks(context: CommandContext): ReadChunk {
   const { interrupted } = context;
   const stopped = new Promise<null>((stop) => {

@@ -25,21 +25,21 @@ interface SendingOptions {
   readonly key: Uint8Array | undefined;
   readonly headers: readonly { key: string; value: Uint8Array }[];
   readonly emptyIsNull: boolean;
-  /** Least time between two records. */
+  /** The minimum time between two records. */
   readonly intervalMs: number;
   /** `null` sends them without transactions. */
   readonly committing: Committing | null;
 }
 
-/** Failed records that are named one by one. */
+/** The maximum number of failed records that are reported individually. */
 const NAMED_FAILURES_MAX = 10;
 
-/** What is on its way, and what became of it. */
+/** Tracks in-flight records and their results. */
 export class Sending {
   readonly #context: CommandContext;
   readonly #producer: Producer;
   readonly #options: SendingOptions;
-  /** What is acknowledged and, of transactions, committed. */
+  /** Records that are acknowledged and, if transactional, committed. */
   readonly #sent = new SentRecords();
   #partitionCount = 1;
   #turn = 0;
@@ -85,7 +85,7 @@ export class Sending {
           const given = next();
           const record = given instanceof Promise ? await given : given;
           if (record === null) break;
-          // The input was cut anywhere, perhaps within this record.
+          // The interrupt may have truncated the input within this record.
           if (interrupted.aborted) return;
           const wait = this.#send(record, file);
           if (wait !== undefined) await wait;
@@ -96,7 +96,7 @@ export class Sending {
           const waitMs = dueMs - host.clock.monotonicMs();
           if (waitMs > 0) await sleep(host.clock, waitMs);
         }
-        // The next one may not open.
+        // The next file may fail to open.
         file = null;
       }
     } catch (error) {
@@ -163,7 +163,7 @@ export class Sending {
       const sent = await this.#options.committing!.commit();
       if (sent !== null) this.#sent.addAll(sent);
     } catch (error) {
-      // Where a record is to blame, it has been named.
+      // If a record caused the failure, it has already been reported.
       if (this.#firstError === null) this.#fail(null, error as Error);
     }
   }
@@ -171,8 +171,8 @@ export class Sending {
   #fail(place: string | null, error: Error): void {
     this.#failedCount++;
     this.#firstError ??= error;
-    // The first one of a transaction takes the others with it, and what a server
-    // cannot do is no matter of single lines.
+    // The first failure in a transaction fails its other records too, and a server
+    // limitation is not specific to a line.
     const isOfServer = error instanceof KafkaError &&
       error.errorName === "UNSUPPORTED_VERSION";
     const namedCount = this.#options.committing === null && !isOfServer
@@ -196,7 +196,7 @@ export class Sending {
     return offline.length === 0 ? "" : `; ${topic}:${offline} has no leader`;
   }
 
-  /** Says how many records went where; @returns the exit code. */
+  /** Reports how many records went to each partition. @returns The exit code. */
   report(): number {
     const context = this.#context;
     const { topic, committing } = this.#options;
@@ -221,7 +221,7 @@ export class Sending {
   }
 }
 
-/** What a transaction has failed from. */
+/** The root cause of a failed transaction. */
 function rootOf(error: Error): unknown {
   const isTransactions = error instanceof AbortableTransactionError ||
     error instanceof FatalTransactionError;

@@ -26,10 +26,7 @@ export class SentRecords {
     }
   }
 
-  /**
-   * How many went where, as in `: orders:0 3 (offsets 0 to 2)`; nothing if there are
-   * none.
-   */
+  /** The count per partition, as in `: orders:0 3 (offsets 0 to 2)`; empty if there are no records. */
   toText(topic: string): string {
     const parts = [...this.#ranges].sort(([a], [b]) => a - b)
       .map(([partition, { count, first, last }]) =>

@@ -24,7 +24,7 @@ export class Committing {
   #open: OpenTransaction | null = null;
   #committedCount = 0;
   #abortedRecordCount = 0;
-  /** Records of a transaction whose end did not become known. */
+  /** Records in transactions whose outcome is unknown. */
   #unknownRecordCount = 0;
 
   constructor(producer: Producer, everyCount: number) {
@@ -35,7 +35,7 @@ export class Committing {
   /**
    * Makes the next record part of a transaction.
    *
-   * @returns The account of that transaction.
+   * @returns The record counts of that transaction.
    */
   accept(): SentRecords {
     if (this.#open === null) {
@@ -51,10 +51,10 @@ export class Committing {
   }
 
   /**
-   * Commits what is open; aborts it where that fails.
+   * Commits the open transaction, or aborts it if the commit fails.
    *
-   * @returns What has been committed; `null` if nothing was open.
-   * @throws Why it could not be.
+   * @returns The committed records; `null` if no transaction was open.
+   * @throws The error that prevented the commit.
    */
   async commit(): Promise<SentRecords | null> {
     const open = this.#open;
@@ -93,7 +93,7 @@ export class Committing {
     try {
       await this.#producer.abortTransaction();
     } catch {
-      // The producer is fenced, or the cluster out of reach.
+      // The producer is fenced, or the cluster is unreachable.
     }
   }
 

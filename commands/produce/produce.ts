@@ -267,13 +267,13 @@ async function preview(
   );
 }
 
-/** Waits for records on their way; once somebody interrupts, not for long. */
+/** Waits for in-flight records; only briefly after an interrupt. */
 async function finish(
   context: CommandContext,
   producer: Producer,
   isTransactional: boolean,
 ): Promise<void> {
-  // Records of transactions have been waited for, or given up.
+  // Transactional records have already been awaited or abandoned.
   if (isTransactional) return await producer.close({ timeoutMs: 0 });
   await untilInterrupted(context, producer.flush()).catch(() => {});
   await producer.close(
@@ -281,7 +281,7 @@ async function finish(
   );
 }
 
-/** `--timeout` holds for records on their way, too. */
+/** `--timeout` also applies to in-flight records. */
 function setDeliveryTimeout(
   config: Map<string, string>,
   timeoutMs: number | undefined,

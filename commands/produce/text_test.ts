@@ -1,4 +1,4 @@
-// Records out of text as people and their programs save it.
+// Producing records from text files as editors and other programs save them.
 
 import { equal, match } from "node:assert/strict";
 import {
@@ -20,7 +20,7 @@ async function withTopic(
   }
 }
 
-Deno.test("produce takes lines as Windows saves them, and with --exact as they are", () =>
+Deno.test("produce accepts Windows text files, and with --exact keeps lines unchanged", () =>
   withTopic(async (broker) => {
     const windows = "\ufeffanna:Paris\r\nbert:\r\n";
     const cases: [flags: string[], stdin: string, records: string][] = [
@@ -49,7 +49,7 @@ Deno.test("produce takes lines as Windows saves them, and with --exact as they a
     }
   }));
 
-Deno.test("produce names the file and the line that it cannot take", () =>
+Deno.test("produce reports the file and line of invalid input", () =>
   withTopic(async (broker, directory) => {
     const path = `${directory}/lines`;
     const long = "x".repeat(200_000);

@@ -1,5 +1,4 @@
-// What commands that write or ask say and do while the cluster does not respond, on a
-// simulated one.
+// How commands that write or query behave while a simulated cluster does not respond.
 
 import { equal, match, ok } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -40,7 +39,7 @@ async function scene(job: (scene: Scene) => Promise<void>): Promise<void> {
   fake.stop();
 }
 
-Deno.test("produce says that a leader is missing, and goes on once there is one", () =>
+Deno.test("produce reports a missing leader, and continues once there is one", () =>
   scene(async ({ sim, fake, start }) => {
     fake.state.moveLeader("t", 0, -1);
     const { process, ended } = start("produce t", "a\n");
@@ -54,7 +53,7 @@ Deno.test("produce says that a leader is missing, and goes on once there is one"
     match(process.stderr, /\n1 record sent: t:0 1 \(offsets 0 to 0\)\n$/);
   }));
 
-Deno.test("produce gives its records up after --timeout", () =>
+Deno.test("produce fails its records after --timeout", () =>
   scene(async ({ sim, fake, start }) => {
     fake.state.moveLeader("t", 0, -1);
     const startMs = sim.host.clock.monotonicMs();
@@ -65,7 +64,7 @@ Deno.test("produce gives its records up after --timeout", () =>
     match(process.stderr, /not acknowledged within 8000 ms/);
   }));
 
-Deno.test("commands say whom they wait for, then give up in time", () =>
+Deno.test("commands report what they are waiting for, then time out", () =>
   scene(async ({ sim, fake, start }) => {
     fake.stop();
     for (
@@ -85,7 +84,7 @@ Deno.test("commands say whom they wait for, then give up in time", () =>
     }
   }));
 
-Deno.test("wait says what it waits for, and keeps to --for though nobody answers", () =>
+Deno.test("wait reports what it is waiting for, and honors --for even without a response", () =>
   scene(async ({ sim, fake, start }) => {
     const { clock } = sim.host;
     const missing = start("wait topic other --for 20s");

@@ -313,7 +313,7 @@ export class Worker {
   }
 }
 
-/** The timestamp tells a record from one at the same offset of a recreated topic. */
+/** The timestamp distinguishes a record from one at the same offset of a recreated topic. */
 function recordId(
   { topic, partition, offset, timestampMs }: ShareRecord,
 ): string {

@@ -255,7 +255,7 @@ scenario(
       "",
       "exit 65",
     );
-    // A share group takes no commits.
+    // A share group accepts no offset commits.
     const { stderr } = await scene.attempt(
       "queue redrive dlq.t --progress-group g",
     );

@@ -13,7 +13,7 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 
-/** Kafka's names by those that are typed here. */
+/** Maps the command line's quota names to Kafka's. */
 const KEYS: Readonly<Record<string, string>> = {
   produce: "producer_byte_rate",
   consume: "consumer_byte_rate",
@@ -149,7 +149,7 @@ export function quotaRows({ entity, values }: QuotaDescription): Row[] {
   }));
 }
 
-/** Whether two name the same. */
+/** Whether two entities are the same. */
 export function isSameEntity(
   a: readonly QuotaEntityPart[],
   b: readonly QuotaEntityPart[],

@@ -108,7 +108,7 @@ export default command({
   },
 });
 
-/** Calls off moves between log directories. @returns How many there were. */
+/** Cancels moves between log directories. @returns The number of moves. */
 async function keepDirectories(
   admin: Admin,
   plan: readonly Reassignment[],
@@ -133,7 +133,7 @@ async function keepDirectories(
   const present = replicas.filter((each) =>
     !each.isFuture && moving.has(keyOf(each))
   );
-  // To go where it is ends a move.
+  // Moving a replica to its current directory cancels the move.
   const results = await admin.alterReplicaLogDirs(present);
   for (const { error } of results) if (error !== null) throw error;
   return present.length;

@@ -1,4 +1,4 @@
-// Replicas move between the log directories of their broker by the same plans.
+// Reassignment plans also move replicas between a broker's log directories.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { startTestBroker } from "../../core/testing/fixtures/command_world.ts";

@@ -134,7 +134,7 @@ export default command({
             isLive: each.isLive || holders?.includes(each.id) === true,
           })),
           {
-            // What is away may come back, and keeps its replicas until then.
+            // An offline broker may come back, and keeps its replicas until then.
             holders: holders ?? [
               ...new Set([
                 ...placement.brokers.map(({ id }) => id),

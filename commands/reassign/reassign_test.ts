@@ -1,6 +1,6 @@
-// Moving data on a running cluster, as somebody does it who follows the manual: a topic
-// gets more replicas, a broker is emptied and gets its share again, and what is begun can
-// be followed, called off and gone on with.
+// Reassignments on a running cluster, following the manual: raising a topic's replication
+// factor, draining and refilling a broker, and monitoring, cancelling and resuming a
+// reassignment.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
@@ -14,7 +14,7 @@ interface Partition {
   readonly isr: readonly number[];
 }
 
-Deno.test("replicas and leaders move as the manual says", async () => {
+Deno.test("replicas and leaders are reassigned as the manual describes", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-moves-" });
   const cluster = new RunningKq([
     ...["cluster", "start", "--brokers", "4", "--data", `${folder}/c`],
@@ -73,7 +73,7 @@ Deno.test("replicas and leaders move as the manual says", async () => {
     equal(others.exitCode, 3);
     match(others.stderr, /only 2 brokers for them: start another broker first/);
 
-    // A broker is emptied, which another look confirms, and gets its share again.
+    // Drain a broker, confirm that it is empty, and give it replicas again.
     const shown = await kq("broker", "drain", "4", "--dry-run", "-o", "json");
     equal(JSON.parse(shown.stdout).length, 3);
     const drained = await kq("broker", "drain", "4", "--throttle", "100MB/s");
@@ -86,8 +86,8 @@ Deno.test("replicas and leaders move as the manual says", async () => {
     equal(heldBy(await partitionsOf("orders"), 4), 3);
     match((await kq("broker", "add", "4")).stderr, /already has its share/);
 
-    // A slow move is followed, refused to others, called off.
-    // A throttle lets one fetch of 1 MiB through in each window, so it takes several.
+    // A slow reassignment is monitored, blocks others, and is cancelled. A throttle lets
+    // one fetch of 1 MiB through in each window, so several are needed.
     const lines = `${"x".repeat(1000)}\n`.repeat(6000);
     equal(
       (await run(["produce", "orders", "--partition", "0"], lines)).exitCode,
@@ -144,7 +144,7 @@ Deno.test("replicas and leaders move as the manual says", async () => {
       equal(/replication\.throttled.*DYNAMIC/.test(stdout), false, stdout);
     }
 
-    // Leaders, by the order of the replicas.
+    // Leadership follows the order of the replicas.
     const turned = one(replicas.toReversed());
     equal((await run(["reassign", "execute", "-"], turned)).exitCode, 0);
     await waitUntil(
@@ -162,7 +162,7 @@ Deno.test("replicas and leaders move as the manual says", async () => {
   }
 });
 
-Deno.test("what cannot be moved is said in one line", async () => {
+Deno.test("an impossible reassignment is reported in one line", async () => {
   for (
     const [argv, exitCode, message] of [
       [

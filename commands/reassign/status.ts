@@ -20,7 +20,7 @@ import {
 } from "../../core/tools/reassignment/progress.ts";
 import { formatClock } from "../../core/tools/reassignment/summary.ts";
 
-/** Between the two looks that tell the rate. */
+/** The interval between the two samples that determine the rate. */
 const SAMPLE_MS = 1000;
 
 export default command({

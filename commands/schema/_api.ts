@@ -68,7 +68,7 @@ export function subjectPath(subject: string): string {
   return `subjects/${encodeURIComponent(subject)}`;
 }
 
-/** Takes a request such as `GET subjects`, and returns the JSON of the response. */
+/** Accepts a request such as `GET subjects`, and returns the JSON of the response. */
 type CallApi = <T>(request: string, body?: JsonMap) => Promise<T>;
 
 /** Sends requests to the registry, or handles them here if the registry is the topic itself. */

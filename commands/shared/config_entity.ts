@@ -24,7 +24,7 @@ export const ENTITY_ARGUMENTS = [
 
 const LIMITED = ["client", "user", "ip"];
 
-/** @throws {UsageError} If there is no such type, or no such name. */
+/** @throws {UsageError} If the type or the name is invalid. */
 export function configEntity(type: string, name: string): ConfigResource {
   const kind = type.replace(/s$/, "");
   if (kind === "topic") {

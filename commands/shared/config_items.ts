@@ -7,8 +7,8 @@ import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts
 import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
 
 /**
- * The `KEY=VALUE` items of one word. A comma parts two items only where a known
- * key and its value follow it; others belong to a value.
+ * The `KEY=VALUE` items of one argument. A comma separates two items only if a known key
+ * and its value follow it; other commas belong to a value.
  */
 export function configItems(text: string): string[] {
   const items: string[] = [];

@@ -18,14 +18,14 @@ export const consoleFlags = {
   },
 } as const;
 
-/** `undefined` if no console is asked for. */
+/** `undefined` if the flags do not enable the console. */
 export function consolePort(
   flags: FlagValues<typeof consoleFlags>,
 ): number | undefined {
   return flags["console-port"] ?? (flags.console ? USUAL_HTTP_PORT : undefined);
 }
 
-/** What the flags stand for, as `--override` takes it. */
+/** The flags as values of `--override`. */
 export function consoleOverrides(
   flags: FlagValues<typeof consoleFlags>,
 ): string[] {

@@ -19,20 +19,20 @@ import { freePorts } from "./free_ports.ts";
 export interface LocalEnsemble {
   readonly count: number;
   readonly directory: string;
-  /** The first server's; the others have those after it. 0: any free ones. */
+  /** The first server's client port; the others use the following ones. 0 picks free ports. */
   readonly clientPort: number;
-  /** Where to look for free ones first; anywhere if omitted. */
+  /** Where the search for free ports starts; anywhere if omitted. */
   readonly portsFrom?: number;
-  /** Keys for all of them. */
+  /** Settings for all servers. */
   readonly keys: readonly Setting[];
 }
 
 const LOOPBACK = "127.0.0.1";
 
 /**
- * Writes the configuration of each server where there is none.
+ * Writes the configuration of each server that has none.
  *
- * @returns The clients' ports.
+ * @returns The client ports.
  */
 export async function configureEnsemble(
   host: Host,
@@ -62,11 +62,11 @@ export async function configureEnsemble(
   for (let index = 0; index < count; index++) {
     const keys = new Map([
       ["dataDir", `${directory}/${index + 1}`],
-      // One of them could have the usual port: better a free one for each, or none.
+      // The default port would suit only one server, so each gets a free port, or none.
       ["admin.serverPort", "0"],
       ["4lw.commands.whitelist", "*"],
     ]);
-    // A server line alone makes no ensemble, and is not looked at.
+    // A single server line does not form an ensemble, and is ignored.
     if (count === 1) {
       keys.set("clientPort", String(clients[0]));
       keys.set("clientPortAddress", LOOPBACK);
@@ -83,14 +83,14 @@ export function configPath(directory: string, id: number): string {
   return `${directory}/${id}/zoo.cfg`;
 }
 
-/** How many servers a folder has. */
+/** The number of servers configured in a folder. */
 export function configuredServers(disk: Disk, directory: string): number {
   let count = 0;
   while (disk.stat(configPath(directory, count + 1)) !== null) count++;
   return count;
 }
 
-/** As the files say, which a change of the members may have written again. */
+/** Read from the files, which a membership change may have rewritten. */
 function clientPorts(
   host: Host,
   { directory, count, clientPort }: LocalEnsemble,

@@ -8,11 +8,11 @@ import {
 
 const LOOPBACK = "127.0.0.1";
 
-/** Systems give ports from 32768 on to clients, which could have one of them by the next start. */
+/** Operating systems assign ephemeral ports from 32768 on, so one of those could be in use at the next start. */
 const LOWEST = 20_000;
 const END = 32_768;
 
-/** The first of some ports on loopback that a broker could not have now; `null` for none. */
+/** The first of the given loopback ports that a broker could not bind now; `null` for none. */
 export async function takenPort(
   { net }: Host,
   ports: readonly number[],
@@ -55,7 +55,7 @@ export async function freePorts(
         held.push(await net.listen(address, (caller) => caller.close()));
       } catch (error) {
         if (!(error instanceof HostError)) throw error;
-        // Somebody's, or not for this user.
+        // In use, or not permitted for this user.
         if (error.kind !== "inUse" && error.kind !== "permission") throw error;
       }
     }

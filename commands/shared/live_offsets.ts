@@ -12,16 +12,16 @@ import type {
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { memberLabel } from "../../core/tools/admin/groups.ts";
 
-/** After so many attempts, members that the broker says it does not know stay. */
+/** The command fails after this many consecutive attempts in which the broker reports all members as unknown. */
 const UNKNOWN_COUNT_MAX = 3;
 
 /**
  * Sets offsets of a group, removing its members.
  *
- * @returns As `alterGroupOffsets`; `UNKNOWN_MEMBER_ID` where members came back
- * faster than the offsets, time and again.
- * @throws {KafkaError} If the coordinator removes no member; `NON_EMPTY_GROUP` where it
- *   removes no members of the group's protocol.
+ * @returns As `alterGroupOffsets`; `UNKNOWN_MEMBER_ID` if members repeatedly rejoined
+ * before the offsets were committed.
+ * @throws {KafkaError} If the coordinator removes no member; `NON_EMPTY_GROUP` if it
+ * cannot remove members of the group's protocol.
  */
 export async function liveOffsets(
   admin: Admin,
@@ -42,7 +42,7 @@ export async function liveOffsets(
         error !== null && error.errorName !== "UNKNOWN_MEMBER_ID"
       );
       if (rejection !== undefined) throw rejection.error;
-      // A member may go by itself just then, but not time and again.
+      // A member may leave by itself at that moment, but not repeatedly.
       const isUnknown = removed.every(({ error }) => error !== null);
       unknownCount = isUnknown ? unknownCount + 1 : 0;
       if (unknownCount >= UNKNOWN_COUNT_MAX) throw notRemoved(value!);
@@ -53,7 +53,7 @@ export async function liveOffsets(
       error?.errorName === "REBALANCE_IN_PROGRESS"
     );
     if (!isHeld) return results;
-    // A member that has just joined is removed at once; the pauses grow.
+    // A member that has just joined is removed at once; the backoff grows.
     if (attempt > 3 && !await cluster.pause(attempt - 3, deadlineMs)) {
       return results;
     }

@@ -20,7 +20,7 @@ import { liveOffsets } from "./live_offsets.ts";
 import { offsetCsv } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";
 
-/** Says which moment the offsets are looked up for; it may have been typed wrongly. */
+/** Prints the time for which offsets are looked up, in case it was mistyped. */
 export function noteMoment(
   context: CommandContext,
   expression: OffsetExpression,
@@ -61,7 +61,7 @@ interface ChangeFlags {
 }
 
 /**
- * Prints what is planned and, with `--execute`, does it.
+ * Prints the plan and, with `--execute`, executes it.
  *
  * @returns The exit code.
  */
@@ -120,7 +120,7 @@ export async function changeOffsets(
   return reportChanges(context, results);
 }
 
-/** Errors of single partitions, and of whole groups once. */
+/** Reports partition errors individually, and group errors once per group. */
 function reportChanges(
   context: CommandContext,
   changes: readonly OffsetChange[],
@@ -178,7 +178,7 @@ async function inspectGroups(
   return { rejections, shareGroups, newGroups };
 }
 
-/** Groups that have members, and who these are. */
+/** The groups that have members, and those members. */
 async function rejectedGroups(
   admin: Admin,
   groups: readonly string[],
@@ -194,7 +194,7 @@ async function rejectedGroups(
   return rejections;
 }
 
-/** Why the offsets of a group cannot be set, and who holds it. */
+/** The error for a group whose offsets cannot be set, with its members. */
 function activeGroup(group: GroupDescription, isLive: boolean): KafkaError {
   const holders = group.members.map((member) => {
     const places = member.partitions.map(({ topic, partition }) =>
@@ -241,7 +241,7 @@ async function execute(
         partition,
         offset: offset!,
       }));
-    // Nobody is fenced for nothing.
+    // Do not fence members if there is nothing to commit.
     if (offsets.length === 0) return list;
     let written: CommitResult[];
     try {
@@ -256,7 +256,7 @@ async function execute(
     const errors = new Map(
       written.map((result) => [partitionKey(result), result.error]),
     );
-    // Members that have come since it was looked at.
+    // Members may have joined since the group was inspected.
     const isTaken = written.some(({ error }) =>
       error?.errorName === "UNKNOWN_MEMBER_ID"
     );

@@ -22,7 +22,7 @@ export interface GroupOffset extends TopicPartition {
   readonly offset: Int64;
 }
 
-/** Prints offsets; the group is named where there are several, or where asked for. */
+/** Prints offsets; the group is included if there are several, or on request. */
 export async function offsetCsv(
   out: Output,
   offsets: readonly GroupOffset[],
@@ -41,7 +41,7 @@ export async function offsetCsv(
   }
 }
 
-/** What lines begin with, by how many fields they have. */
+/** The leading columns of a line, by its number of fields. */
 const FIELDS: { readonly [count: number]: readonly string[] } = {
   3: ["topic", "partition", "offset"],
   4: ["group", "topic", "partition", "offset"],
@@ -50,8 +50,8 @@ const FIELDS: { readonly [count: number]: readonly string[] } = {
 /**
  * Reads offsets in either form.
  *
- * @param groups Who is meant where the lines do not say.
- * @throws {UsageError} With the line that is wrong.
+ * @param groups The groups to use for lines that name none.
+ * @throws {UsageError} With the invalid line.
  */
 export function parseOffsetCsv(
   text: string,
@@ -59,7 +59,7 @@ export function parseOffsetCsv(
   groups: readonly string[],
 ): GroupOffset[] {
   const offsets = new Map<string, GroupOffset>();
-  // Excel's own line on what separates, which the lines show, too.
+  // Drop Excel's separator line: the separator is detected from the data lines.
   const lines = text.replace(/^sep=.(?=[\r\n])/, "").split(/\r\n|\r|\n/);
   const first = lines.findIndex((line) => line.trim() !== "");
   const separator = separatorOf(lines[first] ?? "");
@@ -114,8 +114,8 @@ function headerOf(cells: readonly string[]): string[] | null {
   return FIELDS[3].every((name) => names.includes(name)) ? names : null;
 }
 
-// Spreadsheets write what their country separates by. No topic has a semicolon
-// or a tab in its name, and a line with commas is one of commas.
+// The separator of a spreadsheet depends on its locale. No topic name contains a
+// semicolon or a tab, and a line with commas is comma-separated.
 function separatorOf(line: string): string {
   const isList = (separator: string) =>
     !line.includes(",") && splitLine(line, separator).length >= 3;

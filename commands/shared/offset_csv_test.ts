@@ -1,4 +1,4 @@
-// Files of offsets as people, Windows and spreadsheets save them.
+// Offset files as editors, Windows and spreadsheets save them.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -10,7 +10,7 @@ function read(text: string, groups: string[] = []): string {
   return parseOffsetCsv(text, "o.csv", groups).map(line).join("; ");
 }
 
-Deno.test("parseOffsetCsv() reads what spreadsheets make of both forms", () => {
+Deno.test("parseOffsetCsv() reads both forms as spreadsheets save them", () => {
   const both = "g t 0 5; g t 1 7";
   const cases: [text: string, groups: string[]][] = [
     ["t,0,5\nt,1,7\n", ["g"]],
@@ -35,7 +35,7 @@ Deno.test("parseOffsetCsv() reads what spreadsheets make of both forms", () => {
   deepEqual(read("a;b,t,0,5\n"), "a;b t 0 5");
 });
 
-Deno.test("parseOffsetCsv() refuses what it would have to guess, with the line", () => {
+Deno.test("parseOffsetCsv() rejects ambiguous input, and names the line", () => {
   const cases: [text: string, message: RegExp][] = [
     [
       "g,t,0,5\ng,t,1\n",

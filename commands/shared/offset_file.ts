@@ -11,8 +11,8 @@ import { type OffsetChange, planOffsets } from "./offset_plan.ts";
 /**
  * Reads a file, or standard input for `-`.
  *
- * @throws {UsageError} If there is nothing in it for one of the groups: what was to be
- *   restored would stay as it is, without any warning.
+ * @throws {UsageError} If the file has no offsets for one of the groups, which would
+ * otherwise silently stay unchanged.
  */
 export async function readOffsetFile(
   context: CommandContext,
@@ -42,7 +42,7 @@ function listed(groups: readonly string[]): string {
   return groups.length > 5 ? `${shown} and ${groups.length - 5} more` : shown;
 }
 
-/** Plans to set offsets that are given one by one. */
+/** Builds a plan from explicitly listed offsets. */
 export function planGiven(
   admin: Admin,
   offsets: readonly GroupOffset[],

@@ -18,10 +18,10 @@ import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { groupPositions } from "../../core/tools/admin/group_positions.ts";
 import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
 
-/** Where offsets are to go. */
+/** The target of an offset change. */
 export type OffsetTarget =
   | { readonly kind: "expression"; readonly expression: OffsetExpression }
-  /** Where they are; at the end where they are nowhere. */
+  /** The committed offset, or the end offset if there is none. */
   | { readonly kind: "current" }
   | { readonly kind: "shift"; readonly count: number }
   /** By group, then by `partitionKey`. */
@@ -30,7 +30,7 @@ export type OffsetTarget =
     readonly offsets: ReadonlyMap<string, ReadonlyMap<string, Int64>>;
   };
 
-/** Which partitions of a group are meant; `null` for all that it has offsets of. */
+/** The selected partitions of a group; `null` for all in which it has offsets. */
 export interface OffsetScope {
   readonly group: string;
   readonly partitions: readonly TopicPartition[] | null;
@@ -41,9 +41,9 @@ export interface OffsetChange extends TopicPartition {
   readonly group: string;
   /** `null` if nothing is committed. */
   readonly old: Int64 | null;
-  /** What was asked for, which the partition may not have. */
+  /** The requested offset, which may be out of the partition's range. */
   readonly wanted: Int64 | null;
-  /** What it comes to; `null` if it fails. */
+  /** The resulting offset; `null` on failure. */
   readonly new: number | null;
   readonly error: Error | null;
 }
@@ -119,7 +119,10 @@ async function committedOffsets(
   }));
 }
 
-/** Where partitions are at the time asked for, or why not; after all records is left out. */
+/**
+ * Each partition's offset at the requested time, or its error. Partitions whose records
+ * are all older are omitted.
+ */
 async function offsetsAtTime(
   admin: Admin,
   partitions: readonly TopicPartition[],
@@ -129,7 +132,7 @@ async function offsetsAtTime(
   if (target.kind !== "expression") return offsets;
   const { expression } = target;
   if (expression.kind !== "time" || partitions.length === 0) return offsets;
-  // Below zero are the names of places, such as the end.
+  // Negative timestamps have special meanings, such as the end offset.
   const timestampMs = Math.max(expression.timestampMs, 0);
   const found = await admin.listOffsets(
     partitions.map(({ topic, partition }) => ({

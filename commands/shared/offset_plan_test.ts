@@ -5,7 +5,7 @@ import { limitToRelease } from "../../core/testing/fakes/old_broker.ts";
 import { simHost } from "../../core/testing/sim/host.ts";
 import { planOffsets } from "./offset_plan.ts";
 
-Deno.test("a time that a server cannot find moves nothing to the end", async () => {
+Deno.test("a timestamp that a server cannot look up moves no offset to the end", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
   limitToRelease(fake.broker(1), "0.10.0");

@@ -8,7 +8,7 @@ import { parseDuration } from "../../core/tools/cli/expressions/time_expression.
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { OffsetTarget } from "./offset_plan.ts";
 
-/** Where to. */
+/** The flags that select the target. */
 export const SCENARIOS = {
   "to-earliest": { kind: "switch", doc: "To the earliest offset" },
   "to-latest": { kind: "switch", doc: "To the latest offset" },

@@ -9,7 +9,7 @@ import type {
 import { partitionKey } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
-/** A commit came too late: the group has gone on without this member. */
+/** Errors of a commit that came too late: the group has rebalanced without this member. */
 const REBALANCED: ReadonlySet<string> = new Set([
   "FENCED_INSTANCE_ID",
   "FENCED_MEMBER_EPOCH",
@@ -55,7 +55,7 @@ export class PrintedOffsets {
         throw error;
       }
       if (error.errorName === "REBALANCE_IN_PROGRESS") {
-        // Still this member's: the next commit may succeed.
+        // This member still owns the partitions, so the next commit may succeed.
         this.#pending = new Map([...offsets, ...this.#pending]);
       }
       this.#context.note(

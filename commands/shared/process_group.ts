@@ -8,7 +8,7 @@ import type { ChildProcess } from "../../core/platform/host/host.ts";
 
 /** One process of a group. */
 export interface GroupMember {
-  /** How its lines begin, such as `broker 2`. */
+  /** The prefix of its output lines, such as `broker 2`. */
   readonly name: string;
   /** Its command, by which it can be started by hand as well. */
   readonly words: readonly string[];
@@ -23,22 +23,22 @@ interface GroupOptions {
   readonly stopMs?: number;
 }
 
-/** What `broker start` and `coordinator start` say once they serve. */
+/** The line that `broker start` and `coordinator start` print once they are serving. */
 const READY = /^kq \S+: .* ready on (.*)$/;
 
-/** So often in a row one may end before it is ready again. */
+/** How many times in a row a process may exit before it is ready again. */
 const TRIES = 3;
 
-/** Clean stops take a while where much is open; nobody waits for one that hangs. */
+/** A clean shutdown with many open files takes a while; this limits the wait for one that hangs. */
 const STOP_MS = 30_000;
 
-/** How a process ends that somebody has stopped: by Ctrl-C, or by SIGTERM, be it early. */
+/** The exit codes of a deliberate stop: Ctrl-C or SIGTERM, even during startup. */
 const STOPPED: readonly number[] = [ExitCode.DONE, ExitCode.INTERRUPTED, 143];
 
 interface Life {
   readonly child: ChildProcess;
   readonly isReady: boolean;
-  /** What it said before it was ready. */
+  /** Its output before it was ready. */
   readonly lines: readonly string[];
 }
 
@@ -54,11 +54,11 @@ export class ProcessGroup {
   constructor(context: CommandContext, options: GroupOptions = {}) {
     this.#options = options;
     this.#context = context;
-    // It may come when nobody waits for it any more.
+    // The failure may occur when nothing awaits it any more.
     this.#failure.promise.catch(() => {});
   }
 
-  /** Rejects with an `ExitError` when the group cannot go on. */
+  /** Rejects with an `ExitError` when the group cannot continue. */
   get failed(): Promise<never> {
     return this.#failure.promise;
   }
@@ -66,7 +66,7 @@ export class ProcessGroup {
   /**
    * Starts a process, and keeps it up.
    *
-   * @returns Where it listens, once it is ready: what stands behind `ready on`.
+   * @returns Its address once it is ready: the text after `ready on`.
    */
   start(member: GroupMember): Promise<string> {
     return new Promise((resolve) => {
@@ -76,7 +76,7 @@ export class ProcessGroup {
     });
   }
 
-  /** Passes on from now on what the processes say; how they start is of no interest. */
+  /** Forwards the processes' output from now on; their startup output is not shown. */
   speak(): void {
     this.#isQuiet = false;
   }
@@ -152,7 +152,7 @@ export class ProcessGroup {
   }
 }
 
-/** The process has said itself what is wrong, with its last line. */
+/** The process has reported the problem itself, in its last line. */
 function startFailure(
   name: string,
   code: number,

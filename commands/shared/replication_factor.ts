@@ -41,7 +41,7 @@ export async function planFactor(
 /**
  * Starts the reassignment, and does not wait for the new replicas.
  *
- * @returns Why topics are rejected, by name.
+ * @returns The errors of rejected topics, by name.
  * @throws {ExitError} If that many replicas cannot be placed.
  */
 export async function changeFactor(

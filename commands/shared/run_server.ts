@@ -30,7 +30,7 @@ export async function serviceManager(
 }
 
 /**
- * Says that a server is ready, and waits until it is to be stopped.
+ * Reports that a server is ready, and waits until it must stop.
  *
  * @returns Its failure; `null` for a signal.
  */

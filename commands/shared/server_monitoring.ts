@@ -23,12 +23,12 @@ export function thisProgram({ host, note }: ServerContext): Program {
   };
 }
 
-/** A command that runs a server: what it notes are lines of that server's log. */
+/** The context of a command that runs a server: its notes go to that server's log. */
 export interface ServerContext extends CommandContext {
   readonly note: Logger;
 }
 
-/** @param format As `log.format` says. */
+/** @param format The value of `log.format`. */
 export function withLog(
   context: CommandContext,
   format: string,
@@ -46,7 +46,7 @@ export function withLog(
   return { ...context, note };
 }
 
-/** @param names Of variables of the environment; the first that is set counts. */
+/** @param names Environment variables; the first one that is set wins. */
 export function inheritedJmxPort(
   { process, note }: ServerContext,
   ...names: string[]
@@ -61,7 +61,7 @@ export function inheritedJmxPort(
   );
 }
 
-/** Where the environment has switched OpenTelemetry on. */
+/** The span sender, if the environment enables OpenTelemetry. */
 export async function spanSender(
   { process }: CommandContext,
 ): Promise<SendSpan | undefined> {

@@ -49,7 +49,7 @@ export function coordinatorStartError(error: unknown): unknown {
   return startError(error, WHAT_TO_DO_WITH_COORDINATOR);
 }
 
-/** The error that ends the command; others than the world's and the cluster's stay as they are. */
+/** The error that ends the command; errors other than host and cluster errors are unchanged. */
 export function startError(
   error: unknown,
   whatToDo = WHAT_TO_DO,

@@ -28,7 +28,7 @@ export class UserTopics extends SqlTopics {
       );
     }
     if (((bits ?? 0) & RIGHT_BITS[right]) !== 0) return;
-    // Of a topic that is missing, brokers may not say the rights.
+    // Brokers may not report the authorized operations of a missing topic.
     if (
       right !== "READ" && error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
     ) {

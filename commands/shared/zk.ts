@@ -24,7 +24,7 @@ const CLIENT_VARIABLES = ["KAFKA_OPTS", "JVMFLAGS", "CLIENT_JVMFLAGS"];
 const DEFAULT_SERVER = "127.0.0.1:2181";
 const DEFAULT_TIMEOUT_MS = 10_000;
 const SESSION_TIMEOUT_MS = 10_000;
-/** Requests on their way at once, of those that ask for many znodes. */
+/** The maximum number of requests in flight, for commands that access many znodes. */
 export const IN_FLIGHT_MAX = 200;
 
 /** How to reach an ensemble: the flags of every command on znodes. */
@@ -54,7 +54,7 @@ interface ZkFlags extends ZkTlsFlags {
   readonly timeout: number | undefined;
 }
 
-/** Runs `use` with a session, and ends that. */
+/** Runs `use` with a session, and then closes it. */
 export async function withZooKeeper<T>(
   context: CommandContext,
   flags: ZkFlags,
@@ -93,7 +93,7 @@ function credentials(text: string): string {
   return text;
 }
 
-/** @throws {UsageError} If an argument is no path of a znode. */
+/** @throws {UsageError} If an argument is not a valid znode path. */
 export function checkPath(path: string): string {
   const isPath = path === "/" ||
     (path.startsWith("/") && !/\/$|\/\/|\/\.\.?(\/|$)|\0/.test(path));
@@ -109,12 +109,12 @@ export function childOf(path: string, name: string): string {
   return path === "/" ? `/${name}` : `${path}/${name}`;
 }
 
-/** The last part of a path; the root's is itself. */
+/** The last segment of a path; for the root, the root itself. */
 export function nameOf(path: string): string {
   return path === "/" ? path : path.slice(path.lastIndexOf("/") + 1);
 }
 
-/** A znode's bookkeeping under kq's own names: transactions in hex, times in ISO 8601. */
+/** A znode's stat with kq's field names: zxids in hex, times in ISO 8601. */
 export function statFields(stat: ZnodeStat) {
   return {
     version: stat.version,
@@ -142,7 +142,7 @@ function timeText(ms: number): string {
   return Number.isNaN(time.getTime()) ? String(ms) : time.toISOString();
 }
 
-/** Data as a field of JSON: text where it is UTF-8, else Base64. */
+/** Data as a JSON field: text if it is UTF-8, else Base64. */
 export function dataFields(
   data: Uint8Array,
 ): { readonly [name: string]: Cell } {
@@ -172,7 +172,7 @@ export function aclText(
   return `${id.scheme}:${id.id}:${letters}`;
 }
 
-/** @throws {UsageError} If a text is no `scheme:id:cdrwa`. */
+/** @throws {UsageError} If a text is not of the form `scheme:id:cdrwa`. */
 export function parseAcl(flag: string, texts: readonly string[]) {
   return texts.map((text) => {
     const match = /^([a-z0-9]+):(.*):([cdrwa]+)$/.exec(text);
@@ -190,7 +190,7 @@ export function parseAcl(flag: string, texts: readonly string[]) {
   });
 }
 
-/** What a znode is to hold: an argument, or all of standard input. */
+/** The data for a znode: an argument, or all of standard input. */
 export async function dataOf(
   context: CommandContext,
   text: string | undefined,

@@ -23,7 +23,8 @@ export interface ZkTlsFlags {
 }
 
 /**
- * The machine as it reaches coordinators, and whether it shows them a certificate.
+ * The host through which to connect to coordinators, and whether it presents a client
+ * certificate.
  *
  * @throws {ConfigError} If the file's keys cannot be used.
  */

@@ -59,7 +59,7 @@ export async function worldOf(
   };
 }
 
-/** A file that has more than the command topic is all that is left of an earlier one, and stays. */
+/** A file with more content than the command topic is all that is left of an earlier topic, so it is kept. */
 function keepScript(
   { host, note }: CommandContext,
   path: string,

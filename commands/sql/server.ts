@@ -34,7 +34,7 @@ import { withLog } from "../shared/server_monitoring.ts";
 
 const DEFAULT_PORT = 8088;
 
-/** So often, the commands of other servers are looked for. */
+/** How often to poll for the commands of other servers. */
 const FOLLOW_MS = 1000;
 const CLOSE_MS = 10_000;
 
@@ -196,7 +196,7 @@ async function closeInTime(engine: Engine, limitMs: number): Promise<void> {
   await Promise.race([engine.close(), late.promise]).finally(cancel);
 }
 
-/** Until somebody interrupts. */
+/** Runs until interrupted. */
 async function follow(context: CommandContext, engine: Engine): Promise<void> {
   let said = "";
   while (true) {
@@ -217,7 +217,7 @@ async function follow(context: CommandContext, engine: Engine): Promise<void> {
   }
 }
 
-/** @throws {UsageError} For a setting that there is not. */
+/** @throws {UsageError} For an unknown setting. */
 function givenSettings(texts: readonly string[]): Map<string, string> {
   const settings = new Map<string, string>();
   try {

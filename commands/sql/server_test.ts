@@ -1,4 +1,4 @@
-// kq sql server on a broker in this process, asked over HTTP and by kq sql.
+// kq sql server on a broker in this process, queried over HTTP and by kq sql.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -74,7 +74,7 @@ function untilRows(
   return until(host, async () => String(await client.rows(query)) === text);
 }
 
-Deno.test("a query begins at its statement, takes new schemas, pauses and is cleaned away", () =>
+Deno.test("a query starts at its statement, picks up new schemas, pauses and is cleaned up", () =>
   withScene([], async ({ broker, directory, serve }) => {
     const registry = await serve("--service-id", "registry");
     const foreign = ["--schema-registry", registry.url];
@@ -164,7 +164,7 @@ const ADMIN = [
   "sasl.password=a",
 ].flatMap((each) => ["-X", each]);
 
-Deno.test("over TLS, each user has the rights that the cluster gives", () =>
+Deno.test("over TLS, each user has the permissions that the cluster grants", () =>
   withScene(GUARDED, async ({ broker, directory, serve }) => {
     await runCommand([
       "certs",

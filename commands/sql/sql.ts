@@ -232,7 +232,7 @@ function checkFlags(flags: Flags, url: string | undefined): void {
   }
 }
 
-/** `null` if somebody is going to type it. */
+/** `null` for an interactive session. */
 async function scriptOf(
   context: CommandContext,
   { file, execute }: Flags,

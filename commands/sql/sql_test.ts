@@ -38,7 +38,7 @@ async function rowsOf(
   return { rows: stdout.trimEnd().split("\n"), stderr };
 }
 
-Deno.test("a query over a topic that nobody has declared", () =>
+Deno.test("a query over an undeclared topic", () =>
   withBroker(async (broker) => {
     await fill(broker, "Trips", [
       '{"id":9007199254740993,"to":"oslo","km":12.5,"stops":["a","b"]}',
@@ -60,7 +60,7 @@ Deno.test("a query over a topic that nobody has declared", () =>
     match(stderr, /2 records did not fit the columns.*Trips:0 offset 3/);
   }));
 
-Deno.test("rows come as a table, CSV, JSON, and stay text", () =>
+Deno.test("rows are printed as a table, CSV or JSON, and stay plain text", () =>
   withBroker(async (broker) => {
     await fill(broker, "notes", [
       JSON.stringify({ note: "=1+1", who: "'; DROP STREAM x; --" }),
@@ -108,7 +108,7 @@ Deno.test("from and to any offset or time", () =>
     }
   }));
 
-Deno.test("what statements write is there for the next ones", () =>
+Deno.test("what a statement writes is visible to later statements", () =>
   withBroker(async (broker) => {
     const { rows, stderr } = await rowsOf(
       broker,
@@ -167,7 +167,7 @@ Deno.test("files are streams: CSV, lines of JSON, a stopped broker's log", async
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("what cannot be done is one line that says where and why", () =>
+Deno.test("a failure is one line with its position and cause", () =>
   withBroker(async (broker, directory) => {
     await fill(broker, "orders", ['{"id":1,"region":"eu"}']);
     const cases: [statement: string, exitCode: number, stderr: RegExp][] = [
@@ -208,7 +208,7 @@ Deno.test("a variable is one value, whatever it looks like", () =>
     deepEqual(rows, [`{"S":"x' or 'a'='a"}`]);
   }));
 
-Deno.test("schemas are kept where a registry has them, and found again", () =>
+Deno.test("schemas are stored where a registry stores them, and found again", () =>
   withBroker(async (broker) => {
     for (const format of ["AVRO", "PROTOBUF", "JSON_SR"]) {
       const topic = `t-${format.toLowerCase()}`;

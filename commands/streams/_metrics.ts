@@ -22,7 +22,7 @@ import {
 import type { StreamsMetric } from "../../core/processing/streams/metrics/meters.ts";
 import type { Streams } from "../../core/processing/streams/runtime/streams.ts";
 
-/** Totals that fall, too. */
+/** Metrics named as totals that can also decrease. */
 const LEVELS = ["restore-remaining-records-total", "cache-size-bytes-total"];
 
 /** @throws {HostError} If the address cannot be listened on. */

@@ -12,10 +12,10 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Hooks } from "../../core/processing/streams/runtime/hooks.ts";
 import type { Topology } from "../../core/processing/streams/topology/topology.ts";
 
-/** What an application's file gives. */
+/** The exports of an application's file. */
 export interface StreamsProgram {
   readonly topology: Topology;
-  /** Its export `config`, by Kafka settings. */
+  /** Its `config` export, keyed by Kafka setting. */
   readonly config: Readonly<Record<string, string>>;
   /** Its export `hooks`. */
   readonly hooks: Hooks;
@@ -26,7 +26,7 @@ const LIBRARY = Symbol.for("kq.library");
 const PACKAGE = "kq";
 const META = -2;
 
-/** @throws {UsageError} That names the file, and what is wrong with it. */
+/** @throws {UsageError} With the file and the problem. */
 export async function loadProgram(
   context: CommandContext,
   file: string,
@@ -53,7 +53,7 @@ export async function loadProgram(
   return { topology, config: loaded.config ?? {}, hooks: loaded.hooks ?? {} };
 }
 
-/** Makes modules whose imports all say where they lie. */
+/** Builds modules whose imports are all fully resolved. */
 class Loader {
   readonly #context: CommandContext;
   readonly #library: string;
@@ -67,7 +67,7 @@ class Loader {
     );
   }
 
-  /** @param above Those that import it, the program first. */
+  /** @param above The chain of importing modules, the program first. */
   async module(url: URL, above: readonly string[]): Promise<string> {
     const known = this.#known.get(url.href);
     if (known !== undefined) return known;
@@ -85,7 +85,7 @@ class Loader {
         ? null
         : await this.#locate(name, url, [...above, url.href]);
       if (replacement === null) continue;
-      // A dynamic import has its quotation marks within.
+      // The specifier range of a dynamic import includes its quotes.
       const isQuoted = kind >= 0;
       pieces.push(
         text.slice(end, start),
@@ -134,11 +134,11 @@ function codeOf(text: string, path: string): string {
   }
 }
 
-/** What `import.meta` is in a file. */
+/** The value of `import.meta` in a file. */
 function metaOf(url: URL): string {
   const filename = decodeURIComponent(url.pathname);
   const dirname = filename.replace(/\/[^/]*$/, "");
-  // The command runs the topology: a file that does so as the main module leaves it.
+  // The command runs the topology, so a file that runs it as the main module must not.
   const meta = { url: url.href, filename, dirname, main: false };
   return `(${JSON.stringify(meta)})`;
 }

@@ -20,7 +20,7 @@ export type ValueKind = typeof VALUE_KINDS[number];
 // deno-lint-ignore no-control-regex
 const CONTROLS = /[\0-\x08\x0e-\x1f]/;
 
-/** Reads bytes as a kind of value; those that are none of it are shown as hex. */
+/** Decodes bytes as the given kind; bytes that do not match it are shown as hex. */
 export function storedValue(bytes: Uint8Array, kind: ValueKind): Cell {
   try {
     return read(bytes, kind);
@@ -49,13 +49,13 @@ function read(bytes: Uint8Array, kind: ValueKind): Cell {
   }
 }
 
-/** Texts first; else a whole number, as counts are. */
+/** Tries text first, then an integer, as used for counts. */
 function guess(bytes: Uint8Array): Cell {
   try {
     const text = decodeUtf8(bytes);
     if (!CONTROLS.test(text)) return text;
   } catch {
-    // Numbers mostly are no text.
+    // Most numbers are not valid text.
   }
   const kind = bytes.length === 8
     ? "long"

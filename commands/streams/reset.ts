@@ -134,7 +134,7 @@ function listed(lists: readonly string[]): string[] {
   return lists.flatMap((list) => list.split(","));
 }
 
-/** One that has committed nothing yet would lose its topics while it runs. */
+/** An application that has committed nothing yet would lose its topics while it runs. */
 async function rejectRunning(admin: Admin, application: string): Promise<void> {
   const { members } = await admin.describeMembers(application);
   if (members.length === 0) return;
@@ -146,7 +146,7 @@ async function rejectRunning(admin: Admin, application: string): Promise<void> {
   );
 }
 
-/** Without those of a group whose name is longer, such as words-v2 beside words. */
+/** Excludes the topics of a group with a longer name, such as words-v2 beside words. */
 async function ownTopics(
   admin: Admin,
   application: string,

@@ -25,7 +25,7 @@ import { ProcessGroup } from "../shared/process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_program.ts";
 import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
 
-/** What commands that end soon are given, and what does not suit one that stays. */
+/** Defaults for short-lived commands that do not suit a long-running one. */
 const OF_SHORT_COMMANDS = [
   "client.id",
   "default.api.timeout.ms",
@@ -160,7 +160,7 @@ async function configOf(
   ]);
 }
 
-/** Each instance is a process of its own; one that dies is started again. */
+/** Each instance is a separate process, and is restarted if it dies. */
 async function runSeveral(
   context: CommandContext,
   file: string,

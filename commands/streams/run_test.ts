@@ -1,5 +1,5 @@
-// A stream application as people run it: by `kq streams run`, on a broker, killed in the
-// middle of its work.
+// A stream application run by `kq streams run` on a broker, and killed while it is
+// processing.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
@@ -55,7 +55,7 @@ Deno.test("the example that copies exactly once does so under kill -9", async ()
   Deno.removeSync(folder, { recursive: true });
 });
 
-/** Keys of what is committed, once there are so many. */
+/** The keys of the committed records, once there are enough of them. */
 async function read(
   config: Record<string, string>,
   count: number,

@@ -28,7 +28,7 @@ import {
 } from "../../core/tools/admin/incomplete_read.ts";
 import { waitLimits } from "../../core/tools/admin/wait_reporter.ts";
 
-/** What stands behind the key: int64 start, int32 sequence; int64 end, int64 start. */
+/** The size of the key's suffix: int64 start, int32 sequence; int64 end, int64 start. */
 const SUFFIX_BYTES = { none: 0, time: 12, session: 16 } as const;
 
 export default command({
@@ -153,7 +153,7 @@ async function latestOf(
       const id = `${partition} ${decodeLatin1(key)}`;
       if (value === null) entries.delete(id);
       else {
-        // Views of what was fetched would keep all of it.
+        // A view would keep the whole fetched buffer in memory.
         entries.set(id, {
           key: key.slice(),
           value: value.slice(),
@@ -180,7 +180,7 @@ async function partitionsOf(consumer: Consumer, topic: string, shown: string) {
   }
 }
 
-/** What the bytes are. */
+/** How to interpret the bytes. */
 interface Kinds {
   readonly key: ValueKind;
   readonly value: ValueKind;

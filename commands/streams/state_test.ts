@@ -8,7 +8,7 @@ import { simHost } from "../../core/testing/sim/host.ts";
 import { run } from "../../core/tools/cli/run.ts";
 import { commands } from "../mod.ts";
 
-Deno.test("streams state tells a missing key from a partition that it cannot read", async () => {
+Deno.test("streams state distinguishes a missing key from an unreadable partition", async () => {
   await loadLazyModules();
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 2);

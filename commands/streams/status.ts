@@ -34,7 +34,8 @@ export default command({
   run: (context, { flags, args: [application] }) =>
     withAdmin(context, flags, async (admin) => {
       const { state, members } = await applicationStatus(admin, application);
-      // Nothing is told during a rebalance, and by Kafka 2.3 the assignments alone.
+      // Nothing is reported during a rebalance, and Kafka 2.3 reports only the
+      // assignments.
       const others = members.filter(({ info, assignment }) =>
         state === "Stable" && info === null && assignment === null
       );

@@ -1,4 +1,5 @@
-// An application's life by the commands: run with hooks and metrics, looked into, reset.
+// An application's lifecycle through the commands: run with hooks and metrics, inspect,
+// reset.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { freePorts } from "../../core/testing/free_ports.ts";
@@ -8,7 +9,7 @@ import { createAdmin, createProducer } from "../../library.ts";
 const EXAMPLE =
   new URL("../../examples/word_count.ts", import.meta.url).pathname;
 
-Deno.test("an application is run, measured, looked into and reset", async () => {
+Deno.test("an application is run, measured, inspected and reset", async () => {
   const folder = Deno.makeTempDirSync();
   const server = `127.0.0.1:${freePorts()}`;
   const broker = new RunningKq([

@@ -36,7 +36,7 @@ import {
 
 const INTERVAL_MS = 2000;
 const INTERVAL_MIN_MS = 100;
-/** Twice the time after which consumers usually commit. */
+/** Twice the usual commit interval of consumers. */
 const GROUP_SPAN_MS = 10_000;
 const CTRL_C = "\x03";
 const CTRL_Z = "\x1a";
@@ -97,12 +97,12 @@ export default command({
     }
     const choice = { ...flags, filter };
     const isText = output === "table" || output === "wide";
-    // Not by withAdmin(), whose words about waiting would land on the screen.
+    // Avoids withAdmin(), whose waiting messages would appear on the screen.
     const admin = createAdmin(context.host, await clientConfig(context, flags));
     const look = () =>
       sayingWaits(context, admin.cluster, () => takeSample(admin));
     try {
-      // Connecting and logging in would be taken for a part of the first interval.
+      // Connecting and authenticating would otherwise count toward the first interval.
       await look();
       const isOnce = once || !(isText || output === "ndjson");
       if (isOnce) await incompleteIfHidden(context, admin, "groups");
@@ -140,7 +140,7 @@ function hasScreen(context: CommandContext): boolean {
     process.env("TERM") !== "dumb";
 }
 
-/** One an interval until the client is closed; a cluster that is away is waited for. */
+/** Yields one result per interval until the client is closed; waits if the cluster is unreachable. */
 async function* activities(admin: Admin, first: Sample, intervalMs: number) {
   const { clock } = admin.cluster.host;
   const kept = [first];

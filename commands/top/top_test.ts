@@ -25,7 +25,7 @@ async function sampleAt({ address }: DoctorScene, atMs: number) {
   return sample;
 }
 
-Deno.test("top makes rates of two looks at a broker, and prints them", async () => {
+Deno.test("top computes rates from two samples of a broker, and prints them", async () => {
   await using scene = new DoctorScene();
   strictEqual((await scene.run(["top", "--timeout=100ms"])).exitCode, 7);
   strictEqual((await scene.run(["top", "-ocsv"])).exitCode, 2);
@@ -101,7 +101,7 @@ function ofGroups(names: readonly string[]): Activity {
   };
 }
 
-Deno.test("top's keys sort, scroll, find and end", () => {
+Deno.test("top's keys sort, scroll, search and quit", () => {
   const view = new TopView(CHOICE);
   const after = (keys: string) => {
     for (const key of keysOf(keys)) ok(view.press(key));
@@ -117,7 +117,7 @@ Deno.test("top's keys sort, scroll, find and end", () => {
   strictEqual(view.press("q"), false);
 });
 
-Deno.test("top fills any screen exactly, and no name or key controls it", () => {
+Deno.test("top fills any screen exactly, and no name or key can control the terminal", () => {
   const text = fc.string({ unit: "binary-ascii" });
   const length = fc.integer({ min: 1, max: 100 });
   const size = fc.record({ columns: length, rows: length });

@@ -15,7 +15,7 @@ export interface WholeTopic {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
-  /** What the topic itself sets. */
+  /** The topic's config overrides. */
   readonly configs: { readonly [key: string]: string | null };
   /** Why `configs` is unknown. */
   readonly configsError?: string;
@@ -55,7 +55,7 @@ export async function describeWhole(
   }));
 }
 
-/** What the topics themselves set; brokers that cannot tell (Kafka 0.10) leave it empty. */
+/** The topics' config overrides; empty on brokers that cannot report them (Kafka 0.10). */
 async function topicConfigs(admin: Admin, names: readonly string[]) {
   const type = ConfigResourceType.topic;
   const resources = names.map((name) => ({ type, name }));

@@ -7,7 +7,7 @@
 
 import { KIB, MIB } from "../../core/platform/base/units.ts";
 
-/** What one partition can do, in bytes per second. */
+/** The throughput of one partition, in bytes per second. */
 export interface PartitionRates {
   readonly produceRate: number;
   readonly consumeRate: number;
@@ -16,16 +16,16 @@ export interface PartitionRates {
 /** What is known of the cluster that is to hold the topic. */
 interface PlannedCluster {
   readonly brokerCount: number;
-  /** Replicas that there are now on the broker that has most. */
+  /** The current replica count of the broker with the most replicas. */
   readonly replicasPerBroker: number;
   /** Size of a segment that is full. */
   readonly segmentBytes: number;
-  /** How long the cluster waits before it takes a silent broker for dead. */
+  /** How long the cluster waits before it considers a silent broker dead. */
   readonly sessionTimeoutMs: number;
 }
 
 export interface PlanRequest extends PartitionRates {
-  /** Bytes per second that the topic is to carry. */
+  /** The topic's target throughput, in bytes per second. */
   readonly targetRate: number;
   readonly replicationFactor: number;
   readonly cluster: PlannedCluster;
@@ -33,29 +33,32 @@ export interface PlanRequest extends PartitionRates {
 
 export interface PartitionPlan {
   readonly partitionCount: number;
-  /** What asks for the most partitions. */
+  /** The side that needs the most partitions. */
   readonly limitedBy: "produce" | "consume";
-  /** Replicas that one broker has then, of all topics. */
+  /** The resulting number of replicas per broker, across all topics. */
   readonly replicasPerBroker: number;
-  /** Of one broker, at least: on kq, and on Apache Kafka. */
+  /** The minimum file handles per broker: on kq, and on Apache Kafka. */
   readonly fileHandles: number;
   readonly fileHandlesKafka: number;
-  /** Start of one broker: after kill -9 with next to nothing unflushed, and after a power cut with full segments. */
+  /**
+   * A broker's startup time: after kill -9 with almost nothing unflushed, and after a
+   * power failure with full segments.
+   */
   readonly recoveryMs: { readonly least: number; readonly most: number };
   /** From the loss of a broker until its partitions have new leaders; `null` with one replica. */
   readonly failoverMs: number | null;
-  /** Of one broker, for its partitions. */
+  /** The memory that one broker needs for its partitions. */
   readonly brokerMemoryBytes: number;
-  /** Of one producer that writes to all partitions. */
+  /** The memory of one producer that writes to all partitions. */
   readonly producerMemoryBytes: number;
-  /** Of one consumer that reads all partitions. */
+  /** The memory of one consumer that reads all partitions. */
   readonly consumerMemoryBytes: number;
 }
 
-/** Replicas of one broker above which a start, a failover and every request that lists them take long. */
+/** Above this many replicas per broker, startup, failover and every request that lists them are slow. */
 export const REPLICAS_PER_BROKER_MAX = 2000;
 
-/** Segment files that kq holds open at most; Apache Kafka holds all open, with two indexes each. */
+/** The most segment files that kq keeps open; Apache Kafka keeps all open, with two indexes each. */
 const KQ_OPEN_FILES_MAX = 512;
 const KAFKA_FILES_PER_SEGMENT = 3;
 

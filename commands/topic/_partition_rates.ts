@@ -17,7 +17,7 @@ import {
 } from "../../core/client/range_reader.ts";
 import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
 
-/** How much is measured at most, each way. */
+/** The limits of a measurement in each direction. */
 interface MeasureLimits {
   readonly timeMs: number;
   readonly sizeBytes: number;
@@ -36,13 +36,13 @@ export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
 
-/** Letters to cut values from: enough that neighbours differ. */
+/** Values are sliced from this many letters, enough for consecutive values to differ. */
 const LETTER_COUNT = 1 << 16;
 
 /**
- * Measures one partition; its topic is gone afterwards, whatever happens.
+ * Measures one partition, and always deletes its topic afterwards.
  *
- * @throws {KafkaError} If the topic cannot be made, written or read.
+ * @throws {KafkaError} If the topic cannot be created, written or read.
  * @throws {Interrupted}
  */
 export async function measurePartition(
@@ -68,7 +68,7 @@ export async function measurePartition(
   }
 }
 
-/** What the measurement leaves undeleted is named, and hides no other error. */
+/** A failure to delete the topic is reported, and does not hide another error. */
 async function remove(
   context: CommandContext,
   admin: Admin,
@@ -86,7 +86,7 @@ async function remove(
   }
 }
 
-/** Bytes per second; at least one, so that it can be divided by. */
+/** Bytes per second; at least one, to avoid division by zero. */
 function rate({ sizeBytes, elapsedMs }: Measured): number {
   return Math.max(1, Math.round(sizeBytes * 1000 / Math.max(1, elapsedMs)));
 }

@@ -4,7 +4,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { REPLICAS_PER_BROKER_MAX } from "./_partition_plan.ts";
 
-/** How replicas lie on a cluster now. */
+/** The current distribution of replicas in a cluster. */
 interface ReplicaCounts {
   readonly brokerCount: number;
   /** Mean of all brokers, rounded up. */
@@ -32,7 +32,7 @@ export async function replicaCounts(
   return { brokerCount, perBroker: Math.ceil(count / brokerCount) };
 }
 
-/** Says so where a broker has, or would have, more partitions than does it good. */
+/** Warns if a broker has, or would have, too many partitions. */
 export function warnOfReplicas(
   context: CommandContext,
   perBroker: number,

@@ -13,7 +13,7 @@ import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
 import { sumOf } from "../../core/tools/admin/groups.ts";
 import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
 
-/** Asks once for all topics. */
+/** Queries all topics at once. */
 export async function topicUsage(
   admin: Admin,
 ): Promise<(topic: string) => TopicUsage> {

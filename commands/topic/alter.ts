@@ -201,10 +201,7 @@ async function alter(
   return names.map((name) => ({ name, error: errors.get(name) ?? null }));
 }
 
-/**
- * Replicas of a broker once these topics have so many partitions; `null` if none was
- * altered.
- */
+/** Replicas per broker once these topics have the new partition count; `null` if none was altered. */
 async function replicasWith(
   admin: Admin,
   names: readonly string[],

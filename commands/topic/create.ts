@@ -128,11 +128,11 @@ export default command({
 });
 
 interface CreatedItem extends CreatedTopic {
-  /** It was there before. */
+  /** Whether the topic already existed. */
   readonly exists: boolean;
 }
 
-/** Asks for what the answer did not say: of topics that exist, and by brokers before 2.4. */
+/** Fetches the counts that the response omits: for existing topics, and on brokers before 2.4. */
 async function withCounts(
   admin: Admin,
   items: readonly CreatedItem[],
@@ -156,7 +156,7 @@ async function withCounts(
   });
 }
 
-/** Replicas of a broker with these topics; `null` if none is new or that is not told. */
+/** Replicas per broker with these topics; `null` if none is new or the count is unknown. */
 async function replicasWith(
   admin: Admin,
   created: readonly CreatedTopic[],
@@ -174,7 +174,7 @@ async function replicasWith(
   return perBroker + Math.ceil(added / brokerCount);
 }
 
-// `0:1,1:2` is Kafka's own form: partitions by comma, their brokers by colon.
+// `0:1,1:2` is Kafka's format: commas separate partitions, and colons their brokers.
 function assignments(text: string | undefined): number[][] | undefined {
   if (text === undefined) return undefined;
   return text.split(",").map((part) => {

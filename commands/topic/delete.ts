@@ -88,7 +88,7 @@ export default command({
     }),
 });
 
-/** Empties the trash of topics that are gone now; returns those that were in it. */
+/** Purges the deleted topics from the trash; returns those that were in it. */
 async function purge(
   admin: Admin,
   results: readonly ItemResult[],

@@ -21,7 +21,7 @@ import {
 import { describeWhole, type WholeTopic } from "./_details.ts";
 import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
 
-/** Which partitions a flag shows; those of several flags together. */
+/** The partitions that each flag shows; several flags show their union. */
 const FILTERS = [
   ["under-replicated", "underReplicated"],
   ["unavailable", "unavailable"],
@@ -143,7 +143,7 @@ async function print(
     const nameField = "name";
     return await printRows(out, format, { columns, nameField, rows });
   }
-  // Some partitions say nothing of how many a topic has.
+  // A filtered list of partitions does not give a topic's partition count.
   if (!isFiltered) await printTopics(out, format, found);
   await printRows(out, format, {
     columns,

@@ -12,7 +12,7 @@ import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import { selectNames } from "../../core/tools/admin/name_patterns.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
-/** What each order goes by, the most first. */
+/** The sort keys of each order, descending. */
 const ORDERS = {
   name: [],
   size: ["sizeBytes"],

@@ -27,7 +27,7 @@ import {
 import { Interrupted, measurePartition } from "./_partition_rates.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
 
-/** As Kafka's own defaults, where there is no cluster to ask. */
+/** Kafka's defaults, used if there is no cluster to query. */
 const SEGMENT_BYTES = GIB;
 const SESSION_TIMEOUT_MS = 18_000;
 const REPLICATION_FACTOR = 3;
@@ -160,7 +160,7 @@ function rateFlag(flag: string, text: string | undefined): number | undefined {
   return text === undefined ? undefined : bytesOf(flag, text);
 }
 
-/** Everything that a plan needs, where all of it was told; `null` otherwise. */
+/** All inputs of a plan, if all were given; `null` otherwise. */
 function offline(asked: Asked): Known | null {
   const { targetRate, produceRate, consumeRate, brokerCount } = asked;
   if (
@@ -251,7 +251,7 @@ async function brokerConfig(
       "zookeeper.session.timeout.ms",
     ],
   });
-  // Who may not read it plans with the defaults.
+  // A user who may not read the configuration plans with the defaults.
   return (key) => {
     const value = described.entries.find(({ name }) => name === key)?.value;
     return value === null || value === undefined ? null : Number(value);

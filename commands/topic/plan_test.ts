@@ -19,7 +19,7 @@ const REQUEST: PlanRequest = {
   },
 };
 
-Deno.test("a topic needs as many partitions as the slower side asks for", () => {
+Deno.test("a topic needs as many partitions as the slower side requires", () => {
   const cases: [
     produceRate: number,
     consumeRate: number,
@@ -42,7 +42,7 @@ Deno.test("a topic needs as many partitions as the slower side asks for", () => 
   }
 });
 
-Deno.test("replicas are spread over the brokers, beside those that are there", () => {
+Deno.test("replicas are spread over the brokers, in addition to the existing ones", () => {
   const cluster = {
     ...REQUEST.cluster,
     brokerCount: 5,
@@ -58,7 +58,7 @@ Deno.test("replicas are spread over the brokers, beside those that are there", (
   equal(plan.recoveryMs.most > plan.recoveryMs.least, true);
 });
 
-Deno.test("one replica fails over to nobody, and kq's open files have a limit", () => {
+Deno.test("a single replica has no failover, and kq's open files have a limit", () => {
   const plan = planPartitions({
     ...REQUEST,
     replicationFactor: 1,
@@ -70,13 +70,13 @@ Deno.test("one replica fails over to nobody, and kq's open files have a limit", 
   deepEqual([plan.fileHandles, plan.fileHandlesKafka], [512, 2001]);
 });
 
-/** `topic plan` with the rates of one partition told. */
+/** `topic plan` with the rates of one partition given. */
 function reported(target: string, ...argv: string[]): string[] {
   const rates = ["--produce-rate", "50MB/s", "--consume-rate", "80MB/s"];
   return ["topic", "plan", "--target-throughput", target, ...rates, ...argv];
 }
 
-Deno.test("topic plan takes what it is told without a cluster", async () => {
+Deno.test("topic plan uses the given values without a cluster", async () => {
   const argv = reported("200MB/s", "--broker-count", "3");
   const table = await runCommand(argv);
   equal(table.exitCode, 0, table.stderr);
@@ -93,7 +93,7 @@ Deno.test("topic plan takes what it is told without a cluster", async () => {
   match(many.stderr, /^warning: 4000 partitions per broker, more than 2000:/);
 });
 
-Deno.test("topic plan says what is wrong with its flags", async () => {
+Deno.test("topic plan reports invalid flags", async () => {
   const cases: [argv: string[], stderr: RegExp][] = [
     [["topic", "plan"], /specify the required throughput/],
     [["topic", "plan", "-t", "fast"], /--target-throughput: .* got "fast"/],
@@ -134,7 +134,7 @@ Deno.test("topic plan measures a partition, and leaves nothing behind", async ()
   }
 });
 
-Deno.test("topic create and topic alter warn of too many partitions a broker", async () => {
+Deno.test("topic create and topic alter warn of too many partitions per broker", async () => {
   const directory = await Deno.makeTempDir({ prefix: "kq-plan-" });
   const broker = await startTestBroker(`${directory}/data`);
   try {

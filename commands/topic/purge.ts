@@ -168,10 +168,10 @@ async function checkOffsets(
   }
 }
 
-/** Clocks differ, and so do time zones, but no record is of another day to come. */
+/** Allows for clock skew and time zones; no record is more than a day in the future. */
 const AHEAD_MAX_MS = 86_400_000;
 
-/** Says what a time was taken for, while nothing is lost yet. */
+/** Prints how the time was interpreted, before anything is deleted. */
 function noteMoment(
   context: CommandContext,
   text: string,

@@ -67,12 +67,12 @@ const FLAGS = {
   ...connectionFlags,
 } as const;
 
-/** What ends, as it is printed. */
+/** The transaction to abort, as it is printed. */
 interface Plan extends TopicPartition {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
-  /** `null` if the caller did not say and nobody was asked. */
+  /** `null` if the caller did not give it and it was not looked up. */
   readonly startOffset: number | null;
 }
 
@@ -223,7 +223,7 @@ async function planAbort(
   };
 }
 
-/** The open transaction that is meant, as the partition's leader tells of it. */
+/** The selected open transaction, as the partition's leader describes it. */
 async function lookUp(
   admin: Admin,
   place: TopicPartition,
@@ -253,7 +253,7 @@ async function lookUp(
   );
 }
 
-/** One that the caller has described whole. */
+/** A transaction that the caller has fully specified. */
 function given(place: TopicPartition, flags: IdentityFlags): OpenTransaction {
   return {
     ...place,
@@ -268,7 +268,7 @@ function given(place: TopicPartition, flags: IdentityFlags): OpenTransaction {
   };
 }
 
-/** Brokers before 3.0 cannot say whose it is. */
+/** Brokers before 3.0 cannot report the owner. */
 async function ownerOf(
   admin: Admin,
   transaction: OpenTransaction,

@@ -61,7 +61,7 @@ export default command({
         ? []
         : await admin.describeTransactions(ids);
       const nowMs = context.host.clock.wallMs();
-      // The others have a place for an error.
+      // Document formats have a field for an error.
       const isDocument = ["json", "ndjson", "yaml"].includes(flags.output);
       await printRows(context.out, flags.output, {
         columns: [
@@ -126,7 +126,7 @@ function rowOf(description: TransactionDescription, nowMs: number): Row {
     coordinator: description.coordinator,
     timeoutMs: description.timeoutMs,
     startTimeMs,
-    // Of one that has ended, only the start is known.
+    // For a completed transaction, only the start time is known.
     durationMs: startTimeMs === null || !OPEN_STATES.has(description.state)
       ? null
       : Math.max(nowMs - startTimeMs, 0),

@@ -131,7 +131,7 @@ export default command({
   },
 });
 
-/** Where it is looked: partitions, those with a replica on a broker only. */
+/** The partitions to search, optionally only those with a replica on one broker. */
 async function searched(
   admin: Admin,
   asked: {

@@ -83,7 +83,7 @@ export default command({
         unmatched: "warning",
       },
     );
-    // Brokers count from the start, whether there has been an end or not.
+    // Brokers measure the duration from the start, even if the transaction has ended.
     const isOpenLongEnough = (state: string) =>
       minDurationMs === null || OPEN_STATES.has(state);
     await printRows(context.out, flags.output, {

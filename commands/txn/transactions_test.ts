@@ -127,7 +127,7 @@ Deno.test("produce --transactional-id commits all at once, or each N records", (
     );
   }));
 
-Deno.test("produce aborts the open transaction where a record fails, and says what stays", () =>
+Deno.test("produce aborts the open transaction if a record fails, and reports what was committed", () =>
   withBroker(async ({ broker, kq }) => {
     const cases: [argv: string, stdin: string, stderr: RegExp][] = [
       [
@@ -179,7 +179,7 @@ Deno.test("Ctrl-C aborts the transaction that produce has open", () =>
     equal(await kq(COMMITTED), "a\nb\n");
   }));
 
-Deno.test("produce ends with 1 where another producer takes its transactional id", () =>
+Deno.test("produce exits with 1 if another producer takes over its transactional id", () =>
   withBroker(async (scene) => {
     const { broker, kq } = scene;
     await kq("topic create t");
@@ -198,7 +198,7 @@ Deno.test("produce ends with 1 where another producer takes its transactional id
     equal(await kq(COMMITTED), "");
   }));
 
-Deno.test("produce says so where the broker goes before the commit is answered", () =>
+Deno.test("produce reports it if the broker goes down before the commit response", () =>
   withBroker(async ({ broker, kq }) => {
     await kq("topic create t");
     const process = new FakeProcess({
@@ -220,7 +220,7 @@ Deno.test("produce says so where the broker goes before the commit is answered",
     );
   }));
 
-Deno.test("consume read_committed --until-end ends before what is still open", () =>
+Deno.test("consume read_committed --until-end stops before an open transaction", () =>
   withBroker(async (scene) => {
     const { kq, broker } = scene;
     await kq("produce t", "a\nb\n");
@@ -266,7 +266,7 @@ Deno.test("consume read_committed --until-end ends before what is still open", (
     equal(await kq(`${COMMITTED} --group g`), "e\nf\n");
   }));
 
-Deno.test("txn list filters by state, producer and age; txn describe tells of each id", () =>
+Deno.test("txn list filters by state, producer and age; txn describe describes each id", () =>
   withBroker(async (scene) => {
     const { kq, rows, fails, broker } = scene;
     equal(await kq("txn list"), "");
@@ -342,7 +342,7 @@ Deno.test("txn find-hanging finds what no coordinator will end, and txn abort en
     await kq("produce t", "a\n");
     await kq("produce t --transactional-id first", "b\n");
     const [{ producerId }] = await rows("txn list");
-    // The next two ids, which nobody else then gets.
+    // Use up the next two ids, so that no other producer gets them.
     for (const value of "xy") await kq("produce other", value);
     await leaveHanging(scene, { producerId: producerId + 1, ageMs: 3_600_000 });
     await kq("produce t", "c\n");
@@ -429,7 +429,7 @@ Deno.test("txn find-hanging finds what no coordinator will end, and txn abort en
     );
   }, ["transaction.partition.verification.enable=false"]));
 
-Deno.test("txn abort leaves to a coordinator what it will end, unless it is forced", () =>
+Deno.test("txn abort skips a transaction that its coordinator will end, unless forced", () =>
   withBroker(async (scene) => {
     const { kq, fails, rows } = scene;
     await kq("produce t", "a\n");

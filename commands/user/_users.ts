@@ -28,7 +28,7 @@ import { nodeUserOf } from "../../core/tools/admin/voters.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
 
-/** Which cluster's users are meant. */
+/** Selects the cluster whose users are accessed. */
 export const userFlags = {
   zookeeper: {
     kind: "text",
@@ -45,7 +45,7 @@ export const userFlags = {
   ...connectionFlags,
 } as const satisfies FlagRows;
 
-/** How a new password comes about. */
+/** The source of a new password. */
 export const passwordFlags = {
   "password-file": {
     kind: "text",
@@ -74,7 +74,7 @@ interface UserFlags extends ConnectionFlags, ZkTlsFlags {
   readonly data: string | undefined;
 }
 
-/** What can be done with them, wherever they are. */
+/** Operations on users, wherever they are stored. */
 interface Users {
   list(): Promise<ScramUser[]>;
   setPasswords(passwords: readonly UserPassword[]): Promise<ItemResult[]>;
@@ -107,7 +107,7 @@ export async function protectNodeUser(
   );
 }
 
-/** Runs `use` with the users that the flags mean. */
+/** Runs `use` with the users that the flags select. */
 export async function withUsers<T>(
   context: CommandContext,
   flags: UserFlags,
@@ -195,7 +195,7 @@ const MADE_BYTES = 24;
 
 interface NewPassword {
   readonly password: Secret;
-  /** What is printed of it: one that was given is known already. */
+  /** The fields to print: a password that the user supplied is omitted. */
   readonly shown: { readonly password?: string };
 }
 
@@ -240,7 +240,7 @@ export function requirePasswordReader(
   );
 }
 
-/** The password that a file holds, or a new one that is random. */
+/** The password from a file, or a new random one. */
 export async function newPassword(
   context: CommandContext,
   path: string | undefined,

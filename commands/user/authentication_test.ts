@@ -1,5 +1,5 @@
-// Commands against a cluster that asks for a login, configured as clients of Java,
-// of librdkafka and people's profiles have it.
+// Commands against a cluster that requires authentication, configured as for Java
+// clients, for librdkafka, and by profiles.
 
 import { equal, match } from "node:assert/strict";
 import {
@@ -9,7 +9,7 @@ import {
 
 const MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
-/** A broker whose only listener takes alice, by PLAIN. */
+/** A broker whose only listener accepts alice, with PLAIN. */
 function startSecured(directory: string): Promise<TestBroker> {
   const overrides = [
     "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT",
@@ -23,7 +23,7 @@ function startSecured(directory: string): Promise<TestBroker> {
   );
 }
 
-Deno.test("commands log in as a file, a profile or -X says", async () => {
+Deno.test("commands authenticate with settings from a file, a profile or -X", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-login-" });
   try {
     const broker = await startSecured(`${folder}/data`);
@@ -70,7 +70,7 @@ Deno.test("commands log in as a file, a profile or -X says", async () => {
   }
 });
 
-Deno.test("a login that fails is told at once, in one line that says what to do", async () => {
+Deno.test("failed authentication is reported at once, in one line with a remedy", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-login-" });
   try {
     const broker = await startSecured(`${folder}/data`);

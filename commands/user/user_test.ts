@@ -1,4 +1,4 @@
-// kq user: who logs in, before a cluster's first broker runs and after.
+// kq user: managing users before and after a cluster's first broker starts.
 
 import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
@@ -32,7 +32,7 @@ async function withFolder(use: (folder: string) => Promise<void>) {
   }
 }
 
-Deno.test("a broker that takes nobody without a login gets its first user before it runs", () =>
+Deno.test("a broker that requires authentication gets its first user before it starts", () =>
   withFolder(async (folder) => {
     const data = ["--data", `${folder}/data`];
     const made = await runCommand(
@@ -52,7 +52,8 @@ Deno.test("a broker that takes nobody without a login gets its first user before
 
     const admin = as("admin", password, "SCRAM-SHA-256");
     const kq = (...argv: string[]) => broker.kq([...argv, ...admin]);
-    // Any letter will do, and standard input keeps it out of the list of processes.
+    // Any character is allowed, and standard input keeps the password out of the process
+    // list.
     const zoe = await broker.kq(
       ["user", "create", "Zoë, =", "--password-file", "-", ...admin],
       { stdin: 'p ä"ss,=\n' },
@@ -91,7 +92,7 @@ Deno.test("a broker that takes nobody without a login gets its first user before
     await broker.stop();
   }));
 
-Deno.test("brokers of an ensemble log in at each other as a user that was there first", () =>
+Deno.test("brokers of an ensemble authenticate to each other as a user created in advance", () =>
   withFolder(async (folder) => {
     const server = await startZnodeServer(denoHost(), {
       port: 0,
@@ -106,7 +107,7 @@ Deno.test("brokers of an ensemble log in at each other as a user that was there 
     const [{ password }] = JSON.parse(made.stdout);
     const jaas =
       `org.apache.kafka.common.security.scram.ScramLoginModule required username="broker" password="${password}";`;
-    // As Apache Kafka's scripts hand it on.
+    // As Apache Kafka's scripts pass it.
     await Deno.writeTextFile(
       `${folder}/jaas.conf`,
       `KafkaServer { ${jaas} };\nKafkaClient { ${jaas} };\n`,

@@ -25,10 +25,10 @@ const INTERVAL_MS = 500;
 const WORD_AFTER_MS = 3000;
 
 /**
- * Looks again and again until the condition holds.
+ * Polls until the condition holds.
  *
- * @param missing What keeps it from holding; `null` if it holds.
- * @throws {ExitError} `TIMED_OUT` with what was missing last.
+ * @param missing Returns why the condition does not hold; `null` if it holds.
+ * @throws {ExitError} `TIMED_OUT` with the last reason.
  */
 export async function waitUntil(
   { host, note }: CommandContext,
@@ -55,7 +55,7 @@ export async function waitUntil(
         ? reason ?? "the cluster has not responded"
         : found;
     } catch (error) {
-      // A cluster that is still starting is what one waits for, too.
+      // Also wait for a cluster that is still starting.
       isFailure = error instanceof ClusterUnreachableError ||
         (error instanceof KafkaError && error.retriable);
       if (!isFailure) throw error;
@@ -63,7 +63,7 @@ export async function waitUntil(
     }
     if (reason === null) return;
     const nowMs = host.clock.monotonicMs();
-    // Whom calls wait for is said elsewhere.
+    // Calls that wait for a broker are reported elsewhere.
     if (!hasSaid && !isFailure && nowMs - startMs >= WORD_AFTER_MS) {
       hasSaid = true;
       note(`waiting: ${reason}`);
@@ -81,7 +81,7 @@ export async function waitUntil(
 
 const LATE = Symbol("late");
 
-/** A call's outcome, or `LATE`; the call goes on then, and nobody hears of it. */
+/** A call's outcome, or `LATE`; a late call keeps running, and its outcome is ignored. */
 async function within<T>(
   clock: Clock,
   call: Promise<T>,

@@ -7,17 +7,17 @@ import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_clie
 import type { ZnodeStat } from "../../core/platform/coordination/znode_client.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
-/** A znode on the way through a tree. */
+/** A znode visited during a tree walk. */
 export interface VisitedZnode {
   readonly path: string;
   readonly depth: number;
-  /** `null` of one that may not be read; nor is it known what is below that. */
+  /** `null` if the znode may not be read; its descendants are then unknown too. */
   readonly stat: ZnodeStat | null;
 }
 
-/** Requests on their way at once. */
+/** The maximum number of requests in flight. */
 const ASKED_MAX = 200;
-/** Answers that are here, and not read yet. */
+/** The maximum number of responses received but not yet read. */
 const AHEAD_MAX = 2000;
 
 interface Found {
@@ -29,7 +29,7 @@ interface Visit {
   readonly path: string;
   readonly depth: number;
   isAsked: boolean;
-  /** `null` of one that has gone meanwhile; let go of once it is read. */
+  /** Resolves to `null` if the znode was deleted meanwhile; released once it is read. */
   reply: Promise<Found | null> | null;
 }
 
@@ -38,10 +38,9 @@ function visitOf(path: string, depth: number): Visit {
 }
 
 /**
- * Visits a znode and all below it; what goes meanwhile is left out.
+ * Visits a znode and its descendants, skipping those that are deleted meanwhile.
  *
- * @throws {ZkError} NO_NODE where there is nothing at `path`, NO_AUTH where that may
- * not be listed.
+ * @throws {ZkError} NO_NODE if `path` does not exist, NO_AUTH if it may not be listed.
  */
 export async function* walk(
   client: ZooKeeperClient,
@@ -62,7 +61,7 @@ export async function* walk(
 class Walking {
   readonly #client: ZooKeeperClient;
   readonly #depthMax: number;
-  /** Not asked for yet; the last one is the next. */
+  /** Not requested yet; the last one is next. */
   readonly #unasked: Visit[] = [];
   #askedCount = 0;
   #aheadCount = 0;
@@ -96,7 +95,7 @@ class Walking {
       this.#askedCount--;
       this.#askAhead();
     });
-    // Whoever reads it meets its failure.
+    // The failure surfaces when the reply is read.
     visit.reply.catch(() => {});
     return visit.reply;
   }

@@ -192,7 +192,7 @@ async function print(
   await out.flush();
 }
 
-/** Keeps the session until somebody stops the command. */
+/** Keeps the session open until the command is stopped. */
 async function hold(
   { interrupted, note }: CommandContext,
   client: ZooKeeperClient,

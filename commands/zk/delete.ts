@@ -90,7 +90,7 @@ interface Item {
   error: Error | null;
 }
 
-/** What is to go, children before parents. */
+/** The znodes to delete, children before parents. */
 async function plan(
   client: ZooKeeperClient,
   paths: readonly string[],
@@ -129,7 +129,7 @@ function confirmDeletion(
   return requireConfirmation(context, yes, `Delete ${list}?`);
 }
 
-/** Many at once: they are carried out in this order. */
+/** Pipelines the requests, which are executed in order. */
 async function deleteAll(
   client: ZooKeeperClient,
   items: readonly Item[],

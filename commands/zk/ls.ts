@@ -60,7 +60,7 @@ async function describedRows(
       const stat = await client.exists(child);
       return stat === null ? null : { name, path: child, ...statFields(stat) };
     } catch (error) {
-      // It may be seen, and not looked at.
+      // The child may be listed, but not read.
       if (isZkError(error, "NO_AUTH")) return { name, path: child };
       throw error;
     }

@@ -1,4 +1,4 @@
-// What commands on znodes say and do while no server responds, in virtual time.
+// How znode commands behave while no server responds, in virtual time.
 
 import { equal, match, ok } from "node:assert/strict";
 import { run } from "../../core/tools/cli/run.ts";
@@ -9,7 +9,7 @@ import { commands } from "../mod.ts";
 
 const ADDRESS = "127.0.0.1:2181";
 
-Deno.test("commands on znodes say which servers do not answer, then give up in time", async () => {
+Deno.test("znode commands report which servers do not respond, then time out", async () => {
   await loadLazyModules();
   for (const isListening of [true, false]) {
     const sim = simHost(2);
@@ -32,7 +32,7 @@ Deno.test("commands on znodes say which servers do not answer, then give up in t
   }
 });
 
-Deno.test("commands on an ensemble's servers say which of them do not answer", async () => {
+Deno.test("commands on an ensemble's servers report which of them do not respond", async () => {
   await loadLazyModules();
   const sim = simHost(2);
   const { host } = sim;

@@ -17,7 +17,7 @@ import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
 const FORMATS = ["table", "ndjson", "json", "yaml", "csv", "name"] as const;
 const COLUMNS = [{ field: "time" }, { field: "event" }, { field: "path" }];
-/** How often to see whether somebody still reads. */
+/** How often to check whether the output still has a reader. */
 const LOOK_MS = 1000;
 const SILENCE: ZnodeEvent["type"][] = ["deleted", "childrenChanged"];
 
@@ -112,7 +112,7 @@ class Watching {
       { isRecursive: recursive },
       (event) => this.#seen(event),
     );
-    // Not before: a server may end a connection over what it does not know.
+    // Not earlier: a server may close the connection on a request that it does not know.
     this.#client.onState((state) => {
       if (state === "disconnected") note("the connection was lost");
       if (state === "connected") note("reconnected");
@@ -136,7 +136,7 @@ class Watching {
     }
   }
 
-  /** Ends the command where nobody is left to read of changes, though none comes. */
+  /** Ends the command if its output has no reader, even if no change arrives. */
   #lookForReader(): () => void {
     const { host: { clock }, out } = this.#context;
     const look = () => {
@@ -156,7 +156,7 @@ class Watching {
     if (count !== undefined && this.#eventCount >= count) return;
     const isLast = ++this.#eventCount === count;
     const time = new Date(this.#context.host.clock.wallMs()).toISOString();
-    // Asked now, printed in turn.
+    // Requested now, printed in order.
     const data = this.#dataOf(event);
     this.#printed = this.#printed.then(async () => {
       await this.#print(time, event, await data);

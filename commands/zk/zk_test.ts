@@ -42,7 +42,7 @@ async function fails(kq: Kq, line: string, code: number, stderr: RegExp) {
   match(result.stderr, stderr);
 }
 
-Deno.test("znodes are made, read, changed, listed and deleted", () =>
+Deno.test("znodes are created, read, changed, listed and deleted", () =>
   withServer(async (kq) => {
     equal(await succeeds(kq, "zk create /app/config one -p"), "/app/config\n");
     equal(await succeeds(kq, "zk create /app/n- -s"), "/app/n-0000000001\n");
@@ -90,7 +90,7 @@ Deno.test("znodes are made, read, changed, listed and deleted", () =>
     await succeeds(kq, "zk create /c --if-not-exists");
   }));
 
-Deno.test("refusals say which they are by their exit codes", () =>
+Deno.test("exit codes identify why a request was rejected", () =>
   withServer(async (kq) => {
     await succeeds(kq, "zk create /a/b -p");
     await fails(kq, "zk get /none", 4, /NO_NODE.*\/none/);
@@ -112,7 +112,7 @@ Deno.test("refusals say which they are by their exit codes", () =>
     await fails(kq, "zk ls -z host:x", 2, /HOST:PORT/);
   }));
 
-Deno.test("access control lists are shown, replaced and obeyed", () =>
+Deno.test("access control lists are shown, replaced and enforced", () =>
   withServer(async (kq) => {
     await succeeds(kq, "zk create /own secret");
     equal(await succeeds(kq, "zk acl /own -o name"), "world:anyone:cdrwa\n");
@@ -125,7 +125,7 @@ Deno.test("access control lists are shown, replaced and obeyed", () =>
     equal(await succeeds(kq, "zk get /own --auth ann:pw"), "secret");
     await succeeds(kq, "zk create /own/child --acl ip:127.0.0.0/8:r");
     equal(await succeeds(kq, "zk get /own/child"), "");
-    // The rest is shown beside it, and nothing deleted that was not seen.
+    // The readable znodes are still shown, and nothing unseen is deleted.
     await succeeds(kq, "zk create /z");
     match(
       await succeeds(kq, "zk tree /"),
@@ -138,7 +138,7 @@ Deno.test("access control lists are shown, replaced and obeyed", () =>
     await succeeds(kq, "zk delete -r /top --yes --auth ann:pw");
   }));
 
-Deno.test("a chroot is where paths begin", () =>
+Deno.test("paths are relative to the chroot", () =>
   withServer(async (kq, connect) => {
     await succeeds(kq, "zk create /kafka/main/x -p");
     equal(
@@ -147,7 +147,7 @@ Deno.test("a chroot is where paths begin", () =>
     );
   }));
 
-/** Starts a command that goes on until it is stopped. */
+/** Starts a command that runs until it is stopped. */
 async function started(line: string, connect: string, said: RegExp) {
   const process = new FakeProcess({ env: { KQ_ZOOKEEPER: connect } });
   const host = denoHost();
@@ -161,7 +161,7 @@ async function started(line: string, connect: string, said: RegExp) {
   return { process, ended, until };
 }
 
-Deno.test("changes are printed as they come, with the data where asked", () =>
+Deno.test("changes are printed as they occur, with the data on request", () =>
   withServer(async (kq, connect) => {
     const watching = await started(
       "zk watch -r /w -o ndjson --data -n 4",
@@ -195,7 +195,7 @@ Deno.test("changes are printed as they come, with the data where asked", () =>
     equal(await unread.ended, 0);
   }));
 
-Deno.test("an ephemeral is held until its command is stopped", () =>
+Deno.test("an ephemeral znode is held until its command is stopped", () =>
   withServer(async (kq, connect) => {
     const holding = await started("zk create /lock -e", connect, /held/);
     equal(holding.process.stdout, "/lock\n");

@@ -111,7 +111,7 @@ export type WithTimeout<T> = Omit<T, "deadlineMs"> & TimeoutOption;
  * ```
  *
  * @param config Kafka settings, such as `bootstrap.servers`.
- * @throws {ConfigError} If the configuration is wrong.
+ * @throws {ConfigError} If the configuration is invalid.
  */
 export function createAdmin(host: ClientHost, config: ConfigTexts): Admin {
   const values = readClientConfig(adminConfig, config);

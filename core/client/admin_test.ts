@@ -53,7 +53,7 @@ async function scene(
   fake.stop();
 }
 
-Deno.test("Admin.listTopics() takes one connection and two requests", async () => {
+Deno.test("Admin.listTopics() needs one connection and two requests", async () => {
   await scene(1, async (fake, admin) => {
     fake.state.createTopic("b", 3);
     fake.state.createTopic("a");
@@ -69,7 +69,7 @@ Deno.test("Admin.listTopics() takes one connection and two requests", async () =
   });
 });
 
-Deno.test("Admin.createTopics() follows the controller, and gives one result per topic", async () => {
+Deno.test("Admin.createTopics() follows the controller, and returns one result per topic", async () => {
   await scene(3, async (fake, admin) => {
     for (const broker of fake.brokers) {
       broker.serve(
@@ -128,7 +128,7 @@ Deno.test("Admin.createTopics() follows the controller, and gives one result per
   });
 });
 
-Deno.test("Admin.deleteTopics() speaks to old and new brokers", async () => {
+Deno.test("Admin.deleteTopics() works with old and new brokers", async () => {
   for (const version of [1, 5, 6]) {
     await scene(1, async (fake, admin) => {
       const broker = fake.broker(1);
@@ -167,7 +167,7 @@ Deno.test("Admin.describeTopics() falls back to Metadata", async () => {
   });
 });
 
-Deno.test("Admin.describeTopics() puts pages together", async () => {
+Deno.test("Admin.describeTopics() combines pages", async () => {
   await scene(1, async (fake, admin) => {
     const partition = (partitionIndex: number) => ({
       errorCode: 0,
@@ -208,7 +208,7 @@ Deno.test("Admin.describeTopics() puts pages together", async () => {
   });
 });
 
-Deno.test("Admin.describeConfigs() asks each broker for its own, and any for topics", async () => {
+Deno.test("Admin.describeConfigs() queries each broker for its own config, and any broker for topics", async () => {
   await scene(2, async (fake, admin) => {
     for (const broker of fake.brokers) {
       broker.serve(
@@ -288,7 +288,7 @@ Deno.test("Admin.deleteRecords() and listOffsets() go to the leaders, and follow
   });
 });
 
-Deno.test("Admin.listOffsets() tells what the broker is too old for", async () => {
+Deno.test("Admin.listOffsets() reports what the broker is too old for", async () => {
   await scene(1, async (fake, admin) => {
     fake.state.createTopic("t");
     fake.broker(1).ranges.set(apiKeys.ListOffsets, [0, 5]);
@@ -304,7 +304,7 @@ Deno.test("Admin.listOffsets() tells what the broker is too old for", async () =
   });
 });
 
-Deno.test("Admin.describeLogDirs() has an answer or an error for each broker", async () => {
+Deno.test("Admin.describeLogDirs() returns a result or an error for each broker", async () => {
   await scene(2, async (fake, admin) => {
     for (const broker of fake.brokers) {
       broker.serve(describeLogDirsRequest, describeLogDirsResponse, () => ({

@@ -21,7 +21,7 @@ import { asError } from "./client_error.ts";
 import { type ClientSettings } from "./client_settings.ts";
 import { saslLogin } from "./sasl_authentication.ts";
 
-/** What a connection is for; each has its own. */
+/** The purpose of a connection; each purpose has its own connection. */
 export type Lane = "main" | "fetch" | "group";
 
 interface Slot {
@@ -30,7 +30,7 @@ interface Slot {
   connection: KafkaConnection | null;
   connecting: Promise<KafkaConnection> | null;
   failureCount: number;
-  /** Until when no new attempt is made, on the monotonic clock. */
+  /** When the reconnect backoff ends, on the monotonic clock. */
   restUntilMs: number;
 }
 
@@ -53,7 +53,7 @@ export class BrokerPool {
   }
 
   /**
-   * An open connection to an address, made where there is none.
+   * An open connection to an address; connects if there is none.
    *
    * @throws {HostError} If the broker cannot be reached before `deadlineMs`.
    */
@@ -76,7 +76,7 @@ export class BrokerPool {
     return connection?.isOpen ? connection : null;
   }
 
-  /** True if an address has just failed, and rests before it is retried. */
+  /** True if an address has just failed, and is in reconnect backoff. */
   isResting(address: Address, lane: Lane): boolean {
     return this.#slot(address, lane).restUntilMs >
       this.#host.clock.monotonicMs();

@@ -13,10 +13,10 @@ interface Call {
 export class CallLock {
   readonly #clock: Clock;
   readonly #options: { readonly owner: string; readonly blockMaxMs: number };
-  /** The call in progress, or one whose outcome nobody has seen. */
+  /** The call in progress, or one whose outcome the caller has not seen yet. */
   #call: Call | null = null;
 
-  /** @param options `owner`: whose calls they are, for errors. */
+  /** @param options `owner`: the owner of the calls, for error messages. */
   constructor(
     clock: Clock,
     options: { readonly owner: string; readonly blockMaxMs: number },
@@ -25,16 +25,16 @@ export class CallLock {
     this.#options = options;
   }
 
-  /** True if no outcome is open. */
+  /** True if no outcome is pending. */
   get isFree(): boolean {
     return this.#call === null;
   }
 
   /**
-   * Starts a call, or goes on waiting for one that took too long before.
+   * Starts a call, or resumes waiting for one that timed out earlier.
    *
-   * @throws {KafkaError} `REQUEST_TIMED_OUT` where it takes longer than
-   * `blockMaxMs`; `INVALID_TXN_STATE` where another call's outcome is open.
+   * @throws {KafkaError} `REQUEST_TIMED_OUT` if it takes longer than `blockMaxMs`;
+   * `INVALID_TXN_STATE` if another call's outcome is pending.
    */
   async run(name: string, start: () => Promise<void>): Promise<void> {
     this.rejectDuring(name);
@@ -57,7 +57,7 @@ export class CallLock {
     );
   }
 
-  /** Waits for the call in progress, whatever comes of it. */
+  /** Waits for the call in progress, whatever its outcome. */
   async settled(): Promise<void> {
     if (this.#call !== null) await this.#isOverInTime(this.#call);
   }
@@ -68,7 +68,7 @@ export class CallLock {
     if (rejection !== null) throw rejection;
   }
 
-  /** Why a call cannot be made while another's outcome is open. */
+  /** The error for a call that is made while another's outcome is pending. */
   rejectionDuring(name: string): KafkaError | null {
     const call = this.#call;
     if (call === null || call.name === name) return null;

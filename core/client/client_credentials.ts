@@ -24,7 +24,7 @@ import {
 } from "../platform/security/sasl/assertion.ts";
 import { Secret } from "../platform/config/secret.ts";
 
-/** The keys that say so. */
+/** The settings that hold the credentials. */
 export type LoginConfig =
   & AssertionConfig
   & Pick<
@@ -91,7 +91,7 @@ export function clientLogin(config: LoginConfig): OwnLogin {
     : tokenLogin(config, options);
 }
 
-/** @param options Of the JAAS line. Java's settings win over them, and they over librdkafka's. */
+/** @param options The options of the JAAS line. Java's settings override them, and they override librdkafka's. */
 function tokenLogin(
   config: LoginConfig,
   options: ReadonlyMap<string, string>,

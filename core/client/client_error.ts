@@ -34,8 +34,8 @@ export function isRetriable(error: unknown): boolean {
 }
 
 /**
- * True if a reader asks again and the response may be another: brokers have no code for
- * some failures that pass.
+ * True if a reader's retry may get a different response: brokers have no error code for
+ * some transient failures.
  */
 export function mayPass(error: Error): boolean {
   return isRetriable(error) ||
@@ -50,7 +50,7 @@ export function isNetworkFailure(error: unknown): boolean {
       error.errorName === "REQUEST_TIMED_OUT");
 }
 
-/** True if the broker is too old, or too new, for what was asked. */
+/** True if the broker is too old, or too new, for the request. */
 export function isUnsupported(error: unknown): boolean {
   return error instanceof KafkaError &&
     error.errorName === "UNSUPPORTED_VERSION";

@@ -31,7 +31,7 @@ export type ConfigTexts =
   | ReadonlyMap<string, SettingValue>
   | Readonly<Record<string, SettingValue>>;
 
-/** The keys that all clients share. */
+/** The settings that all clients share. */
 export type CommonClientConfig =
   & SslConfig
   & LoginConfig
@@ -53,15 +53,12 @@ export type CommonClientConfig =
 
 /** How a client reaches its cluster. */
 export interface ClientSettings {
-  /**
-   * For the responses of long polls, which the reader gives back, and for requests with
-   * records.
-   */
+  /** Buffers for long-poll responses, which the reader releases, and for requests with records. */
   readonly memory?: {
     readonly fetched: FrameMemory;
     readonly sent: FrameMemory;
   };
-  /** How TLS is spoken; `null` for not at all. */
+  /** The TLS configuration; `null` for plaintext. */
   readonly ssl: SslConfig | null;
   readonly bootstrap: readonly Address[];
   readonly clientId: string;
@@ -73,7 +70,7 @@ export interface ClientSettings {
   readonly connectTimeout: Backoff;
   readonly connectionsMaxIdleMs: number;
   readonly metadataMaxAgeMs: number;
-  /** Whether asking for a missing topic may create it. */
+  /** Whether a metadata request for a missing topic may create it. */
   readonly allowAutoTopicCreation: boolean;
   /** The SASL credentials; `null` for no authentication. */
   readonly login: OwnLogin | null;
@@ -82,7 +79,7 @@ export interface ClientSettings {
 /**
  * Settings as a map of strings. An array becomes a comma-separated list.
  *
- * @param name How errors call the argument.
+ * @param name The argument's name in error messages.
  * @throws {TypeError} If a value is of no type that a setting can have.
  */
 export function configMap(
@@ -112,7 +109,7 @@ export function configMap(
 
 const SETTING_TYPES = ["string", "number", "bigint", "boolean"];
 
-/** Reads texts by a table of client keys. */
+/** Parses settings using a table of client settings. */
 export function readClientConfig<T extends ConfigRows>(
   table: ConfigTable<T>,
   texts: ConfigTexts,
@@ -121,7 +118,7 @@ export function readClientConfig<T extends ConfigRows>(
 }
 
 /**
- * Takes the shared part of a configuration.
+ * Extracts the shared part of a configuration.
  *
  * @throws {ConfigError} If `bootstrap.servers` is missing or malformed, or the
  *   authentication settings are invalid.
@@ -166,8 +163,8 @@ export function clientSettings(
 }
 
 /**
- * Reads `HOST:PORT` items; IPv6 addresses are in brackets, and a protocol in
- * front (`PLAINTEXT://`) is taken off.
+ * Parses `HOST:PORT` items; IPv6 addresses are in brackets, and a protocol prefix
+ * (`PLAINTEXT://`) is removed.
  *
  * ```ts
  * import { deepStrictEqual } from "node:assert/strict";

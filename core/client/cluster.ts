@@ -54,7 +54,7 @@ import { HostError } from "../platform/host/host.ts";
 
 export const METADATA = exchange(metadataRequest, metadataResponse);
 
-/** A request, or how it is made for the version that will be spoken. */
+/** A request, or a function that builds it for the negotiated version. */
 export type RequestFor<Q extends MessageSchema> =
   | InferInput<Q>
   | ((
@@ -69,7 +69,7 @@ export interface CallOptions extends SendOptions {
 }
 
 interface AnyCallOptions<R extends MessageSchema> extends CallOptions {
-  /** Whether an answer is that of a broker that knows nothing yet: the next one is asked. */
+  /** Whether a response is from a broker that has no metadata yet; the next broker is then tried. */
   readonly isTooEarly?: (response: Infer<R>) => boolean;
 }
 
@@ -77,9 +77,9 @@ export class Cluster {
   readonly host: ClientHost;
   readonly settings: ClientSettings;
   readonly #pool: BrokerPool;
-  /** In an order of its own, so that clients do not all start at the same broker. */
+  /** Shuffled, so that clients do not all start at the same broker. */
   readonly #bootstrap: readonly Address[];
-  /** What calls wait for; without those that wait for other clients by nature. */
+  /** What calls are waiting for, except calls that inherently wait for other clients. */
   readonly waits: ClusterWaits;
   #metadata: ClusterMetadata = EMPTY_METADATA;
   #isClosed = false;
@@ -92,7 +92,7 @@ export class Cluster {
     this.#bootstrap = shuffled(settings.bootstrap, host.random);
   }
 
-  /** What is known now; a new object after each change. */
+  /** The current metadata; a new object after each change. */
   get metadata(): ClusterMetadata {
     return this.#metadata;
   }
@@ -101,7 +101,7 @@ export class Cluster {
     return this.#isClosed;
   }
 
-  /** The time until which a call may take, from now. */
+  /** The deadline for a call that starts now. */
   deadline(timeoutMs: number = this.settings.apiTimeoutMs): number {
     return this.host.clock.monotonicMs() + timeoutMs;
   }
@@ -126,9 +126,9 @@ export class Cluster {
   }
 
   /**
-   * Asks a broker that is known by id, once.
+   * Sends a request to a broker by id, without retries.
    *
-   * @throws {KafkaError} Also `BROKER_NOT_AVAILABLE` where no such broker is known.
+   * @throws {KafkaError} Also `BROKER_NOT_AVAILABLE` if no such broker is known.
    * @throws {HostError} If it cannot be reached.
    */
   async callNode<Q extends MessageSchema, R extends MessageSchema>(
@@ -168,7 +168,7 @@ export class Cluster {
     );
   }
 
-  /** The connection to a broker, where it is open already. */
+  /** The connection to a broker, if it is already open. */
   openConnectionTo(node: ClusterNode, lane: Lane): KafkaConnection | null {
     return this.#pool.existing(node, lane);
   }
@@ -260,7 +260,7 @@ export class Cluster {
   }
 
   /**
-   * Asks the controller, following it where it moves.
+   * Sends a request to the controller, and follows it if it moves.
    *
    * @param options `errorCodes`: extracts a response's error codes, to see whether it
    *   came from the controller. `onLost`: called if a request was sent and no response
@@ -300,7 +300,7 @@ export class Cluster {
           error.errorName === "BROKER_NOT_AVAILABLE";
         if (!isNetworkFailure(error) && !isGone) throw error;
         if (error instanceof ClusterUnreachableError) throw error;
-        // Whoever could not be reached has done nothing.
+        // A broker that could not be reached has done nothing.
         if (!isGone && error instanceof KafkaError) options.onLost?.();
         failure = asError(error);
       }
@@ -309,28 +309,27 @@ export class Cluster {
     }
   }
 
-  /** Learns again which brokers there are and who is the controller. */
+  /** Refreshes the list of brokers and the controller. */
   async refreshNodes(deadlineMs: number): Promise<void> {
     await this.fetchMetadata([], { deadlineMs });
   }
 
-  /** Learns the brokers unless they are known already. */
+  /** Fetches the brokers unless they are known already. */
   async ensureNodes(deadlineMs: number): Promise<void> {
     if (this.#metadata.nodes.size === 0) await this.refreshNodes(deadlineMs);
   }
 
   /**
-   * Asks for metadata of topics, or of all (`null`), and takes it into what is
-   * known.
+   * Fetches the metadata of topics, or of all (`null`), and merges it into the cache.
    *
-   * @returns The response as it came.
+   * @returns The raw response.
    */
   async fetchMetadata(
     topics: readonly string[] | null,
     options: CallOptions & {
       readonly allowAutoTopicCreation?: boolean;
       readonly includeAuthorizedOperations?: boolean;
-      /** Topics not asked for that stay known; all by default. */
+      /** Selects the unrequested topics that stay cached; all by default. */
       readonly keep?: (topic: string) => boolean;
     },
   ): Promise<Infer<typeof metadataResponse>> {
@@ -345,7 +344,8 @@ export class Cluster {
       return metadataRequestOf(query, spoken);
     }, {
       ...options,
-      // Apache Kafka answers so just after its start, and denies that any topic is there.
+      // Apache Kafka responds like this just after its start, and reports every topic as
+      // missing.
       isTooEarly: ({ brokers }) => brokers.length === 0,
     });
     const response = metadataResponseOf(query, version, reply);
@@ -357,7 +357,7 @@ export class Cluster {
     return response;
   }
 
-  /** A broker has said where leaders listen, which may have just come back. */
+  /** Records the leader endpoints from a response; those brokers may have just come back. */
   noteNodes(nodes: readonly ClusterNode[]): void {
     if (nodes.length === 0) return;
     const all = new Map(this.#metadata.nodes);
@@ -365,7 +365,7 @@ export class Cluster {
     this.#metadata = { ...this.#metadata, nodes: all };
   }
 
-  /** A broker has said who leads a partition in its place. */
+  /** Records the new leader of a partition that a broker has reported. */
   noteLeader(partition: TopicPartition, leader: CurrentLeader): void {
     this.#metadata = withLeader(this.#metadata, partition, leader);
   }
@@ -376,7 +376,7 @@ export class Cluster {
     this.#pool.close();
   }
 
-  /** Whom to ask next: idle open connections first, what has just failed last. */
+  /** The brokers to try, in order: idle open connections first, recent failures last. */
   #candidates(): Address[] {
     const nodes = shuffled(
       [...this.#metadata.nodes.values()],

@@ -26,7 +26,7 @@ function clusterOf(
   }).cluster;
 }
 
-Deno.test("Cluster.callAny() goes on to the next bootstrap server where one is down", async () => {
+Deno.test("Cluster.callAny() tries the next bootstrap server if one is down", async () => {
   for (let seed = 1; seed < 6; seed++) {
     const sim = simHost(seed);
     const fake = new FakeCluster(sim, 3);
@@ -41,7 +41,7 @@ Deno.test("Cluster.callAny() goes on to the next bootstrap server where one is d
   }
 });
 
-Deno.test("Cluster.callAny() goes on to the next bootstrap server if one hangs", async () => {
+Deno.test("Cluster.callAny() tries the next bootstrap server if one hangs", async () => {
   for (let seed = 1; seed < 6; seed++) {
     const sim = simHost(seed);
     const fake = new FakeCluster(sim, 3);
@@ -59,7 +59,7 @@ Deno.test("Cluster.callAny() goes on to the next bootstrap server if one hangs",
   }
 });
 
-Deno.test("Cluster.callAny() names everything it tried, within the time", async () => {
+Deno.test("Cluster.callAny() fails within its timeout, and lists every address it tried", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const cluster = clusterOf(sim, "localhost:1,localhost:2", {
@@ -85,7 +85,7 @@ Deno.test("Cluster.callAny() names everything it tried, within the time", async 
   });
 });
 
-Deno.test("Cluster.callAny() gives up in time where packets get lost", async () => {
+Deno.test("Cluster.callAny() gives up in time if packets are lost", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
   await sim.run(async () => {
@@ -102,7 +102,7 @@ Deno.test("Cluster.callAny() gives up in time where packets get lost", async () 
   fake.stop();
 });
 
-Deno.test("Cluster uses the bootstrap connection again for the broker it belongs to", async () => {
+Deno.test("Cluster reuses the bootstrap connection for the broker it belongs to", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
   await sim.run(async () => {
@@ -139,7 +139,7 @@ function metadata(...topics: TopicMetadata[]): ClusterMetadata {
   return { ...EMPTY_METADATA, topics: new Map(topics.map((t) => [t.name, t])) };
 }
 
-Deno.test("mergeMetadata() does not go back to an older leader epoch, save for a new topic", () => {
+Deno.test("mergeMetadata() does not go back to an older leader epoch, except for a new topic", () => {
   const cases: [
     known: TopicMetadata,
     response: TopicMetadata,
@@ -161,13 +161,13 @@ Deno.test("mergeMetadata() does not go back to an older leader epoch, save for a
   }
 });
 
-Deno.test("mergeMetadata() forgets what is not to be kept", () => {
+Deno.test("mergeMetadata() drops topics that are not to be kept", () => {
   const known = metadata(topic("a", 1));
   strictEqual(mergeMetadata(known, metadata(), () => false).topics.size, 0);
   strictEqual(mergeMetadata(known, metadata(), () => true).topics.size, 1);
 });
 
-Deno.test("backoffMs() doubles up to its limit, give or take a fifth", () => {
+Deno.test("backoffMs() doubles up to its limit, with a jitter of one fifth", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 100 }),
@@ -192,7 +192,7 @@ Deno.test("a bootstrap server without a host is localhost, as in Java", () => {
   }]);
 });
 
-Deno.test("parseBootstrap() refuses what is not HOST:PORT", () => {
+Deno.test("parseBootstrap() rejects items that are not HOST:PORT", () => {
   for (
     const item of [
       "",
@@ -217,7 +217,7 @@ Deno.test("parseBootstrap() refuses what is not HOST:PORT", () => {
   ]);
 });
 
-Deno.test("Cluster does not believe a broker that knows of no broker yet", async () => {
+Deno.test("Cluster ignores metadata that lists no brokers", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
   const early = { respond: () => ({ brokers: [], topics: [] }) };

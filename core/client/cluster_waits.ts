@@ -2,7 +2,7 @@
 
 import type { Clock } from "../platform/host/host.ts";
 
-/** One call that is not done; its text says what keeps it. */
+/** One unfinished call; its text describes what it is waiting for. */
 export interface ClusterWait {
   text: string;
   /** On the monotonic clock. */
@@ -18,8 +18,8 @@ export class ClusterWaits {
   }
 
   /**
-   * Since when something is waited for, and what the call says that began last, which
-   * those before it may wait for; `null` if nothing is in progress.
+   * When the waiting began, and the text of the newest call, which earlier calls may be
+   * waiting for; `null` if nothing is in progress.
    */
   get current(): Readonly<ClusterWait> | null {
     const waits = [...this.#open];
@@ -28,7 +28,7 @@ export class ClusterWaits {
       : { sinceMs: waits[0].sinceMs, text: waits[waits.length - 1].text };
   }
 
-  /** Runs a call, which may say in `wait.text` what it has met. */
+  /** Runs a call, which may describe its obstacle in `wait.text`. */
   async during<T>(
     text: string,
     call: (wait: ClusterWait) => Promise<T>,

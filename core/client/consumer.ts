@@ -51,8 +51,8 @@ export {
 } from "./list_offsets.ts";
 
 /**
- * Finds what a group has committed for positions, and seeks them there; one that
- * the group has none for is reset by policy.
+ * Looks up a group's committed offsets for positions, and seeks to them; a position
+ * without one is reset by policy.
  */
 export type CommittedFinder = (
   positions: readonly PartitionPosition[],
@@ -101,7 +101,7 @@ export interface TimeoutOption {
  * ```
  *
  * @param config Kafka settings, such as `bootstrap.servers`.
- * @throws {ConfigError} If the configuration is wrong.
+ * @throws {ConfigError} If the configuration is invalid.
  */
 export function createConsumer(
   host: ClientHost,
@@ -127,7 +127,7 @@ export class Consumer {
   readonly #watch: TopicWatch;
   readonly #fetcher: Fetcher;
   #positions = new Map<string, PartitionPosition>();
-  /** Whose turn it is to give records first. */
+  /** The partition whose turn it is to return records first. */
   #turn = 0;
   #isFinding = false;
   #hasChanged = false;
@@ -330,8 +330,8 @@ export class Consumer {
   /**
    * The partitions of a topic.
    *
-   * @throws {KafkaError} `UNKNOWN_TOPIC_OR_PARTITION` at once where there is no
-   * such topic; it is not created.
+   * @throws {KafkaError} `UNKNOWN_TOPIC_OR_PARTITION` at once if there is no such topic;
+   * it is not created.
    */
   async partitionsFor(
     topic: string,
@@ -575,7 +575,7 @@ export class Consumer {
     for (const position of positions) {
       const { error } = position;
       if (error === null || position.isPaused) continue;
-      // What came before it is given first.
+      // The records fetched before it are returned first.
       if (position.fetched.length > 0) continue;
       position.error = null;
       position.thrown = error;
@@ -589,7 +589,7 @@ export class Consumer {
     }
   }
 
-  /** Starts what is to be done next; @returns when to look again. */
+  /** Starts the next work. @returns When to check again. */
   #pump(): number {
     this.#watch.refreshIfOld();
     const nowMs = this.cluster.host.clock.monotonicMs();
@@ -664,7 +664,7 @@ export class Consumer {
   /** See `findPositions`. */
   protected saveStarts?(offsets: readonly OffsetToCommit[]): Promise<void>;
 
-  /** Something may be there for `poll`; what can be sent is sent, without waiting for it. */
+  /** Signals that `poll` may have something, and sends what can be sent without waiting for it. */
   #changed(): void {
     this.#hasChanged = true;
     if (this.#resume !== null) this.#resume();

@@ -52,7 +52,7 @@ async function scene(
   fake.stop();
 }
 
-/** Appends batches of so many records each. */
+/** Appends batches with the given record counts. */
 function fill(partition: FakePartition, ...counts: number[]): void {
   for (const count of counts) {
     partition.append(encodeBatch({
@@ -69,7 +69,7 @@ function offsets(chunks: readonly RecordChunk[]): number[] {
   return chunks.flatMap(({ records }) => records.map(({ offset }) => offset));
 }
 
-/** Polls until all assigned partitions are at their ends, as they were at the start. */
+/** Polls until all assigned partitions reach the end offsets that they had at the start. */
 async function readAll(consumer: Consumer): Promise<RecordChunk[]> {
   const chunks: RecordChunk[] = [];
   const ends = await consumer.endOffsets(consumer.assignment);
@@ -88,7 +88,7 @@ function upTo(end: number, start = 0): number[] {
   return Array.from({ length: end - start }, (_, i) => start + i);
 }
 
-Deno.test("Consumer.poll() gives all records of all partitions, in order", async () => {
+Deno.test("Consumer.poll() returns all records of all partitions, in order", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions } = fake.state.createTopic("t", 3);
     partitions.forEach((p, i) => fill(p, 3, i + 1, 700));
@@ -106,7 +106,7 @@ Deno.test("Consumer.poll() gives all records of all partitions, in order", async
   });
 });
 
-Deno.test("Consumer.poll() gives at most max.poll.records", async () => {
+Deno.test("Consumer.poll() returns at most max.poll.records", async () => {
   await scene({}, async ({ fake, consumer }) => {
     fill(fake.state.createTopic("t").partitions[0], 5, 5, 5);
     const c = consumer({ "max.poll.records": "4" });
@@ -121,7 +121,7 @@ Deno.test("Consumer.poll() gives at most max.poll.records", async () => {
   });
 });
 
-Deno.test("Consumer.seek() moves, whatever has been fetched ahead", async () => {
+Deno.test("Consumer.seek() moves the position, whatever has been prefetched", async () => {
   await scene({}, async ({ fake, consumer }) => {
     fill(fake.state.createTopic("t").partitions[0], 10, 10, 10);
     const c = consumer({ "max.poll.records": "5" });
@@ -157,7 +157,7 @@ Deno.test("Consumer waits for new records no longer than it has to", async () =>
   });
 });
 
-Deno.test("Consumer.wakeup() ends the poll under way", async () => {
+Deno.test("Consumer.wakeup() ends the poll in progress", async () => {
   await scene({}, async ({ fake, consumer, sim }) => {
     fake.state.createTopic("t");
     const c = consumer();
@@ -173,7 +173,7 @@ Deno.test("Consumer.wakeup() ends the poll under way", async () => {
   });
 });
 
-Deno.test("Consumer.pause() holds records back, and gives them after resume()", async () => {
+Deno.test("Consumer.pause() holds records back, and they are returned after resume()", async () => {
   await scene({}, async ({ fake, consumer }) => {
     const { partitions } = fake.state.createTopic("t", 2);
     partitions.forEach((p) => fill(p, 5));
@@ -225,7 +225,7 @@ Deno.test("Consumer follows auto.offset.reset", async () => {
     });
     none.seek(T0, 9);
     deepStrictEqual(offsets(await none.poll(1000)), [9]);
-    // The log's start has moved past the position.
+    // The log start offset has moved past the position.
     const earliest = consumer();
     earliest.assign([T0]);
     partition.logStartOffset = 4;
@@ -234,7 +234,7 @@ Deno.test("Consumer follows auto.offset.reset", async () => {
   });
 });
 
-Deno.test("Consumer reaches the end past markers, holes and aborted records", async () => {
+Deno.test("Consumer reaches the end past markers, gaps and aborted records", async () => {
   await scene({}, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 2);
@@ -263,7 +263,7 @@ Deno.test("Consumer reaches the end past markers, holes and aborted records", as
   });
 });
 
-Deno.test("Consumer.poll() moves on when nothing but positions did", async () => {
+Deno.test("Consumer.poll() returns when only the positions have advanced", async () => {
   await scene({}, async ({ fake, consumer, sim }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     partition.append(encodeEndTransactionMarker(
@@ -300,7 +300,7 @@ function reject(errorCode: number): ScriptedAction {
   };
 }
 
-Deno.test("Consumer gives each record once and in order, whatever happens to its requests", async () => {
+Deno.test("Consumer returns each record once and in order, whatever happens to its requests", async () => {
   const actions: ScriptedAction[] = [
     "pass",
     "close",
@@ -358,7 +358,7 @@ Deno.test("Consumer gives each record once and in order, whatever happens to its
   );
 });
 
-Deno.test("Consumer goes back to where its log and the new leader's part", async () => {
+Deno.test("Consumer rewinds to where its records diverge from the new leader's log", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 5, 5);
@@ -380,13 +380,13 @@ Deno.test("Consumer goes back to where its log and the new leader's part", async
   });
 });
 
-Deno.test("Consumer reads on from one leader's records to the next one's", async () => {
+Deno.test("Consumer continues from one leader's records to the next one's", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 10);
     fake.state.moveLeader("t", 0, 2);
     fill(partition, 10);
-    // What is in hand is of both epochs while the position is in the first.
+    // The buffered records span both epochs while the position is in the first.
     const c = consumer({
       "max.poll.records": "3",
       "auto.offset.reset": "none",
@@ -399,7 +399,7 @@ Deno.test("Consumer reads on from one leader's records to the next one's", async
   });
 });
 
-Deno.test("Consumer goes on behind markers that a later leader wrote", async () => {
+Deno.test("Consumer continues past markers that a later leader wrote", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 5);
@@ -419,7 +419,7 @@ Deno.test("Consumer goes on behind markers that a later leader wrote", async () 
   });
 });
 
-Deno.test("Consumer gives records once that the former leader tells of as well, later", async () => {
+Deno.test("Consumer returns records once, even if the former leader sends them late as well", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 3, 3);
@@ -435,7 +435,7 @@ Deno.test("Consumer gives records once that the former leader tells of as well, 
   });
 });
 
-Deno.test("Consumer speaks to brokers without topic ids, by names", async () => {
+Deno.test("Consumer uses topic names with brokers that have no topic ids", async () => {
   await scene({}, async ({ fake, consumer }) => {
     fill(fake.state.createTopic("t").partitions[0], 3);
     fake.broker(1).ranges.set(apiKeys.Metadata, [0, 7]);
@@ -446,7 +446,7 @@ Deno.test("Consumer speaks to brokers without topic ids, by names", async () => 
   });
 });
 
-Deno.test("Consumer.poll() tells of damaged batches until they are passed", async () => {
+Deno.test("Consumer.poll() reports corrupt batches until they are skipped", async () => {
   await scene({}, async ({ fake, consumer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fill(partition, 2, 2, 2);
@@ -461,7 +461,7 @@ Deno.test("Consumer.poll() tells of damaged batches until they are passed", asyn
   });
 });
 
-Deno.test("Consumer.partitionsFor() tells of a missing topic at once, without making it", async () => {
+Deno.test("Consumer.partitionsFor() reports a missing topic at once, without creating it", async () => {
   await scene({}, async ({ fake, consumer, sim }) => {
     fake.state.autoCreates = true;
     const startMs = sim.host.clock.monotonicMs();
@@ -474,7 +474,7 @@ Deno.test("Consumer.partitionsFor() tells of a missing topic at once, without ma
   });
 });
 
-Deno.test("Consumer.poll() tells where no broker can be reached", async () => {
+Deno.test("Consumer.poll() reports when no broker can be reached", async () => {
   const { host, run } = (() => {
     const sim = simHost(1);
     return { host: sim.host, run: sim.run.bind(sim) };
@@ -493,7 +493,7 @@ Deno.test("Consumer.poll() tells where no broker can be reached", async () => {
   });
 });
 
-Deno.test("Consumer.offsetsForTimes() and its like follow the leaders", async () => {
+Deno.test("Consumer.offsetsForTimes() and similar lookups follow the leaders", async () => {
   await scene({ brokers: 2 }, async ({ fake, consumer }) => {
     const { partitions } = fake.state.createTopic("t", 2);
     partitions.forEach((p) => fill(p, 5));

@@ -22,7 +22,7 @@ const FIND_COORDINATOR = exchange(
   findCoordinatorResponse,
 );
 
-/** What a coordinator coordinates, by the protocol's numbers. */
+/** The protocol's codes for coordinator key types. */
 export const KeyType = { group: 0, transactionalId: 1 } as const;
 export type KeyType = typeof KeyType[keyof typeof KeyType];
 
@@ -31,10 +31,10 @@ const KEY_NOUN = {
   [KeyType.transactionalId]: "transactional id",
 } as const;
 
-/** The first version that asks for several keys. */
+/** The first version that looks up several keys. */
 const BATCHED_VERSION_MIN = 4;
 
-/** So many keep a broker busy for a millisecond or two. */
+/** This many keys keep a broker busy for a millisecond or two. */
 const KEYS_PER_REQUEST = 100;
 
 /** One group's, or transactional id's, outcome: either `error` or `value` is `null`. */
@@ -44,7 +44,7 @@ export interface GroupResult<T> {
   readonly value: T | null;
 }
 
-/** What a coordinator said of one group. */
+/** A coordinator's result for one group. */
 export interface CoordinatorResult<T> {
   readonly group: string;
   readonly errorCode: number;
@@ -54,26 +54,26 @@ export interface CoordinatorResult<T> {
 
 export interface CoordinatorCall<T> {
   readonly deadlineMs: number;
-  /** What the names are of; of groups if omitted. */
+  /** The type of the keys; groups if omitted. */
   readonly keyType?: KeyType;
-  /** What the coordinator is going to be asked, which no broker may have. */
+  /** The request that will be sent to the coordinator; it may be that no broker supports it. */
   readonly request?: MessageSchema;
   /**
-   * What a coordinator says that has done the work already, and the value then: a
-   * response may have been lost, and the request come again.
+   * The error code of a coordinator that has already done the work, and the value to
+   * return then: a response may have been lost, and the request retried.
    */
   readonly doneCode?: number;
   readonly whenDone?: T;
-  /** True if nothing is changed: many groups are then asked for in parts. */
+  /** True for a read-only request: many groups are then split across several requests. */
   readonly isRead?: true;
-  /** Asks one broker about groups that it coordinates. */
+  /** Sends one broker the request for groups that it coordinates. */
   readonly ask: (
     nodeId: number,
     groups: readonly string[],
   ) => Promise<readonly CoordinatorResult<T>[]>;
 }
 
-/** What moves or loads for a moment, and is asked for again. */
+/** Transient errors of a coordinator that is moving or loading, which are retried. */
 const PASSING: ReadonlySet<string> = new Set([
   "COORDINATOR_NOT_AVAILABLE",
   "COORDINATOR_LOAD_IN_PROGRESS",
@@ -89,9 +89,9 @@ export function isCoordinatorFailure(error: unknown): boolean {
 }
 
 /**
- * Which broker coordinates each group or transactional id, asked once.
+ * Looks up the coordinator of each group or transactional id, without retries.
  *
- * @returns The broker's id, or why there is none for now.
+ * @returns The broker's id, or the error if there is none for now.
  * @throws {ClusterUnreachableError} If no broker responds.
  */
 export async function findCoordinators(
@@ -101,7 +101,7 @@ export async function findCoordinators(
     readonly deadlineMs: number;
     readonly lane?: Lane;
     readonly keyType?: KeyType;
-    /** What follows; without it there is no use in a coordinator. */
+    /** The request that follows; if it is unsupported, a coordinator is of no use. */
     readonly request?: MessageSchema;
   },
 ): Promise<Map<string, number | KafkaError>> {
@@ -156,10 +156,11 @@ export async function findCoordinators(
 }
 
 /**
- * Asks the coordinators of groups or transactional ids, following them where they move.
+ * Sends requests to the coordinators of groups or transactional ids, and follows them if
+ * they move.
  *
- * @returns One result per group, in the order asked.
- * @throws {ClusterUnreachableError} If no broker tells who coordinates.
+ * @returns One result per group, in the order given.
+ * @throws {ClusterUnreachableError} If no broker responds to the coordinator lookup.
  */
 export function askCoordinators<T>(
   cluster: Cluster,
@@ -272,7 +273,7 @@ function located(
     : error;
 }
 
-/** Begins a sentence. */
+/** The key type as a noun that starts a sentence. */
 function nounOf(keyType: KeyType = KeyType.group): string {
   const noun = KEY_NOUN[keyType];
   return noun[0].toUpperCase() + noun.slice(1);

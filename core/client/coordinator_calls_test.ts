@@ -36,7 +36,7 @@ async function offsets(admin: Admin, groups: readonly string[]) {
   ]);
 }
 
-Deno.test("offsets of many groups are asked for in one request to each coordinator", () =>
+Deno.test("offsets of many groups are fetched in one request to each coordinator", () =>
   withAdmin(async (admin, fake) => {
     for (const [index, group] of ["a", "b", "c"].entries()) {
       const [{ error }] = await admin.alterGroupOffsets(group, [
@@ -50,7 +50,7 @@ Deno.test("offsets of many groups are asked for in one request to each coordinat
     strictEqual(fake.broker(1).seen(apiKeys.OffsetFetch).length, 0);
   }));
 
-Deno.test("a coordinator that loads is asked again, one that has moved is looked for", () =>
+Deno.test("a loading coordinator is retried, and one that has moved is looked up again", () =>
   withAdmin(async (admin, fake) => {
     const failing = (errorCode: number) => ({
       respond: () => ({ groups: [{ groupId: "a", topics: [], errorCode }] }),
@@ -65,7 +65,7 @@ Deno.test("a coordinator that loads is asked again, one that has moved is looked
     strictEqual(fake.broker(2).seen(apiKeys.OffsetFetch).length, 4);
   }));
 
-Deno.test("what lasts until the deadline is told by group", () =>
+Deno.test("an error that lasts until the deadline is reported per group", () =>
   withAdmin(async (admin, fake) => {
     fake.broker(2).script(
       apiKeys.OffsetFetch,
@@ -83,7 +83,7 @@ Deno.test("what lasts until the deadline is told by group", () =>
     strictEqual(String(message).startsWith("Group a: "), true, `${message}`);
   }));
 
-Deno.test("brokers that know one group at a time are asked for each", () =>
+Deno.test("brokers that support only one group per request get a request for each", () =>
   withAdmin(async (admin, fake) => {
     const place = { nodeId: 2, host: "broker2", port: 9092, errorCode: 0 };
     for (const broker of fake.brokers) {

@@ -9,7 +9,7 @@ import {
   KeyType,
 } from "./coordinator_calls.ts";
 
-/** The coordinator of one key, looked for when it is first asked for. */
+/** The coordinator of one key, looked up on first use. */
 export class CoordinatorNode {
   readonly #cluster: Cluster;
   readonly #key: string;
@@ -42,7 +42,7 @@ export class CoordinatorNode {
     return node;
   }
 
-  /** Has it looked for again where an error says so. */
+  /** Invalidates the cached coordinator if the error calls for that. */
   noteFailure(error: unknown): void {
     const isMoved = isCoordinatorFailure(error) &&
       !(error instanceof KafkaError &&
@@ -51,7 +51,7 @@ export class CoordinatorNode {
     if (isMoved) this.forget();
   }
 
-  /** Has it looked for again. */
+  /** Invalidates the cached coordinator. */
   forget(): void {
     this.#nodeId = null;
   }

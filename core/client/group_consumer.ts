@@ -103,7 +103,7 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
  *
  * @param config Kafka settings: `bootstrap.servers` and `group.id` at least.
  * @param assignors Used instead of those in `partition.assignment.strategy`.
- * @throws {ConfigError} If the configuration is wrong.
+ * @throws {ConfigError} If the configuration is invalid.
  */
 export function createGroupConsumer(
   host: ClientHost,
@@ -127,9 +127,9 @@ export class GroupConsumer extends Consumer {
   readonly #commits: OffsetCommits;
   #subscription: GroupSubscription | null = null;
   #listener: RebalanceListener = {};
-  /** What the last assignment gave, and in which generation. */
+  /** The last assignment, and its generation. */
   #last = { partitions: [] as readonly TopicPartition[], generationId: -1 };
-  /** Of the member that has read last, also once it is none any more. */
+  /** The metadata of the membership that read last, even after it has ended. */
   #metadata: ConsumerGroupMetadata;
   #commitAtMs: number;
   #isUserWoken = false;
@@ -263,7 +263,7 @@ export class GroupConsumer extends Consumer {
     }
   }
 
-  /** Also what keeps this consumer out of its group. */
+  /** Also reports what keeps this consumer out of its group. */
   override obstacles(): Obstacle[] {
     const own = this.#member.obstacle;
     return own === null ? super.obstacles() : [own, ...super.obstacles()];
@@ -278,7 +278,7 @@ export class GroupConsumer extends Consumer {
     super.wakeup();
   }
 
-  /** What the group has committed; offset -1 where it has nothing. */
+  /** The group's committed offsets; offset -1 if there is none. */
   committed(
     partitions: Iterable<TopicPartition>,
     options: TimeoutOption = {},
@@ -351,7 +351,8 @@ export class GroupConsumer extends Consumer {
 
   #noteMember(): void {
     const { generationId, memberId, instanceId } = this.#member.committer;
-    // Who is none any more has to be known as such: nobody's offsets are not fenced.
+    // A former member must keep its identity: offsets committed without one are not
+    // fenced.
     if (generationId < 0 || this.#member.isLost) return;
     const { groupId } = this.#settings;
     this.#metadata = {
@@ -392,7 +393,7 @@ export class GroupConsumer extends Consumer {
     super.wakeup();
   }
 
-  /** Takes in what has come of a join, and starts one where it is asked for. */
+  /** Applies the outcome of a join, and starts one if it is requested. */
   async #rebalance(): Promise<void> {
     const subscription = this.#subscription;
     if (subscription === null) return;
@@ -407,7 +408,7 @@ export class GroupConsumer extends Consumer {
   }
 
   async #prepareJoin(subscription: GroupSubscription): Promise<void> {
-    // By the newer protocol, only the coordinator takes away.
+    // In the KIP-848 consumer protocol, only the coordinator revokes partitions.
     if (this.#member.keepsPartitions && !this.#member.isLost) return;
     if (this.#settings.commitsItself && !this.#member.isLost) {
       await this.#commitQuietly(
@@ -442,7 +443,7 @@ export class GroupConsumer extends Consumer {
     }
     await this.#giveUp(revoked, false);
     if (this.#member.keepsPartitions && this.#member.isLost) {
-      // Expelled meanwhile: nothing is to be read that others may have.
+      // Expelled meanwhile: partitions that other members may own must not be read.
       return super.assign(without(owned, revoked));
     }
     super.assign(partitions);
@@ -514,7 +515,7 @@ export class GroupConsumer extends Consumer {
     );
   }
 
-  /** What is not committed is read again, which is what at least once means. */
+  /** Uncommitted records are read again, as at-least-once delivery allows. */
   async #commitQuietly(
     offsets: readonly OffsetToCommit[],
     deadlineMs: number,
@@ -527,7 +528,7 @@ export class GroupConsumer extends Consumer {
         rebalanceMs: this.#settings.heartbeatIntervalMs,
       });
     } catch {
-      // Whoever gets the partitions begins where the last commit left them.
+      // The partitions' next owner starts at the last commit.
     }
   }
 

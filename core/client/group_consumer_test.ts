@@ -66,7 +66,7 @@ function fill(partition: FakePartition, count: number): void {
   }));
 }
 
-Deno.test("a member reads from what was committed, and commits by itself", () =>
+Deno.test("a member starts at the committed offsets, and auto-commits", () =>
   scene(async ({ fake, running, pass, group }) => {
     const { partitions } = fake.state.createTopic("t", 2);
     partitions.forEach((partition) => fill(partition, 3));
@@ -89,7 +89,7 @@ Deno.test("a member reads from what was committed, and commits by itself", () =>
     deepStrictEqual(second.records, ["t0@3"]);
   }));
 
-Deno.test("an eager rebalance takes all away and shares it out anew", () =>
+Deno.test("an eager rebalance revokes all partitions and reassigns them", () =>
   scene(async ({ fake, running, pass }) => {
     fake.state.createTopic("t", 3);
     const a = running().start();
@@ -103,7 +103,7 @@ Deno.test("an eager rebalance takes all away and shares it out anew", () =>
     deepStrictEqual(b.events, ["+ t2", "- t2", "+ t0 t1 t2"]);
   }));
 
-Deno.test("a cooperative rebalance takes away what moves alone, and reads on meanwhile", () =>
+Deno.test("a cooperative rebalance revokes only the partitions that move, and keeps reading meanwhile", () =>
   scene(async ({ fake, running, pass, group }) => {
     const { partitions } = fake.state.createTopic("t", 3);
     const config = { "partition.assignment.strategy": "cooperative-sticky" };
@@ -118,7 +118,7 @@ Deno.test("a cooperative rebalance takes away what moves alone, and reads on mea
     strictEqual(group().generationId, 3);
   }));
 
-Deno.test("a member that was expelled says that its partitions are lost, and joins again", () =>
+Deno.test("an expelled member reports its partitions as lost, and rejoins", () =>
   scene(async ({ fake, running, pass, group }) => {
     fake.state.createTopic("t", 1);
     const a = running().start();
@@ -130,7 +130,7 @@ Deno.test("a member that was expelled says that its partitions are lost, and joi
     ok(a.consumer.memberId !== memberId);
   }));
 
-Deno.test("a member whose application does not poll leaves, and comes back with the next poll", () =>
+Deno.test("a member whose application does not poll leaves, and rejoins with the next poll", () =>
   scene(async ({ fake, running, pass, group }) => {
     fake.state.createTopic("t", 1);
     const { consumer } = running({ "max.poll.interval.ms": "4000" });
@@ -153,7 +153,7 @@ Deno.test("a member whose application does not poll leaves, and comes back with 
     await consumer.close();
   }));
 
-Deno.test("a join goes on over lost connections and coordinators that load or move", () =>
+Deno.test("a join survives lost connections and coordinators that load or move", () =>
   scene(async ({ fake, running, pass }) => {
     fake.state.createTopic("t", 1);
     const coordinator = fake.broker(2);
@@ -184,7 +184,7 @@ Deno.test("a join goes on over lost connections and coordinators that load or mo
     strictEqual(a.error, null);
   }));
 
-Deno.test("poll() throws what keeps a member out", () =>
+Deno.test("poll() throws the error that keeps a member out", () =>
   scene(async ({ fake, running, pass }) => {
     fake.state.createTopic("t", 1);
     fake.broker(2).script(apiKeys.JoinGroup, {
@@ -204,7 +204,7 @@ Deno.test("poll() throws what keeps a member out", () =>
     );
   }));
 
-Deno.test("a member with a fixed name does not say goodbye", () =>
+Deno.test("a static member does not send a leave request", () =>
   scene(async ({ fake, running, pass, group }) => {
     fake.state.createTopic("t", 1);
     const a = running({ "group.instance.id": "one" }).start();
@@ -216,7 +216,7 @@ Deno.test("a member with a fixed name does not say goodbye", () =>
     strictEqual(body.groupInstanceId, "one");
   }));
 
-Deno.test("a pattern takes in topics that come later, and partitions that are added", () =>
+Deno.test("a pattern includes topics that are created later, and partitions that are added", () =>
   scene(async ({ fake, running, pass }) => {
     fake.state.createTopic("t1", 1);
     fake.state.createTopic("u", 1);
@@ -227,7 +227,7 @@ Deno.test("a pattern takes in topics that come later, and partitions that are ad
     deepStrictEqual(a.events, ["+ t10", "- t10", "+ t10 t20"]);
   }));
 
-Deno.test("commitSync() commits what is given, and committed() tells", () =>
+Deno.test("commitSync() commits the given offsets, and committed() returns them", () =>
   scene(async ({ fake, running }) => {
     fake.state.createTopic("t", 2);
     const { consumer } = running({ "enable.auto.commit": "false" });
@@ -244,7 +244,7 @@ Deno.test("commitSync() commits what is given, and committed() tells", () =>
     await consumer.close();
   }));
 
-Deno.test("members that come and go in good order read each record exactly once", async () => {
+Deno.test("members that join and leave cleanly read each record exactly once", async () => {
   const strategies = ["range", "sticky", "cooperative-sticky"];
   for (let seed = 0; seed < 12; seed++) {
     const random = fractions(seed);
@@ -304,13 +304,13 @@ Deno.test("members that crash leave nothing unread", async () => {
         for (const partition of partitions) fill(partition, 20);
         await pass(random() * 3000);
         if (random() < 0.5) {
-          // The session of one of them ends without its knowing.
+          // One member's session ends without its knowledge.
           const ids = [...group()?.members.keys() ?? []];
           if (ids.length > 0) {
             group().expel(ids[Math.floor(random() * ids.length)]);
           }
         } else {
-          // The coordinator goes away for a moment.
+          // The coordinator goes down for a moment.
           fake.broker(2).stop();
           await pass(random() * 1000);
           await fake.broker(2).start();
@@ -333,7 +333,7 @@ Deno.test("members that crash leave nothing unread", async () => {
   }
 });
 
-/** Fractions that a seed gives. */
+/** Pseudo-random fractions from a seed. */
 function fractions(seed: number): () => number {
   let state = (seed + 1) * 2_654_435_761 >>> 0;
   return () => {
@@ -342,7 +342,7 @@ function fractions(seed: number): () => number {
   };
 }
 
-Deno.test("commitAsync() commits once, and says where that failed", () =>
+Deno.test("commitAsync() commits without retries, and reports a failure", () =>
   scene(async ({ fake, running, group, pass }) => {
     const { partitions } = fake.state.createTopic("t", 1);
     fill(partitions[0], 3);
@@ -373,13 +373,13 @@ Deno.test("commitAsync() commits once, and says where that failed", () =>
 for (
   const rejection of ["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"] as const
 ) {
-  Deno.test(`a commit that meets ${rejection} during a join goes through after it`, () =>
+  Deno.test(`a commit that gets ${rejection} during a join succeeds after it`, () =>
     scene(async ({ fake, running, group, pass }) => {
       const { partitions } = fake.state.createTopic("t", 2);
       const config = { "partition.assignment.strategy": "cooperative-sticky" };
       const a = running(config).start();
       await pass(2000);
-      // What is shared out is late, and what is read meanwhile is not committed.
+      // The assignment is delayed, and the records read meanwhile are not committed.
       fake.broker(2).script(apiKeys.SyncGroup, { delayMs: 1500 });
       group().startRebalance();
       while (group().generationId < 2) await pass(100);
@@ -400,12 +400,12 @@ for (
       });
       await a.stop();
       deepStrictEqual([...group().offsets.values()], [3, 3]);
-      // Nothing was lost, so it was not told so.
+      // Nothing was lost, so no loss was reported.
       deepStrictEqual(a.events, ["+ t0 t1", "- t0 t1"]);
     }));
 }
 
-Deno.test("a member without a reset policy has to be told where to begin", () =>
+Deno.test("a member without a reset policy needs an explicit start position", () =>
   scene(async ({ fake, running, group }) => {
     const { partitions } = fake.state.createTopic("t", 1);
     fill(partitions[0], 3);
@@ -421,7 +421,7 @@ Deno.test("a member without a reset policy has to be told where to begin", () =>
     strictEqual(group().offsets.get("t-0"), 3);
   }));
 
-Deno.test("a member pauses, goes on, and seeks to a time, over a rebalance", () =>
+Deno.test("a member pauses, resumes, and seeks to a timestamp, across a rebalance", () =>
   scene(async ({ fake, running, pass }) => {
     const { partitions } = fake.state.createTopic("t", 2);
     const config = { "partition.assignment.strategy": "cooperative-sticky" };

@@ -1,5 +1,5 @@
 // The client against a real Kafka cluster: set KQ_TEST_BOOTSTRAP to its
-// `bootstrap.servers` to run this; topics of its own are made and deleted.
+// `bootstrap.servers` to run this. It creates and deletes its own topics.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../platform/base/bytes.ts";
@@ -48,7 +48,7 @@ async function readAll(consumer: Consumer): Promise<RecordChunk[]> {
 }
 
 Deno.test({
-  name: "Real Kafka: every compression comes back as it was sent",
+  name: "Real Kafka: records round-trip with every compression",
   ignore,
   fn: () =>
     withTopic(2, async (topic) => {
@@ -90,7 +90,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "Real Kafka: offsets by place and by time",
+  name: "Real Kafka: offsets by position and by timestamp",
   ignore,
   fn: () =>
     withTopic(1, async (topic) => {

@@ -15,7 +15,7 @@ import type { Cluster } from "./cluster.ts";
 import type { ClusterWait } from "./cluster_waits.ts";
 import { partitionKey, type TopicPartition } from "./metadata.ts";
 
-/** What a leader said of one partition. */
+/** A leader's result for one partition. */
 export interface LeaderResult<T> extends TopicPartition {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
@@ -28,26 +28,26 @@ export interface PartitionResult<T> extends TopicPartition {
   readonly value: T | null;
 }
 
-/** How the leaders of some partitions are asked. */
+/** A call to the leaders of some partitions. */
 export interface LeaderCall<P extends TopicPartition, T> {
   readonly deadlineMs: number;
-  /** True if nothing is changed, so that failures without a code are asked about again. */
+  /** True for a read-only request, so that failures without an error code are retried. */
   readonly isRead?: boolean;
-  /** Asks one leader about partitions of its own. */
+  /** Sends one leader the request for its partitions. */
   readonly ask: (
     nodeId: number,
     partitions: readonly P[],
   ) => Promise<readonly LeaderResult<T>[]>;
 }
 
-/** Missing topics may be new ones that this broker has not heard of yet. */
+/** Missing topics may be new ones that this broker does not know yet. */
 const UNKNOWN_TOPIC_ATTEMPTS = 4;
 
 /**
- * Asks the leaders of partitions, following them where they move.
+ * Sends requests to partition leaders, and follows them if they move.
  *
- * @returns One result per partition, in the order asked.
- * @throws {ClusterUnreachableError} If no broker tells who leads.
+ * @returns One result per partition, in the order given.
+ * @throws {ClusterUnreachableError} If no broker responds to the leader lookup.
  */
 export function askLeaders<P extends TopicPartition, T>(
   cluster: Cluster,

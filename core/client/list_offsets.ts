@@ -22,7 +22,7 @@ import {
 } from "./leader_calls.ts";
 import { partitionKey, type TopicPartition } from "./metadata.ts";
 
-/** So many keep a broker busy for about a millisecond. */
+/** This many partitions keep a broker busy for about a millisecond. */
 const PARTITIONS_PER_REQUEST = 500;
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -48,7 +48,7 @@ export function isolationCode(level: IsolationLevel): number {
   return level === "read_committed" ? 1 : 0;
 }
 
-/** A partition and the time that is looked for, in milliseconds or as `OffsetAt`. */
+/** A partition and the timestamp to look up, in milliseconds or as `OffsetAt`. */
 export interface OffsetQuery extends TopicPartition {
   readonly timestampMs: number;
 }
@@ -60,11 +60,11 @@ export interface ListedOffset {
   readonly timestampMs: number;
   /** The exact timestamp, if a number cannot hold it. */
   readonly wideTimestampMs?: bigint;
-  /** Of the record found; -1 if it is not known. */
+  /** The leader epoch of the record found; -1 if it is not known. */
   readonly leaderEpoch: number;
 }
 
-/** The lowest version of the request that knows a timestamp, and what it is asked for. */
+/** The lowest request version that supports a timestamp, and a description of the lookup. */
 function needOf(timestampMs: number) {
   switch (timestampMs) {
     case OffsetAt.maxTimestamp:
@@ -81,8 +81,8 @@ function needOf(timestampMs: number) {
 }
 
 /**
- * Asks the leaders of partitions for offsets. A partition may be asked for at
- * several times.
+ * Looks up offsets on the partition leaders. A partition may be queried for several
+ * timestamps.
  *
  * @returns One result per query, in order; a query that the broker is too old for
  * has the error `UNSUPPORTED_VERSION`.
@@ -96,7 +96,7 @@ export async function listOffsets(
   },
 ): Promise<PartitionResult<ListedOffset>[]> {
   const results: PartitionResult<ListedOffset>[] = new Array(queries.length);
-  // A request may name a partition once.
+  // A request may name a partition only once.
   await Promise.all(
     rounds(queries).map(async (round) => {
       const found = await askLeaders(
@@ -160,7 +160,7 @@ async function askOne(
   if (asked.length === 0) return results;
   const response = await cluster.callNode(nodeId, LIST_OFFSETS, {
     replicaId: -1,
-    // A broker that does not know them has no transactions, either.
+    // A broker without isolation levels has no transactions either.
     isolationLevel: version < ISOLATION_VERSION_MIN
       ? 0
       : isolationCode(call.isolationLevel),
@@ -176,7 +176,7 @@ async function askOne(
   }, { deadlineMs });
   for (const topic of response.topics) {
     for (const entry of topic.partitions) {
-      // Records from before Kafka 0.10 have no times: none is as late as any.
+      // Records from before Kafka 0.10 have no timestamps, so none matches any time.
       const isTimeless = entry.errorCode === UNSUPPORTED_FORMAT_CODE;
       results.push({
         topic: topic.name,

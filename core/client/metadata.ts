@@ -11,7 +11,7 @@ import type { metadataResponse } from "../platform/wire/kafka/messages/metadata.
 import type { Infer } from "../platform/wire/kafka/schema.ts";
 import { errorOfCode } from "./client_error.ts";
 
-/** The id of topics of brokers that know no ids. */
+/** The topic id used with brokers that have no topic ids. */
 export const NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 /** A partition by name. */
@@ -31,7 +31,7 @@ export interface ClusterNode {
 export interface PartitionMetadata extends TopicPartition {
   /** Broker id; -1 if there is no leader. */
   readonly leader: number;
-  /** -1 if the broker does not tell. */
+  /** -1 if the broker does not report it. */
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
@@ -39,7 +39,7 @@ export interface PartitionMetadata extends TopicPartition {
   readonly error: KafkaError | null;
 }
 
-/** Both -1 where a broker does not tell. */
+/** Both -1 if a broker does not report them. */
 export interface CurrentLeader {
   readonly leaderId: number;
   readonly leaderEpoch: number;
@@ -47,7 +47,7 @@ export interface CurrentLeader {
 
 export interface TopicMetadata {
   readonly name: string;
-  /** `NO_TOPIC_ID` where the broker knows none. */
+  /** `NO_TOPIC_ID` if the broker has no topic ids. */
   readonly topicId: string;
   readonly isInternal: boolean;
   /** By partition number, without gaps. */
@@ -55,7 +55,7 @@ export interface TopicMetadata {
   readonly error: KafkaError | null;
 }
 
-/** One state of the knowledge; a new one replaces it as a whole. */
+/** A snapshot of the cached metadata; a new one replaces it as a whole. */
 export interface ClusterMetadata {
   readonly clusterId: string | null;
   /** -1 if it is not known. */
@@ -74,7 +74,7 @@ export const EMPTY_METADATA: ClusterMetadata = {
 type MetadataResponse = Infer<typeof metadataResponse>;
 type TopicResponse = MetadataResponse["topics"][number];
 
-/** What a response says, as it stands. */
+/** The metadata in a response, unmerged. */
 export function decodeMetadata(response: MetadataResponse): ClusterMetadata {
   const topics = new Map<string, TopicMetadata>();
   for (const topic of response.topics) {
@@ -94,8 +94,8 @@ export function decodeMetadata(response: MetadataResponse): ClusterMetadata {
 }
 
 /**
- * Takes a response into what is known: brokers are replaced, topics that the response
- * does not mention stay if `keep` says so.
+ * Merges a response into the cache: brokers are replaced, and topics that the response
+ * omits stay if `keep` returns true.
  */
 export function mergeMetadata(
   known: ClusterMetadata,

@@ -15,23 +15,23 @@ import type {
 import type { InferInput } from "../platform/wire/kafka/schema.ts";
 import { NO_TOPIC_ID } from "./metadata.ts";
 
-/** The first version that can be told not to create topics. */
+/** The first version that can disable topic auto-creation. */
 const CREATION_VERSION_MIN = 4;
-/** The first version that can be asked for operations. */
+/** The first version that can request authorized operations. */
 const OPERATIONS_VERSION_MIN = 8;
 /** The first version whose leader epochs are current. */
 const EPOCH_VERSION_MIN = 9;
 
-/** What is asked, whichever version carries it. */
+/** A metadata query, independent of the version. */
 export interface MetadataQuery {
   /** By name; `null` for all. */
   readonly topics: readonly string[] | null;
-  /** Whether topics that are missing may be made. */
+  /** Whether missing topics may be created. */
   readonly allowAutoTopicCreation: boolean;
   readonly includeAuthorizedOperations: boolean;
 }
 
-/** True if a version can only be asked for all topics. */
+/** True if the query must request all topics in this version. */
 function isAskedForAll(query: MetadataQuery, version: number): boolean {
   if (query.topics === null) return true;
   if (version === 0) return query.topics.length === 0;
@@ -39,7 +39,7 @@ function isAskedForAll(query: MetadataQuery, version: number): boolean {
     !query.allowAutoTopicCreation;
 }
 
-/** The request that asks for it in a version. */
+/** Builds the request for a query in a version. */
 export function metadataRequestOf(
   query: MetadataQuery,
   version: number,
@@ -58,10 +58,7 @@ export function metadataRequestOf(
   };
 }
 
-/**
- * A response as the newest version would give it: the topics asked for, and no epoch in
- * doubt.
- */
+/** Normalizes a response to the newest version: only the requested topics, and no unreliable epochs. */
 export function metadataResponseOf(
   query: MetadataQuery,
   version: number,

@@ -83,7 +83,7 @@ for (const release of ["0.10.0", "0.10.2", "1.1", "2.3", "2.8"]) {
   });
 }
 
-Deno.test("Kafka 0.10: to ask for a topic does not create it", async () => {
+Deno.test("Kafka 0.10: looking up a topic does not create it", async () => {
   await withRelease("0.10.2", async ({ fake, admin }) => {
     fake.state.autoCreates = true;
     const [missing] = await admin.describeTopics(["missing"]);
@@ -94,7 +94,7 @@ Deno.test("Kafka 0.10: to ask for a topic does not create it", async () => {
   });
 });
 
-Deno.test("Kafka 0.10: idempotence is left out, unless it was asked for", async () => {
+Deno.test("Kafka 0.10: idempotence is disabled, unless it was explicitly requested", async () => {
   await withRelease("0.10.2", async ({ fake, sim }) => {
     await produce({ fake, sim });
     await rejects(
@@ -108,7 +108,7 @@ Deno.test("Kafka 0.10: idempotence is left out, unless it was asked for", async 
   });
 });
 
-Deno.test("What an old broker would lose or not read is refused by name", async () => {
+Deno.test("A feature that an old broker would lose or not read is rejected by name", async () => {
   const headers = [{ key: "h", value: new Uint8Array(1) }];
   await withRelease("0.10.2", async (scene) => {
     await rejects(produce(scene, { headers }), {
@@ -125,7 +125,7 @@ Deno.test("What an old broker would lose or not read is refused by name", async 
   });
 });
 
-Deno.test("Kafka 0.10: transactions are what is refused, not the look for a coordinator", async () => {
+Deno.test("Kafka 0.10: the error names transactions, not the coordinator lookup", async () => {
   await withRelease("0.10.2", async ({ fake, sim }) => {
     const producer = createProducer(sim.host, {
       "bootstrap.servers": fake.bootstrap,
@@ -162,7 +162,7 @@ Deno.test("Kafka before 1.1: brokers cannot change their own configuration", asy
   }
 });
 
-Deno.test("Leader epochs are not sent where Metadata may tell old ones", async () => {
+Deno.test("Leader epochs are not sent if Metadata may report stale ones", async () => {
   for (const [release, epoch] of [["2.3", -1], ["2.4", 5]] as const) {
     await withRelease(release, async ({ fake, admin }) => {
       fake.state.partition("t", 0)!.leaderEpoch = 5;
@@ -176,7 +176,7 @@ Deno.test("Leader epochs are not sent where Metadata may tell old ones", async (
   }
 });
 
-Deno.test("A time on Kafka 0.10.0 is refused by name, the ends are not", async () => {
+Deno.test("A timestamp lookup on Kafka 0.10.0 is rejected by name; earliest and latest work", async () => {
   await withRelease("0.10.0", async ({ admin }) => {
     const at = (timestampMs: number) => ({
       topic: "t",
@@ -194,7 +194,7 @@ Deno.test("A time on Kafka 0.10.0 is refused by name, the ends are not", async (
   });
 });
 
-Deno.test("Kafka 0.10: what follows a look for a coordinator is named, not the look", async () => {
+Deno.test("Kafka 0.10: the error names the request after a coordinator lookup, not the lookup", async () => {
   await withRelease("0.10.2", async ({ admin }) => {
     const error = await admin.describeTransactions(["x"]).catch((e) => e);
     strictEqual(
@@ -205,7 +205,7 @@ Deno.test("Kafka 0.10: what follows a look for a coordinator is named, not the l
   });
 });
 
-Deno.test("Kafka 0.10.0: a group that has offsets is there without members", async () => {
+Deno.test("Kafka 0.10.0: a group that has offsets exists without members", async () => {
   await withRelease("0.10.0", async ({ fake, admin }) => {
     const broker = fake.broker(1);
     broker.serve(findCoordinatorRequest, findCoordinatorResponse, () => ({

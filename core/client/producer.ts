@@ -99,7 +99,7 @@ export {
  * ```
  *
  * @param config Kafka settings, such as `bootstrap.servers` and `linger.ms`.
- * @throws {ConfigError} If the configuration is wrong.
+ * @throws {ConfigError} If the configuration is invalid.
  */
 export function createProducer(
   host: ClientHost,
@@ -386,7 +386,7 @@ export class Producer {
     this.cluster.close();
   }
 
-  /** @returns `null` if the record is in a batch, or has failed; else what waits for it. */
+  /** @returns `null` if the record is in a batch, or has failed; else a promise that waits for it. */
   #accept(
     record: ProducerRecord,
     callback: DeliveryCallback | undefined,

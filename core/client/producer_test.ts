@@ -58,7 +58,7 @@ function numbers(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${i}`);
 }
 
-/** A response that refuses all partitions of a produce request. */
+/** A response that rejects all partitions of a produce request. */
 function reject(errorCode: number, more = {}): ScriptedAction {
   return {
     respond: ({ body }) => ({
@@ -77,7 +77,7 @@ function reject(errorCode: number, more = {}): ScriptedAction {
   };
 }
 
-Deno.test("Producer.send() tells where each record was written", async () => {
+Deno.test("Producer.send() returns where each record was written", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const reported: (number | undefined)[] = [];
@@ -153,7 +153,7 @@ Deno.test("Producer waits linger.ms for a batch to fill, unless flush() is calle
   });
 });
 
-Deno.test("Producer.sendNoWait() calls back in order, and waits only where it has to", async () => {
+Deno.test("Producer.sendNoWait() calls back in order, and waits only if it has to", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const p = producer({ "buffer.memory": "100000" });
@@ -243,7 +243,7 @@ Deno.test("Producer follows a partition to its new leader", async () => {
   });
 });
 
-Deno.test("Producer turns to a new leader as soon as it knows of it", async () => {
+Deno.test("Producer switches to a new leader as soon as it knows of it", async () => {
   await scene({ brokers: 2 }, async ({ sim, fake, producer }) => {
     fake.state.createTopic("t");
     const p = producer({ "retry.backoff.ms": "1000" });
@@ -256,7 +256,7 @@ Deno.test("Producer turns to a new leader as soon as it knows of it", async () =
   });
 });
 
-Deno.test("Producer turns to the leader that a refusal names, before any metadata does", async () => {
+Deno.test("Producer switches to the leader that an error response names, before any metadata refresh", async () => {
   await scene({ brokers: 2 }, async ({ sim, fake, producer }) => {
     fake.state.createTopic("t");
     const p = producer({ "retry.backoff.ms": "1000" });
@@ -273,7 +273,7 @@ Deno.test("Producer turns to the leader that a refusal names, before any metadat
   });
 });
 
-Deno.test("Producer writes a record once whose leader was replaced before it answered", async () => {
+Deno.test("Producer writes a record once if its leader was replaced before responding", async () => {
   await scene({ brokers: 2 }, async ({ sim, fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     fake.state.createTopic("u");
@@ -288,7 +288,7 @@ Deno.test("Producer writes a record once whose leader was replaced before it ans
     const sent = [p.send({ topic: "t", value: "1" })];
     await sleep(sim.host.clock, 10);
     fake.state.moveLeader("t", 0, 2);
-    // Meanwhile another topic has it hear of that.
+    // Meanwhile, a metadata refresh for another topic reveals the change.
     for (let i = 0; i < 2; i++) {
       await sleep(sim.host.clock, 100);
       await p.send({ topic: "u", value: "" });
@@ -303,7 +303,7 @@ Deno.test("Producer writes a record once whose leader was replaced before it ans
   });
 });
 
-Deno.test("Producer starts a new epoch where the broker has lost track of it", async () => {
+Deno.test("Producer starts a new epoch if the broker has lost its state", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const p = producer();
@@ -319,7 +319,7 @@ Deno.test("Producer starts a new epoch where the broker has lost track of it", a
     );
     await p.send({ topic: "t", value: "2" });
     deepStrictEqual(values(partition), ["0", "1", "2"]);
-    // The epoch was counted up by itself; the id was asked for again.
+    // The epoch was bumped locally; the id was requested again.
     strictEqual(fake.broker(1).seen(apiKeys.InitProducerId).length, 2);
   });
 });
@@ -331,7 +331,7 @@ for (
     "INVALID_RECORD",
   ] as const
 ) {
-  Deno.test(`Producer writes a record without an answer once, though another partition meets ${name}`, () =>
+  Deno.test(`Producer writes a record without a response once, though another partition gets ${name}`, () =>
     scene({ brokers: 2 }, async ({ fake, producer }) => {
       const { partitions: [one, other] } = fake.state.createTopic("t", 2);
       const p = producer({ "batch.size": "0" });
@@ -351,7 +351,7 @@ for (
     }));
 }
 
-Deno.test("Producer waits where a broker that does not know its topic cannot make it", () =>
+Deno.test("Producer waits if a broker that does not know its topic cannot create it", () =>
   scene({}, async ({ fake, producer }) => {
     fake.state.createTopic("t");
     const broker = fake.broker(1);
@@ -367,7 +367,7 @@ Deno.test("Producer waits where a broker that does not know its topic cannot mak
     strictEqual((await producer().send({ topic: "t", value: "0" })).offset, 0);
   }));
 
-Deno.test("Producer goes on after a batch that failed for good", async () => {
+Deno.test("Producer continues after a batch that failed permanently", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const p = producer({ "batch.size": "0" });
@@ -388,7 +388,7 @@ Deno.test("Producer goes on after a batch that failed for good", async () => {
   });
 });
 
-Deno.test("Producer cuts batches that the broker finds too large, down to the record that is", async () => {
+Deno.test("Producer splits batches that the broker rejects as too large, down to the oversized record", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const broker = fake.broker(1);
@@ -418,7 +418,7 @@ Deno.test("Producer cuts batches that the broker finds too large, down to the re
   });
 });
 
-Deno.test("Producer with acks=0 does not wait for answers", async () => {
+Deno.test("Producer with acks=0 does not wait for responses", async () => {
   await scene({}, async ({ fake, producer }) => {
     const { partitions: [partition] } = fake.state.createTopic("t");
     const p = producer({ acks: "0" });
@@ -458,7 +458,7 @@ Deno.test("Producer fails records of an unknown topic after max.block.ms", async
     fake.state.createTopic("known");
     const p = producer({ "max.block.ms": "1000" });
     const lost = p.send({ topic: "missing", value: "0" });
-    // It holds up nobody else.
+    // It blocks no other record.
     await p.send({ topic: "known", value: "1" });
     await rejects(lost, {
       errorName: "UNKNOWN_TOPIC_OR_PARTITION",
@@ -470,7 +470,7 @@ Deno.test("Producer fails records of an unknown topic after max.block.ms", async
   });
 });
 
-Deno.test("Producer fails records where there is no room for max.block.ms", async () => {
+Deno.test("Producer fails records if the buffer stays full for max.block.ms", async () => {
   await scene({}, async ({ producer, fake }) => {
     fake.state.createTopic("t");
     const p = producer({ "buffer.memory": "20000", "max.block.ms": "500" });
@@ -485,7 +485,7 @@ Deno.test("Producer fails records where there is no room for max.block.ms", asyn
   });
 });
 
-Deno.test("Producer refuses what can never be sent, at once", async () => {
+Deno.test("Producer rejects unsendable records at once", async () => {
   await scene({}, async ({ producer, fake }) => {
     fake.state.createTopic("t");
     const p = producer({ "max.request.size": "1000" });
@@ -521,7 +521,7 @@ Deno.test("Producer sends keyed records where Kafka's own producer does, others 
   });
 });
 
-Deno.test("createProducer() refuses settings that contradict each other", () => {
+Deno.test("createProducer() rejects conflicting settings", () => {
   const { host } = simHost(1);
   const cases: Record<string, string>[] = [
     { "bootstrap.servers": "" },

@@ -237,7 +237,7 @@ export class RangeReader {
     const isOutOfRange = error instanceof KafkaError &&
       error.errorName === "OFFSET_OUT_OF_RANGE";
     if (range === undefined || !isOutOfRange) throw error;
-    // `#onJump` then tells deletion from truncation by the log start offset.
+    // `#onJump` then distinguishes deletion from truncation by the log start offset.
     range.position.requestReset({ timestampMs: OffsetAt.earliest });
   }
 

@@ -1,7 +1,7 @@
 // SASL authentication on a broker connection: the handshake that selects the mechanism,
 // then the token exchange.
 //
-// Brokers before Kafka 1.0 take the tokens without a header, and close the connection
+// Brokers before Kafka 1.0 expect the tokens without a header, and close the connection
 // if authentication fails.
 //
 // Source: KIP-43, KIP-152, KIP-368.
@@ -30,7 +30,7 @@ const AUTHENTICATE = exchange(
   saslAuthenticateResponse,
 );
 
-/** True if a broker does not let this side in: that does not pass by itself. */
+/** True for an authentication failure, which a retry does not fix. */
 export function isLoginFailure(error: unknown): error is Error {
   return error instanceof HostError
     ? error.kind === "untrusted"
@@ -43,7 +43,7 @@ const FAILURES: readonly string[] = [
   "ILLEGAL_SASL_STATE",
 ];
 
-/** Logs each connection in as the same user. */
+/** Authenticates each connection as the same user. */
 export function saslLogin(
   host: ClientHost,
   login: OwnLogin,
@@ -72,7 +72,7 @@ export function saslLogin(
   };
 }
 
-/** Agrees on the mechanism; true if tokens go without a header. */
+/** Negotiates the mechanism; true if tokens are sent without a header. */
 async function shakeHands(
   channel: LoginChannel,
   login: OwnLogin,

@@ -35,7 +35,7 @@ export function knownNames(admin: Admin): string[] {
   );
 }
 
-/** False only where both ids are known, and differ. */
+/** False only if both ids are known, and differ. */
 export function mayBeSameTopic(oneId: string, otherId: string): boolean {
   return oneId === otherId || oneId === NO_TOPIC_ID || otherId === NO_TOPIC_ID;
 }

@@ -24,12 +24,12 @@ import type {
 export interface TopicWatchOptions {
   /** Called after each refresh, whether it succeeded or failed. */
   readonly onRefresh: () => void;
-  /** Topics unused for so long are forgotten. */
+  /** Topics that are unused for this long are dropped. */
   readonly idleMs?: number;
 }
 
 interface TopicUse {
-  /** Since the last refresh. */
+  /** Whether it was used since the last refresh. */
   isInUse: boolean;
   lastUsedMs: number;
 }
@@ -37,7 +37,7 @@ interface TopicUse {
 export class TopicWatch {
   readonly #cluster: Cluster;
   readonly #options: TopicWatchOptions;
-  /** Topics of interest, and what is known of their use. */
+  /** The watched topics, and their usage. */
   readonly #topics = new Map<string, TopicUse>();
   #refreshing: Promise<void> | null = null;
   #isWanted = false;
@@ -54,7 +54,7 @@ export class TopicWatch {
     this.#options = options;
   }
 
-  /** What is known of a topic, and a mark that it is in use. */
+  /** Returns a topic's cached metadata, and marks it as in use. */
   topic(name: string): TopicMetadata | undefined {
     const use = this.#topics.get(name);
     if (use === undefined) {
@@ -71,7 +71,7 @@ export class TopicWatch {
     return this.#cluster.metadata.topics.get(topic)?.partitions[partition];
   }
 
-  /** The broker that leads a partition, `undefined` where none is known. */
+  /** The broker that leads a partition; `undefined` if none is known. */
   leader(partition: TopicPartition): ClusterNode | undefined {
     const leader = this.partition(partition)?.leader;
     return leader === undefined
@@ -84,7 +84,7 @@ export class TopicWatch {
     this.#topics.delete(name);
   }
 
-  /** Whether a topic can be used now, has failed for good, or is still to come. */
+  /** Whether a topic is usable, has failed permanently, or is not known yet. */
   state(name: string): "usable" | "unknown" | KafkaError {
     return stateOfTopic(this.topic(name));
   }
@@ -92,8 +92,8 @@ export class TopicWatch {
   /**
    * Waits until a topic can be used.
    *
-   * @throws {KafkaError} `UNKNOWN_TOPIC_OR_PARTITION` where the deadline passes
-   * first; the topic's own error where it is final.
+   * @throws {KafkaError} `UNKNOWN_TOPIC_OR_PARTITION` if the deadline passes first; the
+   * topic's own error if it is permanent.
    * @throws {ClusterUnreachableError} If no broker responds in time.
    */
   async wait(name: string, deadlineMs: number): Promise<TopicMetadata> {
@@ -109,7 +109,7 @@ export class TopicWatch {
     }
   }
 
-  /** What a topic fails with that did not come up in time. */
+  /** The error for a topic that did not appear in time. */
   missing(name: string, waitedMs: number): Error {
     if (this.#failure instanceof ClusterUnreachableError) return this.#failure;
     if (this.#cluster.metadata.nodes.size === 0) {
@@ -134,7 +134,7 @@ export class TopicWatch {
     return failure;
   }
 
-  /** Asks again, soon; many calls make one request. */
+  /** Schedules a refresh soon; many calls share one request. */
   requestRefresh(): void {
     this.#isWanted = true;
     if (this.#refreshing !== null || this.#cancelTimer !== null) return;
@@ -152,7 +152,7 @@ export class TopicWatch {
     });
   }
 
-  /** Asks again where the last response is older than `metadata.max.age.ms`. */
+  /** Refreshes if the last response is older than `metadata.max.age.ms`. */
   refreshIfOld(): void {
     const ageMs = this.#nowMs() - this.#lastSuccessMs;
     const isOld = ageMs > this.#cluster.settings.metadataMaxAgeMs;
@@ -171,11 +171,11 @@ export class TopicWatch {
 
   #refreshSoon(): void {
     this.#isWanted = false;
-    // A failure is told by onRefresh and retried.
+    // A failure is reported through onRefresh and retried.
     this.#fetch(this.#cluster.deadline()).catch(() => {});
   }
 
-  /** Joins the request in progress where there is one. */
+  /** Joins the request in progress if there is one. */
   #fetch(deadlineMs: number): Promise<void> {
     this.#refreshing ??= this.#fetchOnce(deadlineMs).finally(() => {
       this.#refreshing = null;
@@ -200,7 +200,7 @@ export class TopicWatch {
       this.#failure = null;
       this.#unreported = null;
       this.#lastSuccessMs = this.#nowMs();
-      // Topics met while the request was in progress are in none.
+      // Topics that were first used while the request was in flight were not in it.
       for (const name of this.#topics.keys()) {
         if (!asked.has(name)) this.#isWanted = true;
       }
@@ -213,7 +213,7 @@ export class TopicWatch {
     }
   }
 
-  /** A look at the clock for each record would cost more than the record. */
+  /** Reading the clock for each record would cost more than the record. */
   #dropIdle(): void {
     const { idleMs } = this.#options;
     if (idleMs === undefined) return;
@@ -226,7 +226,7 @@ export class TopicWatch {
   }
 }
 
-/** As `TopicWatch.state`, of what is known of a topic. */
+/** As `TopicWatch.state`, from a topic's metadata. */
 export function stateOfTopic(
   topic: TopicMetadata | undefined,
 ): "usable" | "unknown" | KafkaError {
@@ -234,7 +234,8 @@ export function stateOfTopic(
   if (topic.error === null) {
     return topic.partitions.length > 0 ? "usable" : "unknown";
   }
-  // A broker that has not heard of the topic has tried to make it, while others are away.
+  // A broker that does not know the topic has tried to create it, while other brokers are
+  // offline.
   if (topic.error.errorName === "INVALID_REPLICATION_FACTOR") return "unknown";
   return mayPass(topic.error) ? "unknown" : topic.error;
 }

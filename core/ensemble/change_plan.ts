@@ -11,7 +11,7 @@
 import { type Member, QuorumConfig } from "./quorum/quorum_config.ts";
 import type { EnsembleStatus, ServerStatus } from "./server_status.ts";
 
-/** One thing to do; those before it come first. */
+/** One step of a plan; steps run in order. */
 export interface PlanStep {
   readonly action:
     | "start"
@@ -20,25 +20,25 @@ export interface PlanStep {
     | "reconfigure"
     | "configure"
     | "wait";
-  /** The server's number; null where the step is about the ensemble. */
+  /** The server's id; null if the step is about the whole ensemble. */
   readonly server: number | null;
   readonly what: string;
 }
 
-/** Why a plan is not to be followed now; one line. */
+/** The one-line reason why a plan cannot be followed now. */
 export class PlanRejectedError extends Error {
   override readonly name = "PlanRejectedError";
 }
 
-/** How many voters may be away at once. */
+/** How many voters may be offline at once. */
 export function spareCount(voterCount: number): number {
   return voterCount - (Math.floor(voterCount / 2) + 1);
 }
 
 /**
- * In which order to restart the servers: who does not vote, who follows, who leads.
+ * The restart order: non-voters, then followers, then the leader.
  *
- * @throws {PlanRejectedError} If the quorum would be lost on the way.
+ * @throws {PlanRejectedError} If the quorum would be lost during the restart.
  */
 export function restartOrder(status: EnsembleStatus): ServerStatus[] {
   const { servers, voterCount, servingVoterCount } = status;
@@ -74,7 +74,7 @@ export function restartSteps(
   }));
 }
 
-/** The members of an ensemble as its servers say. @throws {PlanRejectedError} */
+/** The members of an ensemble as its servers report them. @throws {PlanRejectedError} */
 function membersOf(status: EnsembleStatus): QuorumConfig {
   requireQuorum(status);
   let newest: QuorumConfig | null = null;
@@ -112,10 +112,10 @@ interface MemberPlan {
 }
 
 /**
- * How servers come in.
+ * Plans the addition of servers.
  *
- * @param isStatic Without `reconfigEnabled`: by files and restarts.
- * @throws {PlanRejectedError} If one is a member already, or has another's address.
+ * @param isStatic Without `reconfigEnabled`: by editing files and restarting.
+ * @throws {PlanRejectedError} If a server is already a member, or has another's address.
  */
 export function planGrowth(
   status: EnsembleStatus,
@@ -155,10 +155,10 @@ export function planGrowth(
 }
 
 /**
- * How servers go.
+ * Plans the removal of servers.
  *
- * @throws {PlanRejectedError} If one is no member, none would be left, or those that are left
- *   would be no quorum now.
+ * @throws {PlanRejectedError} If a server is not a member, none would remain, or the
+ * remaining ones would not have a quorum now.
  */
 export function planShrinking(
   status: EnsembleStatus,
@@ -192,7 +192,7 @@ export function planShrinking(
   return { before, after: new QuorumConfig(members, before.version), steps };
 }
 
-/** A leader that goes takes an election with it: last. */
+/** Removing the leader causes an election, so it goes last. */
 function leavingOrder(
   { leader }: EnsembleStatus,
   leaving: readonly number[],
@@ -234,7 +234,7 @@ function rejectKnown(before: QuorumConfig, member: Member): void {
   }
 }
 
-/** New files for all, and a rolling restart. */
+/** New configuration files for all servers, and a rolling restart. */
 function staticRound(
   status: EnsembleStatus,
   lines: readonly string[],

@@ -1,4 +1,4 @@
-// Plans for changing an ensemble: the order, and what is refused.
+// Plans for changing an ensemble: the order of steps, and which changes are rejected.
 
 import { deepEqual, equal, throws } from "node:assert/strict";
 import {
@@ -66,7 +66,7 @@ function rejected(run: () => unknown, message: RegExp): void {
   );
 }
 
-Deno.test("spareCount() is what a quorum can do without", () => {
+Deno.test("spareCount() is the number of voters that a quorum can lose", () => {
   deepEqual([1, 2, 3, 4, 5].map(spareCount), [0, 0, 1, 1, 2]);
 });
 
@@ -75,7 +75,7 @@ Deno.test("restartOrder() has observers first and the leader last", () => {
   deepEqual(restartOrder(status).map(({ id }) => id), [4, 2, 3, 1]);
 });
 
-Deno.test("restartOrder() refuses to lose the quorum on the way", () => {
+Deno.test("restartOrder() rejects a restart that would lose the quorum", () => {
   rejected(
     () => restartOrder(statusWith({ 1: L, 2: F, 3: null })),
     /^2 of 3 voters are serving/,
@@ -88,7 +88,7 @@ Deno.test("restartOrder() refuses to lose the quorum on the way", () => {
   deepEqual(restartOrder(five).map(({ id }) => id), [2, 3, 4, 1]);
 });
 
-Deno.test("planGrowth() adds one server at a time, each started with all before it", () => {
+Deno.test("planGrowth() adds one server at a time, each configured with all earlier ones", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
   const { steps, after } = planGrowth(status, [joiner(4), joiner(5)], false);
   deepEqual(steps.map(({ action, server }) => [action, server]), [
@@ -107,7 +107,7 @@ Deno.test("planGrowth() adds one server at a time, each started with all before 
   equal(after.voterCount, 5);
 });
 
-Deno.test("planGrowth() without reconfiguration restarts all for each server", () => {
+Deno.test("planGrowth() without reconfiguration does a rolling restart for each new server", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
   const { steps } = planGrowth(status, [joiner(4)], true);
   deepEqual(steps.map(({ action, server }) => [action, server]), [
@@ -119,7 +119,7 @@ Deno.test("planGrowth() without reconfiguration restarts all for each server", (
   ]);
 });
 
-Deno.test("planGrowth() refuses who is a member, and whose address is taken", () => {
+Deno.test("planGrowth() rejects an existing member, and an address that is in use", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
   rejected(() => planGrowth(status, [joiner(2)], false), /member already/);
   const same = parseMember("9", "zk1:2888:4000");
@@ -130,7 +130,7 @@ Deno.test("planGrowth() refuses who is a member, and whose address is taken", ()
   rejected(() => planGrowth(status, [joiner(4), joiner(4)], false), /twice/);
 });
 
-Deno.test("a plan says so where the release does not change its members", () => {
+Deno.test("a plan reports it if the release cannot change its members", () => {
   const { servers } = statusWith({ 1: L });
   const old = { ...servers[0], members: null, version: "3.4.14-4c25d480e66a" };
   rejected(
@@ -164,7 +164,7 @@ Deno.test("planShrinking() removes the leader last, and never below a quorum", (
   );
 });
 
-Deno.test("ensembleStatus() sees a quorum by whoever serves, and knows whom it did not ask", () => {
+Deno.test("ensembleStatus() infers a quorum from any serving server, and knows which were not queried", () => {
   const status = statusWith({ 1: F, 2: null, 3: null });
   deepEqual(
     [status.hasQuorum, status.leader, status.voterCount],

@@ -3,7 +3,7 @@
 // Transactions submitted while one group waits for the disk form the next group, so
 // that many transactions share one fsync and none is applied before its own.
 //
-//   submit → decide → [queue] → append + sync, a group at a time → apply → answer
+//   submit → decide → [queue] → append + sync, a group at a time → apply → respond
 //
 // Invariant: at most one group is not yet durable, so a crash tears no more than
 // `GROUP_BYTES_MAX`. After a failed write or fsync nothing is written any more.
@@ -47,14 +47,17 @@ export class CommitQueue {
   readonly #afterGroup: () => void;
   readonly #onFailure: () => void;
   #log: TxnLogFile | null;
-  /** Where groups are put together, one after the other. */
+  /** The buffer in which each group is assembled. */
   readonly #entries = new Writer();
   #waiting: (WaitingTxn | WaitingReply)[] = [];
   #running: Promise<void> | null = null;
   #failure: unknown = null;
   #writing: object | null = null;
 
-  /** @param options `afterGroup` runs when a group has been applied, `onFailure` after the last that could be. */
+  /**
+   * @param options `afterGroup` runs when a group has been applied, `onFailure` after the
+   * last group that could be applied.
+   */
   constructor(
     options: {
       clock: Clock;
@@ -75,7 +78,7 @@ export class CommitQueue {
     this.#onFailure = options.onFailure;
   }
 
-  /** Why nothing can be written any more, or null. */
+  /** The error that stopped all writes, or null. */
   get failure(): unknown {
     return this.#failure;
   }
@@ -85,7 +88,7 @@ export class CommitQueue {
     return this.#writing;
   }
 
-  /** Bytes in the log file that is written to. */
+  /** The size of the current log file in bytes. */
   get logBytes(): number {
     return this.#log?.position ?? 0;
   }
@@ -99,7 +102,7 @@ export class CommitQueue {
     this.#add({ payload, commit, fail });
   }
 
-  /** Runs `commit` behind all that was submitted before. */
+  /** Runs `commit` after everything that was submitted before. */
   follow(commit: () => void, fail: (error: unknown) => void): void {
     this.#add({ payload: null, commit, fail });
   }
@@ -121,10 +124,7 @@ export class CommitQueue {
     this.roll();
   }
 
-  /**
-   * Goes on with another log file, or, with `null`, in a new one; nothing may be in
-   * progress.
-   */
+  /** Continues with another log file, or, with `null`, in a new one; nothing may be in progress. */
   resume(log: TxnLogFile | null): void {
     this.roll();
     this.#log = log;
@@ -137,7 +137,7 @@ export class CommitQueue {
   }
 
   async #run(): Promise<void> {
-    // What is submitted in the same turn goes into the first group.
+    // Everything submitted in the same turn goes into the first group.
     await null;
     while (this.#waiting.length > 0) {
       const { items, entries } = this.#takeGroup();

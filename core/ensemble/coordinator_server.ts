@@ -43,7 +43,7 @@ export interface CoordinatorOptions {
   readonly host: Host;
   /** `dataDir` has to be set. */
   readonly config: CoordinatorConfig;
-  /** `null` or left out for a server that is alone. */
+  /** `null` or omitted for a standalone server. */
   readonly membership?: Membership | null;
   /** See `PeerOptions.foundsWithAllVoters`. */
   readonly foundsWithAllVoters?: boolean;
@@ -57,32 +57,32 @@ export interface CoordinatorOptions {
   readonly release?: string;
   /** Resident memory of the process in bytes, for diagnostics. */
   readonly residentBytes?: () => number;
-  /** What it tells of its process. */
+  /** The process information that the server reports. */
   readonly program?: Program;
-  /** Where `jmx.port` names none. */
+  /** Used if `jmx.port` is not set. */
   readonly jmxPort?: number;
-  /** One line for what an operator should know. */
+  /** Receives log messages for the operator. */
   readonly logger: Logger;
 }
 
-/** A server that runs. */
+/** A running server. */
 export interface RunningCoordinator {
-  /** `null` if it takes no clients. */
+  /** `null` if it accepts no clients. */
   readonly clientAddress: Address | null;
   /** Ports that are open to any client that can reach them, one line each. */
   readonly open: readonly string[];
   /** `null` if it is off. */
   readonly adminAddress: Address | null;
   readonly selfId: number;
-  /** The server's state for those who look after it. */
+  /** The server's state, for monitoring and administration. */
   readonly view: ServerView;
-  /** Resolves with what ends the server, should its disk fail. */
+  /** Resolves with the fatal error if the server's disk fails. */
   readonly failed: Promise<Error>;
-  /** Ends it in good order; sessions are left as they are. */
+  /** Shuts the server down cleanly; sessions are left as they are. */
   shutdown(): Promise<void>;
 }
 
-/** The high byte of session ids of a server that is alone. */
+/** The high byte of a standalone server's session ids. */
 const ALONE_ID = 1;
 const FULL_SNAPSHOT_LOG_BYTES = Number.MAX_SAFE_INTEGER;
 const KEEP_ALL = Number.MAX_SAFE_INTEGER;
@@ -90,7 +90,7 @@ const KEEP_ALL = Number.MAX_SAFE_INTEGER;
 /**
  * Starts a server.
  *
- * @throws {ConfigError} If the configuration lacks something.
+ * @throws {ConfigError} If the configuration is incomplete.
  * @throws {HostError} `inUse`, `permission`, `unresolved` of a port; `locked` or `io`
  * of the data directory.
  */
@@ -106,12 +106,12 @@ export async function startCoordinator(
   }
 }
 
-/** What has been opened so far, so that a start that fails leaves nothing behind. */
+/** Tracks what has been opened so far, so that a failed start leaves nothing behind. */
 class Starting {
   readonly #options: CoordinatorOptions;
   readonly #failed = Promise.withResolvers<Error>();
   readonly #service: ClientService;
-  /** Undone from the last to the first. */
+  /** Run in reverse order. */
   readonly #closes: (() => void | Promise<void>)[] = [];
   #view: ServerView | null = null;
   readonly #tls: CoordinatorTls;
@@ -206,7 +206,7 @@ class Starting {
       snapshotPacking: packingBy(config["snapshot.compression.method"]),
       hasDigests: config["digest.enabled"],
       trustsLogsAlone: config["snapshot.trust.empty"],
-      // Alone it has nobody who could lack something.
+      // A standalone server has no learners to catch up.
       historyCount: membership === null ? 0 : config.commitLogCount,
     });
     this.#closes.push(() => store.close());
@@ -247,7 +247,7 @@ class Starting {
       store.files,
       store.lastLoggedZxid,
     );
-    // Only who is in an ensemble pays for loading what that takes.
+    // Only a server in an ensemble pays for loading the quorum code.
     const { Peer } = await import("./quorum/peer.ts");
     const peer: Peer = new Peer({
       host: await this.#tls.betweenServers(() =>
@@ -283,7 +283,7 @@ class Starting {
     return peer;
   }
 
-  /** Whether an operator has said that nothing can have been lost here. */
+  /** Whether an operator has declared that this server cannot have lost data. */
   #isInitial(): boolean {
     const { host: { disk }, config } = this.#options;
     const path = `${config.dataDir}/initialize`;
@@ -305,7 +305,8 @@ class Starting {
       logger,
     });
     this.#closes.push(() => keeper.settled());
-    // A command line cannot be rewritten: what it led to is beside the data.
+    // A command line cannot be rewritten, so later configurations are stored with the
+    // data.
     const kept = path === null ? keeper.readActive() : null;
     const active = kept !== null && kept.version > members.version
       ? kept
@@ -353,7 +354,7 @@ class Starting {
     this.#closes.push(() => provider?.close());
   }
 
-  /** Diagnostics over HTTP are not worth a server that does not start. */
+  /** The server starts even if the HTTP admin server cannot. */
   async #startAdmin(view: ServerView): Promise<HttpServer | null> {
     const { config, logger } = this.#options;
     if (!config["admin.enableServer"]) return null;
@@ -383,7 +384,7 @@ class Starting {
   }
 }
 
-/** How snapshots are packed; any other word means that they are not, as in ZooKeeper. */
+/** The snapshot compression; any other value means none, as in ZooKeeper. */
 function packingBy(method: string): SnapshotPacking {
   switch (method.toLowerCase()) {
     case "gz":
@@ -441,7 +442,7 @@ function rulesOf(config: CoordinatorConfig, logins?: SaslUsers): Rules {
   };
 }
 
-/** Where clients with TLS connect; `null` for nowhere. */
+/** The address for TLS clients; `null` if there is none. */
 function secureAddressOf(config: CoordinatorConfig): Address | null {
   if (config.secureClientPort === null) return null;
   const host = config.secureClientPortAddress ?? config.clientPortAddress ?? "";
@@ -451,7 +452,7 @@ function secureAddressOf(config: CoordinatorConfig): Address | null {
   };
 }
 
-/** Where clients connect: the server's own keys, or what its `server.N` line says. */
+/** The client address: from the server's own settings, or from its `server.N` line. */
 function clientAddressOf(
   config: CoordinatorConfig,
   membership: Membership | null,
@@ -466,7 +467,7 @@ function clientAddressOf(
   return { ...client, host: client.host === "0.0.0.0" ? "" : client.host };
 }
 
-/** Where a server of this configuration listens. */
+/** The addresses that a server with this configuration listens on. */
 export function portsOf(
   config: CoordinatorConfig,
   membership: Membership | null,

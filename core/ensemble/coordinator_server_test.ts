@@ -1,5 +1,4 @@
-// A server as a whole, on the simulated host: starts, answers who looks after it,
-// and stops.
+// A whole server on the simulated host: startup, admin commands and shutdown.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { connectZooKeeper } from "../client/zookeeper/zookeeper_client.ts";
@@ -17,7 +16,7 @@ import {
   startCoordinator,
 } from "./coordinator_server.ts";
 import { parseMember, QuorumConfig } from "./quorum/quorum_config.ts";
-// What a server loads when it is needed: the simulated clock does not wait for it.
+// Preloads what a server imports lazily: the simulated clock does not wait for imports.
 import "./quorum/peer.ts";
 import "./server/admin_commands.ts";
 import "./server/admin_json.ts";
@@ -37,7 +36,7 @@ function configOf(keys: { [key: string]: string } = {}): CoordinatorConfig {
   );
 }
 
-/** Runs a server that is alone for as long as `use` takes. */
+/** Runs a standalone server until `use` completes. */
 async function withServer(
   keys: { [key: string]: string },
   use: (server: RunningCoordinator, host: Host) => Promise<void>,
@@ -96,7 +95,7 @@ async function withClient(
   await client.close();
 }
 
-Deno.test("startCoordinator() serves clients, keeps what they wrote, and takes it up again", async () => {
+Deno.test("startCoordinator() serves clients, and keeps their data across a restart", async () => {
   const sim = simHost(3);
   const start = () =>
     startCoordinator({ host: sim.host, config: configOf(), logger: () => {} });
@@ -117,7 +116,7 @@ Deno.test("startCoordinator() serves clients, keeps what they wrote, and takes i
   });
 });
 
-Deno.test("four-letter words are answered line for line as ZooKeeper answers them", () =>
+Deno.test("four-letter commands return the same lines as ZooKeeper's", () =>
   withServer({}, async (_, host) => {
     equal(await word(host, "ruok"), "imok");
     equal(await word(host, "isro"), "rw");
@@ -171,7 +170,7 @@ Deno.test("four-letter words are answered line for line as ZooKeeper answers the
     equal(await word(host, "zzzz"), "", "no word: an impossible frame");
   }));
 
-Deno.test("words that are not in the whitelist are named as such", () =>
+Deno.test("a command that is not in the whitelist is reported as such", () =>
   withServer({ "4lw.commands.whitelist": "ruok" }, async (_, host) => {
     equal(await word(host, "ruok"), "imok");
     equal(
@@ -180,7 +179,7 @@ Deno.test("words that are not in the whitelist are named as such", () =>
     );
   }));
 
-Deno.test("the admin server answers with ZooKeeper's names and fields", () =>
+Deno.test("the admin server responds with ZooKeeper's names and fields", () =>
   withServer({}, async (server, host) => {
     deepEqual(server.adminAddress, { host: "127.0.0.1", port: 8080 });
     match(
@@ -223,7 +222,7 @@ Deno.test("the admin server answers with ZooKeeper's names and fields", () =>
     );
   }));
 
-Deno.test("the admin server refuses what it does not speak", () =>
+Deno.test("the admin server rejects unsupported requests", () =>
   withServer({}, async (_, host) => {
     match(
       await http(host, "POST /commands HTTP/1.1\r\n\r\n"),
@@ -245,7 +244,7 @@ Deno.test("secrets of the configuration are not shown", () =>
     }
   }));
 
-Deno.test("an admin port that is taken costs the admin server only, with a line", async () => {
+Deno.test("an admin port that is in use only disables the admin server, with a log message", async () => {
   const sim = simHost(4);
   await sim.run(async () => {
     const { host } = sim;
@@ -287,7 +286,7 @@ Deno.test("a start that fails leaves nothing behind", async () => {
   });
 });
 
-Deno.test("three servers are one ensemble, and say so", async () => {
+Deno.test("three servers form one ensemble, and report it", async () => {
   const sim = simHost(9);
   await sim.run(async () => {
     const { host } = sim;
@@ -366,7 +365,7 @@ Deno.test("three servers are one ensemble, and say so", async () => {
   });
 });
 
-Deno.test("dataLogDir has the logs, and a start looks for them nowhere else", async () => {
+Deno.test("logs are written to dataLogDir, and read only from there at startup", async () => {
   const sim = simHost(8);
   const keys = { dataDir: "/data/zk", dataLogDir: "/data/zk-logs" };
   const start = (keys: { [key: string]: string }) =>
@@ -416,7 +415,7 @@ Deno.test("dataLogDir has the logs, and a start looks for them nowhere else", as
   });
 });
 
-Deno.test("a disk that fails ends the server, with its reason", async () => {
+Deno.test("a disk failure stops the server and reports the cause", async () => {
   const sim = simHost(6);
   await sim.run(async () => {
     const { host } = sim;

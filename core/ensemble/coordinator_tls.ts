@@ -42,9 +42,9 @@ export class CoordinatorTls {
   }
 
   /**
-   * How a port for clients speaks TLS.
+   * The TLS options of a client port.
    *
-   * @throws {ConfigError} If there are no keys that can be used.
+   * @throws {ConfigError} If there are no usable private keys.
    */
   async forClients(allowsPlain: boolean): Promise<TlsListening> {
     const server = await this.#server("ssl");
@@ -53,10 +53,10 @@ export class CoordinatorTls {
   }
 
   /**
-   * The machine as servers of the ensemble reach each other by it.
+   * The host through which the servers of the ensemble connect to each other.
    *
-   * @param hosts Those of the ensemble's servers.
-   * @throws {ConfigError} If there are no keys that can be used.
+   * @param hosts The host names of the ensemble's servers.
+   * @throws {ConfigError} If there are no usable private keys.
    */
   async betweenServers(hosts: () => readonly string[]): Promise<Host> {
     const { host, config, logger } = this.#options;

@@ -1,4 +1,4 @@
-// A coordinator whose clients come with TLS, on this machine.
+// A coordinator with TLS clients, on this machine.
 
 import { equal, match, rejects } from "node:assert/strict";
 import { connectZooKeeper } from "../client/zookeeper/zookeeper_client.ts";
@@ -68,7 +68,7 @@ function connect(port: number, name: string | null) {
 
 const MINE = [{ perms: 31, id: { scheme: "x509", id: "CN=alice" } }];
 
-Deno.test("what belongs to a certificate is closed to others", () =>
+Deno.test("a znode that belongs to one certificate is denied to other clients", () =>
   withCoordinator(
     [
       "secureClientPort=0",
@@ -88,7 +88,7 @@ Deno.test("what belongs to a certificate is closed to others", () =>
     },
   ));
 
-Deno.test("a port for both takes clients with TLS and without", () =>
+Deno.test("a unified port accepts clients with and without TLS", () =>
   withCoordinator(
     [
       "clientPort=0",
@@ -112,7 +112,7 @@ Deno.test("a port for both takes clients with TLS and without", () =>
     },
   ));
 
-Deno.test("a coordinator without usable keys does not start, and names ZooKeeper's key", async () => {
+Deno.test("a coordinator without usable private keys does not start, and names ZooKeeper's setting", async () => {
   await rejects(
     withCoordinator(
       ["secureClientPort=0", "ssl.keyStore.location=/missing"],

@@ -29,7 +29,7 @@ export type EmbeddedOptions = StoreOptions;
 export interface EmbeddedCoordinator {
   /** Begins a session. */
   connect(options?: { timeoutMs?: number }): Promise<ZnodeClient>;
-  /** Ends a session as if it had not been heard of for its timeout. */
+  /** Expires a session as if it had timed out. */
   expireSession(sessionId: bigint): Promise<void>;
   /** The last transaction that was applied. */
   readonly lastZxid: bigint;
@@ -40,11 +40,11 @@ export interface EmbeddedCoordinator {
 const SESSION_TIMEOUT_MS = 18_000;
 
 /**
- * Opens the coordinator of a data directory, or makes a new one in it.
+ * Opens the coordinator of a data directory, or creates a new one in it.
  *
  * @param directory As ZooKeeper's `dataDir`: the files are in its `version-2`.
- * @throws {HostError} `locked` where another process has it open; `io` where
- *   acknowledged changes are corrupt or missing.
+ * @throws {HostError} `locked` if another process has it open; `io` if acknowledged
+ * changes are corrupt or missing.
  */
 export async function openEmbeddedCoordinator(
   host: Host,
@@ -81,7 +81,7 @@ class Embedded implements EmbeddedCoordinator, EmbeddedServer {
       if (sessionId >= this.#nextSessionId) {
         this.#nextSessionId = sessionId + 1n;
       }
-      // Nobody waits for it: whoever connects comes after it, and meets its failure.
+      // Not awaited: new sessions are queued after it, and see its failure.
       this.write(sessionId, { kind: "closeSession" }, () => {}, () => {});
     }
   }
@@ -132,7 +132,7 @@ class Embedded implements EmbeddedCoordinator, EmbeddedServer {
       txn = this.#decider.decide(request, context);
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
-      // What made it a rejection may still be on its way to the disk.
+      // The change that caused the rejection may not be durable yet.
       return this.#store.follow(() => fail(error), fail);
     }
     this.#decidedZxid = context.zxid;
@@ -189,7 +189,7 @@ class Embedded implements EmbeddedCoordinator, EmbeddedServer {
   }
 }
 
-/** Rises from start to start, as ZooKeeper's do; the highest byte is the server's number, 0. */
+/** Increases with each start, as in ZooKeeper; the high byte is the server id, 0. */
 function firstSessionId(wallMs: number): bigint {
   return (BigInt.asUintN(64, BigInt(wallMs) << 24n) >> 8n) + 1n;
 }

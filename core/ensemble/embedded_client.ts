@@ -26,7 +26,7 @@ export interface EmbeddedServer {
   readonly tree: ZnodeTree;
   /** Why the server has stopped, or null. */
   readonly failure: unknown;
-  /** Calls one of the two, once, in the order of the calls. */
+  /** Calls exactly one of the two callbacks, once, in request order. */
   write(
     sessionId: bigint,
     request: WriteRequest,
@@ -48,7 +48,7 @@ export interface EmbeddedServer {
 /** A `ZnodeClient` session on the embedded coordinator. */
 export class EmbeddedClient implements ZnodeClient {
   readonly sessionId: bigint;
-  /** What may end it before the process ends it tells of. */
+  /** The session is notified of anything that ends it before the process ends. */
   readonly livesUntilMs = Infinity;
   readonly #server: EmbeddedServer;
   readonly #stateListeners = new Set<(state: SessionState) => void>();
@@ -150,7 +150,7 @@ export class EmbeddedClient implements ZnodeClient {
     this.#tell("closed");
   }
 
-  /** Says that the session is over, whatever ended it. */
+  /** Reports that the session has ended, for whatever reason. */
   ended(state: SessionState): void {
     if (this.#ended !== null) return;
     this.#ended = state;
@@ -161,8 +161,8 @@ export class EmbeddedClient implements ZnodeClient {
     for (const run of [...this.#stateListeners]) run(state);
   }
 
-  // Each call makes one promise and resolves it itself: answers that come in
-  // order are then also heard in order.
+  // Each call creates one promise and resolves it directly, so that callers see responses
+  // in the order in which they arrive.
 
   #write<T>(
     request: WriteRequest,
@@ -230,7 +230,7 @@ export class EmbeddedClient implements ZnodeClient {
   }
 }
 
-/** The request behind an operation; data is copied, as the tree keeps it. */
+/** The request for an operation; data is copied, because the tree keeps it. */
 function toRequest(operation: ZnodeOperation): ChangeRequest {
   switch (operation.kind) {
     case "create":

@@ -40,7 +40,7 @@ Deno.test("create() counts sequential names by creations, not by children", asyn
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
     const znodes = await coordinator.connect();
     await znodes.create("/q", null, "persistent");
-    // Not awaited one by one: the second is decided while the first is on its way.
+    // Not awaited one by one: the second is decided while the first is in flight.
     const made = await Promise.all([
       znodes.create("/q/n-", null, "persistentSequential"),
       znodes.create("/q/n-", null, "ephemeralSequential"),
@@ -60,7 +60,7 @@ Deno.test("create() counts sequential names by creations, not by children", asyn
   });
 });
 
-Deno.test("changes are refused with ZooKeeper's errors", async () => {
+Deno.test("invalid changes are rejected with ZooKeeper's errors", async () => {
   const sim = simHost(3);
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
@@ -133,7 +133,7 @@ Deno.test("multi() does all or nothing and names the step that failed", async ()
   });
 });
 
-Deno.test("watches fire once, in order, before the change is answered", async () => {
+Deno.test("watches fire once, in order, before the response to the change", async () => {
   const sim = simHost(5);
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
@@ -163,7 +163,7 @@ Deno.test("watches fire once, in order, before the change is answered", async ()
   });
 });
 
-Deno.test("a session's end takes its ephemerals, also those on their way", async () => {
+Deno.test("closing a session deletes its ephemerals, including those in flight", async () => {
   const sim = simHost(6, { disk: { syncDelayMs: 2 } });
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
@@ -217,7 +217,7 @@ Deno.test("an ephemeral that is deleted while its session ends is deleted once",
   });
 });
 
-Deno.test("answers of a session come in the order asked", async () => {
+Deno.test("a session's responses arrive in request order", async () => {
   const sim = simHost(7, { disk: { syncDelayMs: 3 } });
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
@@ -236,7 +236,7 @@ Deno.test("answers of a session come in the order asked", async () => {
   });
 });
 
-Deno.test("a second process on the directory is refused", async () => {
+Deno.test("a second process on the directory is rejected", async () => {
   const sim = simHost(8);
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, DIRECTORY);
@@ -261,7 +261,7 @@ Deno.test("a failed fsync is final: nothing is acknowledged after it", async () 
   });
 });
 
-Deno.test("snapshots are written on the way, and old files go", async () => {
+Deno.test("snapshots are written while running, and old files are purged", async () => {
   const sim = simHost(10);
   const options = { snapshotTxnCount: 20, snapshotsKept: 2 };
   await sim.run(async () => {

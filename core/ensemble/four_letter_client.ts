@@ -10,9 +10,9 @@ const RESPONSE_BYTES_MAX = 4 * MIB;
 const FIRST_READ_BYTES = 16 * 1024;
 
 /**
- * Asks one word.
+ * Sends one four-letter command.
  *
- * @returns The whole response; `""` where the server ends the connection without one.
+ * @returns The whole response; `""` if the server closes the connection without one.
  * @throws {HostError} If the server cannot be reached or takes too long.
  */
 export async function askWord(
@@ -33,7 +33,7 @@ export async function askWord(
     await io.write(encodeUtf8(word));
     return await readAll(io);
   })();
-  // The one that comes second has nobody to tell.
+  // The promise that settles second has no handler.
   reply.catch(() => {});
   late.promise.catch(() => {});
   try {

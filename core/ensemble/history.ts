@@ -10,14 +10,14 @@ import type { Proposal } from "./proposal.ts";
 export class History {
   readonly #countMax: number;
   readonly #bytesMax: number;
-  /** As many as there may be at once, or none yet; they go when `#newer` are as many. */
+  /** Full or still empty; dropped when `#newer` is full too. */
   #older: Proposal[] = [];
   #newer: Proposal[] = [];
   #newerBytes = 0;
   /** The last transaction before those that are kept. */
   #before: bigint;
 
-  /** @param options What is kept at least; up to twice that. A `countMax` of 0 keeps none. */
+  /** @param options The minimum to keep; up to twice that is kept. A `countMax` of 0 keeps none. */
   constructor(
     options: { readonly countMax: number; readonly bytesMax: number },
     lastZxid: bigint,
@@ -49,7 +49,7 @@ export class History {
     this.#newerBytes = 0;
   }
 
-  /** Starts again behind a transaction. */
+  /** Clears the history and restarts it after a transaction. */
   reset(lastZxid: bigint): void {
     this.#older = [];
     this.#newer = [];
@@ -60,8 +60,7 @@ export class History {
   /**
    * The transactions that a server lacks if its last one is `zxid`.
    *
-   * @returns The last transaction that both have, and all after it; `null` if that is
-   *   not known.
+   * @returns The last common transaction, and all after it; `null` if that is not known.
    */
   since(
     zxid: bigint,
@@ -70,7 +69,7 @@ export class History {
     | null {
     if (zxid < this.#before) return null;
     const kept = [...this.#older, ...this.#newer];
-    // The last one that is not after it.
+    // Find the last transaction that is not after the zxid.
     let low = 0;
     let high = kept.length;
     while (low < high) {

@@ -15,7 +15,7 @@ function zxids(history: History, since: bigint): bigint[] | null {
     : found.proposals.map(({ context }) => context.zxid);
 }
 
-Deno.test("it gives what somebody lacks, from the last that both have", () => {
+Deno.test("since() returns the missing transactions after the last common one", () => {
   const history = new History({ countMax: 10, bytesMax: 10_000 }, 5n);
   equal(history.lastZxid, 5n);
   for (const zxid of [6n, 7n, 9n]) history.add(proposal(zxid));
@@ -24,13 +24,13 @@ Deno.test("it gives what somebody lacks, from the last that both have", () => {
   deepEqual(zxids(history, 7n), [9n]);
   deepEqual(zxids(history, 9n), []);
   deepEqual(zxids(history, 4n), null);
-  // Who has more than the last one that both have must drop it.
+  // A server with transactions beyond the last common one must truncate them.
   equal(history.since(8n)?.commonZxid, 7n);
   deepEqual(zxids(history, 8n), [9n]);
   equal(history.since(99n)?.commonZxid, 9n);
 });
 
-Deno.test("it keeps so many, and so many bytes, and knows where it begins", () => {
+Deno.test("the history is bounded by count and by bytes, and knows where it starts", () => {
   const few = new History({ countMax: 3, bytesMax: 1_000_000 }, 0n);
   for (let zxid = 1n; zxid <= 100n; zxid++) few.add(proposal(zxid));
   const kept = zxids(few, 97n)!;
@@ -42,7 +42,7 @@ Deno.test("it keeps so many, and so many bytes, and knows where it begins", () =
   deepEqual(zxids(small, 19n), [20n]);
 });
 
-Deno.test("it starts anew", () => {
+Deno.test("the history can be reset", () => {
   const history = new History({ countMax: 3, bytesMax: 1000 }, 0n);
   history.add(proposal(1n));
   history.reset(50n);

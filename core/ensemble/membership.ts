@@ -35,11 +35,11 @@ export interface MembershipSources {
   readonly disk: Disk;
   readonly config: CoordinatorConfig;
   readonly servers: readonly ServerLine[];
-  /** What the command line says; it wins where there is no `myid`. */
+  /** The id from the command line; it is used if there is no `myid`. */
   readonly id?: number;
-  /** The `zoo.cfg` as an absolute path, where there is one. */
+  /** The `zoo.cfg` as an absolute path, if there is one. */
   readonly path?: string | null;
-  /** Takes what looks like a mistake, one line each. */
+  /** Receives one line for each likely mistake. */
   readonly remark?: (line: string) => void;
 }
 
@@ -47,10 +47,10 @@ const FILE_BYTES_MAX = 1024;
 export const ID_MAX = 255;
 
 /**
- * Reads who this server is.
+ * Determines this server's id and ensemble.
  *
- * @returns `null` for a server that is alone.
- * @throws {ConfigError} If that is not said, or said in two ways.
+ * @returns `null` for a standalone server.
+ * @throws {ConfigError} If that is not specified, or the sources conflict.
  */
 export function membershipOf(sources: MembershipSources): Membership | null {
   const { disk, config, servers, id, path = null } = sources;
@@ -103,7 +103,7 @@ export function membershipOf(sources: MembershipSources): Membership | null {
   return { selfId, members: new QuorumConfig(members, version), path };
 }
 
-/** Writes a number that came from the command line down, so that the directory says whose it is. */
+/** Stores an id from the command line, so that the directory identifies its server. */
 export async function noteMyid(
   disk: Disk,
   directory: string,

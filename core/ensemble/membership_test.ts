@@ -1,5 +1,5 @@
-// Who a server is: what `myid`, the command line and the server lines may say, and
-// what is refused in one line.
+// A server's identity: what `myid`, the command line and the server lines may specify,
+// and what is rejected with a one-line error.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { ConfigError } from "../platform/config/config_error.ts";
@@ -50,20 +50,20 @@ function idOf(given: Given): number | string | null {
   return found === null || typeof found === "string" ? found : found.selfId;
 }
 
-Deno.test("membershipOf() takes the number from myid or from the command line", () => {
+Deno.test("membershipOf() reads the id from myid or from the command line", () => {
   equal(idOf({ myid: "2\n" }), 2);
   equal(idOf({ id: 3 }), 3);
   equal(idOf({ myid: " 1 ", id: 1 }), 1);
 });
 
-Deno.test("membershipOf() leaves a server alone that has no others", () => {
+Deno.test("membershipOf() treats a server without peers as standalone", () => {
   equal(who({ lines: [] }), null);
   equal(who({ lines: ["server.1=a:2888:3888"], myid: "1" }), null);
   const lines = ["server.1=a:2888:3888", "standaloneEnabled=false"];
   equal(idOf({ lines, myid: "1" }), 1);
 });
 
-Deno.test("membershipOf() keeps ports, roles and clients' addresses of the lines", () => {
+Deno.test("membershipOf() keeps the ports, roles and client addresses of the server lines", () => {
   const lines = ["server.1=a:1:2;4", "server.2=[::1]:2:3:observer;b:5"];
   const found = who({ lines, id: 1 });
   equal(
@@ -73,7 +73,7 @@ Deno.test("membershipOf() keeps ports, roles and clients' addresses of the lines
   );
 });
 
-Deno.test("membershipOf() refuses what is not said, said in two ways, or wrong", () => {
+Deno.test("membershipOf() rejects missing, conflicting or invalid settings", () => {
   const mistakes: [Given, RegExp][] = [
     [{}, /^there is no "\/data\/myid": write .* or give --id$/],
     [
@@ -109,7 +109,7 @@ Deno.test("membershipOf() refuses what is not said, said in two ways, or wrong",
   for (const [given, message] of mistakes) match(String(idOf(given)), message);
 });
 
-Deno.test("membershipOf() lets a server's own line say whether it votes", () => {
+Deno.test("membershipOf() lets a server's own line decide whether it votes", () => {
   const remarks: string[] = [];
   const bytes = new TextEncoder().encode(
     [
@@ -133,7 +133,7 @@ Deno.test("membershipOf() lets a server's own line say whether it votes", () => 
   match(remarks[0], /^peerType=observer, but server\.1 is a participant/);
 });
 
-Deno.test("noteMyid() writes a number down once", async () => {
+Deno.test("noteMyid() stores the id once", async () => {
   const sim = simHost(2);
   const read = () => {
     const { disk } = sim.host;

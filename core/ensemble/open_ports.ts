@@ -8,7 +8,7 @@ import type { Address } from "../platform/host/host.ts";
 import { isLoopback } from "../platform/base/ip_network.ts";
 import { checkPort, type PortName } from "../platform/config/ports.ts";
 
-/** Where a server listens; `null` for nowhere. */
+/** The addresses that a server listens on; `null` for none. */
 export interface Ports {
   readonly clients: Address | null;
   readonly clientsWithTls: Address | null;
@@ -16,9 +16,9 @@ export interface Ports {
 }
 
 /**
- * Those by one of which clients have to prove who they are; none if they need not.
+ * The schemes with one of which clients must authenticate; empty if they need not.
  *
- * @throws {ConfigError} If a proof is asked for and none is named.
+ * @throws {ConfigError} If authentication is required and no scheme is named.
  */
 export function requiredSchemes(config: CoordinatorConfig): readonly string[] {
   if (config.sessionRequireClientSASLAuth) return ["sasl"];
@@ -34,11 +34,11 @@ export function requiredSchemes(config: CoordinatorConfig): readonly string[] {
 /**
  * One line for each non-local port that requires no authentication.
  *
- * @throws {ConfigError} If there is one, and `security.strict`.
+ * @throws {ConfigError} If there is one, and `security.strict` is set.
  */
 export function openPorts(config: CoordinatorConfig, ports: Ports): string[] {
   const schemes = requiredSchemes(config);
-  // Everybody has an address, and can make up a digest.
+  // Every client has an IP address, and can make up a digest.
   const asksClients = schemes.length > 0 &&
     schemes.every((each) => each === "sasl" || each === "x509");
   const needs = (key: "ssl" | "ssl.quorum") =>

@@ -19,7 +19,7 @@ export interface Proposal {
 /**
  * The proposal of a transaction that was decided here.
  *
- * Its data lies in its own bytes: what the request was read from need not last.
+ * Its data points into its own bytes, so the request's buffer may be reused.
  */
 export function proposalOf(context: TxnContext, txn: Txn): Proposal {
   const bytes = encodePayload({ context, txn, digest: null });
@@ -42,7 +42,7 @@ function withOwnData(txn: Txn, bytes: Uint8Array): Txn {
   }
 }
 
-/** Reads what another server has decided. @throws {DecodeError} */
+/** Decodes a proposal from another server. @throws {DecodeError} */
 export function decodeProposal(bytes: Uint8Array): Proposal {
   const { context, txn } = decodeTxn(bytes);
   return { context, txn, bytes };

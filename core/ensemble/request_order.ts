@@ -21,27 +21,27 @@ interface RequestOrderOptions {
   readonly selfId: number;
   /** ZooKeeper's defaults if omitted. */
   readonly rules?: Rules;
-  /** Where the epoch starts, or the numbers of a server that is alone go on. */
+  /** The zxid at which the epoch starts, or from which a standalone server continues. */
   readonly lastZxid: bigint;
   /**
-   * Gives the text of the configuration that a request asks for; left out where
-   * there are no members to change.
+   * Returns the text of the requested configuration; omitted if there is no membership to
+   * change.
    *
    * @throws {ZkError}
    */
   readonly reconfigure?: (request: ReconfigWrite, zxid: bigint) => string;
   readonly expire: (sessionId: bigint) => void;
-  /** Left out where there is no ensemble: numbers run on then. */
+  /** Omitted without an ensemble: zxids then simply keep counting. */
   readonly epoch?: {
-    /** The last number of an epoch; all 32 bits if omitted. */
+    /** The last zxid counter of an epoch; all 32 bits if omitted. */
     readonly lastCounter?: bigint;
-    /** The epoch has no more numbers: another leader, or the same, must begin one. */
+    /** Called when the epoch has run out of zxids: this leader or another must start a new one. */
     readonly exhausted: () => void;
   };
 }
 
 const COUNTER_MAX = 0xffffffffn;
-/** Changes decided and not applied that are forgotten together. */
+/** How many applied changes are dropped from the outstanding ones at a time. */
 const FORGET_STRIDE = 64;
 
 /** Assigns zxids to requests, decides their results, and tracks sessions. */
@@ -58,7 +58,7 @@ export class RequestOrder {
     this.#options = options;
     this.#decider = new Decider(options.tree, options.rules);
     this.#lastZxid = options.lastZxid;
-    // Whoever led before, each session has all of its time now.
+    // After a leader change, each session gets its full timeout again.
     this.#sessions = new SessionTracker({
       clock: options.clock,
       tickMs: options.tickMs,
@@ -66,7 +66,7 @@ export class RequestOrder {
     }, options.tree.sessions);
   }
 
-  /** When sessions end on the monotonic clock. */
+  /** When sessions expire, on the monotonic clock. */
   sessionDeadlines(): Iterable<[bigint, number]> {
     return this.#sessions.deadlines();
   }
@@ -75,12 +75,12 @@ export class RequestOrder {
     return this.#sessions.count;
   }
 
-  /** A session was heard of. */
+  /** Renews a session that has shown activity. */
   renew(sessionId: bigint, timeoutMs: number): boolean {
     return this.#sessions.renew(sessionId, timeoutMs);
   }
 
-  /** A session's client has come to a server. @returns Whether the session lives. */
+  /** A session's client has connected to a server. @returns Whether the session is alive. */
   take(sessionId: bigint, timeoutMs: number, serverId: number): boolean {
     if (!this.renew(sessionId, timeoutMs)) return false;
     this.#owners.set(sessionId, serverId);
@@ -88,10 +88,10 @@ export class RequestOrder {
   }
 
   /**
-   * Gives a request its place; a rejection has one, too.
+   * Assigns a zxid to a request; a rejected request gets one too.
    *
-   * @param serverId Where its client is connected.
-   * @returns `null` if the epoch has no more numbers.
+   * @param serverId The server that its client is connected to.
+   * @returns `null` if the epoch has run out of zxids.
    */
   decide(request: ClientRequest, serverId: number): Proposal | null {
     const { sessionId, cxid, opCode, body, identities } = request;
@@ -124,7 +124,7 @@ export class RequestOrder {
     return proposalOf(context, txn);
   }
 
-  /** Gives the removal of a znode that goes by itself its place. */
+  /** Assigns a zxid to the deletion of an expired container or TTL znode. */
   decideRemoval(path: string): Proposal | null {
     const context = this.#next(0n, 0);
     if (context === null) return null;
@@ -132,7 +132,7 @@ export class RequestOrder {
     return proposalOf(context, this.#decider.order(request, context));
   }
 
-  /** A change is in the tree now. */
+  /** Called when a change has been applied to the tree. */
   applied(zxid: bigint): void {
     if (++this.#appliedCount % FORGET_STRIDE === 0 || zxid === this.#lastZxid) {
       this.#decider.applied(zxid);
@@ -154,9 +154,9 @@ export class RequestOrder {
     return { sessionId, cxid, zxid, timeMs: this.#options.clock.wallMs() };
   }
 
-  /** A client that has gone to another server asks only there. */
+  /** A client that has moved to another server may send requests only there. */
   #hasMoved({ sessionId, cxid }: ClientRequest, serverId: number): boolean {
-    // The leader ends sessions wherever they are.
+    // The leader expires sessions on any server.
     if (cxid === 0 && serverId === this.#options.selfId) return false;
     const owner = this.#owners.get(sessionId);
     return owner !== undefined && owner !== serverId;

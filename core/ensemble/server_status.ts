@@ -11,10 +11,10 @@ import { type Address, type Host, HostError } from "../platform/host/host.ts";
 import { askWord, responseFields } from "./four_letter_client.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum/quorum_config.ts";
 
-/** One server, as it was found. */
+/** The status of one server. */
 export interface ServerStatus {
   readonly address: Address;
-  /** Its number; `null` if it does not say, or is alone. */
+  /** Its id; `null` if it does not report one, or is standalone. */
   readonly id: number | null;
   /** `leader`, `follower`, `observer`, `standalone`, `read-only`; `null` while it does not serve. */
   readonly mode: string | null;
@@ -32,13 +32,13 @@ export interface ServerStatus {
   readonly version: string | null;
   /** Diverged histories that it keeps; only kq reports them. */
   readonly setAsideCount: number | null;
-  /** Who is in its ensemble; `null` if it does not say, or is alone. */
+  /** The members of its ensemble; `null` if it does not report them, or is standalone. */
   readonly members: QuorumConfig | null;
-  /** Why it could not be asked. */
+  /** Why it could not be queried. */
   readonly error: string | null;
 }
 
-/** Asks one server. */
+/** Queries one server. */
 export async function serverStatus(
   host: Host,
   address: Address,
@@ -119,10 +119,10 @@ function numberOf(text: string | undefined): number | null {
     : value;
 }
 
-/** An ensemble, as its servers say. */
+/** The status of an ensemble, as its servers report it. */
 export interface EnsembleStatus {
   readonly servers: readonly ServerStatus[];
-  /** Whether there is a leader with a quorum, or a server that is alone. */
+  /** Whether there is a leader with a quorum, or a standalone server. */
   readonly hasQuorum: boolean;
   readonly leader: ServerStatus | null;
   readonly voterCount: number | null;
@@ -131,8 +131,8 @@ export interface EnsembleStatus {
 }
 
 /**
- * What several servers make together. A leader leads with a quorum only, and a
- * follower serves under a leader only, so that any of them shows there is one.
+ * Combines the status of several servers. A leader leads only with a quorum, and a
+ * follower serves only under a leader, so either shows that there is a quorum.
  */
 export function ensembleStatus(
   servers: readonly ServerStatus[],
@@ -167,7 +167,7 @@ function newestMembers(
   return newest;
 }
 
-/** Servers of the ensemble whose clients' addresses are known, but that were not asked. */
+/** Servers of the ensemble whose client addresses are known, but that were not queried. */
 export function otherMembers(
   servers: readonly ServerStatus[],
 ): Address[] {

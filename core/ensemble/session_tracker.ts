@@ -16,9 +16,9 @@ interface TrackedSession {
 
 interface SessionTrackerOptions {
   readonly clock: Clock;
-  /** How often it looks; sessions end up to so much later. */
+  /** The check interval; sessions expire up to this much late. */
   readonly tickMs: number;
-  /** Called once for each session whose time is up. */
+  /** Called once for each expired session. */
   readonly expire: (sessionId: bigint) => void;
 }
 
@@ -29,7 +29,7 @@ export class SessionTracker {
   #cancel: (() => void) | null = null;
   #dueMs = 0;
 
-  /** @param sessions Timeouts by session; each has all of its time from now on. */
+  /** @param sessions Timeouts by session; each gets its full timeout from now on. */
   constructor(
     options: SessionTrackerOptions,
     sessions: ReadonlyMap<bigint, number>,
@@ -56,14 +56,14 @@ export class SessionTracker {
     }
   }
 
-  /** Sessions, and when they end on the monotonic clock unless they are heard of. */
+  /** Sessions, and when they expire on the monotonic clock unless renewed. */
   *deadlines(): Iterable<[bigint, number]> {
     for (const [sessionId, { deadlineMs }] of this.#sessions) {
       yield [sessionId, deadlineMs];
     }
   }
 
-  /** A session was heard of, or begins. */
+  /** Adds or renews a session. */
   touch(sessionId: bigint, timeoutMs: number): void {
     const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs;
     const session = this.#sessions.get(sessionId);
@@ -75,7 +75,7 @@ export class SessionTracker {
     }
   }
 
-  /** Renews a session that is known. @returns Whether it is. */
+  /** Renews a known session. @returns Whether it is known. */
   renew(sessionId: bigint, timeoutMs: number): boolean {
     if (!this.#sessions.has(sessionId)) return false;
     this.touch(sessionId, timeoutMs);

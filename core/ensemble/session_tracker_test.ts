@@ -23,7 +23,7 @@ async function withTracker(
   });
 }
 
-Deno.test("a session ends once nothing was heard of it for so long, and not before", () =>
+Deno.test("a session expires after its timeout without activity, and not before", () =>
   withTracker(async ({ tracker, expired, after }) => {
     await after(950);
     deepEqual(expired, []);
@@ -34,7 +34,7 @@ Deno.test("a session ends once nothing was heard of it for so long, and not befo
     deepEqual(expired, [1n]);
   }));
 
-Deno.test("whoever is heard of lives on", () =>
+Deno.test("an active session stays alive", () =>
   withTracker(async ({ tracker, expired, after }) => {
     for (let round = 0; round < 5; round++) {
       await after(800);
@@ -48,7 +48,7 @@ Deno.test("whoever is heard of lives on", () =>
     deepEqual(expired, [2n]);
   }));
 
-Deno.test("a shorter timeout takes no time away that was given", () =>
+Deno.test("a shorter timeout does not move a deadline earlier", () =>
   withTracker(async ({ tracker, expired, after }) => {
     tracker.touch(1n, 10);
     await after(500);
@@ -56,14 +56,14 @@ Deno.test("a shorter timeout takes no time away that was given", () =>
     deepEqual([...tracker.entries()], [[1n, 1000]]);
   }));
 
-Deno.test("one that was removed does not end a second time", () =>
+Deno.test("a removed session does not expire again", () =>
   withTracker(async ({ tracker, expired, after }) => {
     tracker.remove(1n);
     await after(3000);
     deepEqual(expired, []);
   }));
 
-Deno.test("a tracker that is closed ends nobody", () =>
+Deno.test("a closed tracker expires no sessions", () =>
   withTracker(async ({ tracker, expired, after }) => {
     tracker.close();
     await after(3000);

@@ -42,12 +42,12 @@ async function withLog(
   });
 }
 
-Deno.test("an append that finds the disk full leaves nothing behind, and later ones go on", async () => {
+Deno.test("an append to a full disk leaves nothing behind, and later appends succeed", async () => {
   let failedCount = 0;
   for (let callNumber = 1;; callNumber++) {
     let wasReached = true;
     await withLog(async (log, sim, dirs) => {
-      // The third append rolls: files are made, indexes finished.
+      // The third append rolls: files are created, indexes finished.
       for (const value of ["one", "two"]) appendTest(log, [value.repeat(20)]);
       await log.flush();
       sim.disk.failNthCall(
@@ -83,7 +83,7 @@ Deno.test("an append that finds the disk full leaves nothing behind, and later o
   ok(failedCount > 5, `only ${failedCount} appends failed`);
 });
 
-Deno.test("a write that fails otherwise takes the directory offline for good", () =>
+Deno.test("any other write failure takes the directory offline permanently", () =>
   withLog(async (log, sim, dirs) => {
     appendTest(log, ["one"]);
     sim.disk.failNthCall(1, "io", (call) => call.action === "write");
@@ -104,7 +104,7 @@ Deno.test("a write that fails otherwise takes the directory offline for good", (
     ok(!sim.disk.paths().some((path) => path.includes("cleanshutdown")));
   }));
 
-Deno.test("a failed fsync is final: not acknowledged, not tried again, no clean stop", () =>
+Deno.test("a failed fsync is final: no acknowledgement, no retry, no clean shutdown", () =>
   withLog(async (log, sim, dirs) => {
     log.updateConfig(testTopicConfig({ "flush.messages": 1 }));
     sim.disk.failNthCall(
@@ -128,7 +128,7 @@ Deno.test("a failed fsync is final: not acknowledged, not tried again, no clean 
     strictEqual(await dirs.close(), false);
   }));
 
-Deno.test("one directory that fails leaves the others at work", async () => {
+Deno.test("one failed directory leaves the others online", async () => {
   const sim = simHost(1);
   const failed: string[] = [];
   await sim.run(async () => {
@@ -172,7 +172,7 @@ Deno.test("one directory that fails leaves the others at work", async () => {
   });
 });
 
-Deno.test("more files than may be open at once are opened by turns", async () => {
+Deno.test("files beyond the open file limit are opened in turn", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const dirs = await openTestLogs(sim.host, {
@@ -210,7 +210,7 @@ Deno.test("more files than may be open at once are opened by turns", async () =>
   });
 });
 
-Deno.test("HostError of a start names the path", async () => {
+Deno.test("a HostError at startup names the path", async () => {
   const sim = simHost(1);
   sim.disk.failNthCall(1, "permission", (call) => call.action === "lock");
   await sim.run(async () => {

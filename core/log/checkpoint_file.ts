@@ -18,7 +18,7 @@ const VERSION = "0";
 /** `topic-partition` → offset. */
 export type OffsetCheckpoint = Map<string, number>;
 
-/** Text of a checkpoint out of the words of its lines. */
+/** Formats a checkpoint from the words of its lines. */
 export function formatCheckpoint(
   entries: readonly (readonly (string | number)[])[],
 ): Uint8Array {
@@ -31,8 +31,8 @@ export function formatCheckpoint(
  * The words of each line of a checkpoint.
  *
  * @param wordCount How many words each line has.
- * @throws {CorruptFileError} If the version is another, a line has other words, or the
- *   count does not match.
+ * @throws {CorruptFileError} If the version is unknown, a line has the wrong number of
+ * words, or the count does not match.
  */
 export function parseCheckpoint(
   path: string,
@@ -73,7 +73,7 @@ export function parseCheckpoint(
   return entries;
 }
 
-/** A whole number of a checkpoint. @throws {CorruptFileError} */
+/** Parses an integer of a checkpoint. @throws {CorruptFileError} */
 export function parseNumber(path: string, word: string): number {
   const value = /^-?\d{1,19}$/.test(word.trim()) ? Number(word) : NaN;
   if (!Number.isSafeInteger(value)) {
@@ -83,7 +83,7 @@ export function parseNumber(path: string, word: string): number {
 }
 
 /**
- * Bytes of a checkpoint. `null` if there is none: Kafka makes an empty file before it
+ * Bytes of a checkpoint. `null` if there is none: Kafka creates an empty file before it
  * has anything to write.
  */
 export function readCheckpointBytes(
@@ -97,7 +97,7 @@ export function readCheckpointBytes(
 /**
  * Reads a log directory's checkpoint; empty if the file is missing.
  *
- * @throws {CorruptFileError} If it makes no sense.
+ * @throws {CorruptFileError} If it is malformed.
  */
 export function readOffsetCheckpoint(
   disk: Disk,

@@ -7,7 +7,7 @@ import { HostError } from "../platform/host/host.ts";
 /**
  * Runs an fsync.
  *
- * @throws {HostError} Of no kind that could pass.
+ * @throws {HostError} Never of a transient kind.
  */
 export async function finalSync(sync: () => Promise<void>): Promise<void> {
   try {

@@ -99,7 +99,7 @@ function dump(sim: SimHost, name: string): DumpRow[] {
   ]);
 }
 
-Deno.test("dumpFile() gives every record that Kafka's consumer gave", () =>
+Deno.test("dumpFile() returns every record that Kafka's consumer returned", () =>
   withKafkaData((sim) => {
     let comparedCount = 0;
     for (const name of partitions) {
@@ -119,7 +119,7 @@ Deno.test("dumpFile() gives every record that Kafka's consumer gave", () =>
     strictEqual(comparedCount, 11);
   }));
 
-Deno.test("dumpFile() reads what stands beside Kafka's logs", () =>
+Deno.test("dumpFile() reads the auxiliary files of Kafka's logs", () =>
   withKafkaData((sim) => {
     const rows = dump(sim, "tx-0");
     const ofKind = (kind: DumpRow["kind"]) =>
@@ -201,7 +201,7 @@ Deno.test("verifyPartition() finds nothing wrong in what Kafka wrote", () =>
     }
   }));
 
-/** The records that a reader of committed records is given, as clients filter them. */
+/** The records that a `read_committed` consumer gets, filtered as clients do. */
 function readCommitted(log: PartitionLog) {
   const read = log.read(log.logStartOffset, {
     maxBytes: 1 << 20,
@@ -285,7 +285,7 @@ Deno.test("offsetForTimestamp() finds each of Kafka's records by its time", () =
     dirs.abandon();
   }));
 
-Deno.test("recovery makes the same files of Kafka's data as Kafka", () =>
+Deno.test("recovery builds the same files from Kafka's data as Kafka does", () =>
   withKafkaData(async (sim) => {
     const { disk } = sim.host;
     disk.remove("/data/kafka-data/.kafka_cleanshutdown");

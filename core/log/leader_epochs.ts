@@ -41,7 +41,7 @@ export class LeaderEpochs {
     this.#entries = [...entries];
   }
 
-  /** @throws {CorruptFileError} If the file makes no sense. */
+  /** @throws {CorruptFileError} If the file is malformed. */
   static parse(path: string, bytes: Uint8Array): LeaderEpochs {
     const entries = parseCheckpoint(path, bytes, 2).map(([epoch, offset]) => ({
       epoch: parseNumber(path, epoch),
@@ -80,9 +80,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * Says that an epoch starts at an offset. An epoch that is known, or older
-   * than the latest, changes nothing; entries that the new one contradicts
-   * (they start at or after its offset) go.
+   * Records that an epoch starts at an offset. An epoch that is known, or older than the
+   * latest, changes nothing; entries that the new one contradicts (they start at or after
+   * its offset) are removed.
    */
   assign(epoch: number, startOffset: number): void {
     if (epoch < 0 || epoch <= this.latestEpoch) return;
@@ -104,10 +104,10 @@ export class LeaderEpochs {
   }
 
   /**
-   * The largest known epoch at or below the asked one, and its end.
+   * The largest known epoch at or below the requested one, and its end.
    *
-   * @returns (-1, -1) where the asked one is newer than all known; the asked
-   * epoch with the first known offset where it is older than all known.
+   * @returns (-1, -1) if the requested epoch is newer than all known; the requested epoch
+   * with the first known offset if it is older than all known.
    */
   endOf(epoch: number, logEndOffset: number): EpochEnd {
     if (epoch === NO_EPOCH) return { epoch: NO_EPOCH, endOffset: NO_OFFSET };

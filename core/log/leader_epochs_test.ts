@@ -24,7 +24,7 @@ Deno.test("assign() keeps epochs and offsets rising", () => {
   deepEqual(pairs(epochs([-1, 0])), []);
 });
 
-Deno.test("endOf() answers with the largest epoch at or below the asked one", () => {
+Deno.test("endOf() returns the largest epoch at or below the requested one", () => {
   const made = epochs([2, 10], [4, 20], [7, 30]);
   const cases: [asked: number, epoch: number, endOffset: number][] = [
     [-1, -1, -1],
@@ -42,7 +42,7 @@ Deno.test("endOf() answers with the largest epoch at or below the asked one", ()
   deepEqual(epochs().endOf(0, 35), { epoch: -1, endOffset: -1 });
 });
 
-Deno.test("epochOf() says which epoch wrote an offset", () => {
+Deno.test("epochOf() returns the epoch that wrote an offset", () => {
   const made = epochs([2, 10], [4, 20]);
   deepEqual([9, 10, 19, 20, 99].map((offset) => made.epochOf(offset)), [
     -1,
@@ -53,7 +53,7 @@ Deno.test("epochOf() says which epoch wrote an offset", () => {
   ]);
 });
 
-Deno.test("truncateEnd() and truncateStart() cut as the log is cut", () => {
+Deno.test("truncateEnd() and truncateStart() follow the log's truncation", () => {
   const made = epochs([1, 0], [2, 10], [4, 20], [5, 30]);
   made.truncateEnd(30);
   deepEqual(pairs(made), [[1, 0], [2, 10], [4, 20]]);
@@ -70,7 +70,7 @@ Deno.test("truncateEnd() and truncateStart() cut as the log is cut", () => {
   deepEqual(pairs(made), []);
 });
 
-Deno.test("the checkpoint file is read as it is written, and refused where it makes no sense", () => {
+Deno.test("the checkpoint file round-trips, and is rejected if malformed", () => {
   const made = epochs([0, 0], [2, 200]);
   const bytes = made.format();
   strictEqual(new TextDecoder().decode(bytes), "0\n2\n0 0\n2 200\n");

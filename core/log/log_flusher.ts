@@ -2,7 +2,7 @@
 // point, below which startup trusts the files.
 //
 //   append ──► dirty ──flush()──► fsync of each dirty segment (in order)
-//                                 ──► fsync of the folder where names are new
+//                                 ──► fsync of the folder if names are new
 //                                 ──► recoveryPoint = end at the flush's start
 //
 // One flush runs at a time; callers that arrive meanwhile share the next one, so many
@@ -15,7 +15,7 @@ import type { Place } from "./segment/file_pool.ts";
 import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 
-/** The log, as far as it must be known here. */
+/** The parts of a log that the flusher needs. */
 interface Flushable {
   readonly segments: SegmentList;
   /** Segments that left the log, and that a crash may bring back as they are on the disk. */
@@ -52,7 +52,7 @@ export class LogFlusher {
   #timerDueMs = Infinity;
   /** Lowest end the log was truncated to during the flush in progress. */
   #cutDuringFlush = Infinity;
-  /** Whether names went that a crash may bring back. */
+  /** Whether files were removed that a crash may bring back. */
   #hasRemovedNames = false;
   /** Monotonic time of the last flush's end. */
   #lastFlushMs: number;
@@ -76,7 +76,7 @@ export class LogFlusher {
   /**
    * Makes all that is in the log now survive a crash.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where an fsync failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if an fsync failed.
    */
   flush(): Promise<void> {
     if (this.#running === null) return this.#start();
@@ -87,11 +87,11 @@ export class LogFlusher {
     });
   }
 
-  /** Flushes within a time, unless a flush comes before. */
+  /** Flushes within a delay, unless another flush happens first. */
   flushWithin(delayMs: number): void {
     const { clock } = this.#options;
     if (this.#cancelTimer !== null) {
-      // The time may have been cut down meanwhile; to grow, it waits for a flush.
+      // A shorter delay applies at once; a longer one only after the next flush.
       if (clock.monotonicMs() + delayMs >= this.#timerDueMs) return;
       this.#cancelTimer();
     }
@@ -104,14 +104,14 @@ export class LogFlusher {
     });
   }
 
-  /** The log ends earlier now, and what follows is not what was flushed. */
+  /** The log was truncated: what is appended next has not been flushed. */
   truncated(endOffset: number): void {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
     this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
     this.#hasRemovedNames = true;
   }
 
-  /** The log was emptied and goes on at another offset, higher perhaps. */
+  /** The log was emptied and continues at another offset, possibly a higher one. */
   restarted(offset: number): void {
     this.truncated(offset);
     this.#recoveryPoint = offset;
@@ -146,7 +146,7 @@ export class LogFlusher {
       for (const segment of dirty) await syncUnlessDeleted(segment);
       const added = dirty.filter(hasNewNames);
       if (added.length > 0 || hasNewFiles || hasRemovedNames) {
-        // A name that comes meanwhile waits for the next flush.
+        // A file created meanwhile waits for the next flush.
         for (const { transactions } of added) transactions.isNew = false;
         await finalSync(() => disk.syncDirectory(place.path));
         for (const segment of added) segment.isNew = false;
@@ -163,7 +163,7 @@ export class LogFlusher {
   }
 }
 
-/** Whether a crash may take names of its files; that of the aborted transactions comes late. */
+/** Whether a crash may lose directory entries of its files; the transaction index is created late. */
 function hasNewNames({ isNew, transactions }: Segment): boolean {
   return isNew || transactions.isNew;
 }

@@ -58,7 +58,7 @@ export class LogLookups {
    * Loads what `offsetForTimestamp` reads, off the event loop.
    *
    * @param timestampMs `null` for `offsetOfMaxTimestamp`.
-   * @throws {KafkaError} As they do.
+   * @throws {KafkaError} As those methods do.
    */
   async prefetchSearch(timestampMs: Int64 | null): Promise<void> {
     const steps = prefetchSearch(this.#log.segments.all(), timestampMs);

@@ -22,7 +22,7 @@ export interface LogEnvironment {
   readonly directory: LogDirectoryState;
   /** For work that comes due for many logs at one time. */
   readonly turns?: TimeSlices;
-  /** What is left for clients' records; not watched if omitted. */
+  /** The free space for clients' records; not tracked if omitted. */
   readonly room?: FreeSpace;
   /** `null` or omitted if the disk has no writer threads. */
   readonly writer?: DirectoryWriter | null;
@@ -36,7 +36,7 @@ export interface LogEnvironment {
   ) => Promise<void>;
 }
 
-/** Which partition a log is of, and where. */
+/** A log's partition and location. */
 export interface LogIdentity {
   readonly topic: string;
   readonly partition: number;
@@ -48,7 +48,10 @@ export interface LogIdentity {
 export interface LogParts {
   readonly segments: SegmentList;
   readonly logStartOffset: number;
-  /** Whether the checkpoint knows of a start: segments before it may come back from names that were never synced. */
+  /**
+   * Whether the checkpoint has a log start offset: earlier segments may reappear if their
+   * removal was never synced.
+   */
   readonly isStartSaved?: boolean;
   readonly logEndOffset: number;
   readonly recoveryPoint: number;
@@ -56,7 +59,7 @@ export interface LogParts {
   /** The checkpointed high watermark, if it is above the log end offset. */
   readonly lostEndOffset?: number;
   readonly epochs: LeaderEpochs;
-  /** What the file of the epochs holds; `null` if there is no valid file. */
+  /** The content of the leader epoch checkpoint; `null` if there is no valid file. */
   readonly savedEpochs: readonly LeaderEpoch[] | null;
   /** Whether that would survive a crash. */
   readonly areEpochsSynced: boolean;
@@ -67,13 +70,13 @@ export interface LogParts {
   readonly topicId: string | null;
   /** Whether the folder, or the topic's id, may be missing after a crash. */
   readonly isNew: boolean;
-  /** Where the last run of the cleaner ended; `null` or left out before the first. */
+  /** Where the last run of the cleaner ended; `null` or omitted before the first. */
   readonly cleanedOffset?: number | null;
   /** Present if the log's oldest records are only in the object store. */
   readonly remote?: RemoteHistory | null;
 }
 
-/** What an append tells. */
+/** The result of an append. */
 export interface AppendResult {
   /** Offset of the first record. */
   readonly baseOffset: number;
@@ -87,11 +90,11 @@ export interface AppendResult {
    */
   readonly isDuplicate: boolean;
   readonly sizeBytes: number;
-  /** To wait for before the append is acknowledged: its write, and the fsync that `flush.messages` asks for. */
+  /** To wait for before the append is acknowledged: its write, and the fsync that `flush.messages` requires. */
   readonly durable: Promise<void> | null;
 }
 
-/** Of an append without a whole batch. */
+/** The result of an append without a whole batch. */
 export function nothingAppended(
   logEndOffset: number,
   logStartOffset: number,
@@ -107,7 +110,7 @@ export function nothingAppended(
   };
 }
 
-/** Of an append that repeats a batch. */
+/** The result of an append that repeats a batch. */
 export function alreadyAppended(
   repeated: AppendedSequence,
   rest: Pick<AppendResult, "logStartOffset" | "durable">,

@@ -23,7 +23,7 @@ interface LogReadRequest extends ReadOptions {
 /**
  * The batches from an offset on, out of one segment.
  *
- * @throws {KafkaError} CORRUPT_MESSAGE where the offset is in corrupt bytes.
+ * @throws {KafkaError} CORRUPT_MESSAGE if the offset is in corrupt bytes.
  */
 export function readLog(
   segments: SegmentList,

@@ -1,4 +1,4 @@
-// Finds offsets by timestamp, as ListOffsets asks for them.
+// Finds offsets by timestamp, for ListOffsets.
 //
 // The time index says where to start; from there batches are walked by their headers,
 // and only the first one that reaches the timestamp is decompressed.
@@ -34,7 +34,7 @@ export interface TimestampedOffset {
  * The first record at or after an offset whose timestamp is at or after another; `null`
  * if there is none.
  *
- * @throws {KafkaError} CORRUPT_MESSAGE where the batch in question is corrupt.
+ * @throws {KafkaError} CORRUPT_MESSAGE if the batch is corrupt.
  */
 export function findByTimestamp(
   segments: readonly Segment[],
@@ -93,7 +93,7 @@ export function* prefetchSearch(
   }
 }
 
-/** The first record with the largest timestamp of all, be it none (-1); `null` in an empty log. */
+/** The first record with the largest timestamp, even if that is none (-1); `null` in an empty log. */
 export function findMaxTimestamp(
   segments: readonly Segment[],
 ): TimestampedOffset | null {

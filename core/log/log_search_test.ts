@@ -13,7 +13,7 @@ import { encodeUtf8 } from "../platform/base/bytes.ts";
 
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
-Deno.test("look-ups by timestamp find what a search through all records finds", async () => {
+Deno.test("lookups by timestamp agree with a linear search", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(
@@ -88,7 +88,7 @@ Deno.test("offsetOfMaxTimestamp() finds the first record with the largest timest
   });
 });
 
-Deno.test("a log with message sets of old is read, searched and recovered", async () => {
+Deno.test("a log with old-format message sets is read, searched and recovered", async () => {
   const sim = simHost(1);
   const path = "/data/logs/old-0";
   const { disk } = sim.host;

@@ -37,7 +37,7 @@ export class LogSlice implements RecordSource, RangeOrigin {
     this.#directory = directory;
   }
 
-  /** The range by the file's present name; `undefined` until the disk has it under that name. */
+  /** The range under the file's current name; `undefined` until the disk has it under that name. */
   get file(): FileRange | undefined {
     const range = {
       path: this.#file.path,
@@ -52,7 +52,7 @@ export class LogSlice implements RecordSource, RangeOrigin {
   get currentPath(): string | null {
     const { path, isRemoved } = this.#file;
     const range = this.#range;
-    // Until the disk has made a rename, the new name may still be another file's.
+    // Until the rename is carried out, the new name may still be another file's.
     const isMoving = range !== undefined && path !== range.path &&
       this.#file.isQueued({ ...range, path });
     return isRemoved || isMoving ? null : path;
@@ -80,7 +80,7 @@ export class LogSlice implements RecordSource, RangeOrigin {
   /**
    * Reads the batches into `target`, which has exactly `sizeBytes`.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    * @throws {HostError} If the range was truncated, or unlinked, meanwhile.
    */
   readInto(target: Uint8Array): void {
@@ -137,14 +137,14 @@ export interface ReadableLog {
   read(offset: number, options: ReadOptions): LogRead;
 }
 
-/** No batches: at the end of the log, or where no more may be sent. */
+/** No batches: at the log end offset, or if no more may be sent. */
 export const NO_BATCHES: RecordSource = { sizeBytes: 0, readInto() {} };
 
-/** What a read of a log gives. */
+/** The result of a log read. */
 export interface LogRead {
   /** Starts with the batch that holds the offset; its last batch may be partial. */
   readonly source: RecordSource;
-  /** Offset of the first batch; the asked one where there is none. */
+  /** Offset of the first batch; the requested offset if there is none. */
   readonly baseOffset: number;
   /** True if `maxBytes` truncated the first batch: the reader can do nothing with it. */
   readonly isFirstBatchCut: boolean;
@@ -153,16 +153,16 @@ export interface LogRead {
    * waiting adds nothing.
    */
   readonly isInOlderSegment: boolean;
-  /** For readers of committed records: the aborted transactions in the range; else `null`. */
+  /** For `read_committed` consumers: the aborted transactions in the range; otherwise `null`. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
 }
 
 export interface ReadOptions {
-  /** Bytes to give at most. */
+  /** The most bytes to return. */
   readonly maxBytes: number;
-  /** Gives the first batch whole, even where it is larger than `maxBytes`. */
+  /** Returns the first batch whole, even if it is larger than `maxBytes`. */
   readonly minOneBatch: boolean;
-  /** Exclusive: records from here on are not given (a high watermark, or a last stable offset). */
+  /** Exclusive: records from here on are not returned (a high watermark, or a last stable offset). */
   readonly upToOffset: number;
   /** Lists the aborted transactions. */
   readonly withAborted?: boolean;

@@ -57,11 +57,11 @@ export class LogStorage {
   #recoveryPointMax = Infinity;
   #isAbandoned = false;
   #cleanedOffset: number | null;
-  /** Whether names of earlier segments went that a crash may bring back. */
+  /** Whether earlier segments were removed that a crash may bring back. */
   #mayHoldEarlier: boolean;
-  /** Whether records may not be made durable before the checkpoint says that less is clean. */
+  /** Whether the checkpoint must record a lower cleaned offset before records are made durable. */
   #mustSaveCleaned = false;
-  /** Whether anything was written that a stop has to sync. */
+  /** Whether anything was written that a shutdown has to sync. */
   #wasWritten: boolean;
   /** Whether a last flush is to sync the leader epochs. */
   #flushesEpochs = true;
@@ -159,8 +159,8 @@ export class LogStorage {
   }
 
   /**
-   * Takes back that records from an offset on were synced, durably, before they are
-   * dropped by `truncateTo`.
+   * Durably lowers the recovery point to an offset, before `truncateTo` drops the records
+   * from there on.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
@@ -169,7 +169,7 @@ export class LogStorage {
     await this.#environment.checkpoint?.("recoveryPoint");
   }
 
-  /** Nothing is dropped after all: what was synced counts again. */
+  /** Restores the recovery point when nothing is truncated after all. */
   restoreRecoveryPoint(): void {
     this.#recoveryPointMax = Infinity;
   }
@@ -198,21 +198,21 @@ export class LogStorage {
     return disk.stat(segment.log.path)?.modifiedMs ?? 0;
   }
 
-  /** Writes down which topic the folder belongs to. @param topicId Base64url. */
+  /** Records which topic the folder belongs to. @param topicId Base64url. */
   setTopicId(topicId: string): void {
     this.#environment.directory.guard(() =>
       this.stateFiles.setTopicId(topicId)
     );
-    // An empty log that a crash takes is no loss.
+    // Losing an empty log in a crash loses no data.
     if (this.#endOffset > 0) this.#wasWritten = true;
   }
 
   /**
-   * Writes batches at the end, and takes along what follows from them.
+   * Appends batches, and updates the state derived from them.
    *
-   * @param isDeferred As `PooledFile.append` takes it.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed; then nothing
-   * was written, or the directory is offline.
+   * @param isDeferred As for `PooledFile.append`.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed; then nothing was
+   * written, or the directory is offline.
    */
   write(
     bytes: Uint8Array,
@@ -226,7 +226,7 @@ export class LogStorage {
       "An append advances the log end offset",
     );
     if (batches.some((batch) => batch.marker !== null)) {
-      // Read now: once the marker is written there is no way back.
+      // Read now: once the marker is written, it cannot be undone.
       directory.guard(() => this.segments.active.transactions.entries);
     }
     const queued = this.#writer.write(bytes, batches, {
@@ -256,7 +256,7 @@ export class LogStorage {
     this.#nowOrLater(() => this.stateFiles.writeEpochs());
   }
 
-  /** Drops appends that the disk did not take. */
+  /** Rolls back appends that could not be written. */
   #rollBack({ offset, position }: AppendStart): void {
     // The log's folder was renamed, and what it ends with does not matter any more.
     if (this.#isDeleted || this.#isAbandoned) return;
@@ -282,14 +282,14 @@ export class LogStorage {
   /**
    * Makes all that was written survive a crash.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where an fsync failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if an fsync failed.
    */
   flush(): Promise<void> {
     return this.#flusher.flush();
   }
 
   /**
-   * Flushes as `flush.messages` and `flush.ms` ask.
+   * Flushes as `flush.messages` and `flush.ms` require.
    *
    * @returns What an acknowledgement waits for; `null` if it need not.
    */
@@ -308,9 +308,9 @@ export class LogStorage {
   }
 
   /**
-   * Deletes the segments of which all records are below an offset, where the log
-   * starts now or later; never the active one. They are gone for readers at once,
-   * and their files later, in an order that no crash can harm.
+   * Deletes the segments whose records are all below an offset, which is or will be the
+   * log start offset; never the active one. Readers lose them at once; their files are
+   * removed later, in a crash-safe order.
    *
    * @returns Whether there were any.
    */
@@ -330,10 +330,10 @@ export class LogStorage {
   }
 
   /**
-   * Drops the records from an offset on, which the first segment starts at or
-   * before; a batch that holds it goes as a whole.
+   * Drops the records from an offset on, which is at or after the first segment's start;
+   * a batch that holds it is dropped as a whole.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   truncateTo(offset: number): void {
     this.unwritten.pin();
@@ -356,10 +356,10 @@ export class LogStorage {
   }
 
   /**
-   * Drops everything; the log goes on at an offset.
+   * Drops everything; the log continues at an offset.
    *
    * @param producers Their state at that offset, which `saveProducers` has written.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   restartAt(
     offset: number,
@@ -412,9 +412,9 @@ export class LogStorage {
   }
 
   /**
-   * Moves the end to an offset after it, in a segment of its own.
+   * Advances the log end offset, in a new segment.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   skipTo(offset: number): void {
     assert(offset >= this.#endOffset, "A log skips only forward");
@@ -423,18 +423,18 @@ export class LogStorage {
   }
 
   /**
-   * Closes the active segment and starts another, where it holds anything.
+   * Closes the active segment and starts another, unless it is empty.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   roll(): void {
     this.#environment.directory.guard(() => this.#writer.roll(this.#endOffset));
   }
 
   /**
-   * Makes an empty segment that is not in the log, to take the place of others.
+   * Creates an empty segment that is not in the log, to replace others.
    *
-   * @param first The first one of those.
+   * @param first The first of the segments to replace.
    */
   createCleaned(first: Segment): Segment {
     const { host, pool } = this.#environment;
@@ -452,12 +452,12 @@ export class LogStorage {
   }
 
   /**
-   * Puts a segment in the place of neighbours, the first of which begins where it
-   * does. After a crash at any step a start finishes it (see `core/log/log_recovery/sweep_folder.ts`),
-   * or knows nothing of it.
+   * Replaces adjacent segments with one that has the first one's base offset. After a
+   * crash at any step, startup either finishes the swap (see
+   * `core/log/log_recovery/sweep_folder.ts`) or ignores it.
    *
    * @param cleaned Synced, with names that end with `.cleaned`.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void {
     const { directory } = this.#environment;
@@ -480,7 +480,7 @@ export class LogStorage {
     this.#wasWritten = true;
   }
 
-  /** Lets go of a segment that did not make it into the log, and unlinks it where that may still be done. */
+  /** Closes a segment that was not swapped into the log, and unlinks it if that is still possible. */
   discard(cleaned: Segment): void {
     cleaned.close();
     if (this.#isAbandoned || !this.#environment.directory.isOnline) return;
@@ -493,11 +493,11 @@ export class LogStorage {
   }
 
   /**
-   * Leaves files that a start may trust: synced, indexes truncated to their size,
-   * producers written down. Of a small log only the `.log` and its name are waited for,
-   * since a start reads it whole; of a log that never held anything, nothing.
+   * Leaves files that startup can trust: synced, indexes truncated to their size,
+   * producer state saved. For a small log only the `.log` and its name are waited for,
+   * since startup reads it in full; for a log that never held anything, nothing.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   async finish(): Promise<void> {
     const { directory } = this.#environment;
@@ -508,7 +508,7 @@ export class LogStorage {
     const { written } = this.unwritten;
     if (written !== null) await written.catch(() => {});
     directory.assertOnline();
-    // An epoch that nothing was written in is forgotten by the next start anyhow.
+    // The next start drops an epoch without records anyway.
     this.epochs.truncateEnd(this.#endOffset);
     if (this.#wasWritten || this.epochs.entries.length > 0) {
       directory.guard(() => this.stateFiles.writeEpochs());
@@ -522,7 +522,7 @@ export class LogStorage {
       }
       if (!isReadWhole) return;
       this.segments.active.hasUnsyncedIndexes = false;
-      // Of records that were deleted nothing else tells.
+      // State from deleted records cannot be rebuilt from the log.
       const isWhole = this.segments.first.baseOffset === 0;
       if (isWhole) this.#snapshots.leaveUnsynced();
     });
@@ -530,7 +530,7 @@ export class LogStorage {
     await this.flush();
   }
 
-  /** Lets go of all handles and timers, and writes nothing. */
+  /** Releases all handles and timers, and writes nothing. */
   abandon(): void {
     this.#isAbandoned = true;
     this.maintenance.abort();
@@ -559,7 +559,7 @@ export class LogStorage {
     if (delayMs < FOREVER_MS) this.#flusher.flushWithin(delayMs);
   }
 
-  /** What comes after an offset was never cleaned. */
+  /** Marks everything after an offset as dirty. */
   #lowerCleaned(offset: number): void {
     if ((this.#cleanedOffset ?? 0) <= offset) return;
     this.#cleanedOffset = offset;
@@ -577,7 +577,7 @@ export class LogStorage {
     }
   }
 
-  /** Writes what the next append or flush would write as well: a full disk is no reason to refuse. */
+  /** Writes what the next append or flush would write as well, so a full disk is not an error. */
   #nowOrLater(write: () => void): void {
     try {
       write();
@@ -587,5 +587,5 @@ export class LogStorage {
   }
 }
 
-/** Above it, `flush.ms` means never: timers do not reach so far. */
+/** Above this, `flush.ms` means never: timers cannot wait that long. */
 const FOREVER_MS = 2 ** 31 - 1;

@@ -1,5 +1,5 @@
-// Batches that the broker has made itself are not checked again, and are stamped
-// and limited as all others.
+// Batches that the broker builds itself are not validated again, but are stamped and
+// limited like all others.
 
 import { deepEqual, strictEqual, throws } from "node:assert/strict";
 import { readBatchHeader } from "../platform/record/record_batch.ts";
@@ -48,7 +48,7 @@ function lastHeader(log: PartitionLog, offset: number) {
   return readBatchHeader(bytes);
 }
 
-Deno.test("own work is stamped, and its memory may be used again", async () => {
+Deno.test("the broker's own batch is stamped, and its memory can be reused", async () => {
   await withLog({ "cleanup.policy": "compact" }, (log) => {
     const batch = testBatch(["a", "b"]);
     for (const baseOffset of [0, 2]) {
@@ -65,7 +65,7 @@ Deno.test("own work is stamped, and its memory may be used again", async () => {
   });
 });
 
-Deno.test("own work over the limit is refused, and nothing is left of it", async () => {
+Deno.test("the broker's own batch over the size limit is rejected, and leaves nothing behind", async () => {
   await withLog({ "max.message.bytes": 100 }, (log) => {
     throws(
       () => log.append(testBatch(["x".repeat(200)]), OWN),
@@ -76,7 +76,7 @@ Deno.test("own work over the limit is refused, and nothing is left of it", async
   });
 });
 
-Deno.test("own work gets the times and the compression that the topic asks for", async () => {
+Deno.test("the broker's own batch gets the topic's timestamp type and compression", async () => {
   await withLog({
     "message.timestamp.type": "LogAppendTime",
     "compression.type": "gzip",

@@ -24,7 +24,7 @@ export function partitionName(topic: string, partition: number): string {
   return `${topic}-${partition}`;
 }
 
-/** The partition of a folder's name; `null` if it is none's, or a deleted one's. */
+/** The partition that a folder's name denotes; `null` for any other name, or a deleted log's. */
 export function parsePartitionName(name: string): TopicPartition | null {
   if (name.endsWith(DELETE_SUFFIX) || name.endsWith(FUTURE_SUFFIX)) {
     if (/\.[0-9a-f]{32}-(delete|future)$/.test(name)) return null;
@@ -61,13 +61,13 @@ function suffixedName(
   return name.slice(0, NAME_MAX - suffix.length) + suffix;
 }
 
-/** The partition that a folder is to become; `null` if it is none such. */
+/** The partition of a future log's folder; `null` for any other name. */
 export function parseFutureName(name: string): TopicPartition | null {
   const match = /^(.+)\.[0-9a-f]{32}-future$/.exec(name);
   return match === null ? null : parsePartitionName(match[1]);
 }
 
-/** The base offset in a segment file's name; `null` if the name is no such. */
+/** The base offset in a segment file's name; `null` for any other name. */
 export function parseFileOffset(
   name: string,
   suffix: string = LOG_SUFFIX,

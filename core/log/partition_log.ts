@@ -115,7 +115,7 @@ export class PartitionLog {
     });
   }
 
-  /** Base64url; `null` if the folder does not say. */
+  /** Base64url; `null` if the folder has none. */
   get topicId(): string | null {
     return this.#storage.stateFiles.topicId;
   }
@@ -146,7 +146,8 @@ export class PartitionLog {
   }
 
   /**
-   * Resolves when `writtenEndOffset` reaches the present log end offset; `null` if it has.
+   * Resolves when `writtenEndOffset` reaches the current log end offset; `null` if it
+   * has.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR: those records are not in the log any more.
    */
@@ -182,7 +183,7 @@ export class PartitionLog {
     return this.#highWatermark;
   }
 
-  /** Kept between the start and the end of the log. */
+  /** Clamped between the log start offset and the log end offset. */
   set highWatermark(offset: number) {
     this.#highWatermark = Math.min(
       Math.max(offset, this.#logStartOffset),
@@ -202,7 +203,7 @@ export class PartitionLog {
   /** Records below belong to no open transaction. */
   get lastStableOffset(): number {
     const unstable = this.#storage.producers.firstUnstableOffset ?? Infinity;
-    // What a transaction began with may be deleted.
+    // A transaction's first records may have been deleted.
     return Math.min(
       Math.max(unstable, this.earliestOffset),
       this.#highWatermark,
@@ -223,7 +224,7 @@ export class PartitionLog {
     this.#storage.cleanedOffset = offset;
   }
 
-  /** Who may compact it, or take segments away. */
+  /** Grants exclusive access for compaction and segment deletion. */
   get maintenance(): LogMaintenance {
     return this.#storage.maintenance;
   }
@@ -235,7 +236,7 @@ export class PartitionLog {
     return sizeBytes;
   }
 
-  /** Whether a start may find earlier segments, and so must know where the log starts. */
+  /** Whether startup may find earlier segments, and so needs the log start offset. */
   get mayHoldEarlier(): boolean {
     return this.#storage.mayHoldEarlier;
   }
@@ -254,7 +255,7 @@ export class PartitionLog {
     );
   }
 
-  /** Whether the log directory that holds it works. */
+  /** Whether its log directory is online. */
   get isOnline(): boolean {
     return this.#environment.directory.isOnline;
   }
@@ -278,15 +279,15 @@ export class PartitionLog {
     this.#storage.config = config;
   }
 
-  /** Writes down which topic the folder belongs to. @param topicId Base64url. */
+  /** Records which topic the folder belongs to. @param topicId Base64url. */
   assignTopicId(topicId: string): void {
     this.#storage.setTopicId(topicId);
   }
 
-  /** Takes over what a log knows of which this one is a copy, so that it may go on in its place. */
+  /** Takes over the state of the log that this one is a copy of, so that it can replace it. */
   takeStateOf(other: PartitionLog): void {
     this.#storage.producers.takeOver(other.#storage.producers);
-    // Those in which nothing was written, or nothing is left of it.
+    // Epochs that have no records, or none left.
     for (const { epoch, startOffset } of other.leaderEpochs.entries) {
       this.leaderEpochs.assign(epoch, startOffset);
     }
@@ -294,13 +295,13 @@ export class PartitionLog {
     this.#moveStart(Math.min(other.earliestOffset, this.#highWatermark));
   }
 
-  /** Goes on at an offset after its end: between the two there are no records any more. */
+  /** Continues at an offset beyond the log end offset: the records in between no longer exist. */
   skipTo(offset: number): void {
     this.#guard.assertUsable();
     this.#storage.skipTo(offset);
   }
 
-  /** Says that a leader epoch starts at the end of the log: this broker leads now. */
+  /** Starts a leader epoch at the log end offset: this broker leads now. */
   assignLeaderEpoch(epoch: number): void {
     this.#storage.unwritten.check();
     this.#storage.unwritten.pin();
@@ -310,12 +311,12 @@ export class PartitionLog {
   /**
    * Appends one partition's records of a request, or what a leader sent.
    *
-   * `bytes` belongs to the log until this returns; offsets and more are stamped
-   * into it. The caller awaits `durable`, where given, before it acknowledges.
+   * `bytes` belongs to the log until this returns; offsets and more are stamped into it.
+   * The caller awaits `durable`, if set, before it acknowledges.
    *
-   * @throws {KafkaError} What `validateProduced` and `ProducerState.check` say;
-   * RECORD_LIST_TOO_LARGE above `segment.bytes`; KAFKA_STORAGE_ERROR where the disk
-   * failed, or is too full for what clients send, and then nothing was appended.
+   * @throws {KafkaError} As `validateProduced` and `ProducerState.check`;
+   * RECORD_LIST_TOO_LARGE above `segment.bytes`; KAFKA_STORAGE_ERROR if the disk failed,
+   * or is too full for clients' records, and then nothing was appended.
    */
   append(bytes: Uint8Array, options: AppendOptions): AppendResult {
     this.#guard.assertUsable();
@@ -354,8 +355,8 @@ export class PartitionLog {
   }
 
   /**
-   * Appends what the leader sent. An empty log may begin before its end: the leader's
-   * log starts within a batch then, which comes whole.
+   * Appends what the leader sent. For an empty log the batches may begin before its log
+   * end offset: the leader's log then starts within a batch, which is sent whole.
    *
    * @throws {KafkaError} As `append`.
    */
@@ -377,22 +378,21 @@ export class PartitionLog {
     });
   }
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk is too full for what clients send. */
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk is too full for clients' records. */
   assertRoom(): void {
     this.#environment.room?.assertEnough();
   }
 
-  /** Starts no earlier than the leader's log does, as far as that is here. */
+  /** Advances the log start offset to the leader's, as far as this replica has the records. */
   followStart(offset: number): void {
     const start = Math.min(offset, this.#highWatermark);
     if (start > this.earliestOffset) this.#moveStart(start);
   }
 
   /**
-   * Ends a producer's transaction, as its coordinator says.
+   * Ends a producer's transaction, as its transaction coordinator decided.
    *
-   * @returns As of a repeated batch, up to the end of the log, where it has ended
-   * already.
+   * @returns If it has already ended: as for a duplicate batch, up to the log end offset.
    * @throws {KafkaError} As `ProducerState.needsMarker`; KAFKA_STORAGE_ERROR.
    */
   appendMarker(
@@ -418,8 +418,7 @@ export class PartitionLog {
    * Finds the batches from an offset on.
    *
    * @throws {KafkaError} OFFSET_OUT_OF_RANGE before the start or after the end,
-   *   CORRUPT_MESSAGE if the log is corrupt there, KAFKA_STORAGE_ERROR where the disk
-   *   failed.
+   * CORRUPT_MESSAGE if the log is corrupt there, KAFKA_STORAGE_ERROR if the disk failed.
    */
   read(offset: number, options: ReadOptions): LogRead {
     this.#guard.assertUsable();
@@ -448,12 +447,12 @@ export class PartitionLog {
     );
   }
 
-  /** The largest epoch at or below the asked one, and where it ends; (-1, -1) where that is not known. */
+  /** The largest epoch at or below the requested one, and where it ends; (-1, -1) if that is not known. */
   endOffsetForEpoch(epoch: number): EpochEnd {
     return this.leaderEpochs.endOf(epoch, this.logEndOffset);
   }
 
-  /** Who has written to it, and which transactions are open. */
+  /** The log's producers and their open transactions. */
   get producers(): ProducerState {
     return this.#storage.producers;
   }
@@ -465,7 +464,7 @@ export class PartitionLog {
   /**
    * Makes all that was appended survive a crash.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where an fsync failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if an fsync failed.
    */
   flush(): Promise<void> {
     return this.#storage.flush();
@@ -475,7 +474,7 @@ export class PartitionLog {
    * Advances the log start offset: records before an offset are gone, and whole
    * segments of them are deleted.
    *
-   * @returns The start of the log now.
+   * @returns The new log start offset.
    * @throws {KafkaError} OFFSET_OUT_OF_RANGE above the high watermark.
    */
   deleteRecordsBefore(offset: number): number {
@@ -491,8 +490,8 @@ export class PartitionLog {
   }
 
   /**
-   * Makes what is in the log as safe as each append is made: a killed process, or a
-   * leader that was followed, may have left records that were never synced.
+   * Makes the log's content as durable as each append is: a killed process, or time as a
+   * follower, may have left records that were never synced.
    *
    * @returns What to wait for before they count; `null` if they may at once.
    */
@@ -503,11 +502,12 @@ export class PartitionLog {
   }
 
   /**
-   * Deletes the segments that `retention.ms`, `retention.bytes` or the start of the
-   * log leave no reason to keep.
+   * Deletes the segments that are past `retention.ms`, `retention.bytes` or the log start
+   * offset.
    *
-   * @returns What went; nothing while the log is compacted, or maintenance paused.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @returns The deleted segments; none while the log is being compacted, or maintenance
+   * is paused.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   deleteOldSegments(nowMs: number): DeletedSegments[] {
     this.#guard.assertUsable();
@@ -524,13 +524,14 @@ export class PartitionLog {
   }
 
   /**
-   * Drops the records from an offset on, as `truncateTo` does, after the recovery point
-   * was lowered durably: else a power cut could tear what is appended next below what a
-   * start takes for synced, and it would report that as corruption. Nothing may be
+   * Drops the records from an offset on, as `truncateTo` does, after durably lowering the
+   * recovery point: otherwise a power failure could tear the next append in a range that
+   * startup treats as synced, which it would report as corruption. Nothing may be
    * appended until this resolves.
    *
-   * @param isWanted Asked again just before: where it says no, nothing is dropped.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @param isWanted Checked again just before the truncation: if false, nothing is
+   * dropped.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   async truncate(
     offset: number,
@@ -558,15 +559,15 @@ export class PartitionLog {
   }
 
   /**
-   * Drops the records from an offset on; a batch that holds it goes as a whole.
-   * Below the recovery point `truncate` is to be called.
+   * Drops the records from an offset on; a batch that holds it is dropped as a whole.
+   * Below the recovery point, call `truncate` instead.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   truncateTo(offset: number): void {
     this.#guard.assertUsable();
     if (offset >= this.logEndOffset) {
-      // A leader that wrote nothing leaves an epoch all the same.
+      // A leader that wrote nothing still leaves an epoch.
       this.leaderEpochs.truncateEnd(this.logEndOffset);
       return;
     }
@@ -580,9 +581,9 @@ export class PartitionLog {
   }
 
   /**
-   * Drops all records; the log is empty and goes on at another offset.
+   * Drops all records; the log is empty and continues at another offset.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   truncateFullyTo(offset: number): void {
     this.#guard.assertUsable();
@@ -594,9 +595,9 @@ export class PartitionLog {
   }
 
   /**
-   * Closes the active segment, where it holds anything, and starts another.
+   * Closes the active segment, unless it is empty, and starts another.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   roll(): void {
     this.#guard.assertUsable();
@@ -604,10 +605,10 @@ export class PartitionLog {
   }
 
   /**
-   * Closes the log so that a start may trust its files: all synced, indexes truncated
-   * to their size, producers written down.
+   * Closes the log so that startup can trust its files: all synced, indexes truncated to
+   * their size, producer state saved.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   async close(): Promise<void> {
     if (this.#guard.isClosed) return;
@@ -615,7 +616,7 @@ export class PartitionLog {
     this.abandon();
   }
 
-  /** Lets go of all handles and timers, and writes nothing: the log counts as crashed. */
+  /** Releases all handles and timers, and writes nothing: the log counts as crashed. */
   abandon(): void {
     this.#guard.isClosed = true;
     this.#storage.abandon();
@@ -626,7 +627,7 @@ export class PartitionLog {
     this.#storage.markDeleted();
   }
 
-  /** Deletes what is before an offset, or before the start where that is later. */
+  /** Deletes what is before an offset, or before the log start offset if that is later. */
   #moveStart(offset: number): void {
     this.remote.startMoved(offset);
     const hasMoved = offset > this.#logStartOffset;
@@ -634,7 +635,7 @@ export class PartitionLog {
       this.#logStartOffset = offset;
       this.leaderEpochs.truncateStart(offset);
     }
-    // Where segments leave, the checkpoint is written before their files go.
+    // If segments are deleted, the checkpoint is written before their files are removed.
     const isSaved = this.#storage.deleteSegmentsBelow(this.#logStartOffset);
     if (hasMoved && !isSaved) this.#environment.onStartMoved?.();
   }
@@ -648,7 +649,7 @@ export class PartitionLog {
   }
 }
 
-/** A follower waits for each of its writes, so it goes on while the disk is stalled. */
+/** A follower waits for each of its writes, so it may continue while the disk is stalled. */
 function assertTakesAppends(writer: DirectoryWriter, isLeader: boolean): void {
   if (!writer.isFull && !(isLeader && writer.isStalled)) return;
   throw stalledError(writer.path);

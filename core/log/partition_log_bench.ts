@@ -12,7 +12,7 @@ import {
 } from "../testing/fixtures/log_fixture.ts";
 
 const host = denoHost();
-// A bench has no end at which to tidy up: the next one does.
+// A benchmark has no teardown: the next run cleans up.
 const directory = "/tmp/kq-log-bench";
 host.disk.removeTree(directory);
 host.disk.makeDirectory(directory);

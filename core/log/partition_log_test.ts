@@ -22,7 +22,7 @@ import type { PartitionLog } from "./partition_log.ts";
 
 const UNLIMITED = { maxBytes: 1 << 20, minOneBatch: true, upToOffset: 1e9 };
 
-/** Runs a test on an empty log of a simulated machine, and again on what a clean stop and a start make of it. */
+/** Runs a test on an empty log of a simulated machine, and again after a clean shutdown and restart. */
 function onLog(
   name: string,
   overrides: { readonly [key: string]: string | number },
@@ -340,7 +340,7 @@ Deno.test("flush.ms flushes after its time", async () => {
   });
 });
 
-Deno.test("flush.ms that is set or cut down later holds for what was appended before", async () => {
+Deno.test("a flush.ms that is set or lowered later applies to earlier appends", async () => {
   const sim = simHost(3);
   const plain = testTopicConfig();
   const within = (ms: number) => testTopicConfig({ "flush.ms": ms });
@@ -467,7 +467,7 @@ onLog(
       baseSequence: 0,
       hasOwnEpoch: false,
     }, 0);
-    // The transaction ends while the coordinator's answer is on its way.
+    // The transaction ends while the coordinator's response is in flight.
     log.appendMarker(endOf(false), NOW);
     throws(
       () => log.append(bytes(), { ...options, verification }),

@@ -3,7 +3,7 @@
 //   "version: 0" LF "topic_id: " base64url uuid
 //
 // A topic that is deleted and recreated has another id, so a folder left over from the
-// old one is not taken for the new one.
+// old one is not mistaken for the new one.
 //
 // Source: KIP-516; observed in testdata/log/kafka-data.tar.gz.
 
@@ -13,7 +13,7 @@ import { CorruptFileError } from "./corrupt_file_error.ts";
 /** The file's name. */
 export const PARTITION_METADATA = "partition.metadata";
 
-/** The id that stands for none, as text. */
+/** The id that means no id, as text. */
 const NO_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 /** @param topicId Base64url, 22 characters. */
@@ -24,7 +24,7 @@ export function formatPartitionMetadata(topicId: string): Uint8Array {
 /**
  * The topic's id, base64url.
  *
- * @throws {CorruptFileError} If a line is missing or makes no sense.
+ * @throws {CorruptFileError} If a line is missing or malformed.
  */
 export function parsePartitionMetadata(
   path: string,

@@ -25,7 +25,7 @@ const NO_REVISION = -1;
 /** What the two files hold when a log is opened. */
 interface PartitionState {
   readonly epochs: LeaderEpochs;
-  /** What the file of the epochs holds; `null` if there is no valid file. */
+  /** The content of the leader epoch checkpoint; `null` if there is no valid file. */
   readonly savedEpochs: readonly LeaderEpoch[] | null;
   /** Whether that would survive a crash. */
   readonly areEpochsSynced: boolean;
@@ -89,7 +89,7 @@ export class PartitionStateFiles {
     this.#writeTopicId(topicId);
   }
 
-  /** Writes the epochs, where the file is behind. */
+  /** Writes the epochs, if the file is out of date. */
   writeEpochs(): void {
     const { revision, entries } = this.#epochs;
     if (this.#writtenRevision === revision) return;
@@ -108,7 +108,7 @@ export class PartitionStateFiles {
    * Makes the topic's id, and the folder's name, survive a crash; with
    * `withEpochs` the epochs as well.
    *
-   * @returns Whether names in the folder still need a sync of it.
+   * @returns Whether the folder still needs a sync for its new entries.
    */
   async sync(
     { withEpochs }: { readonly withEpochs: boolean },
@@ -144,7 +144,7 @@ export class PartitionStateFiles {
     this.#isTopicIdWritten = true;
   }
 
-  /** Whether the file holds just these epochs. */
+  /** Whether the file holds exactly these epochs. */
   #isWritten(): boolean {
     const { entries } = this.#epochs;
     return this.#written?.length === entries.length &&

@@ -29,26 +29,23 @@ import {
 import type { AppendOrigin } from "./producers/producer_state.ts";
 import type { VerificationGuard } from "./producers/verifications.ts";
 
-/** How records come to the log. */
+/** The options of an append. */
 export interface AppendOptions {
-  /** The write may be left to the writer thread, and may be rolled back: `durable` tells. */
+  /** The write may be left to the writer thread, and may be rolled back: `durable` reports the outcome. */
   readonly mayDefer?: boolean;
   /** Epoch of the leader: stamped into what clients and coordinators append. */
   readonly leaderEpoch: number;
   readonly nowMs: number;
   readonly origin: AppendOrigin;
-  /** Of a replica: the epoch of the leader that was asked; batches of a later one are left out. */
+  /** On a follower: the leader epoch of the fetch request; batches of a later one are dropped. */
   readonly leaderEpochMax?: number;
   /** Version of the Produce request; the newest if omitted. */
   readonly produceVersion?: number;
-  /**
-   * True for one batch of magic 2 that this broker has just made itself: only its
-   * size is checked again.
-   */
+  /** True for one magic 2 batch that this broker has just built itself: only its size is checked again. */
   readonly isOwnWork?: boolean;
   /**
-   * What shows that the coordinator knows of a transactional batch's transaction;
-   * `null` if one has to be open, left out where nothing is asked.
+   * Proof that the transaction coordinator knows of a batch's transaction; `null` if one
+   * has to be open, omitted if no verification is required.
    */
   readonly verification?: VerificationGuard | null;
   /** The result of validating the records ahead of the append. */
@@ -64,7 +61,7 @@ export interface InspectedAppend {
   readonly outcome: Inspection | Error | null;
 }
 
-/** Batches as they will stand in the log. */
+/** Batches as they will be stored in the log. */
 export interface PreparedAppend {
   readonly bytes: Uint8Array;
   /** Positions count from the start of `bytes`. */
@@ -72,8 +69,8 @@ export interface PreparedAppend {
 }
 
 /**
- * Makes ready what a leader appends: offsets from `baseOffset` on and the leader
- * epoch are stamped into the bytes.
+ * Prepares a leader's append: offsets from `baseOffset` on and the leader epoch are
+ * stamped into the bytes.
  *
  * @throws {KafkaError} As `inspectProduced`.
  */
@@ -102,12 +99,12 @@ export function prepareLeaderAppend(
 }
 
 /**
- * Takes what the leader sent: batches with their offsets, a partial one at the end left
- * out. Those of a later leader epoch than the one that was asked are not taken: they
- * come by a response that was held up, and may not be in that leader's log.
+ * Prepares what the leader sent: batches with their offsets, without a partial one at the
+ * end. Batches of a later leader epoch than the fetch request's are dropped: they come
+ * from a delayed response, and may not be in that leader's log.
  *
- * @throws {KafkaError} CORRUPT_MESSAGE where a batch is corrupt, OFFSET_OUT_OF_RANGE
- *   where offsets do not rise from the log's end on.
+ * @throws {KafkaError} CORRUPT_MESSAGE if a batch is corrupt, OFFSET_OUT_OF_RANGE if
+ * offsets do not ascend from the log end offset.
  */
 export function prepareReplicaAppend(
   bytes: Uint8Array,
@@ -139,7 +136,7 @@ export function prepareReplicaAppend(
   return { bytes: bytes.subarray(0, at), batches };
 }
 
-/** Whether the topic asks for no other times and no other compression than a batch has. */
+/** Whether a batch already has the topic's timestamp type and compression. */
 function staysAsMade(bytes: Uint8Array, config: TopicConfig): boolean {
   if (batchIsControl(bytes)) return true;
   if (config["message.timestamp.type"] === "LogAppendTime") return false;

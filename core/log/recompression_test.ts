@@ -1,5 +1,5 @@
-// What the broker compresses itself: with the codec and the level that the topic,
-// or else the broker, asks for as each batch comes.
+// Recompression by the broker: with the codec and the level that the topic, or else the
+// broker, has configured when each batch arrives.
 
 import { deepEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../platform/base/bytes.ts";
@@ -42,7 +42,7 @@ async function withLog(
   });
 }
 
-/** Appends the records as `source` has them; gives what the log holds of them. */
+/** Appends the records compressed with `source`; returns what the log stores. */
 function stored(log: PartitionLog, source: CompressionName): Uint8Array {
   const { baseOffset } = log.append(
     encodeBatch({ records, compression: source }),
@@ -72,7 +72,7 @@ function wanted(
   });
 }
 
-Deno.test("a change of codec or level counts from the next batch on", async () => {
+Deno.test("a change of codec or level applies from the next batch on", async () => {
   await withLog(testTopicConfig({}), (log) => {
     deepEqual(stored(log, "zstd"), wanted(0, "zstd"));
     let baseOffset = records.length;
@@ -106,7 +106,7 @@ Deno.test("a batch that has the topic's codec stays as it is, whatever its level
   });
 });
 
-Deno.test("the broker's codec and levels count where the topic has none", async () => {
+Deno.test("the broker's codec and levels apply if the topic has none", async () => {
   const levels = { gzip: 1, lz4: 17, zstd: -5 };
   for (const [name, level] of Object.entries(levels)) {
     const { config } = loadBrokerConfig({

@@ -6,7 +6,7 @@ import { finalSync } from "./final_sync.ts";
 
 /** At the end of a file's name while it is being written. */
 export const TEMPORARY_SUFFIX = ".tmp";
-/** A synced and an unsynced writing of one file may overlap: they use two names. */
+/** A synced and an unsynced write of one file may overlap, so they use different names. */
 const UNSYNCED_SUFFIX = ".unsynced" + TEMPORARY_SUFFIX;
 
 /**
@@ -74,7 +74,7 @@ export function readWhole(disk: Disk, path: string): Uint8Array | null {
   }
 }
 
-/** Makes a folder and those above it: one whose name a crash may forget takes all in it along. */
+/** Durably creates a folder and its ancestors: a folder that a crash loses takes its contents with it. */
 export async function makeDirectoryDurably(
   disk: Disk,
   path: string,
@@ -104,7 +104,7 @@ function createSecret(disk: Disk, path: string): void {
 function writeWhole(disk: Disk, path: string, bytes: Uint8Array): File {
   const file = disk.open(path, "create");
   try {
-    // Of an empty file a file system would take it as "write this out soon".
+    // A file system would treat truncating an empty file as "write this out soon".
     if (file.size() > 0) file.truncate(0);
     file.writeAt(bytes, 0);
     return file;

@@ -1,4 +1,4 @@
-// What a log does that follows another broker's.
+// The behavior of a follower's log.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import {
@@ -50,11 +50,11 @@ function follow(
 const epochsOf = ({ leaderEpochs }: PartitionLog) =>
   leaderEpochs.entries.map(({ epoch, startOffset }) => [epoch, startOffset]);
 
-Deno.test("a follower's log takes offsets and epochs as its leader gave them", () =>
+Deno.test("a follower's log keeps the leader's offsets and epochs", () =>
   withLog((log) => {
     follow(log, [[0, 2, "a", "b"], [2, 3, "c"]], 3);
     deepStrictEqual(epochsOf(log), [[2, 0], [3, 2]]);
-    // Compaction leaves gaps; nothing goes back.
+    // Compaction leaves gaps; offsets never decrease.
     follow(log, [[7, 3, "d"]], 3);
     strictEqual(log.logEndOffset, 8);
     throws(() => follow(log, [[7, 3, "e"]], 3), {
@@ -63,14 +63,14 @@ Deno.test("a follower's log takes offsets and epochs as its leader gave them", (
     deepStrictEqual(valuesOf(readAll(log)), ["a", "b", "c", "d"]);
   }));
 
-Deno.test("batches of a later epoch than was asked with are not taken (KAFKA-18723)", () =>
+Deno.test("batches of a later epoch than the fetch request's are dropped (KAFKA-18723)", () =>
   withLog((log) => {
     follow(log, [[0, 2, "a"], [1, 3, "b"]], 2);
     deepStrictEqual(valuesOf(readAll(log)), ["a"]);
     strictEqual(log.logEndOffset, 1);
   }));
 
-Deno.test("an empty log begins with the whole batch in which its leader's starts (KAFKA-6975)", () =>
+Deno.test("an empty log begins with the whole batch that holds the leader's log start offset (KAFKA-6975)", () =>
   withLog((log) => {
     log.truncateFullyTo(12);
     strictEqual(log.highWatermark, 12);
@@ -79,14 +79,14 @@ Deno.test("an empty log begins with the whole batch in which its leader's starts
     log.highWatermark = 13;
     log.followStart(12);
     strictEqual(log.logStartOffset, 12);
-    // No further than readers may see, and never back.
+    // Never past the high watermark, and never backwards.
     log.followStart(14);
     strictEqual(log.logStartOffset, 13);
     log.followStart(11);
     strictEqual(log.logStartOffset, 13);
   }));
 
-Deno.test("a cut takes epochs along in which nothing was written (KAFKA-10706)", () =>
+Deno.test("a truncation also removes epochs without records (KAFKA-10706)", () =>
   withLog((log) => {
     appendTest(log, ["a", "b"], { leaderEpoch: 6 });
     log.assignLeaderEpoch(7);
@@ -96,7 +96,7 @@ Deno.test("a cut takes epochs along in which nothing was written (KAFKA-10706)",
     deepStrictEqual(valuesOf(readAll(log)), ["a", "b"]);
   }));
 
-Deno.test("a cut takes back the high watermark and what counts as synced", () =>
+Deno.test("a truncation lowers the high watermark and the recovery point", () =>
   withLog(async (log) => {
     appendTest(log, ["a"]);
     appendTest(log, ["b"]);
@@ -109,7 +109,7 @@ Deno.test("a cut takes back the high watermark and what counts as synced", () =>
     );
   }));
 
-Deno.test("a cut that is not wanted any more leaves all as it was", () =>
+Deno.test("a cancelled truncation changes nothing", () =>
   withLog(async (log) => {
     appendTest(log, ["a"]);
     appendTest(log, ["b"]);
@@ -118,7 +118,7 @@ Deno.test("a cut that is not wanted any more leaves all as it was", () =>
     deepStrictEqual([log.logEndOffset, log.recoveryPoint], [2, 2]);
   }));
 
-Deno.test("settle() waits for what was never synced, where each append does", async () => {
+Deno.test("settle() waits for unsynced records if every append is synced", async () => {
   await withLog(async (log) => {
     strictEqual(log.settle(), null);
     log.append(testBatch(["a"]), {

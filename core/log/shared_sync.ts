@@ -3,7 +3,7 @@
 
 import { finalSync } from "./final_sync.ts";
 
-/** Lets those who ask while a sync is in progress share the next one. */
+/** Lets callers that arrive during a sync share the next one. */
 export class SharedSync {
   readonly #sync: () => Promise<void>;
   #running: Promise<void> | null = null;
@@ -16,11 +16,11 @@ export class SharedSync {
   /**
    * Resolves when a sync that began after this call has ended.
    *
-   * @throws {HostError} Of no kind that could pass.
+   * @throws {HostError} Never of a transient kind.
    */
   run(): Promise<void> {
     if (this.#running === null) return this.#start();
-    // The one in progress may have begun before the caller's names were made.
+    // The sync in progress may have begun before the caller's entries were created.
     return this.#next ??= this.#running.catch(() => {}).then(() => {
       this.#next = null;
       return this.#start();

@@ -27,7 +27,7 @@ import {
   encodeProducerSnapshot,
 } from "./producers/producer_snapshot.ts";
 
-Deno.test("a folder's name says its partition", () => {
+Deno.test("a folder's name identifies its partition", () => {
   const cases: [name: string, topic: string | null, partition?: number][] = [
     ["orders-0", "orders", 0],
     ["a.b_c-d-12", "a.b_c-d", 12],
@@ -79,7 +79,7 @@ Deno.test("partition.metadata is read as Kafka writes it", () => {
   }
 });
 
-Deno.test("a producer snapshot that is torn is refused", () => {
+Deno.test("a torn producer snapshot is rejected", () => {
   const bytes = encodeProducerSnapshot([{
     producerId: 2 ** 40,
     producerEpoch: 3,
@@ -106,7 +106,7 @@ Deno.test("a producer snapshot that is torn is refused", () => {
   }
 });
 
-Deno.test("checkpoints and marks are read as Kafka writes them", () => {
+Deno.test("checkpoints and markers are read as Kafka writes them", () => {
   const { host, disk } = simHost(1);
   const offsets = new Map([["a-b-0", 5], ["c-12", 2 ** 40]]);
   const bytes = formatOffsetCheckpoint(offsets);
@@ -139,7 +139,7 @@ Deno.test("checkpoints and marks are read as Kafka writes them", () => {
   }
 });
 
-Deno.test("a directory of another broker, cluster or version is refused in one line", async () => {
+Deno.test("a directory of another broker, cluster or version is rejected with a one-line error", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const dirs = await openTestLogs(sim.host);
@@ -162,7 +162,7 @@ Deno.test("a directory of another broker, cluster or version is refused in one l
         return text.test((error as Error).message);
       });
     }
-    // Refused, it is as clean as before.
+    // After the rejection it is still marked clean.
     const again = await openTestLogs(sim.host);
     strictEqual(again.wasClean, true);
     await rejects(
@@ -180,7 +180,7 @@ Deno.test("a directory of another broker, cluster or version is refused in one l
   });
 });
 
-Deno.test("a partition in two directories is refused", async () => {
+Deno.test("a partition in two directories is rejected", async () => {
   const sim = simHost(1);
   sim.host.disk.makeDirectory("/data/a/t-0");
   sim.host.disk.makeDirectory("/data/b/t-0");
@@ -192,7 +192,7 @@ Deno.test("a partition in two directories is refused", async () => {
   );
 });
 
-Deno.test("checkpoints are written by the clock, and only where they changed", async () => {
+Deno.test("checkpoints are written periodically, and only if they changed", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const dirs = await openTestLogs(sim.host);

@@ -14,7 +14,7 @@ export class TimeSlices {
     this.#clock = clock;
   }
 
-  /** Does `work`, now or in a later turn; gives what it gives, or throws. */
+  /** Runs `work`, now or in a later turn; returns its result, or throws its error. */
   run<T>(work: () => T | Promise<T>): Promise<T> {
     const done = new Promise<T>((resolve, reject) => {
       this.#waiting.push(() => {

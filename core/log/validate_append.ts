@@ -11,7 +11,7 @@ import type { ProducerState } from "./producers/producer_state.ts";
 import { recallBatches } from "./producers/recall_batches.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 
-/** What an append is judged by. */
+/** The log state that an append is checked against. */
 interface JudgingLog {
   /** For messages. */
   readonly name: string;
@@ -21,9 +21,9 @@ interface JudgingLog {
 }
 
 /**
- * Looks at every batch before anything is written.
+ * Checks every batch before anything is written.
  *
- * @returns What the first repeated batch repeats; `null` if all are new.
+ * @returns The original of the first duplicate batch; `null` if all are new.
  * @throws {KafkaError} RECORD_LIST_TOO_LARGE above `segment.bytes`; as
  * `ProducerState.check`.
  */

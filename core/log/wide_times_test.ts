@@ -1,5 +1,5 @@
-// Times beyond 2^53 keep their last digit in what a log writes of its records: the
-// time index and the snapshots of producers; and look-ups tell them apart.
+// Timestamps beyond 2^53 keep their last digit in the time index and in producer
+// snapshots, and lookups tell them apart.
 
 import { deepEqual, strictEqual } from "node:assert/strict";
 import { withTime } from "../platform/record/record.ts";
@@ -49,7 +49,7 @@ Deno.test("a log finds records by times that differ in the last digit", async ()
   });
 });
 
-Deno.test("a snapshot of producers keeps the last digit of their times", () => {
+Deno.test("a producer snapshot keeps the last digit of its timestamps", () => {
   const entries = TIMES.map((timestampMs, producerId) => ({
     producerId,
     producerEpoch: 0,

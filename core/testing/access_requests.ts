@@ -1,11 +1,11 @@
-// One request of every API, or several, each naming what its sender may have a right
-// to and what it may not; who sends them; and what an answer says, in lines that can
-// be compared with another broker's.
+// One or more requests for every API, each naming resources that its sender may and may
+// not be authorized for; the principals that send them; and the responses, as lines that
+// can be compared with another broker's.
 //
-//   orders     is there; who may do something may do it here
-//   secret     is there; nobody may do anything
-//   new-topic  is not there; whoever has a right has it to `new-…`, too
-//   missing    is not there; nobody may do anything
+//   orders     exists; a principal's permissions apply to it
+//   secret     exists; no principal has any permission
+//   new-topic  does not exist; a principal's permissions apply to `new-…` too
+//   missing    does not exist; no principal has any permission
 
 import { ZERO_UUID } from "../replication/metadata/uuid.ts";
 import {
@@ -56,7 +56,7 @@ function transactionalBatch(): Uint8Array {
   });
 }
 
-/** Those that Apache Kafka has, too. */
+/** The requests that Apache Kafka has too. */
 export const kafkaRequests: readonly AccessRequest[] = [
   request("Produce", 9, {
     acks: 1,
@@ -279,7 +279,7 @@ export const kafkaRequests: readonly AccessRequest[] = [
   }),
 ];
 
-/** Those between brokers that go by ZooKeeper. */
+/** The inter-broker requests of ZooKeeper mode. */
 export const brokerRequests: readonly AccessRequest[] = [
   request("LeaderAndIsr", 5, {
     controllerId: 1,
@@ -297,7 +297,7 @@ export const brokerRequests: readonly AccessRequest[] = [
   request("AllocateProducerIds", 0, { brokerId: 99 }),
 ];
 
-/** Those that Apache Kafka 3.9.1 does not have, or not beside ZooKeeper. */
+/** The requests that Apache Kafka 3.9.1 does not have, or not in ZooKeeper mode. */
 export const newerRequests: readonly AccessRequest[] = [
   ...GROUPS.map((groupId) =>
     request("ConsumerGroupHeartbeat", 0, {
@@ -414,7 +414,7 @@ export const newerRequests: readonly AccessRequest[] = [
   }),
 ];
 
-/** Those that are for users who have logged in, whatever their rights. */
+/** The requests for authenticated users, whatever their permissions. */
 export const tokenRequests: readonly AccessRequest[] = [
   request("CreateDelegationToken", 1, { renewers: [], maxLifetimeMs: -1 }),
   request("RenewDelegationToken", 1, { hmac: NO_BYTES, renewPeriodMs: -1 }),
@@ -425,7 +425,7 @@ export const tokenRequests: readonly AccessRequest[] = [
   request("DescribeDelegationToken", 1, { owners: null }),
 ];
 
-/** What each of those who ask may do, about topics, groups and ids that they share. */
+/** The permissions of each principal on the topics, groups and ids that they share. */
 export const askers: Readonly<
   Record<string, Partial<Record<ResourceType, readonly Operation[]>>>
 > = {
@@ -448,7 +448,7 @@ export const askers: Readonly<
   broker: { Cluster: ["ClusterAction"] },
 };
 
-/** Names, and beginnings of names, that they have rights to. */
+/** The names and prefixes that they have permissions for. */
 const THEIRS: Readonly<Record<ResourceType, readonly string[]>> = {
   Topic: ["orders"],
   Group: ["app"],
@@ -458,7 +458,7 @@ const THEIRS: Readonly<Record<ResourceType, readonly string[]>> = {
   User: [],
 };
 
-/** The rules by which one of them has the rights, and nobody else. */
+/** The ACLs that give the permissions to one principal only. */
 export function rulesOf(
   asker: string,
   who: Pick<Rule, "principal" | "host">,
@@ -487,10 +487,10 @@ export function rulesOf(
   });
 }
 
-/** Fields that say what became of something, or what may be done to it. */
+/** The fields that report an outcome, or the authorized operations. */
 const TELLING =
   /(^errorCode|ErrorCode|authorizedOperations|AuthorizedOperations)$/;
-/** Fields that name it. */
+/** The fields that name a resource. */
 const NAMING = [
   "name",
   "topic",
@@ -507,8 +507,8 @@ const NAMING = [
 ];
 
 /**
- * What an answer says of each thing that it names: errors, and operations that are
- * allowed. In order, so that answers of several brokers can be compared.
+ * The errors and authorized operations of each resource in a response. Sorted, so that
+ * the responses of several brokers can be compared.
  */
 function linesOf(response: unknown): string[] {
   const lines: string[] = [];
@@ -551,7 +551,7 @@ function messagesOf({ api }: AccessRequest) {
   return [request, response] as const;
 }
 
-/** How a request is called in reports: one of several of an API has its number. */
+/** A request's name in reports, numbered if its API has several. */
 export function nameOf(
   request: AccessRequest,
   all: readonly AccessRequest[],
@@ -562,7 +562,7 @@ export function nameOf(
     : `${request.api} ${same.indexOf(request) + 1}`;
 }
 
-/** What a broker answered: to whom, to which request. */
+/** A broker's responses, by principal and request. */
 export type AccessResults = Readonly<
   Record<string, Readonly<Record<string, readonly string[]>>>
 >;
@@ -584,7 +584,7 @@ export async function askAll(
   return responses;
 }
 
-/** Makes what there is to have rights to; waits until it answers. */
+/** Creates the resources that the ACLs refer to; waits until they are served. */
 export async function prepare(client: TestClient): Promise<void> {
   const ask = (api: ApiName, version: number, body: object) =>
     askAll(client, [request(api, version, body)]);

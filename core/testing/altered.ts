@@ -1,6 +1,6 @@
 // For tests that need the real thing with one fault.
 
-/** An object as it is, but for some members. */
+/** An object with some members replaced. */
 export function altered<T extends object>(real: T, changes: Partial<T>): T {
   return new Proxy(real, {
     get(target, key) {

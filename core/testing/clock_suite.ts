@@ -1,4 +1,4 @@
-// Cases of the clock and of chance, for every host.
+// Test cases of the clock and of randomness, for every host.
 
 import { deepStrictEqual, notDeepStrictEqual, ok } from "node:assert/strict";
 import { giveWay, sleep } from "../platform/host/host.ts";
@@ -28,7 +28,7 @@ export function clockSuite(test: RegisterCase<NetHost>): void {
     host.clock.after(0, () => {
       hasRun = true;
     });
-    // No rest other than this.
+    // This is the only yield.
     for (let i = 0; i < 5000 && !hasRun; i++) await giveWay(host.clock);
     ok(hasRun);
   });

@@ -1,4 +1,4 @@
-// Cases of the disk, for every host.
+// Test cases of the disk, for every host.
 
 import {
   deepStrictEqual,
@@ -30,7 +30,7 @@ function write(disk: Disk, path: string, value: string): void {
   file.close();
 }
 
-/** A refusal of this kind, whose one line names the path. */
+/** Expects an error of this kind, whose one-line message names the path. */
 function failsWith(
   kind: HostErrorKind,
   path: string,
@@ -66,7 +66,7 @@ export function diskSuite(test: RegisterCase): void {
     disk.makeDirectory(`${root}/a`);
     disk.makeDirectory(`${root}/b`);
     const id = disk.cacheId(`${root}/a`);
-    if (id === null) return; // Not every system tells.
+    if (id === null) return; // Not every system reports it.
     ok(id.length > 0);
     ok(disk.cacheId(`${root}/b`) !== id);
     disk.rename(`${root}/b`, `${root}/c`);
@@ -105,7 +105,7 @@ function fileCases(test: RegisterCase): void {
     const target = new Uint8Array(4);
     strictEqual(file.readAt(target, 2), 4);
     deepStrictEqual(target, text("llo!"));
-    // After a read elsewhere, an append goes where it is told to.
+    // After a read elsewhere, an append still goes to the given position.
     file.writeAt(text("?"), 6);
     file.writeAt(text("."), 7);
     file.close();

@@ -1,4 +1,4 @@
-// A thread for tests: returns each message, and dies of the message "throw".
+// A thread for tests: returns each message, and dies on the message "throw".
 
 import { connectToMainThread } from "../platform/host/deno/worker.ts";
 

@@ -1,6 +1,6 @@
 // Text as PowerShell and Excel save it: Deno encodes to UTF-8 only.
 
-/** The bytes of UTF-16; a byte order mark is what the text begins with, if at all. */
+/** Encodes as UTF-16; there is a byte order mark only if the text begins with one. */
 export function encodeUtf16(
   text: string,
   order: "little" | "big" = "little",

@@ -24,7 +24,7 @@ interface Standstill {
 export class EndWatch {
   readonly #options: EndWatchOptions;
   readonly #standing = new Map<string, Standstill>();
-  /** The longest that a last stable offset stood still while it was behind. */
+  /** The longest time that a last stable offset stalled while it was behind. */
   longestMs = 0;
   /** Where that was. */
   longestPlace = "";
@@ -33,7 +33,7 @@ export class EndWatch {
     this.#options = options;
   }
 
-  /** True if no partition's last stable offset was behind when last asked for. */
+  /** True if no partition's last stable offset was behind at the last poll. */
   get isSettled(): boolean {
     return this.#standing.size === 0;
   }
@@ -48,7 +48,7 @@ export class EndWatch {
         try {
           await this.#look(committed, all);
         } catch (error) {
-          // A broker that is down has no ends; it is asked again.
+          // A broker that is down returns no offsets; it is polled again.
           if (!(error instanceof HostError || error instanceof KafkaError)) {
             throw error;
           }
@@ -63,7 +63,7 @@ export class EndWatch {
 
   async #look(committed: Consumer, all: Consumer): Promise<void> {
     const { partitions, history, host } = this.#options;
-    // The last stable offset first: both only rise.
+    // The last stable offset first: both only increase.
     const stable = await committed.endOffsets(partitions);
     const high = await all.endOffsets(partitions);
     const nowMs = host.clock.monotonicMs();

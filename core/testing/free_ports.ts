@@ -1,17 +1,18 @@
-// Ports for servers that tests and scripts start, end, and start again: not those
-// that the system gives to clients, which could have taken one in the meantime.
+// Ports for servers that tests and scripts start, stop and restart. They are outside the
+// ephemeral range, where a client could take one in the meantime.
 
-/** Where to look; `KQ_PORTS=24000-24499` names other ones. */
+/** The port range; `KQ_PORTS=24000-24499` selects another. */
 const [FIRST, LAST] = (Deno.env.get("KQ_PORTS") ?? "20000-31999").split("-")
   .map(Number);
 
-/** Given before, though maybe not listened on yet. */
+/** Ports already handed out, though maybe not bound yet. */
 const given = new Set<number>();
 
 /**
- * The first of some ports in a row on loopback that nobody listens on now.
+ * The first of several consecutive loopback ports that are currently free.
  *
- * @param count How many; Apache Kafka's controller takes the port after the broker's.
+ * @param count The number of ports; Apache Kafka's controller uses the port after the
+ * broker's.
  */
 export function freePorts(count = 1): number {
   for (let tries = 0; tries < 1000; tries++) {

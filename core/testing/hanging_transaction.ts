@@ -1,4 +1,4 @@
-// A transaction that hangs in the first partition of the topic `t`.
+// A hanging transaction in the first partition of the topic `t`.
 
 import { equal } from "node:assert/strict";
 import { encodeUtf8 } from "../platform/base/bytes.ts";
@@ -49,7 +49,7 @@ export async function leaveHanging(
       timeoutMs: 5000,
       topicData: [{ name: "t", partitionData: [{ index: 0, records }] }],
     },
-    // From 12 on the leader itself asks the coordinator.
+    // From version 12, the leader itself contacts the coordinator.
     { deadlineMs, versionMax: 11 },
   );
   equal(responses[0].partitionResponses[0].errorCode, 0);

@@ -1,6 +1,5 @@
-// What every host must do, whatever stands behind it: the same cases run on the
-// operating system and on the simulator, so that code which works on one works
-// on the other.
+// The conformance suite for hosts. The same cases run on the operating system and on the
+// simulator, so that code which works on one works on the other.
 
 import { clockSuite } from "./clock_suite.ts";
 import { diskSuite } from "./disk_suite.ts";
@@ -8,7 +7,7 @@ import { netSuite } from "./net_suite.ts";
 import type { Case, NetHost, RegisterCase } from "./register_case.ts";
 import type { Host } from "../platform/host/host.ts";
 
-/** Gives a case a host and an empty directory, and takes both back after it. */
+/** Provides a case with a host and an empty directory, and cleans up both afterwards. */
 type WithHost<H = Host> = (run: Case<H>) => Promise<void>;
 
 /** Registers all cases as tests. */

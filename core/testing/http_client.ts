@@ -1,4 +1,4 @@
-// Requests of HTTP as they are written, for tests: `fetch` sets lines of its own.
+// Raw HTTP requests for tests, because `fetch` adds headers of its own.
 
 import {
   concatBytes,
@@ -12,7 +12,7 @@ import type { Connection } from "../platform/host/host.ts";
 export interface Heard {
   readonly status: number;
   readonly head: string;
-  /** Without the sizes of chunks. */
+  /** Without the chunk sizes. */
   readonly body: string;
 }
 

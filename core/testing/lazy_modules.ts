@@ -1,5 +1,5 @@
-// Modules that the program imports when it first needs them: that takes real time,
-// in which a simulation's virtual time would run on.
+// Modules that the program imports on first use. An import takes real time, during which
+// a simulation's virtual time would advance.
 
 const ROOT = new URL("../../", import.meta.url);
 const FOLDERS = [
@@ -14,7 +14,7 @@ const FOLDERS = [
 
 let loading: Promise<void> | undefined;
 
-/** Loads all that commands, clients and brokers import late, once for each process. */
+/** Preloads all lazy imports of commands, clients and brokers, once per process. */
 export function loadLazyModules(): Promise<void> {
   return loading ??= loadAll();
 }

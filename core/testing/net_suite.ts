@@ -1,4 +1,4 @@
-// Cases of the network, for every host. All connections are to the host itself.
+// Network test cases for every host. All connections are to the host itself.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import {
@@ -23,7 +23,7 @@ async function pair(
   return { client, server: await accepted.promise, listener };
 }
 
-/** Reads to the end, or until `count` bytes have come. */
+/** Reads to the end, or until `count` bytes have arrived. */
 async function readBytes(
   connection: Connection,
   count = Infinity,
@@ -193,7 +193,7 @@ function listenCases(test: RegisterCase<NetHost>): void {
     const { port } = listener.address;
     listener.close();
     listener.close();
-    await sleep(host.clock, 5); // The system lets go of the port in its own time.
+    await sleep(host.clock, 5); // The operating system releases the port asynchronously.
     await rejects(() => host.net.connect({ host: HOST, port }), {
       name: "HostError",
       kind: "refused",

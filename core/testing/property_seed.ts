@@ -1,5 +1,5 @@
-// Loaded before each file of tests: the same commit tries the same cases of its
-// properties, unless KQ_SEED names others. `scripts/thorough` draws new ones.
+// Loaded before each test file, so that a commit always runs the same property test cases
+// unless KQ_SEED selects others. `scripts/thorough` picks new ones.
 
 import fc from "fast-check";
 

@@ -1,11 +1,11 @@
-// What a case of a host's suite is.
+// Types for the cases of the host suite.
 
 import type { Host } from "../platform/host/host.ts";
 
 /** A host without disks. */
 export type NetHost = Omit<Host, "disk">;
 
-/** A case: what it does with a host and an empty directory. */
+/** A test case, which receives a host and an empty directory. */
 export type Case<H> = (host: H, directory: string) => void | Promise<void>;
 
 /** Registers one case. */

@@ -1,4 +1,4 @@
-// A consumer of a group for tests: it polls on its own, and keeps what happens.
+// A group consumer for tests that polls in the background and records events.
 
 import type { GroupAssignor } from "../client/group/assignor.ts";
 import type { RecordChunk } from "../client/consumer.ts";
@@ -9,7 +9,7 @@ import {
 import type { TopicPartition } from "../client/metadata.ts";
 import type { SimHost } from "./sim/host.ts";
 
-/** A member of a group that polls on its own, and keeps what happens to it. */
+/** A group member that polls in the background and records its events. */
 export class RunningConsumer {
   readonly consumer: GroupConsumer;
   readonly events: string[] = [];

@@ -1,21 +1,21 @@
-// A `kq` in a process of its own that runs until it is stopped, for tests of commands
-// that start others.
+// Runs `kq` in its own process until it is stopped, for tests of commands that start
+// other processes.
 
 import { ok } from "node:assert/strict";
 
 const MAIN = new URL("../../main.ts", import.meta.url).pathname;
 const RUN = ["run", "--quiet", "--no-prompt", "--cached-only", "-A", MAIN];
 
-/** Longer than any machine takes to start one. */
+/** Longer than startup takes on any machine. */
 const LIMIT_MS = 60_000;
 
 export class RunningKq {
   readonly #child: Deno.ChildProcess;
   readonly #read: Promise<unknown>;
-  /** All that it has printed. */
+  /** Its output so far. */
   output = "";
 
-  /** @param executable A packed kq; the source if omitted. */
+  /** @param executable A packaged kq; runs from source if omitted. */
   constructor(argv: readonly string[], executable?: string) {
     this.#child = new Deno.Command(executable ?? Deno.execPath(), {
       args: [...executable === undefined ? RUN : [], ...argv],
@@ -30,7 +30,7 @@ export class RunningKq {
     }));
   }
 
-  /** Waits until it has printed something. */
+  /** Waits until the output matches a pattern. */
   async until(pattern: RegExp): Promise<RegExpExecArray> {
     const deadlineMs = performance.now() + LIMIT_MS;
     for (;;) {

@@ -10,7 +10,7 @@ import {
 } from "../log/segment/batch_summary.ts";
 import { decodeBatch } from "../platform/record/record_batch.ts";
 
-/** Yields the batches before the first damaged or missing one. */
+/** Yields the batches before the first corrupt or missing one. */
 export function* validBatches(bytes: Uint8Array): Iterable<BatchSummary> {
   let nextOffset: number | null = null;
   for (let at = 0; bytes.length - at >= BATCH_PREFIX_BYTES;) {

@@ -1,4 +1,4 @@
-// Files out of a tar archive, as far as captured data directories need it.
+// A minimal tar reader for captured data directories.
 //
 //   archive = { header of 512 bytes, content padded to 512 } two empty headers
 //   header: name 0..99, size in octal 124..135, type 156 ("0" file, "5" folder),
@@ -37,7 +37,7 @@ export function readTar(archive: Uint8Array): TarFile[] {
   return files;
 }
 
-/** A text that ends at its first NUL or its field's end. */
+/** A string that ends at its first NUL or at the end of its field. */
 function text(bytes: Uint8Array, start: number, sizeMax: number): string {
   const field = bytes.subarray(start, start + sizeMax);
   const end = field.indexOf(0);

@@ -1,5 +1,5 @@
-// A transactional producer that speaks frames, so that tests of the broker can say
-// what a well-behaved one never would.
+// A transactional producer that sends raw frames, so that broker tests can send requests
+// that a well-behaved client never would.
 
 import {
   addPartitionsToTxnRequest,
@@ -31,7 +31,7 @@ export const NEWER_PRODUCE = 12;
 
 export class TestProducer {
   readonly transactionalId: string;
-  /** Of Produce; decides which kind of client it is. */
+  /** The Produce version, which determines the kind of client. */
   readonly version: number;
   producerId = -1;
   producerEpoch = -1;
@@ -48,7 +48,7 @@ export class TestProducer {
     this.version = version;
   }
 
-  /** One whose transactional id is its own now, on a connection of its own. */
+  /** Creates a producer on its own connection, and initializes its transactional id. */
   static async begin(
     broker: TestBroker,
     transactionalId: string,
@@ -82,7 +82,7 @@ export class TestProducer {
     }
   }
 
-  /** Goes on with a broker that was started again. */
+  /** Reconnects to a restarted broker. */
   async reconnect(broker: TestBroker): Promise<void> {
     this.#client = await broker.connect();
   }
@@ -91,7 +91,7 @@ export class TestProducer {
     return this.version >= NEWER_PRODUCE;
   }
 
-  /** Adds a partition, as older clients do; gives the error code. */
+  /** Adds a partition, as older clients do; returns the error code. */
   async add(topic: string, partition = 0): Promise<number> {
     const response = await this.#client.call(ADD, 3, {
       v3AndBelowTransactionalId: this.transactionalId,
@@ -127,7 +127,7 @@ export class TestProducer {
     });
   }
 
-  /** Sends one batch; gives the answer of its partition. */
+  /** Sends one batch; returns the partition's response. */
   async send(
     records: Uint8Array,
     options: {
@@ -156,7 +156,10 @@ export class TestProducer {
     return responses[0].partitionResponses[0];
   }
 
-  /** Writes one batch in the transaction, with all that its kind of client does first; gives the error code. */
+  /**
+   * Writes one batch in the transaction, after any requests that its kind of client sends
+   * first; returns the error code.
+   */
   async write(
     values: readonly string[],
     topic = "t",
@@ -170,7 +173,7 @@ export class TestProducer {
     return (await this.send(records, { topic, partition })).errorCode;
   }
 
-  /** Ends the transaction; gives the error code. */
+  /** Ends the transaction; returns the error code. */
   async end(committed: boolean): Promise<number> {
     const response = await this.#client.call(END, this.isNewer ? 5 : 4, {
       transactionalId: this.transactionalId,

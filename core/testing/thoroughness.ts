@@ -1,5 +1,5 @@
-// How much a test tries of what it could: a part of it in the test suite, spread
-// over all, and all of it with scripts/thorough.
+// How many of its possible cases a test tries: an evenly spread sample in the test suite,
+// and all of them with scripts/thorough.
 
 const isThorough = Deno.env.get("KQ_THOROUGH") === "1";
 
@@ -8,10 +8,7 @@ export function caseCount(some: number, all: number): number {
   return isThorough ? all : some;
 }
 
-/**
- * How far apart the cases are that a test tries, where their order says what they
- * are like: 1 where it tries all.
- */
+/** The distance between the cases that a test tries, if their order is meaningful; 1 if it tries all. */
 export function caseStride(stride: number): number {
   return isThorough ? 1 : stride;
 }

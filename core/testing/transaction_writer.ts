@@ -1,6 +1,6 @@
-// A transactional producer that goes on whatever happens to it, and notes all it
-// does in a history: transactions over some partitions, of which some are aborted
-// on purpose. Where its producer is beyond use, it makes another one.
+// A transactional producer that keeps running through any fault, and records all its
+// operations in a history. Its transactions span several partitions, and some are aborted
+// on purpose. After a fatal error it creates a new producer.
 
 import { asError } from "../client/client_error.ts";
 import { createProducer, type Producer } from "../client/producer.ts";
@@ -31,14 +31,14 @@ const RECORDS_MAX = 5;
 const ABORT_CHANCE = 0.25;
 /** Between two transactions, and between the parts of one. */
 const PAUSE_MAX_MS = 200;
-/** Before another producer is made. */
+/** The delay before a new producer is created. */
 const REST_MS = 100;
 
 export class TransactionWriter {
   readonly #options: TransactionWriterOptions;
-  /** Transactions that are known to have ended as they should. */
+  /** Transactions that are known to have ended as intended. */
   endedCount = 0;
-  /** Producers that were beyond use. */
+  /** Producers replaced after a fatal error. */
   replacedCount = 0;
   #nextNumber = 0;
 
@@ -46,7 +46,7 @@ export class TransactionWriter {
     this.#options = options;
   }
 
-  /** Writes until it is over. @throws What no fault of the world explains. */
+  /** Writes until it is stopped. @throws Any error that no injected fault explains. */
   async run(): Promise<void> {
     const { host, name, transactionalId, config, isOver, logger } = this
       .#options;
@@ -117,7 +117,8 @@ export class TransactionWriter {
     Promise.all(sending).then(
       (places) =>
         history.end(id, "ok", { offsets: places.map(({ offset }) => offset) }),
-      // It may be in the log, or come there yet; the transaction's end decides.
+      // The record may be in the log, or may still arrive; the transaction's outcome
+      // decides.
       () => history.end(id, "info"),
     );
   }
@@ -129,7 +130,7 @@ export class TransactionWriter {
   }
 }
 
-/** True if a producer may end so without having done wrong. */
+/** True if a correct producer may fail with this error. */
 function isExpected(error: unknown): boolean {
   return error instanceof KafkaError || error instanceof HostError ||
     error instanceof FatalTransactionError;

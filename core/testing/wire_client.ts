@@ -1,5 +1,5 @@
-// A client that sends any bytes, right or wrong, and tells how a broker takes
-// them: for tests of bad input.
+// A client for tests of bad input: it sends any bytes, valid or not, and reports how the
+// broker reacts.
 
 import { ok, strictEqual } from "node:assert/strict";
 import {
@@ -19,10 +19,10 @@ import { Reader } from "../platform/wire/reader.ts";
 import { Writer } from "../platform/wire/writer.ts";
 
 const FRAME_MAX_BYTES = 200 * MIB;
-/** Virtual time within which a broker answers or closes. */
+/** Virtual time within which a broker must respond or close the connection. */
 const PATIENCE_MS = 20_000;
 
-/** Bytes of a request's body, put together by hand. */
+/** Writes a request body by hand. */
 export type WriteBody = (writer: Writer) => void;
 
 export class WireClient {
@@ -36,14 +36,14 @@ export class WireClient {
     this.#frames = new FrameStream(io, { frameMaxBytes: FRAME_MAX_BYTES });
   }
 
-  /** Sends bytes as they are; a connection that ends meanwhile is seen when reading. */
+  /** Sends raw bytes; a closed connection shows up on the next read. */
   async send(bytes: Uint8Array): Promise<void> {
     await this.io.write(bytes).catch((error) => {
       if (!(error instanceof HostError)) throw error;
     });
   }
 
-  /** Sends a frame with a right header and whatever body. */
+  /** Sends a frame with a valid header and an arbitrary body. */
   async sendRequest(
     api: { readonly key: number; readonly version: number },
     body: WriteBody,
@@ -51,7 +51,7 @@ export class WireClient {
     await this.send(requestFrame(api, body));
   }
 
-  /** The next answer, `null` where the broker has closed. @throws Where neither comes. */
+  /** The next response; `null` if the broker has closed the connection. @throws If neither happens. */
   async next(): Promise<Uint8Array | null> {
     const late = Promise.withResolvers<"late">();
     const callOff = this.#host.clock.after(
@@ -68,7 +68,7 @@ export class WireClient {
     return frame;
   }
 
-  /** Reads the next answer as a message. */
+  /** Reads and decodes the next response. */
   async respond<const R extends MessageSchema & { readonly key: number }>(
     response: R,
     version: number,
@@ -89,7 +89,7 @@ export class WireClient {
   }
 }
 
-/** A frame, size and header included, with a body put together by hand. */
+/** A frame, including size and header, with a handwritten body. */
 export function requestFrame(
   { key, version }: { readonly key: number; readonly version: number },
   body: WriteBody,

@@ -10,7 +10,7 @@ export interface Parent {
   readonly children?: ComponentChildren;
 }
 
-/** @param props.within The screen that lists such things. */
+/** @param props.within The parent screen that lists these items. */
 export function Heading(
   { title, within, children }: Parent & { title: string; within?: string },
 ) {
@@ -29,7 +29,7 @@ export function Badge({ tone = "plain", children }: Parent & { tone?: Tone }) {
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-/** A few figures, large, by their names. */
+/** A few large numbers with labels. */
 export function Tiles(
   { of }: { of: Readonly<Record<string, ComponentChildren>> },
 ) {

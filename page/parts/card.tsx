@@ -14,13 +14,13 @@ import type { Parent } from "./basics.tsx";
 interface CardProps extends Parent {
   readonly title: string;
   readonly of: Called<unknown>;
-  /** Further calls that it shows something of. */
+  /** Additional calls whose output it shows. */
   readonly also?: readonly (Call | null)[];
   /** The `-o` with which the command prints all that is shown here. */
   readonly output?: string;
   /** Beside the title. */
   readonly tools?: ComponentChildren;
-  /** What makes the call; there before any answer. */
+  /** The form that builds the call; shown before any response. */
   readonly form?: ComponentChildren;
 }
 
@@ -45,7 +45,7 @@ export function Card(
   );
 }
 
-/** Failures that are no fault, in calmer words. */
+/** Expected failures, with friendlier messages. */
 const EXPECTED = [
   [
     /SECURITY_DISABLED|no authorizer|security is not enabled/i,
@@ -58,7 +58,7 @@ const EXPECTED = [
   ],
 ] as const;
 
-/** What commands say of their flags, in the words of the page's fields. */
+/** Rewrites flag names in command messages to the names of the page's fields. */
 const FIELD_WORDS = [
   ["--where:", "Condition:"],
   ["at --max-messages", "at “Find at most”"],

@@ -1,4 +1,4 @@
-// Lines over time.
+// A time series line chart.
 
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
@@ -47,7 +47,7 @@ function optionsOf(
 ): Omit<uPlot.Options, "width" | "height"> {
   const time = (seconds: Figure) =>
     seconds ? moment(seconds * 1000).slice(-8) : "–";
-  // Where the pointer is, or else the latest.
+  // Shows the value at the pointer, or else the latest.
   const legend =
     (show: ChartProps["text"]): uPlot.Series.Value =>
     ({ data }, _value, series, index) =>

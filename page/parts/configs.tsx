@@ -1,4 +1,4 @@
-// The configuration of a topic, broker or group, and who has set each key.
+// The configuration of a topic, broker or group, with the source of each setting.
 
 import { useCall } from "../use_call.ts";
 import { Badge } from "./basics.tsx";

@@ -1,4 +1,4 @@
-// Forms whose fields are texts by name.
+// Forms with named text fields.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -9,7 +9,7 @@ interface Bound {
   readonly set: (value: string) => void;
 }
 
-/** The texts of a form, and what binds a field to one of them. */
+/** A form's values, and a function that binds a field to one of them. */
 export function useFields<T extends Record<string, string>>(
   first: T,
   onChange = () => {},
@@ -76,7 +76,7 @@ export function TextArea(
   );
 }
 
-/** @param props.of Each value with what it is called. */
+/** @param props.of Each value with its label. */
 export function Choice(
   { label, of, value, set }: Bound & {
     label: string;

@@ -1,4 +1,5 @@
-// A key, value or header of a record: null, empty, binary, JSON and text, each as what it is.
+// Displays a record's key, value or header by its type: null, empty, binary, JSON or
+// text.
 
 import { bytes, visible } from "../format.ts";
 import { Badge } from "./basics.tsx";
@@ -10,7 +11,7 @@ const WHOLE_MAX = 100_000;
 const DUMP_BYTES_MAX = 4096;
 const DEPTH_MAX = 40;
 
-/** Its beginning, for a row. */
+/** The beginning of a payload, for a table row. */
 export function PayloadLine({ of }: { of: Payload }) {
   if (of === null) return <Badge>null</Badge>;
   if (of === "") return <Badge>empty</Badge>;
@@ -61,7 +62,7 @@ function isJson(text: string): boolean {
   }
 }
 
-/** By its tokens, as parsing would round long numbers and reorder keys. */
+/** Indents by token, because parsing would round long numbers and reorder keys. */
 function indented(json: string) {
   const tokens = json.match(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[\w.+-]+|\S/g)!;
   let depth = 0;

@@ -1,4 +1,4 @@
-// A table that is sorted by a click, has a filter, and shows long lists in parts.
+// A table with click-to-sort, a filter, and paging for long lists.
 
 import { type ComponentChildren, Fragment } from "preact";
 import { useState } from "preact/hooks";
@@ -6,13 +6,13 @@ import { count, type Figure, visible } from "../format.ts";
 
 export interface Column<T> {
   readonly title: string;
-  /** What it is sorted and filtered by, and what is shown unless there is a `cell`. */
+  /** The value for sorting and filtering; also displayed unless there is a `cell`. */
   readonly value: (row: T) => string | Figure;
   readonly cell?: (row: T) => ComponentChildren;
   readonly kind?: "figure" | "rest";
 }
 
-/** A column of a row's field, or of what is worked out from it. */
+/** A column for a row's field, or for a value derived from the row. */
 export function column<T>(
   title: string,
   value: Column<T>["value"],
@@ -32,11 +32,11 @@ export function figure<T>(
 interface TableProps<T> {
   readonly rows: readonly T[];
   readonly columns: readonly Column<T>[];
-  /** What is said where there are no rows. */
+  /** The text to show if there are no rows. */
   readonly empty: string;
-  /** Unless told, long lists have one. */
+  /** By default, long lists have a filter. */
   readonly hasFilter?: boolean;
-  /** What opens below a row at a click. */
+  /** The content that expands below a row on click. */
   readonly detail?: (row: T) => ComponentChildren;
 }
 

@@ -1,4 +1,5 @@
-// The brokers with their load, disks and certificates; one broker with its keys, too.
+// The brokers with their load, disks and certificates; a single broker also with its
+// settings.
 
 import type {
   BrokerRow,

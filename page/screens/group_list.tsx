@@ -17,7 +17,7 @@ export interface GroupRow {
   readonly isComplete?: boolean;
 }
 
-/** Seconds take a fetch from each partition: they are looked up for so many groups. */
+/** Lag in seconds needs a fetch from each partition, so it is looked up for only this many groups. */
 const TIMED_MAX = 10;
 const TOPICS_SHOWN = 4;
 

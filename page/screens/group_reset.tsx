@@ -1,4 +1,4 @@
-// Moves a group's offsets: always a preview first.
+// Resets a group's offsets, always with a preview first.
 
 import { useEffect, useState } from "preact/hooks";
 import type { CallFlags } from "../../core/broker/features/console/call.ts";

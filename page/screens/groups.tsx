@@ -1,4 +1,4 @@
-// All groups; and one group with its offsets, its members, and a way to move it.
+// All groups; and one group with its offsets, its members, and an offset reset form.
 
 import { count, duration } from "../format.ts";
 import { Badge, Heading, Named, Tiles } from "../parts/basics.tsx";

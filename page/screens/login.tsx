@@ -1,4 +1,4 @@
-// The form by which a user of the broker logs in.
+// The login form for the broker's users.
 
 import { useState } from "preact/hooks";
 import type { SessionInfo } from "../../core/broker/features/console/call.ts";

@@ -1,4 +1,4 @@
-// What to read of a topic: the form, and the call of `kq consume` that it stands for.
+// The form that selects a topic's records, and the equivalent `kq consume` call.
 
 import type {
   Call,
@@ -10,7 +10,7 @@ import { link, type Params } from "../place.ts";
 const USUAL = {
   topic: "",
   partition: "",
-  /** Until it is chosen: see `startOf`. */
+  /** Empty until the user chooses; see `startOf`. */
   from: "",
   last: "20",
   offset: "0",
@@ -40,12 +40,12 @@ export function searchOf(params: Params): Search {
   return { ...USUAL, ...params };
 }
 
-/** Who looks for something wants all of the topic, who only looks wants the newest. */
+/** A search covers the whole topic; plain browsing starts with the newest records. */
 export function startOf({ from, text, where }: Search): string {
   return from || (text || where ? "beginning" : "end");
 }
 
-/** A date without a zone is the browser's, as those that it shows; the broker may have another. */
+/** A date without a zone is in the browser's zone, like the displayed dates; the broker's zone may differ. */
 export function withZone(typed: string): string {
   const text = typed.trim();
   const [, day, hour = "00:00"] =

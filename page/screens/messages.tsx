@@ -1,4 +1,4 @@
-// The records of a topic: browsed, searched, followed, exported.
+// Browses, searches, follows and exports a topic's records.
 
 import { Fragment } from "preact";
 import { count, moment, visible } from "../format.ts";
@@ -157,7 +157,7 @@ function detailOf({ key, value, headers, timestamp, timestampType }: Message) {
   );
 }
 
-/** The lines as `kq consume` has printed them. */
+/** Saves the lines as `kq consume` printed them. */
 function save(name: string, lines: readonly string[]): void {
   const anchor = document.createElement("a");
   anchor.download = name;

@@ -1,4 +1,4 @@
-// Is the cluster well? What is wrong as sentences, the traffic, who falls behind.
+// The cluster overview: problems in plain sentences, traffic, and lagging groups.
 
 import { useMemo, useRef } from "preact/hooks";
 import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
@@ -35,11 +35,11 @@ interface Health {
 
 interface Problem {
   readonly text: string;
-  /** Where to see more of it. */
+  /** A link to the details. */
   readonly href: string;
 }
 
-/** A lag is told of where it is above this, and has grown at so many looks in a row. */
+/** A lag is reported if it is above this and has grown for this many samples in a row. */
 const LAG_HIGH = 1000;
 const LAG_LOOKS = 3;
 const GROUPS_SHOWN = 5;
@@ -47,7 +47,7 @@ const GROUPS_SHOWN = 5;
 export function Overview() {
   const health = useCall<Health>({ command: "cluster health" });
   const brokers = useCall<BrokerRow>({ command: "broker list" });
-  // The dearest call waits until the first answer is seen.
+  // The most expensive call waits until the first response is shown.
   const groups = useCall<GroupRow>(
     health.exitCode === null
       ? null

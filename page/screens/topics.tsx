@@ -1,4 +1,5 @@
-// All topics, the ailing ones first; and one topic with its partitions, readers and keys.
+// All topics, unhealthy ones first; and one topic with its partitions, consumers and
+// settings.
 
 import type { TopicUsage } from "../../core/broker/features/console/rows.ts";
 import { byteRate, bytes, count, rate, sum } from "../format.ts";

@@ -1,9 +1,9 @@
-// What access control costs, and how well a quota holds: see scripts/bench.
+// The cost of access control, and the accuracy of a quota: see scripts/bench.
 //
-//   rights   the broker's processor time for the same small requests, without rules
-//            and with 100 rules on the topic, in turn
-//   quota    what a producer that would send more gets through in 30 s, from its
-//            first request on and once it has sent for a while, beside Apache Kafka
+//   rights   the broker's CPU time for the same small requests, without ACLs
+//            and with 100 ACLs on the topic, alternating
+//   quota    the throughput of a producer over its quota in 30 s, from its
+//            first request on and in steady state, compared with Apache Kafka
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench access
 
@@ -32,7 +32,7 @@ const RULES = 100;
 const REQUESTS = 60_000;
 const CONNECTIONS = 4;
 const QUOTA_BYTES = 10_000_000;
-/** Enough on the way to be over the quota on a busy machine, too. */
+/** Enough in flight to exceed the quota even on a busy machine. */
 const QUOTA_RECORD_BYTES = 60_000;
 const QUOTA_CONNECTIONS = 16;
 const QUOTA_MS = 30_000;
@@ -44,7 +44,7 @@ function adminOf({ port }: Broker) {
   return createAdmin(denoHost(), { "bootstrap.servers": `127.0.0.1:${port}` });
 }
 
-/** Sends records one after the other, on each of some connections, while `isOn`. */
+/** Sends records one at a time on each of several connections, while `isOn`. */
 async function send(
   port: number,
   recordBytes: number,
@@ -67,7 +67,7 @@ async function makeTopic(broker: Broker): Promise<void> {
   admin.close();
 }
 
-/** Processor time for `REQUESTS` requests, in seconds. */
+/** CPU time for `REQUESTS` requests, in seconds. */
 async function costOf(broker: Broker): Promise<number> {
   let left = REQUESTS;
   const beforeSeconds = cpuSeconds(broker.process.pid);
@@ -107,7 +107,7 @@ async function measureAuthorization(): Promise<void> {
     admin.close();
     if (errors.some((error) => error !== null)) throw errors[0];
     const costs = new Map<Broker, number[]>([[plain, []], [ruled, []]]);
-    // The first round warms both.
+    // The first round warms up both.
     for (let round = 0; round <= ROUNDS; round++) {
       const order = round % 2 === 0 ? [plain, ruled] : [ruled, plain];
       for (const broker of order) {

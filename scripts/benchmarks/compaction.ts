@@ -1,12 +1,11 @@
 // Compaction, on kq and on Apache Kafka in one run: see scripts/bench.
 //
-// Both brokers, one after the other, find the same segments: records of 1 kB with
-// keys drawn from a million, in batches of 15. With default settings and one
-// cleaner thread they compact a first topic as a warm-up, then one with nothing
-// else to do, and then the like of it while producers send to another topic. A
-// cleaning begins when the topic's `min.cleanable.dirty.ratio` is lowered, and
-// has ended when the cleaner's checkpoint says so. A figure is the median of its
-// rounds.
+// Both brokers, one after the other, get the same segments: records of 1 kB with keys
+// drawn from a million, in batches of 15. With default settings and one cleaner thread
+// they compact a first topic as a warm-up, then one while otherwise idle, and then an
+// identical one while producers send to another topic. Cleaning begins when the topic's
+// `min.cleanable.dirty.ratio` is lowered, and ends when the cleaner's checkpoint shows
+// it. Each figure is the median of its rounds.
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MB=300 scripts/bench compaction
 
@@ -33,7 +32,7 @@ interface Figures {
 
 const KQ_PORT = 29298;
 const KAFKA_PORT = 29398;
-/** Of records in a topic; KQ_BENCH_MB says another number. */
+/** The size of a topic's records; KQ_BENCH_MB overrides it. */
 const TOPIC_MB = Number(Deno.env.get("KQ_BENCH_MB") ?? 2000);
 const WARM_UP_MB = 200;
 const KEYS_PER_MB = 500;
@@ -57,7 +56,7 @@ if (classPath === null) {
 }
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
 
-/** Segments with records of the topic's keys, the last one empty; gives their folder. */
+/** Creates segments with records of the topic's keys, the last one empty; returns their folder. */
 function makeSegments(name: string, sizeMb: number): string {
   const folder = `${work}/${name}`;
   Deno.mkdirSync(folder);
@@ -101,7 +100,7 @@ async function kqCommand(broker: Broker, ...args: string[]): Promise<void> {
   await timed(kq, [...args, "-b", `127.0.0.1:${broker.port}`]);
 }
 
-/** Makes the topics; cleaning waits until it is asked for. */
+/** Creates the topics; cleaning does not start until it is requested. */
 async function createTopics(broker: Broker): Promise<void> {
   const config = {
     "cleanup.policy": "compact",
@@ -117,7 +116,7 @@ async function createTopics(broker: Broker): Promise<void> {
   await kqCommand(broker, "topic", "create", LOAD_TOPIC, "--partitions", "1");
 }
 
-/** Puts links to the segments in a stopped broker's folder; no cleaner writes to them. */
+/** Links the segments into a stopped broker's folder; no cleaner writes to them. */
 function placeSegments(data: string): void {
   for (const topic of Object.keys(TOPICS)) {
     const target = `${data}/${topic}-0`;
@@ -126,7 +125,7 @@ function placeSegments(data: string): void {
     }
     for (const { name } of Deno.readDirSync(`${work}/${topic}`)) {
       const from = `${work}/${topic}/${name}`;
-      // The active one is written to.
+      // The broker writes to the active segment.
       if (Deno.statSync(from).size === 0) {
         Deno.copyFileSync(from, `${target}/${name}`);
       } else Deno.linkSync(from, `${target}/${name}`);
@@ -153,7 +152,7 @@ function isCleaned(data: string, topic: string): boolean {
   }
 }
 
-/** Compacts a topic; gives the seconds from the command's end until it is clean. */
+/** Compacts a topic; returns the seconds from the command's end until it is clean. */
 async function clean(
   broker: Broker,
   data: string,
@@ -189,7 +188,7 @@ async function measure(broker: Broker, data: string): Promise<Figures> {
   return { seconds, cpuSeconds: usedSeconds, loadedSeconds, load, idleLoad };
 }
 
-/** Starts a broker twice: to make the topics, and on their segments. */
+/** Starts a broker twice: to create the topics, and then on their segments. */
 async function runOn(
   start: (directory: string) => Promise<Broker>,
   directory: string,

@@ -1,10 +1,10 @@
-// What recompression costs: see scripts/bench.
+// The cost of recompression: see scripts/bench.
 //
-// One producer sends batches of JSON-like records, not compressed, to topics that ask
-// for a codec, so that the broker compresses all of them. Batches are encoded once, and
-// the producer only copies them, so that the load leaves the broker the machine. In
-// each of three rounds both brokers start over and get a warm-up, then the codecs in
-// turn; a figure is the median of its rounds.
+// One producer sends uncompressed batches of JSON-like records to topics that require a
+// codec, so the broker compresses all of them. Batches are encoded once and only copied,
+// so that the load generator leaves the CPU to the broker. In each of three rounds both
+// brokers start fresh and get a warm-up, then the codecs in turn; each figure is the
+// median of its rounds.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench compression
 
@@ -37,7 +37,7 @@ const RECORDS_PER_BATCH = 125;
 const BATCHES = 16;
 const WARM_UP_BATCHES = 400;
 const MEASURED_BATCHES = 1600;
-/** As many as Kafka's own producer keeps. */
+/** The same number of in-flight requests as Kafka's own producer. */
 const IN_FLIGHT = 5;
 
 type Type = (typeof TYPES)[number];
@@ -65,7 +65,7 @@ const WORDS = ("order payment customer shipped pending address delivery item " +
     " ",
   );
 
-/** A JSON object of 1,000 bytes, of keys that repeat and values that do not. */
+/** A JSON object of 1,000 bytes, with repeating keys and varying values. */
 function json(id: number): Uint8Array {
   const start = JSON.stringify({
     id,
@@ -126,7 +126,7 @@ async function createTopics({ port }: Broker): Promise<void> {
     configs: { "compression.type": type },
   })));
   admin.close();
-  // A new topic takes its time to have a leader.
+  // A new topic needs some time to get a leader.
   await new Promise((done) => setTimeout(done, 1000));
 }
 
@@ -163,7 +163,7 @@ async function round(brokers: readonly Broker[]): Promise<Figures[]> {
 
 const brokers: Broker[] = [];
 try {
-  // A first start unpacks what a self-extracting file holds; it is not measured.
+  // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
   const rounds: Figures[][] = [];
   for (let i = 0; i < ROUNDS; i++) {

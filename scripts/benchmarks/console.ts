@@ -1,7 +1,8 @@
-// What the console costs a broker of 2,000 partitions and 1,000 groups: see scripts/bench.
+// The console's cost to a broker with 2,000 partitions and 1,000 groups: see
+// scripts/bench.
 //
-//   first screen   from asking for the page to its verdict, in a tab with an empty cache
-//   each screen    while it is open: the processor time of the broker that is otherwise
+//   first screen   from requesting the page to its verdict, in a tab with an empty cache
+//   each screen    while it is open: the CPU time of the broker that is otherwise
 //                  idle, then the longest waits of a producer that sends without a pause
 //
 // short: KQ_BENCH_MS=1000 scripts/bench console
@@ -22,7 +23,7 @@ const host = denoHost();
 const port = freePorts(2);
 const url = `http://127.0.0.1:${port + 1}`;
 
-/** Runs in the page: notes when the verdict is drawn. */
+/** Runs in the page, and records when the verdict is drawn. */
 const STOPWATCH = `globalThis.shown = new Promise(function look(done) {
   if (document.querySelector(".verdict")) done(performance.now());
   else requestAnimationFrame(() => look(done));

@@ -1,15 +1,15 @@
-// The coordinator beside Apache ZooKeeper, alone and as three servers: see
+// The coordinator compared with Apache ZooKeeper, standalone and as three servers: see
 // scripts/bench.
 //
-// One client program of ZooKeeper's own library sets and reads znodes of 1 kB, with 1
-// to 1,000 sessions, and writes, writes and reads, or reads. In each round servers of
-// both start over; each load goes to one and then to the other, so that both meet the
-// same machine. A figure is the median of its rounds.
+// One client program, built on ZooKeeper's own library, sets and reads znodes of 1 kB
+// with 1 to 1,000 sessions, in write, mixed and read workloads. In each round both kinds
+// of server start fresh; each load runs on one and then on the other, so that both see
+// the same machine conditions. Each figure is the median of its rounds.
 //
-// Before that, kq alone: what a write and `kq zk tree` cost in a small tree and a large
-// one.
+// Before that, for kq only: the cost of a write and of `kq zk tree` in a small tree and a
+// large one.
 //
-// KQ_BENCH_ROUNDS and KQ_BENCH_MS (of each load) make it shorter, or longer.
+// KQ_BENCH_ROUNDS and KQ_BENCH_MS (per load) make it shorter or longer.
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 scripts/bench coordinator
 
@@ -34,7 +34,7 @@ const SERVER_COUNTS = [1, 3];
 const SESSION_COUNTS = [1, 10, 100, 1000];
 const WRITE_PERCENTS = [100, 30, 0];
 const MEASURED_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 1000);
-/** Short runs take a tenth of the znodes. */
+/** Short runs use a tenth of the znodes. */
 const ZNODES = MEASURED_MS < 1000 ? 20_000 : 200_000;
 const NAMES: readonly CoordinatorName[] = ["kq", "zookeeper"];
 
@@ -54,7 +54,7 @@ const loadClassPath = await compileProgram(
 );
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
 
-/** What one coordinator came to in one round. */
+/** One coordinator's results in one round. */
 interface Figures {
   readonly startMs: number;
   readonly loads: readonly ZnodeLoadFigures[];
@@ -92,7 +92,7 @@ async function measure(serverCount: number, index: number): Promise<Round> {
       const load = new ZnodeLoad(loadClassPath, ensemble);
       contenders.push({ ensemble, load, figures: [] });
     }
-    // Either goes first in every other round.
+    // The order alternates between rounds.
     if (index % 2 === 1) contenders.reverse();
     for (const { load } of contenders) {
       const warmUp = { sessionCount: 10, writePercent: 30, warmUpMs: 0 };
@@ -168,14 +168,14 @@ function rowsOf(rounds: readonly Round[]): Row[] {
   return rows;
 }
 
-/** Both write below one folder: where that is in memory, fsync costs nothing. */
+/** Both write below one folder; if that is in memory, fsync costs nothing. */
 async function fileSystem(): Promise<string> {
   const { stdout } = await timed("df", ["--output=source,fstype", work]);
   return stdout.trim().split("\n").at(-1)!.split(/\s+/).join(", ");
 }
 
 try {
-  // A first start unpacks what a self-extracting file holds; it is not measured.
+  // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
   const growth = await treeGrowth({
     programs,

@@ -1,10 +1,10 @@
-// How much a coordinator does with 1, 3, 5 and 7 servers beside Apache ZooKeeper,
-// as the picture docs/coordinator_servers.svg: see scripts/bench.
+// The coordinator's throughput with 1, 3, 5 and 7 servers compared with Apache ZooKeeper,
+// drawn as docs/coordinator_servers.svg: see scripts/bench.
 //
-// All servers and the client stand on one machine, so more servers means less for
-// each. Each load goes to one coordinator and then to the other; a figure is the
-// median of its rounds. KQ_BENCH_ROUNDS and KQ_BENCH_MS (of each load) as for the
-// table; KQ_BENCH_SERVERS=1,3 draws less, KQ_BENCH_PICTURE names another file.
+// All servers and the client run on one machine, so more servers means fewer resources
+// for each. Each load runs on one coordinator and then on the other; each figure is the
+// median of its rounds. KQ_BENCH_ROUNDS and KQ_BENCH_MS (per load) work as for the table;
+// KQ_BENCH_SERVERS=1,3 draws fewer sizes, and KQ_BENCH_PICTURE names another file.
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 KQ_BENCH_SERVERS=1,3 KQ_BENCH_PICTURE=dist/servers.svg scripts/bench coordinator-picture
 
@@ -45,7 +45,7 @@ const loadClassPath = await compileProgram(
 );
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
 
-/** Operations a second, by coordinator and share of writes. */
+/** Operations per second, by coordinator and write ratio. */
 type Figures = Readonly<Record<CoordinatorName, readonly number[]>>;
 
 async function measure(serverCount: number, round: number): Promise<Figures> {
@@ -89,7 +89,7 @@ async function measure(serverCount: number, round: number): Promise<Figures> {
   }
 }
 
-/** The middle of the rounds: by number of servers, then by share of writes. */
+/** The median of the rounds, by number of servers, then by write ratio. */
 async function measureAll(): Promise<Figures[]> {
   const all: Figures[] = [];
   for (const serverCount of SERVER_COUNTS) {

@@ -1,9 +1,10 @@
-// How long writes with acks=all stand still when one of three brokers is ended or killed,
-// on kq and on Apache Kafka at their default settings: see scripts/bench.
+// How long writes with acks=all stall when one of three brokers is stopped or killed, on
+// kq and on Apache Kafka with default settings: see scripts/bench.
 //
-// A producer of kq writes a record to each of six partitions 5 ms after the one before was
-// acknowledged. The brokers are struck in turn, the controller among them, each when all are
-// in sync and lead what they prefer; a figure is the longest pause in any partition.
+// A kq producer writes a record to each of six partitions 5 ms after the previous one was
+// acknowledged. The brokers, including the controller, are taken down in turn, each once
+// all replicas are in sync and the preferred leaders lead. Each figure is the longest
+// pause in any partition.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench failover
 
@@ -22,7 +23,7 @@ import { middle, printTable, ROUNDS } from "./report/table.ts";
 const TOPIC = "kept";
 const PARTITION_COUNT = 6;
 const INTERVAL_MS = 5;
-/** Of each kind. A killed broker of Apache Kafka takes half a minute. */
+/** Failures of each kind. A killed Apache Kafka broker takes half a minute. */
 const STRIKES = { kq: 7 * ROUNDS, kafka: ROUNDS };
 const SETTLE_MS = 500;
 
@@ -59,7 +60,7 @@ function write(cluster: BrokerCluster, standstills: Standstills) {
   };
 }
 
-/** The longest pause after each strike, in ms. */
+/** The longest pause after each failure, in ms. */
 async function measure(cluster: BrokerCluster) {
   const command = (...args: string[]) =>
     timed(kq, [...args, "-b", cluster.addresses]);

@@ -1,9 +1,8 @@
-// Fsync before every answer, on kq and on Apache Kafka in one run: see
-// scripts/bench.
+// Fsync before every response, on kq and on Apache Kafka in one run: see scripts/bench.
 //
-// Sixteen producers send records of 1 kB with acks=all, each waiting for its answer, to
+// Sixteen producers send records of 1 kB with acks=all, each waiting for its response, to
 // a topic with `flush.messages=1`: into one partition, then into one partition each. In
-// each of three rounds both brokers start over and get a warm-up; a figure is the
+// each of three rounds both brokers start fresh and get a warm-up; each figure is the
 // median of its rounds.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench fsync
@@ -20,7 +19,7 @@ import { type ProduceFigures, produceOneByOne } from "./loads/fsync_load.ts";
 import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
 
 interface Figures extends ProduceFigures {
-  /** The broker's CPU time, in microseconds a record. */
+  /** The broker's CPU time, in microseconds per record. */
   readonly cpuMicroseconds: number;
 }
 

@@ -1,12 +1,12 @@
 // Consumer groups on kq and on Apache Kafka in one run: see scripts/bench.
 //
-//   rebalance   100 members come one by one, then half of them are cut off
+//   rebalance   100 members join one by one, then half of them are disconnected
 //   commits     10,000 groups commit 10 partitions each
-//   start       a broker with a million committed offsets starts again
-//   reset       the offsets of 1,000 partitions are moved by a command
+//   start       a broker with a million committed offsets restarts
+//   reset       a command resets the offsets of 1,000 partitions
 //
-// The load comes from this process, over the same code for both brokers. Where
-// both have to wait the same time (heartbeats, sessions), the figures hold it.
+// The load comes from this process, with the same code for both brokers. The figures
+// include waits that are the same for both (heartbeats, sessions).
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench groups
 
@@ -31,16 +31,16 @@ import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
 const KQ_PORT = 29293;
 const KAFKA_PORT = 29393;
 const EVERY_ROUND = { kq: ROUNDS, kafka: ROUNDS };
-/** Apache Kafka takes its time to load, and it does so but once. */
+/** Apache Kafka loads slowly, so it is measured only once. */
 const LOADING_ROUNDS = { kq: ROUNDS, kafka: 1 };
 const MEMBERS = 100;
 const HEARTBEAT_MS = 50;
 const SESSION_TIMEOUT_MS = 2000;
 const GROUPS = 10_000;
 const COMMITTED_PARTITIONS = 10;
-/** What two cores let both brokers and this process do: each group every 2 s. */
+/** The rate that two cores allow for both brokers and this process: each group every 2 s. */
 const COMMITS_PER_SECOND = 5000;
-/** By count, since a broker that is not warm yet is slow, too. */
+/** The warm-up is a count, not a time, because a cold broker is also slow. */
 const WARM_UP_COMMITS = 60_000;
 const COMMITS = 50_000;
 const OFFSET_GROUPS = 1000;
@@ -78,7 +78,7 @@ function start(name: Broker["name"], data: string): Promise<Broker> {
     });
 }
 
-/** Starts both, new, and makes the topics. */
+/** Starts both brokers fresh, and creates the topics. */
 async function startBoth(data: string): Promise<void> {
   for (const name of ["kq", "kafka"] as const) {
     brokers.push(await start(name, data));
@@ -98,7 +98,7 @@ async function stopBoth(): Promise<void> {
   for (const broker of brokers.splice(0)) await stopCleanly(broker);
 }
 
-/** One figure of each broker in each round, in turn; gives the middle ones. */
+/** Measures each broker in turn in each round; returns the medians. */
 async function inRounds<F extends Record<string, number>>(
   rounds: Readonly<Record<Broker["name"], number>>,
   measure: (broker: Broker, index: number, round: number) => Promise<F>,
@@ -119,7 +119,7 @@ async function inRounds<F extends Record<string, number>>(
   });
 }
 
-/** Seconds that each rebalance took while members came, by their number. */
+/** The seconds that each rebalance took as members joined, by member count. */
 type Steps = number[];
 
 async function rebalance(broker: Broker, round: number, steps: Steps[]) {
@@ -147,7 +147,7 @@ async function rebalance(broker: Broker, round: number, steps: Steps[]) {
   return { adding: seconds.reduce((sum, each) => sum + each), losing };
 }
 
-/** The sum of the middle times of each step: a short disturbance falls out. */
+/** The sum of each step's median time, which filters out short disturbances. */
 function together(rounds: readonly Steps[]): number {
   let sum = 0;
   for (let i = 0; i < MEMBERS; i++) sum += middle(rounds.map((all) => all[i]));
@@ -211,7 +211,7 @@ async function commitRows(): Promise<Row[]> {
   ];
 }
 
-/** A command that moves the 1,000 offsets of one group; in seconds. */
+/** Times a command that resets the 1,000 offsets of one group, in seconds. */
 async function reset({ name, port }: Broker, round: number) {
   const server = `127.0.0.1:${port}`;
   const group = offsetGroup(round);
@@ -235,7 +235,7 @@ async function reset({ name, port }: Broker, round: number) {
   return { seconds: ms / 1000 };
 }
 
-/** Stops and starts a broker; seconds until it knows every group again. */
+/** Restarts a broker; returns the seconds until it has loaded every group. */
 async function restart(broker: Broker, index: number) {
   await stopCleanly(broker);
   const again = await start(broker.name, "offsets");

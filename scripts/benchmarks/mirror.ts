@@ -1,9 +1,9 @@
 // kq's mirror and MirrorMaker 2 of Kafka 3.9.1, one after the other between the same two
 // brokers of kq: see scripts/bench.
 //
-// Each copies a fifth as many records first, then those that are measured, of 100 bytes
-// in six partitions, while they are produced; then 1,000 a second. Processor time and
-// the peak of memory are the mirror's own.
+// Each first mirrors a warm-up of a fifth as many records, then the measured ones (100
+// bytes, six partitions) while they are produced, then 1,000 per second. CPU time and
+// peak memory are the mirror's own.
 //
 // short: KQ_BENCH_RECORDS=100000 KQ_BENCH_TOPICS=50 scripts/bench mirror
 
@@ -78,7 +78,10 @@ async function mirroring<T>(
   }
 }
 
-/** Until no copy ends before its source; markers make that some records of a million too early. */
+/**
+ * Waits until no mirror topic ends before its source; because of markers, this is early
+ * by a few records in a million.
+ */
 async function untilCopied(
   side: Side,
   topics: readonly string[],
@@ -113,7 +116,7 @@ async function untilCopied(
   throw new Error(`${side} has not copied ${topics[0]}`);
 }
 
-/** From a record's making to a reader of committed records at the target. */
+/** The delay from a record's creation to a read_committed consumer on the target. */
 async function medianDelayMs(side: Side, topic: string): Promise<number> {
   const consumer = createConsumer({
     ...there,

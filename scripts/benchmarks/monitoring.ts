@@ -1,10 +1,11 @@
-// What being watched costs a broker of 2,000 partitions and 1,000 groups: see scripts/bench.
+// The cost of monitoring for a broker with 2,000 partitions and 1,000 groups: see
+// scripts/bench.
 //
-//   scrapes   its processor time for one, of all threads, while it is otherwise idle
+//   scrapes   its CPU time per scrape, over all threads, while it is otherwise idle
 //   load      two such brokers get the same requests at the same time, and take turns at
-//             being watched: by curl and Kafka's JmxTool every 5 s, and by the console in
-//             Chromium. What the watchers and the machine do to one they do to the other;
-//             the processor time that the watched one takes more is lost to its clients.
+//             being monitored: by curl and Kafka's JmxTool every 5 s, and by the console in
+//             Chromium. The tools and the machine affect both brokers alike;
+//             the extra CPU time of the monitored one is lost to its clients.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench monitoring
 
@@ -21,7 +22,7 @@ import {
 import { middle, ROUNDS } from "./report/table.ts";
 
 const SCRAPES = 10;
-/** Of one broker in a round. */
+/** Turns per broker in a round. */
 const TURNS = 3;
 
 async function measureScrapes({ pid, url }: WatchedBroker): Promise<void> {
@@ -40,7 +41,7 @@ async function measureScrapes({ pid, url }: WatchedBroker): Promise<void> {
   }
 }
 
-/** How much more the watched one has of each figure than the other, turn by turn. */
+/** The monitored broker's excess over the other in each figure, turn by turn. */
 async function compare(
   both: readonly WatchedBroker[],
   at: 0 | 1,
@@ -77,14 +78,14 @@ async function measureLoad(
   tab: Tab,
 ): Promise<void> {
   const pairs: number[][] = [];
-  // The first round is for all that runs for the first time.
+  // The first round is a warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     const [there, back] = [
       await compare(both, 0, tab),
       await compare(both, 1, tab),
     ];
     if (round === 0) continue;
-    // In their mean, what one broker takes more in any case is gone.
+    // Their mean cancels out any constant difference between the brokers.
     pairs.push(
       ...there.map((figures, turn) =>
         figures.map((figure, at) => (figure + back[turn][at]) / 2)

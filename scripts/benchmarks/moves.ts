@@ -1,8 +1,8 @@
-// Partitions that move from one broker to another, on kq and on Apache Kafka: how fast,
-// for how much CPU time, and what a producer beside them feels. See scripts/bench.
+// Partition reassignment from one broker to another, on kq and on Apache Kafka: its
+// speed, its CPU time, and its effect on a concurrent producer. See scripts/bench.
 //
-// Each cluster moves the same data there and back, once alone, and once beside a producer
-// with acks=all. Processor time is that of all three brokers.
+// Each cluster moves the same data there and back, once while idle, and once with a
+// concurrent producer with acks=all. CPU time is that of all three brokers.
 //
 // short: KQ_BENCH_MB=200 KQ_BENCH_ROUNDS=1 scripts/bench moves
 
@@ -24,7 +24,7 @@ const MOVED = "moved";
 const PARTITIONS = 4;
 const RECORD_BYTES = 10_000;
 const BESIDE = "beside";
-/** Of the producer beside the moves: far from what the brokers can take. */
+/** The concurrent producer's rate, far below the brokers' capacity. */
 const RECORDS_PER_SECOND = 1000;
 const USUAL_SECONDS = 10;
 const DELETED_MS = 5000;
@@ -39,7 +39,7 @@ interface Move {
 }
 
 interface Round extends Move {
-  /** Of acks=all, in ms: with no move, and beside one. */
+  /** Latency of acks=all, in ms: without a reassignment, and during one. */
   readonly usualP99: number;
   readonly besideP99: number;
 }
@@ -53,7 +53,7 @@ if (found === null) {
 const classPath: string = found;
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
 
-/** One run of ProducerPerformance; gives the 99th percentile in ms. */
+/** One run of ProducerPerformance; returns the 99th percentile in ms. */
 async function produce(
   cluster: BrokerCluster,
   topic: string,
@@ -63,7 +63,7 @@ async function produce(
     readonly sizeBytes: number;
   },
 ): Promise<number> {
-  // It takes longer to draw new letters for each record than to send them.
+  // Generating a random payload for each record takes longer than sending it.
   const payload = `${work}/payload`;
   const letters = crypto.getRandomValues(new Uint8Array(sizeBytes)).toBase64();
   await Deno.writeTextFile(payload, letters.slice(0, sizeBytes));
@@ -84,7 +84,7 @@ async function produce(
   return Number(match[1]);
 }
 
-/** Moves all partitions to one broker. */
+/** Reassigns all partitions to one broker. */
 async function move(
   admin: Admin,
   cluster: BrokerCluster,
@@ -115,7 +115,7 @@ async function move(
   };
 }
 
-/** No figure is to be of gigabytes that the step before has left to write or to delete. */
+/** Keeps the previous step's pending writes and deletions out of the next measurement. */
 async function settle(): Promise<void> {
   await pause(DELETED_MS);
   await timed("sync", []);
@@ -128,7 +128,8 @@ async function measure(cluster: BrokerCluster, admin: Admin): Promise<Round> {
   const usualP99 = await produce(cluster, BESIDE, usual);
   const alone = await move(admin, cluster, 2);
   await settle();
-  // It writes for as long as the move may take, and is as well beside what follows.
+  // It writes for as long as the reassignment may take, and may overlap with what
+  // follows.
   const seconds = Math.max(USUAL_SECONDS, alone.seconds);
   const beside = { ...load, records: seconds * RECORDS_PER_SECOND | 0 };
   const [besideP99] = await Promise.all([
@@ -138,7 +139,7 @@ async function measure(cluster: BrokerCluster, admin: Admin): Promise<Round> {
   return { ...alone, usualP99, besideP99 };
 }
 
-/** All rounds on one kind of brokers; the other does not run meanwhile. */
+/** Runs all rounds on one kind of broker; the other kind does not run meanwhile. */
 async function measureAll(name: "kq" | "kafka"): Promise<Round[]> {
   const directory = `${work}/${name}`;
   const cluster = new BrokerCluster({

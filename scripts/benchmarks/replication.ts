@@ -123,7 +123,7 @@ function rowsOf(rounds: readonly Round[][]): Row[] {
   ];
 }
 
-/** What the busiest broker costs with many partitions and no clients. */
+/** The resource usage of the busiest broker with many partitions and no clients. */
 async function idle(cluster: BrokerCluster) {
   await createTopic(cluster, "idle", IDLE_PARTITION_COUNT);
   await pause(IDLE_MS);
@@ -137,7 +137,7 @@ async function idle(cluster: BrokerCluster) {
 }
 
 try {
-  // A first start unpacks what a self-extracting file holds; it is not measured.
+  // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
   for (const cluster of clusters) {
     await cluster.start();

@@ -6,7 +6,7 @@
 //
 //   KQ_BENCH_ROWS=all          also the other rows, one core against all, and replication: 15 minutes with five turns;
 //                              any other value is a pattern for the titles
-//   KQ_BENCH_KAFKA=off         kq alone, without a warm-up, with CPU time per unit; several executables take turns
+//   KQ_BENCH_KAFKA=off         kq only, without a warm-up, with CPU time per unit; several executables take turns
 //   KQ_BENCH_SETTINGS="A=1 …"  more settings for kq's brokers
 //   KQ_BENCH_WARM_SECONDS=N    the limit of a warm-up (90)
 //

@@ -2,8 +2,8 @@
 // records of 150 bytes, beside DuckDB, a consumer in Python and a topology by hand. See scripts/bench.
 // KQ_BENCH_SQL=files runs only the first part, which needs no broker.
 //
-// Times are those of whole commands, start included and broker not; each answer is checked.
-// A figure is the median of its rounds.
+// Times are those of whole commands, including startup and excluding the broker; each
+// result is checked. Each figure is the median of its rounds.
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_RECORDS=100000 scripts/bench sql
 
@@ -26,7 +26,7 @@ import {
 import { middle, printTable, ROUNDS } from "./report/table.ts";
 
 const COUNT = Number(Deno.env.get("KQ_BENCH_RECORDS") ?? 5_000_000);
-/** For the queries that are kept. */
+/** For the persistent queries. */
 const SOME_COUNT = COUNT / 5;
 const BROKER = CONFIG["bootstrap.servers"];
 const FILTER =
@@ -104,7 +104,7 @@ async function compare(): Promise<void> {
   }
 }
 
-/** Records a processor second of a program that keeps the sums. */
+/** Records per CPU second of a program that maintains the sums. */
 async function keptRate(
   args: string[],
   group: string,

@@ -17,7 +17,7 @@ const PARTITIONS = 1000;
 const GROUPS = 2000;
 const TRANSACTIONAL_IDS = 10_000;
 const ACLS_PER_REQUEST = 2500;
-/** For what a job leaves to the background. */
+/** Time for the background work that a job leaves behind. */
 const AFTERMATH_MS = 1000;
 const SETTINGS = {
   "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",

@@ -1,4 +1,4 @@
-// How fast kq starts on many partitions with much in them: see scripts/bench.
+// How fast kq starts with many large partitions: see scripts/bench.
 //
 // 1,000 partitions with 10 MiB each, in batches of 1 MiB; then the broker is
 // killed and started, and stopped cleanly and started, in turn. Between the kill
@@ -64,7 +64,7 @@ try {
     await stopCleanly(broker);
     broker = await start();
     stopped.push(broker.startMs / 1000);
-    // Written again, so that the next kill leaves the same to recover.
+    // Write again, so that the next kill leaves the same amount to recover.
     if (round + 1 < ROUNDS) {
       await fill({
         port: PORT,

@@ -39,7 +39,7 @@ interface Figures {
 
 const lineCount = Number(Deno.env.get("KQ_BENCH_LINES") ?? "200000");
 
-/** Writes lines of words at random, the same for all. */
+/** Writes lines of random words, the same for all programs. */
 async function feed(count: number): Promise<void> {
   const producer = createProducer({
     ...CONFIG,
@@ -57,7 +57,7 @@ async function feed(count: number): Promise<void> {
   await producer.close();
 }
 
-/** Waits until an application has committed so many lines, and all their words. */
+/** Waits until an application has committed this many lines, and all their words. */
 async function untilCounted(application: string, lines: number): Promise<void> {
   await untilCommitted(application, {
     lines,
@@ -124,7 +124,7 @@ function rowsOf(
   ];
 }
 
-/** A new application of kq's with a line that waits for it, and all defaults. */
+/** Starts a new kq application with default settings and one line waiting for it. */
 async function firstRecord(start: Start): Promise<Row> {
   const taken: number[] = [];
   for (let round = 0; round < STARTS; round++) {

@@ -1,10 +1,11 @@
-// Large states with exactly_once_v2: see scripts/bench. Each is a table whose keys rise in
-// 1000 places at once, as the orders of so many customers do.
+// Large state with exactly_once_v2: see scripts/bench. Each state is a table whose keys
+// increase in 1000 places at once, like the orders of that many customers.
 //
-// Memory: kq makes one of 10 million keys. Recovery: kq and Kafka Streams 3.9.1 each make
-// one of 1 GB, and are killed with kill -9 as soon as all is committed; they work again when
-// they have answered a question for the last key. Both have a group.instance.id, so that
-// neither waits for its old session. A size of 0 leaves its part out.
+// Memory: kq builds one with 10 million keys. Recovery: kq and Kafka Streams 3.9.1 each
+// build one of 1 GB, and are killed with kill -9 as soon as everything is committed; they
+// count as recovered when they have served a query for the last key. Both have a
+// group.instance.id, so that neither waits for its old session. A size of 0 skips its
+// part.
 //
 // short: KQ_BENCH_KEYS=200000 KQ_BENCH_MB=50 scripts/bench streams-state
 
@@ -60,7 +61,7 @@ function run(start: Start, side: Side, application: string): Deno.ChildProcess {
   });
 }
 
-/** Has a program take in all rows, and kills it. @returns Its peak memory in MB. */
+/** Has a program consume all rows, and kills it. @returns Its peak memory in MB. */
 async function fill(
   program: Deno.ChildProcess,
   application: string,

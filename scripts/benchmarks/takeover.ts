@@ -1,8 +1,8 @@
 // How long 10,000 partitions wait for a new controller's decisions after kill -9 of the
 // old one, which led a third of them: see scripts/bench.
 //
-// The coordinator's own times of the last change of each partition's state tell, so that
-// nothing is asked meanwhile.
+// The measurement uses the coordinator's own modification time of each partition's state,
+// so no requests are sent meanwhile.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench takeover
 
@@ -22,7 +22,7 @@ import { middle, ROUNDS } from "./report/table.ts";
 const TOPIC_COUNT = 10;
 const PARTITIONS_EACH = 1000;
 const SETTLED_MAX_MS = 120_000;
-/** To read all states takes the coordinator and a core as long as to decide them. */
+/** Reading all states costs the coordinator and a core as much time as deciding them. */
 const UNASKED_MS = 3000;
 
 const kq = Deno.args[0] ?? "dist/kq";
@@ -57,7 +57,7 @@ function statesOf(session: ZnodeSession): Promise<State[]> {
   }));
 }
 
-/** Waits until all partitions are so. */
+/** Waits until all partitions satisfy a condition. */
 async function waitForPartitions(
   session: ZnodeSession,
   isSo: (state: State) => boolean,
@@ -74,10 +74,10 @@ async function waitForPartitions(
   return states;
 }
 
-/** Kills the controller; gives the time until the last partition had a leader, and until all was decided. */
+/** Kills the controller; returns the time until the last partition had a leader, and until all was decided. */
 async function takeOver(session: ZnodeSession): Promise<[number, number]> {
   await waitForPartitions(session, ({ isr }) => isr.length === BROKER_COUNT);
-  // Else the new controller goes on to mend what the round before has left.
+  // Otherwise the new controller would also repair what the previous round left.
   await cluster.electPreferred();
   await pause(UNASKED_MS);
   const before = await statesOf(session);

@@ -1,9 +1,9 @@
 // The same loads on kq and on Apache Kafka in one run: see scripts/bench.
 //
 // Producers are Apache Kafka's ProducerPerformance, the consumer is kcat. In each of
-// three rounds both brokers start over and get a warm-up, then the measured loads in
-// turn, so that both meet the same machine; a figure is the median of its rounds.
-// Figures are compared as ratios; the machine's own are in them.
+// three rounds both brokers start fresh and get a warm-up, then the measured loads in
+// turn, so that both see the same machine conditions; each figure is the median of its
+// rounds. Figures are compared as ratios, because absolute values depend on the machine.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench throughput
 
@@ -94,7 +94,7 @@ async function consume(broker: Broker, records: number) {
   };
 }
 
-/** The middle of an odd count of runs. */
+/** The median of an odd number of runs. */
 async function median(count: number, run: () => Promise<number>) {
   const values: number[] = [];
   for (let i = 0; i < count; i++) values.push(await run());
@@ -210,7 +210,7 @@ function rowsOf(rounds: readonly [Round, Round][]): Row[] {
 
 const brokers: Broker[] = [];
 try {
-  // A first start unpacks what a self-extracting file holds; it is not measured.
+  // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
   const rounds: [Round, Round][] = [];
   for (let i = 0; i < ROUNDS; i++) {

@@ -18,7 +18,7 @@ import { kafkaClassPath, toolArgs } from "../harness/java/apache_kafka.ts";
 import { cpuSeconds, timed, timedSilently } from "../harness/probe.ts";
 import { middle, printTable, ROUNDS, type Row } from "./report/table.ts";
 
-/** From a broker's port to that of its listener for TLS. */
+/** The offset from a broker's port to its TLS listener's port. */
 const TLS_STEP = 2;
 const KQ_PORT = freePorts(TLS_STEP + 1);
 const KAFKA_PORT = freePorts(TLS_STEP + 1);
@@ -47,7 +47,7 @@ const client = [
   `ssl.truststore.location=${work}/ca.crt`,
 ];
 
-/** The keys of both brokers; Apache Kafka's has a listener for its controller, too. */
+/** The settings of both brokers; Apache Kafka also has a controller listener. */
 function properties(port: number, ...others: string[]) {
   return {
     "listeners": [

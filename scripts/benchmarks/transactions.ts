@@ -7,8 +7,8 @@
 // partition is added by the first produce request and each transaction has an
 // epoch of its own; Apache Kafka 3.9.1 offers it version 0.
 //
-// In each round both brokers start over; for each client each broker has a warm-up and
-// is measured, the other one idle meanwhile. A figure is the median of its rounds.
+// In each round both brokers start fresh; for each client each broker has a warm-up and
+// is measured while the other is idle. Each figure is the median of its rounds.
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_TRANSACTIONS=200 scripts/bench transactions
 
@@ -33,7 +33,7 @@ const TOPIC = "bench";
 const PRODUCERS = 4;
 const RECORDS = 100;
 
-/** What one producer commits in a measured run; the warm-up is as long. */
+/** The transactions that one producer commits in a measured run; the warm-up is as long. */
 const transactionCount = Number(
   Deno.env.get("KQ_BENCH_TRANSACTIONS") ?? "1000",
 );
@@ -56,7 +56,7 @@ interface Figures {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly longestMs: number;
-  /** Of the broker, for each transaction. */
+  /** The broker's CPU time per transaction. */
   readonly cpuMs: number;
 }
 
@@ -94,7 +94,7 @@ class Load {
     if (line !== "ready") throw new Error(`The load says: ${line}`);
   }
 
-  /** `count` transactions of each of so many producers. */
+  /** Runs `count` transactions on each of `producers` producers. */
   async run(producers: number, count: number): Promise<Figures> {
     const { pid } = this.#broker.process;
     const before = cpuSeconds(pid);
@@ -166,7 +166,7 @@ async function round(index: number): Promise<Round> {
     ]);
   }
   for (const { version, classPath } of CLIENTS) {
-    // Whoever is second meets a machine that is warmer, or more tired.
+    // Alternate the order, because the second broker sees different machine conditions.
     const inTurn = index % 2 === 0 ? brokers : brokers.toReversed();
     for (const broker of inTurn) {
       const figures = await measure(broker, classPath);
@@ -227,7 +227,7 @@ try {
       new URL("./programs/TransactionLoad.java", import.meta.url),
     ),
   ]);
-  // A first start unpacks what a self-extracting file holds; it is not measured.
+  // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
   const rounds: Round[] = [];
   for (let i = 0; i < ROUNDS; i++) rounds.push(await round(i));

@@ -23,7 +23,7 @@ const REQUIREMENTS = [
   "pytest==8.3.4",
   "pytest-timeout==2.3.1",
   "pyjks==20.0.0",
-  // The last ones with what its harness makes certificates by.
+  // The last ones with the API that its harness uses to create certificates.
   "pyopenssl==24.2.1",
   "cryptography==43.0.3",
   "objgraph==3.6.2",
@@ -36,9 +36,9 @@ const LIST_FILE = new URL(
   import.meta.url,
 );
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-/** Files of tests at a time: they wait most of the time. */
+/** Test files run at a time; they wait most of the time. */
 const WORKERS = 4;
-/** Those that take longest come first, so that none is left alone at the end. */
+/** Longest first, so that none runs alone at the end. */
 const LONGEST = [
   "test_client",
   "test_eventlet_handler",
@@ -164,7 +164,7 @@ async function runAll(
   return outcomes;
 }
 
-/** One line of the table: what became of the tests of one number of servers. */
+/** One line of the table: the test outcomes for one number of servers. */
 interface Result {
   readonly serverCount: number;
   readonly passed: number;
@@ -173,7 +173,7 @@ interface Result {
   readonly zookeeperPassed: number;
 }
 
-/** Names of the list say how many servers there were, too. */
+/** Names in the list also include the number of servers. */
 function listedName(serverCount: number, test: string): string {
   return `${serverCount}/${test}`;
 }
@@ -225,7 +225,7 @@ async function runServers(
   const zookeeperPassed = wanted.length;
   return { serverCount, passed, failures, skips, zookeeperPassed };
 
-  /** Some of its tests race with time: a file that failed has a second chance, alone. */
+  /** Some of its tests are timing-sensitive, so a failed file is rerun once by itself. */
   async function runAgain(
     failed: readonly (readonly [string, unknown])[],
     outcomes: Map<string, JunitOutcome>,
@@ -249,7 +249,7 @@ async function runServers(
   }
 }
 
-/** What kq lacks for a test; `null` for nothing. */
+/** The feature that kq lacks for a test; `null` for none. */
 function lackOf(test: string): string | null {
   return test.includes("GSSAPI") ? "kq has no Kerberos" : null;
 }

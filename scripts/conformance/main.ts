@@ -52,9 +52,9 @@ import {
   ZOOKEEPER_RELEASES,
 } from "./zookeeper/zookeeper_releases.ts";
 
-/** Both protocols of groups, and timers as short as both brokers let them be. */
+/** Both group protocols, and timers as short as both brokers allow. */
 const SETTINGS: Readonly<Record<string, string>> = {
-  // Lets values of 10 MiB in.
+  // Allows values of 10 MiB.
   "message.max.bytes": "12582912",
   "group.coordinator.rebalance.protocols": "classic,consumer",
   "group.initial.rebalance.delay.ms": "0",
@@ -62,9 +62,9 @@ const SETTINGS: Readonly<Record<string, string>> = {
   "group.consumer.session.timeout.ms": "6000",
   "group.consumer.min.heartbeat.interval.ms": "500",
   "group.consumer.heartbeat.interval.ms": "500",
-  // Who is late with a transaction is not waited for long.
+  // Timed-out transactions are aborted quickly.
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": "500",
-  // Logs of small segments are cleaned at once.
+  // Logs with small segments are cleaned at once.
   "log.cleaner.backoff.ms": "500",
 };
 const PAR_FILE = new URL(
@@ -77,7 +77,7 @@ function say(text: string): void {
   console.error(text);
 }
 
-/** What of the suite was asked for. */
+/** The selected parts of the suite. */
 interface Asked {
   readonly kinds: readonly ClientKind[];
   readonly transactionKinds: readonly ClientKind[];
@@ -95,14 +95,15 @@ async function runOn(
   const suite = new Suite(say);
   const cells: Cell[] = [];
   const broker = await start({ work, port: freePort(), settings: SETTINGS });
-  // Three of them take ZooKeeper, and so lack the newer groups: what tools say there is not kept.
+  // Three brokers use ZooKeeper, and so lack KIP-848 groups; tool output from them is not
+  // saved.
   const isReference = name === KAFKA && broker.bootstrap === undefined;
   try {
     const bootstrap = broker.bootstrap ?? `127.0.0.1:${broker.port}`;
     await suite.run(kinds, bootstrap);
     cells.push(
       ...suite.cells,
-      // Either waits more than it works.
+      // Both spend more time waiting than working.
       ...(await Promise.all([
         runTransactionFeatures({
           kinds: transactionKinds,
@@ -168,7 +169,7 @@ async function main(): Promise<number> {
   const wanted: Asked = { kinds, transactionKinds, hasStreams };
   const work = await Deno.makeTempDir({ prefix: "kq-conformance-" });
   const { replicated: isReplicated } = values;
-  // Workers make their topics by it.
+  // Workers use it when they create topics.
   if (isReplicated) Deno.env.set("CONFORMANCE_REPLICAS", `${BROKER_COUNT}`);
   const starts = isReplicated
     ? { kq: startReplicated("kq"), kafka: startReplicated("kafka") }
@@ -185,7 +186,7 @@ async function main(): Promise<number> {
         KAFKA,
         await runOn(KAFKA, starts.kafka, wanted, work),
       );
-      // Clients and features that were not asked keep what they have.
+      // Clients and features that were not selected keep their results.
       const kept = asked.length === 0 ? {} : par.cells;
       par = { broker: KAFKA, cells: withFeatures(kept, cells) };
       const text = JSON.stringify(par, null, 1) + "\n";
@@ -228,7 +229,7 @@ async function main(): Promise<number> {
         }),
       );
     }
-    // A quick run has them only where they are named.
+    // A quick run includes them only if they are named.
     if (
       isAsked(LOGINS) && values.broker !== "kafka" &&
       (!values.quick || asked.length > 0)
@@ -296,7 +297,7 @@ async function main(): Promise<number> {
   }
 }
 
-/** Kafka's column alone. */
+/** Kafka's column only. */
 function parLines(par: Par): string[] {
   return Object.entries(par.cells).flatMap(([client, features]) =>
     Object.entries(features).map(([feature, outcome]) =>

@@ -41,7 +41,7 @@ async function kq(line: string, stdin = ""): Promise<string[]> {
   return stdout.split("\n").slice(0, -1);
 }
 
-/** One topic and one group, both called as the source is. Values count up from 0. */
+/** One topic and one group, both named after the source. Values count up from 0. */
 class Scene {
   readonly file: string;
   readonly here: string;
@@ -120,7 +120,7 @@ class Scene {
     );
   }
 
-  /** @param next The value at which the group goes on. */
+  /** @param next The value at which the group resumes. */
   async judgeByMirrorMaker(next: number, hasSyncs: boolean): Promise<void> {
     const { alias } = this,
       program = await withProgram(classPath!, "MirrorReader");

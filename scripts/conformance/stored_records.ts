@@ -1,5 +1,5 @@
-// Sends the same bytes to kq and to Apache Kafka, and compares what each
-// answers, what it stored, and what it gives to clients of magic 0 and 1: see
+// Sends the same bytes to kq and to Apache Kafka, and compares their responses, what they
+// stored, and what they return to clients of magic 0 and 1: see
 // scripts/conformance/records.
 
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
@@ -38,10 +38,10 @@ import { type RecordCase, recordCases } from "./storage/record_cases.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);
 const FETCH = exchange(fetchRequest, fetchResponse);
-/** Of the last client for magic 0, 1 and 2. */
+/** The fetch versions of the last clients for magic 0, 1 and 2. */
 const FETCH_VERSIONS = [1, 3, 11];
 const NOT_YET = ["NOT_LEADER_OR_FOLLOWER", "UNKNOWN_TOPIC_OR_PARTITION"];
-/** A new topic takes its time to have a leader. */
+/** A new topic needs some time to get a leader. */
 const TRIES = 100;
 const RECORD_LIMIT = "within [";
 
@@ -76,7 +76,7 @@ function readLines(bytes: Uint8Array, span: BatchSpan): string[] {
   }
 }
 
-/** What stands in an answer to a fetch, sizes left out: no two codecs pack alike. */
+/** Describes a fetch response without sizes, because compressors differ in their output. */
 function describeBatches(bytes: Uint8Array): string[] {
   return [...batchesIn(bytes)].flatMap((span) => {
     const { position, magic } = span;
@@ -136,7 +136,7 @@ async function fetchAs(
   }
 }
 
-/** Waits for the leader of a topic that is new. */
+/** Waits for the leader of a new topic. */
 async function produceOnce(
   connection: KafkaConnection,
   topic: string,
@@ -159,7 +159,7 @@ async function produceOnce(
   }
 }
 
-/** All that can be seen of one case on one broker, a line a thing. */
+/** All observations of one case on one broker, one per line. */
 async function observe(
   connection: KafkaConnection,
   topic: string,
@@ -185,7 +185,7 @@ async function observe(
   return lines;
 }
 
-/** The range depends on the moment, the topic on the run; Java shows its objects. */
+/** The range depends on the time, and the topic on the run; Java prints its objects. */
 function withoutTimes(message: string | null): string {
   const text = (message ?? "")
     .replace(/ in topic partition \S+/, "")
@@ -219,7 +219,7 @@ async function observeAll(broker: RunningBroker): Promise<string[][]> {
   return seen;
 }
 
-/** Whether Java finds in kq's files what kq says is there; gives the cases where it does not. */
+/** Checks that Java finds in kq's files what kq reports; returns the cases where it does not. */
 async function unreadToJava(
   directory: string,
   seen: readonly (readonly string[])[],

@@ -13,7 +13,7 @@ import { withProgram } from "./suite/java_program.ts";
 const PROGRAM = "StreamsVectors";
 const SHOWN_MAX = 5;
 
-/** The vectors of a file, a line each, compressed or not. */
+/** Reads a file with one vector per line, compressed or not. */
 export function readVectors(path: string): Vector[] {
   const bytes = Deno.readFileSync(path);
   const text = path.endsWith(".gz") ? gunzipSync(bytes) : bytes;
@@ -21,7 +21,7 @@ export function readVectors(path: string): Vector[] {
     .map((line) => JSON.parse(line));
 }
 
-/** A directory that lies in memory, where the system has one. */
+/** An in-memory directory, if the system has one. */
 function memoryDirectory(): string {
   try {
     return Deno.statSync("/dev/shm").isDirectory ? "/dev/shm" : "/tmp";
@@ -30,7 +30,7 @@ function memoryDirectory(): string {
   }
 }
 
-/** Has Kafka Streams run programs; those that it refuses are left out. */
+/** Has Kafka Streams run programs; those that it rejects are left out. */
 async function makeVectors(count: number, seed: number): Promise<string[]> {
   const classPath = await streamsTestClassPath();
   if (classPath === null) throw new Error("Java and Maven are needed for this");

@@ -1,4 +1,4 @@
-// kq's topologies against what Kafka Streams 3.9.1 made of the same random programs.
+// kq's topologies against the output of Kafka Streams 3.9.1 for the same random programs.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { checkVector } from "./streams/streams_vector.ts";
@@ -9,7 +9,7 @@ const FILE = new URL(
   import.meta.url,
 );
 
-Deno.test("topologies write what those of Kafka Streams do, to the byte", () => {
+Deno.test("topologies write the same bytes as those of Kafka Streams", () => {
   const vectors = readVectors(FILE.pathname);
   ok(vectors.length >= 2000);
   const differences = vectors.map(checkVector).filter((text) => text !== null);

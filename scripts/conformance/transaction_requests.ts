@@ -1,19 +1,19 @@
-// Sends the same random requests about transactional ids to kq and to Apache Kafka,
-// one after the other, and compares their answers: see
+// Sends the same random requests about transactional ids to kq and to Apache Kafka, one
+// after the other, and compares their responses: see
 // scripts/conformance/transaction-requests.
 //
-// Not sent, since kq means to differ:
+// Not sent, because kq differs intentionally:
 //
 //   InitProducerId with an id and an epoch while that transaction is open   kq fences
-//     no producer that goes on itself, and lets none abort that has another epoch
+//     no producer that continues itself, and lets none with another epoch abort
 //   records in a transaction of no producer, records and offsets with an epoch that
-//     no producer has been given   kq refuses them
+//     no producer has been given   kq rejects them
 //
-// Seen periodically, in one of a hundred ids and fewer, where kq differs as well:
+// Seen occasionally, in at most one of a hundred ids, where kq differs as well:
 //
-//   a commit of offsets that is refused   in Apache Kafka it takes away what shows
-//     that the producer's commit before it is pending still
-//   InitProducerId with the epoch before the present one, after a transaction   kq
+//   a rejected offset commit   in Apache Kafka it removes the indication
+//     that the producer's previous commit is still pending
+//   InitProducerId with the epoch before the current one, after a transaction   kq
 //     fences it
 
 import { SimRandom } from "../../core/testing/sim/random.ts";
@@ -30,7 +30,7 @@ import {
 
 const REQUESTS_OF_ID = 25;
 
-/** How many of the id's requests were sent; the first that differs is printed, and ends it. */
+/** Returns how many of the id's requests were sent; it prints the first difference and stops. */
 async function compare(
   transactionalId: string,
   random: SimRandom,

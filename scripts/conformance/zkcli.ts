@@ -12,7 +12,7 @@ import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 const START_TIMEOUT_MS = 30_000;
 const BOB = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=";
 
-/** What somebody types. */
+/** The commands that the user types. */
 const COMMANDS: readonly string[] = [
   "ls /",
   "create /app data",
@@ -112,7 +112,7 @@ async function session(
     ],
     stdin: "piped",
     stdout: "piped",
-    // Refusals are printed there.
+    // Errors are printed there.
     stderr: "piped",
   }).spawn();
   const writer = child.stdin.getWriter();
@@ -127,7 +127,8 @@ async function session(
   });
   const blocks: string[] = [];
   for (const [index, command] of COMMANDS.entries()) {
-    // Without a terminal there is no prompt: what is not there tells where it is.
+    // Without a terminal there is no prompt, so the error for a missing znode marks the
+    // position.
     const marker = `/marker-${index}`;
     const typed = command === "quit" ? command : `${command}\nls ${marker}`;
     await writer.write(new TextEncoder().encode(`${typed}\n`));
@@ -135,7 +136,7 @@ async function session(
       () => command === "quit" || output.stderr.includes(marker),
       { timeoutMs: 5000, intervalMs: 10 },
     );
-    // What a watch says comes from another thread.
+    // Watch output comes from another thread.
     await new Promise((done) => setTimeout(done, 100));
     blocks.push(`${output.stdout}\n--\n${output.stderr}`);
     output.stdout = output.stderr = "";
@@ -146,7 +147,7 @@ async function session(
   return blocks.map((text) => withoutChance(text, port));
 }
 
-/** Leaves out what differs from run to run; events of watches come in no order. */
+/** Removes what differs from run to run; watch events arrive in any order. */
 function withoutChance(text: string, port: number): string {
   const lines = text.replaceAll(String(port), "PORT")
     .replace(/(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \w{3} \d.*$/gm, "TIME")
@@ -166,7 +167,7 @@ function withoutChance(text: string, port: number): string {
   ].join("\n");
 }
 
-/** Identities are a set: their order says nothing. */
+/** Identities are a set, so their order is irrelevant. */
 function sorted(text: string): string {
   return text.split("\n").sort().join("\n");
 }

@@ -1,4 +1,4 @@
-// The same conversations with kq's coordinator and with Apache ZooKeeper: see
+// The same dialogues with kq's coordinator and with Apache ZooKeeper: see
 // scripts/conformance/zookeeper_requests.
 
 import { parseArgs } from "node:util";
@@ -21,14 +21,14 @@ const RECORD_FILE = new URL(
   "../../testdata/conformance/zookeeper_answers.txt.gz",
   import.meta.url,
 );
-/** What goes by itself would do so at another time on each. */
+/** Automatic deletions would happen at different times on each. */
 const SETTINGS = {
   ...DEFAULT_SETTINGS,
   "znode.container.checkIntervalMs": 3_600_000,
 };
 const SCENARIO_TIMEOUT_MS = 60_000;
 const START_TIMEOUT_MS = 30_000;
-/** Lines before the first that differs, to know what it is about. */
+/** Context lines before the first difference. */
 const LINES_BEFORE = 2;
 
 async function start(

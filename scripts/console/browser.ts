@@ -1,4 +1,4 @@
-// Chromium, and a tab of the console in it that notes all that goes wrong.
+// Chromium, with a console tab that records all errors.
 
 import {
   type Browser,
@@ -26,7 +26,7 @@ export async function startBrowser(): Promise<Browser> {
 }
 
 export class Tab {
-  /** Exceptions, and breaches of the page's security policy. */
+  /** Exceptions, and violations of the page's security policy. */
   readonly faults: string[] = [];
 
   private constructor(readonly page: Page, private readonly pictures: string) {
@@ -39,13 +39,13 @@ export class Tab {
     });
   }
 
-  /** @param pictures The folder that they go to; `""` for none. */
+  /** @param pictures The folder for screenshots; `""` for none. */
   static async open(browser: Browser, pictures = ""): Promise<Tab> {
     const page = await browser.newPage({
       viewport: { width: 1280, height: 720 },
       locale: "en-US",
       timezoneId: "Asia/Tokyo",
-      // The authority is one that the script has just made.
+      // The script has just created the CA.
       ignoreHTTPSErrors: true,
     });
     return new Tab(page, pictures);
@@ -77,7 +77,7 @@ export class Tab {
     return this.page.getByLabel(label, { exact: true });
   }
 
-  /** Waits until a card shows all of some texts. */
+  /** Waits until a card shows all the given texts. */
   async sees(card: string, ...texts: (string | RegExp)[]): Promise<void> {
     for (const hasText of texts) {
       await this.card(card).filter({ hasText }).waitFor();

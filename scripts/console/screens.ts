@@ -1,4 +1,4 @@
-// What a user does on each screen, and has to see there.
+// The user's actions on each screen, and the expected results.
 
 import { equal, match } from "node:assert/strict";
 import type { Tab } from "./browser.ts";
@@ -294,7 +294,7 @@ async function clusterGone(tab: Tab, shop: Shop) {
   await tab.sees("Health", "is not responding");
 }
 
-/** In this order: each begins where the one before has ended. */
+/** In this order: each begins where the previous one ended. */
 export const STEPS = [
   overview,
   topics,

@@ -1,4 +1,4 @@
-// A cluster of three brokers with something to see: orders, odd records, groups, ACLs.
+// A cluster of three brokers with sample data: orders, unusual records, groups, ACLs.
 
 import { equal } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
@@ -10,7 +10,7 @@ const ODD_NAME = '<b>x</b> "it\'s"\n\x1b[2J';
 export const ODD_SHOWN = '<b>x</b> "it\'s"\\n\\u001b[2J';
 
 const ORDER_COUNT = 600;
-/** The orders are a second apart, from then on. */
+/** The orders are a second apart, starting at this time. */
 export const FIRST_ORDER_MS = Math.floor(Date.now() / 1000 - 3600) * 1000;
 
 const KEYS = [
@@ -97,7 +97,7 @@ export class Shop {
     }
   }
 
-  /** Runs a command that has to end well. @returns What it printed. */
+  /** Runs a command that must succeed. @returns Its output. */
   async kq(line: string, stdin = "", ...more: string[]): Promise<string> {
     const { exitCode, stdout, stderr } = await runCommand([
       ...line.split(" "),
@@ -109,7 +109,7 @@ export class Shop {
     return stdout;
   }
 
-  /** What a line prints that is pasted into a shell. */
+  /** The output of a line pasted into a shell. */
   async pasted(line: string): Promise<string> {
     const { stdout } = await new Deno.Command("bash", {
       args: ["-c", `kq() { command "$0" "$@"; }; ${line}`, this.executable],

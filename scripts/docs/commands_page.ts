@@ -1,4 +1,4 @@
-// The command reference, from the rows that also make `--help`.
+// The command reference, from the rows that also generate `--help`.
 
 import { commands } from "../../commands/mod.ts";
 import { helpParts } from "../../core/tools/cli/args/help.ts";

@@ -14,14 +14,14 @@ const RUN = [
   `${ROOT}deno.json`,
 ];
 
-/** What runs a script of the project, given by its path from the root. */
+/** The command that runs a project script, given by its path from the root. */
 export function denoCommand(script: string): string[] {
   return [Deno.execPath(), ...RUN, `${ROOT}${script}`];
 }
 
 /** A kq command that runs from source. */
 export class KqProcess extends ManagedProcess {
-  /** @param args What follows `kq`. */
+  /** @param args The arguments after `kq`. */
   constructor(
     args: readonly string[],
     files: OutputFiles,

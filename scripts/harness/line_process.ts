@@ -3,7 +3,7 @@
 /** Longer than any operation takes on a busy machine. */
 const CALL_TIMEOUT_MS = 90_000;
 
-/** A process that answers lines; also what Java's tools run in. */
+/** A process that responds line by line; Java's tools also run in one. */
 export class LineProcess {
   readonly #child: Deno.ChildProcess;
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
@@ -24,7 +24,7 @@ export class LineProcess {
     this.#collectStderr();
   }
 
-  /** Sends one line, waits for one. */
+  /** Sends one line, and waits for one in response. */
   async ask(line: string, timeoutMs = CALL_TIMEOUT_MS): Promise<string> {
     await this.#writer.write(new TextEncoder().encode(line + "\n"));
     let timer: ReturnType<typeof setTimeout> | undefined;

@@ -1,11 +1,11 @@
-// What the benchmark reads off a running broker: its answers, CPU time and memory.
+// The benchmark's probes of a running broker: its responses, CPU time and memory.
 
 import { waitUntil } from "../../core/testing/wait_until.ts";
 
-/** Processor time of a process so far, user and system, in seconds. */
+/** CPU time of a process so far, user and system, in seconds. */
 export function cpuSeconds(pid: number): number {
   const text = Deno.readTextFileSync(`/proc/${pid}/stat`);
-  // The command name may hold spaces; what follows its parenthesis does not.
+  // The command name may contain spaces; the fields after its parenthesis do not.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / 100;
 }
@@ -15,7 +15,7 @@ export function mainThreadCpuMs(pid: number): number {
   return parseInt(Deno.readTextFileSync(`/proc/${pid}/schedstat`)) / 1e6;
 }
 
-/** A line of /proc/PID/status in MB: `VmHWM` is the peak, `VmRSS` the present. */
+/** A line of /proc/PID/status in MB: `VmHWM` is the peak, `VmRSS` the current value. */
 export function memoryMb(pid: number, name: "VmHWM" | "VmRSS"): number {
   const text = Deno.readTextFileSync(`/proc/${pid}/status`);
   const line = text.split("\n").find((row) => row.startsWith(name));
@@ -29,7 +29,7 @@ const METADATA_REQUEST = Uint8Array.of(
   ...[0, 0, 0, 0],
 );
 
-/** Whether a broker answers a Metadata request on this port of loopback now. */
+/** Whether a broker currently responds to a Metadata request on this loopback port. */
 export async function respondsToMetadata(port: number): Promise<boolean> {
   let connection: Deno.TcpConn;
   try {
@@ -50,9 +50,9 @@ export async function respondsToMetadata(port: number): Promise<boolean> {
 }
 
 /**
- * Waits until a broker answers Metadata.
+ * Waits until a broker responds to Metadata.
  *
- * @returns Milliseconds from `startMs` (of `performance.now()`) to the answer.
+ * @returns Milliseconds from `startMs` (of `performance.now()`) to the response.
  */
 export async function untilMetadata(
   port: number,
@@ -67,7 +67,7 @@ export async function untilMetadata(
   return performance.now() - startMs;
 }
 
-/** Runs a command to its end; gives its output and the milliseconds it took. */
+/** Runs a command to completion; returns its output and its duration in milliseconds. */
 export async function timed(
   command: string,
   args: readonly string[],
@@ -86,7 +86,7 @@ export async function timed(
   return { stdout: decoder.decode(stdout), ms };
 }
 
-/** Runs a command to its end and throws its output away; gives the milliseconds. */
+/** Runs a command to completion and discards its output; returns its duration in milliseconds. */
 export async function timedSilently(
   command: string,
   args: readonly string[],
@@ -102,9 +102,10 @@ export async function timedSilently(
 }
 
 /**
- * Uses and frees memory, for the page cache to take next. A virtual machine gives idle
- * memory to its host, and whoever touches it first is charged for getting it back: a
- * second for each GB, or nothing, by what ran before. `KQ_BENCH_COLD=1` leaves that to chance.
+ * Touches and frees memory for the page cache to use next. A virtual machine returns idle
+ * memory to its host, and the first process to touch it pays for getting it back: a
+ * second per GB, or nothing, depending on what ran before. `KQ_BENCH_COLD=1` leaves that
+ * to chance.
  */
 export async function warmMemory(
   directory: string,

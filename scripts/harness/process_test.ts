@@ -1,7 +1,7 @@
 import { strictEqual } from "node:assert/strict";
 import { ManagedProcess } from "./process.ts";
 
-Deno.test("a process's files can be read at once, and keep what they had", async () => {
+Deno.test("a process's output files are readable at once, and keep their earlier content", async () => {
   const directory = await Deno.makeTempDir();
   try {
     const files = { out: `${directory}/out`, err: `${directory}/err` };

@@ -1,4 +1,4 @@
-// An SQL server that is killed and started again on the same port and state.
+// An SQL server that is killed and restarted on the same port and state.
 
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { SqlClient } from "../../core/testing/fixtures/sql_client.ts";
@@ -10,14 +10,14 @@ export class SqlProcess {
   readonly client = new SqlClient(`http://${this.#address}`);
   #process: ManagedProcess | null = null;
 
-  /** @param directory Of its state; what it says is in a file beside it. */
+  /** @param directory Its state directory; its output goes to a file beside it. */
   constructor(
     readonly directory: string,
     readonly broker: string,
     readonly flags: readonly string[] = [],
   ) {}
 
-  /** KQ names the kq to start, by default that of the sources. */
+  /** KQ names the kq to start; by default it runs from source. */
   async start(): Promise<void> {
     const kq = Deno.env.get("KQ");
     const log = `${this.directory}.log`;

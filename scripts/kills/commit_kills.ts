@@ -1,12 +1,12 @@
-// The broker is killed with kill -9, at moments that a seed gives, while many
-// groups commit offsets. After each start every group has, for each partition,
-// the offset whose commit was acknowledged last, or one that was sent later.
+// The broker is killed with kill -9 at seeded moments while many groups commit offsets.
+// After each restart every group must have, for each partition, the last acknowledged
+// offset or one that was sent later.
 //
 //   deno run -A scripts/kills/commit_kills.ts --seed 7 --rounds 20 --flush 1
 //
-// `--flush N` is `log.flush.interval.messages`; 0 leaves it to the system, which
-// outlives the broker. What a power cut leaves is the simulator's to show
-// (`deno task sim SEED groups`). Ends with 1 where an offset is lost.
+// `--flush N` is `log.flush.interval.messages`; 0 leaves flushing to the operating
+// system, which outlives the broker. Power failures are covered by the simulator (`deno
+// task sim SEED groups`). Exits with 1 if an offset is lost.
 //
 // short: scripts/deno run -A scripts/kills/commit_kills.ts --seed 1 --rounds 4
 
@@ -40,10 +40,10 @@ const partitions = Array.from(
   (_, partition) => ({ topic: TOPIC, partition }),
 );
 
-/** What a group was told, and what it has asked for. */
+/** A group's acknowledged and requested offsets. */
 interface Known {
   readonly group: string;
-  /** By partition; 0 for nothing. */
+  /** By partition; 0 for none. */
   readonly acknowledged: number[];
   readonly sent: number[];
 }
@@ -58,7 +58,7 @@ const groups: readonly Known[] = Array.from(
 );
 let acknowledgedCount = 0;
 
-/** Commits for one group after another until the broker is gone. */
+/** Commits for one group after another until the broker is down. */
 async function commitUntilGone(admin: Admin, lane: number): Promise<void> {
   try {
     for (let round = 0;; round++) {
@@ -67,7 +67,7 @@ async function commitUntilGone(admin: Admin, lane: number): Promise<void> {
       }
     }
   } catch {
-    // It was killed: what was on its way may have been stored, or not.
+    // It was killed; in-flight commits may or may not have been stored.
   }
 }
 
@@ -89,7 +89,7 @@ async function commitOnce(
   });
 }
 
-/** @returns Offsets that are not what was promised. */
+/** @returns The offsets that violate the guarantee. */
 async function lostOffsets(admin: Admin): Promise<string[]> {
   const results = await admin.listGroupOffsets(
     groups.map(({ group }) => ({ group, partitions })),
@@ -103,7 +103,7 @@ async function lostOffsets(admin: Admin): Promise<string[]> {
       const least = acknowledged[partition];
       const isRight = Math.max(offset, 0) >= least &&
         offset <= sent[partition];
-      // What was read counts as much as what was acknowledged.
+      // An offset that was read counts as acknowledged.
       acknowledged[partition] = Math.max(offset, least);
       return isRight ? [] : [
         `${group} ${partition}: ${offset}, where ${least} was acknowledged and ${

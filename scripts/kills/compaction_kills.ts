@@ -1,16 +1,16 @@
-// The broker is killed with kill -9 again and again while it compacts a topic that
-// four clients update all the time. After each start the topic is read from its
-// beginning, and once more at the end, when all of it is clean:
+// The broker is repeatedly killed with kill -9 while it compacts a topic that four
+// clients update continuously. After each restart the topic is read from its beginning,
+// and once more at the end, when it is fully compacted:
 //
 //   no key goes back       its newest record is the last one acknowledged, or later
-//   no offset changes      each record is where its acknowledgement said
+//   no offset changes      each record is at its acknowledged offset
 //   nothing is kept twice  in the end each key has its newest record, and no other
 //   others can read it     Kafka's DumpLogSegments reads every segment and index
-//                          (where there are Java and Maven), and so does kq
+//                          (if Java and Maven are available), and so does kq
 //
 //   deno run -A scripts/kills/compaction_kills.ts --seed 7 --records 1000000 --every 5000
 //
-// Ends with 1 where that does not hold, and leaves the files where they are.
+// Exits with 1 if that does not hold, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/compaction_kills.ts --seed 1 --records 100000 --every 2000 --rate 16000
 
@@ -31,9 +31,9 @@ const flags = numberFlags(Deno.args, {
   keys: 1000,
   clients: 4,
   partitions: 4,
-  /** Updates of all clients in a second. */
+  /** Updates per second, of all clients together. */
   rate: 20_000,
-  /** Milliseconds between two kills, about. */
+  /** Approximate milliseconds between two kills. */
   every: 5000,
 });
 const TOPIC = "updates";
@@ -47,7 +47,7 @@ const host = denoHost();
 const work = await Deno.makeTempDir({ prefix: "kq-compaction-kills-" });
 const broker = new BrokerProcess(work, [
   "log.cleaner.backoff.ms=50",
-  // So slow that a run is always in progress.
+  // Slow enough that a cleaner run is always in progress.
   "log.cleaner.io.max.bytes.per.second=8000000",
   `log.segment.delete.delay.ms=${DELETE_DELAY_MS}`,
 ]);
@@ -68,7 +68,7 @@ class Client {
   readonly index: number;
   readonly #producer: Producer;
   readonly #count: number;
-  /** By number of the update: where it was acknowledged; -1 until then. */
+  /** By update number: its acknowledged offset; -1 until then. */
   readonly offsets: Float64Array;
   #sentCount = 0;
   #failure: Error | null = null;
@@ -215,7 +215,7 @@ async function check(isEnd: boolean): Promise<number> {
   return recordCount;
 }
 
-/** @returns Whether a run was in progress within a second. */
+/** @returns Whether a cleaner run was in progress within a second. */
 function waitForRun(admin: Admin): Promise<boolean> {
   return pollUntil(async () => {
     const described = await admin.describeCompaction(partitions);
@@ -289,7 +289,7 @@ try {
   await compactAll();
   say(`${await check(true)} records are left in the end`);
   admin.close();
-  // What was replaced is removed a little later.
+  // Replaced segments are deleted a little later.
   await pause(2 * DELETE_DELAY_MS);
   await broker.end("SIGTERM");
   for (

@@ -1,13 +1,13 @@
-// Servers of an ensemble, kq's and Apache ZooKeeper's in any mixture, are killed
-// with kill -9 one after another and started again, while sessions create, set and
-// delete. At the end all servers have the same tree, and it is what was acknowledged.
+// Servers of an ensemble, kq's and Apache ZooKeeper's in any mix, are killed with kill -9
+// one after another and restarted, while sessions create, set and delete. At the end all
+// servers must have the same tree, and it must match what was acknowledged.
 //
 //   deno run -A scripts/kills/ensemble_kills.ts --seed 7 --rounds 20 --kq 1 --zookeeper 2
 //
-// What a round does beside that, by chance: the server's disk is wiped; its log is
-// torn; it stays away for long; it is held up, and not killed. Every fourth round
-// cuts off the leader, with changes that no other server has, which it has to take
-// back later. Ends with 1 where anything is lost, double or different.
+// At random, a round also wipes the server's disk, tears its log, keeps it down for long,
+// or pauses it instead of killing it. Every fourth round isolates the leader with changes
+// that no other server has, which it must truncate later. Exits with 1 if anything is
+// lost, duplicated or different.
 //
 // short: scripts/deno run -A scripts/kills/ensemble_kills.ts --seed 1 --rounds 8 --kq 3 --zookeeper 0
 
@@ -30,10 +30,10 @@ const flags = numberFlags(Deno.args, {
   rounds: 20,
   kq: 1,
   zookeeper: 2,
-  // Beside those, and without a vote.
+  // Additional non-voting servers.
   kqObservers: 0,
   zookeeperObservers: 0,
-  // 1 for TLS and logins between the servers.
+  // 1 for TLS and authentication between the servers.
   secure: 0,
   workers: 6,
   pause: 10,
@@ -48,11 +48,11 @@ const SETTINGS = {
   snapCount: 2000,
 };
 const SESSION_TIMEOUT_MS = 15_000;
-/** In so many rounds everybody has led. */
+/** Within this many rounds every server has been leader. */
 const LEADERSHIP_ROUNDS = 8;
-/** Until sessions that were left have ended, and the trees can be compared. */
+/** Time for abandoned sessions to expire, so that the trees can be compared. */
 const REST_MS = 30_000;
-/** Longer than an ensemble waits for a server that says nothing. */
+/** Longer than an ensemble waits for a silent server. */
 const HELD_MS = SETTINGS.tickTime * (SETTINGS.syncLimit + 2);
 
 type Deed = "kill" | "wipe" | "tear" | "away" | "hold" | "cut off";
@@ -65,7 +65,7 @@ const problem = (text: string) => {
   problems.push(text);
 };
 
-// Whoever has the larger number leads, all else being equal: the fewer of a kind.
+// All else being equal the highest id leads, so the rarer kind gets the highest ids.
 const zookeepers = Array<ServerKind>(flags.zookeeper).fill("zookeeper");
 const kqs = Array<ServerKind>(flags.kq).fill("kq");
 const kinds = flags.kq <= flags.zookeeper
@@ -109,7 +109,7 @@ function draw(): Deed {
   return "hold";
 }
 
-/** What a server without its disk has to be given must be with a quorum before. */
+/** Before a server loses its disk, a quorum must have the data that it will need. */
 async function restart(server: ServerProcess, deed: Deed): Promise<void> {
   await server.end("SIGKILL");
   const others = ensemble.servers.filter((each) => each !== server);
@@ -124,7 +124,7 @@ async function restart(server: ServerProcess, deed: Deed): Promise<void> {
   await server.untilServes(60_000);
 }
 
-/** More than other servers remember one by one. */
+/** Writes more changes than other servers keep as individual transactions. */
 async function writeMany(ports: readonly number[]): Promise<void> {
   const session = new ZnodeSession({ ports, timeoutMs: 4000, problem });
   await session.ready;
@@ -152,7 +152,7 @@ async function hold(server: ServerProcess): Promise<void> {
   await server.untilServes(60_000);
 }
 
-/** Gives the leader changes that no other server has, and ends it. */
+/** Gives the leader changes that no other server has, and kills it. */
 async function cutOff(leader: ServerProcess): Promise<void> {
   const others = ensemble.servers.filter((each) => each !== leader);
   const session = new ZnodeSession({
@@ -161,7 +161,7 @@ async function cutOff(leader: ServerProcess): Promise<void> {
     problem,
   });
   await session.ready;
-  // With nothing new in between, ZooKeeper sends TRUNC; else a whole tree.
+  // With no new changes in between, ZooKeeper sends TRUNC; otherwise a snapshot.
   const isQuiet = random.chance(0.6);
   if (isQuiet) await load.hush();
   await Promise.all(others.map((each) => each.end("SIGKILL")));
@@ -209,7 +209,7 @@ async function runRound(round: number): Promise<void> {
   );
 }
 
-/** How servers got into step, by what their logs say. */
+/** Counts how servers synced with the leader, according to their logs. */
 function countSteps(): string {
   const patterns = [
     ["DIFF", /a diff from the leader|Synchronizing with .*: DIFF/gi],
@@ -225,7 +225,7 @@ function countSteps(): string {
   }).join("; ");
 }
 
-/** Servers whose trees have to be equal: all but ZooKeepers that have lost changes by themselves. */
+/** Servers whose trees must be equal: all except ZooKeeper servers that lost changes through their own bug. */
 function comparable(): ServerProcess[] {
   return ensemble.servers.filter((server) => {
     const zxid = server.kind === "zookeeper"
@@ -241,15 +241,15 @@ function comparable(): ServerProcess[] {
   });
 }
 
-/** At one transaction there is one digest. */
+/** Servers at the same transaction must have the same digest. */
 async function checkDigests(servers: readonly ServerProcess[]): Promise<void> {
   const digests = new Map<string, string>();
   for (const server of servers) {
     const facts = await server.word("mntr") ?? "";
     const mismatches = /^zk_digest_mismatches_count\t(\d+)/m.exec(facts)?.[1];
     if (mismatches !== undefined && mismatches !== "0") {
-      // kq repairs what it counts. A tree that ZooKeeper sends while changes go on
-      // does not have the digest that ZooKeeper notes for it.
+      // kq repairs the mismatches that it counts. A snapshot that ZooKeeper sends during
+      // writes does not have the digest that ZooKeeper records for it.
       console.log(`${server.name} has found ${mismatches} digests that differ`);
     }
     for (const line of (await server.word("hash") ?? "").split("\n")) {
@@ -264,7 +264,7 @@ async function checkDigests(servers: readonly ServerProcess[]): Promise<void> {
   }
 }
 
-/** In a mixture each kind has to have led the other. */
+/** In a mixed ensemble, each kind must have led the other. */
 function checkLeaderships(): void {
   const isMixed = flags.kq > 0 && flags.zookeeper > 0;
   if (!isMixed || flags.rounds < LEADERSHIP_ROUNDS) return;

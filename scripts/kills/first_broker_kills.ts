@@ -1,10 +1,10 @@
-// A cluster that began with one broker gets two more, and then the first is killed with
-// kill -9 for good. A producer of transactions and a member of a group go on all the
-// time: what was committed is read, once or again, nothing else is, and nothing is lost.
+// A cluster that began with one broker gets two more, and then the first is permanently
+// killed with kill -9. A transactional producer and a group member keep running: every
+// committed record is read at least once, nothing else is read, and nothing is lost.
 //
 //   deno run -A scripts/kills/first_broker_kills.ts
 //
-// Ends with 1 where that does not hold, and leaves the files where they are.
+// Exits with 1 if that does not hold, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/first_broker_kills.ts
 
@@ -54,7 +54,7 @@ function say(line: string): void {
   console.log(`${seconds.padStart(6)} s  ${line}`);
 }
 
-/** Each fifth transaction is aborted. */
+/** Every fifth transaction is aborted. */
 async function write(client: { readonly [key: string]: string }) {
   const producer = createProducer(host, { ...client, "transactional.id": "x" });
   await producer.initTransactions();
@@ -100,7 +100,7 @@ async function readAll(client: { readonly [key: string]: string }) {
   await consumer.close();
 }
 
-/** Lets clients work for a while; says how long the longest transaction took. */
+/** Lets clients work for a while, and reports how long the longest transaction took. */
 async function goOn(what: string): Promise<void> {
   longestMs = 0;
   const from = transactionCount;

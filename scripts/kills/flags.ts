@@ -1,6 +1,6 @@
 // The command line of a kill run.
 
-/** Numbers in `--name` flags; the rest of `defaults` stays. */
+/** Parses numeric `--name` flags; the others keep their `defaults`. */
 export function numberFlags<T extends { readonly [name: string]: number }>(
   args: readonly string[],
   defaults: T,

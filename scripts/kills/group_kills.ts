@@ -1,17 +1,17 @@
-// Members of a group are killed with kill -9 while they share a topic of numbered
-// records, at moments and in an order that a seed gives; the broker too, where
-// asked. Each is a process of its own: `kq consume --group`.
+// Group members are killed with kill -9 while they share a topic of numbered records, at
+// seeded moments and in a seeded order; optionally the broker too. Each member is a
+// separate process: `kq consume --group`.
 //
 //   nothing is skipped       every record is printed
-//   only what was open comes again
-//                            no record is printed anew that was committed when
+//   only uncommitted records repeat
+//                            no record is printed again that was committed when
 //                            its reader was killed
 //   partitions move          within the session timeout, and the time that the
-//                            others take to hear of it
+//                            others need to learn of it
 //
 //   deno run -A scripts/kills/group_kills.ts --seed 7 --records 1000000 --kills 20
 //
-// Ends with 1 where that does not hold, and leaves the files where they are.
+// Exits with 1 if that does not hold, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/group_kills.ts --seed 1 --records 200000 --kills 3 --broker-kills 1
 
@@ -35,11 +35,11 @@ const flags = numberFlags(Deno.args, {
   session: 3000,
 });
 const HEARTBEAT_MS = 500;
-/** What the others take to join again and to be told, on a busy machine. */
+/** Time for the others to rejoin and get their assignments, on a busy machine. */
 const REBALANCE_MS = 3000;
 const TOPIC = "numbers";
 const GROUP = "readers";
-/** Records sent between two looks at the clock. */
+/** Records sent between two clock checks. */
 const CHUNK_COUNT = 1000;
 
 const random = new SimRandom(flags.seed);
@@ -109,7 +109,7 @@ function addMember(): void {
   files.push(member.name);
 }
 
-/** Sends all records, at the pace that the kills take, and the rest at once. */
+/** Sends records at a pace that spans the kills, and the rest at once. */
 async function produce(isHurrying: () => boolean, perSecond: number) {
   const producer = createProducer(host, {
     "bootstrap.servers": broker.address,
@@ -148,7 +148,7 @@ async function committedOffsets(admin: Admin): Promise<number[]> {
   return offsets;
 }
 
-/** What is committed, and after that how much each member has printed. */
+/** Samples the committed offsets, and then how much each member has printed. */
 async function checkpoint(admin: Admin): Promise<Checkpoint> {
   const committed = await committedOffsets(admin);
   const sizes = new Map(
@@ -159,7 +159,7 @@ async function checkpoint(admin: Admin): Promise<Checkpoint> {
   return { committed, sizes };
 }
 
-/** Waits until those who live have all partitions; gives how long that took. */
+/** Waits until the live members own all partitions; returns how long that took. */
 async function untilTakenOver(admin: Admin): Promise<number> {
   const beganMs = performance.now();
   for (;;) {
@@ -203,7 +203,7 @@ async function killMembers(admin: Admin): Promise<void> {
     checkpoints.push(await checkpoint(admin));
     const mayOverlap = random.chance(0.25);
     if (mayOverlap && members.length > 0) {
-      // Another comes while the dead one is still counted.
+      // A new member joins while the dead one is still in the group.
       addMember();
       await pause(random.between(0, flags.session));
       say(`${victim.name} killed, ${members.at(-1)!.name} joins at once`);

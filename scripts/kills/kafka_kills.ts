@@ -1,7 +1,7 @@
 // Apache Kafka in ZooKeeper mode on an ensemble of kq's coordinators: three brokers, a
-// topic of three replicas, a producer that waits for all of them. Coordinators are
-// killed with kill -9, the leader first, and then a broker, and started again; every
-// acknowledged record must be there at the end, once.
+// topic with three replicas, and a producer that waits for all of them. Coordinators are
+// killed with kill -9, the leader first, and then a broker, and all are restarted. At the
+// end, every acknowledged record must exist exactly once.
 //
 //   deno run -A scripts/kills/kafka_kills.ts --rounds 2 --throughput 500
 //
@@ -34,12 +34,12 @@ const flags = numberFlags(Deno.args, {
   partitions: 6,
   kq: 3,
   zookeeper: 0,
-  // 1 for TLS to the coordinators, and TLS and logins between them.
+  // 1 for TLS to the coordinators, and TLS and authentication between them.
   secure: 0,
 });
 const TOPIC = "kept";
 const REPLICA_COUNT = 3;
-/** A third of it is all that a JVM has for its first handshake. */
+/** A JVM has only a third of this for its first handshake. */
 const SESSION_TIMEOUT_MS = flags.secure === 1 ? 30_000 : 6000;
 
 const classPath = await kafkaClassPath();
@@ -111,7 +111,7 @@ const reader = new ZnodeSession({
   problem,
 });
 
-/** What stands at a path; `null` for nothing, or where nobody knows now. */
+/** The result for a path; `null` if there is none, or if it is currently unknown. */
 async function known<T>(ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();

@@ -1,14 +1,14 @@
-// The leader of an ensemble is killed with kill -9 under load, at the tick settings
-// that servers have by default, again and again: how long until writes go on?
+// Repeatedly kills the leader of an ensemble with kill -9 under load, with the default
+// tick settings, and measures how long until writes resume.
 //
 //   deno run -A scripts/kills/leader_kills.ts --rounds 20 --sessions 12
 //
-// Sessions are spread over the servers; each writes, and when its write is acknowledged
-// writes again. Measured from the kill: until the first write that was sent after it is
-// acknowledged, on any session; until every session had one; and how long the election
-// itself took, by the servers' own word. Ends with 1 where half of the first take more
-// than 1 s, or half of the elections more than 200 ms: a machine that has other things
-// to do holds up single ones.
+// Sessions are spread over the servers; each writes again as soon as its write is
+// acknowledged. Measured from the kill: the time until any session has a write
+// acknowledged that was sent after it; the time until every session has one; and the
+// election time that the servers report. Exits with 1 if half of the first take more than
+// 1 s, or half of the elections more than 200 ms, because a busy machine delays
+// individual ones.
 //
 // short: scripts/deno run -A scripts/kills/leader_kills.ts --rounds 5
 
@@ -49,17 +49,17 @@ const ensemble = await makeOrSkip(
 );
 let isRunning = true;
 
-/** One session that writes all the time. */
+/** One session that writes continuously. */
 class Writer {
   readonly session: ZnodeSession;
   readonly ended: Promise<void>;
-  /** When it sent the last write that was acknowledged, and heard of that. */
+  /** When the last acknowledged write was sent, and when its response arrived. */
   sentMs = 0;
   acknowledgedMs = 0;
   #version = 0;
 
   constructor(readonly index: number) {
-    // Each begins at another server.
+    // Each session starts at a different server.
     const { ports } = ensemble;
     const first = index % ports.length;
     this.session = new ZnodeSession({
@@ -120,7 +120,7 @@ async function runRound(writers: readonly Writer[]): Promise<Round> {
   }
 }
 
-/** By a server's own word, oldest first. */
+/** The election times that a server has logged, oldest first. */
 function electionsMs({ logFile }: ServerProcess): number[] {
   const text = Deno.readTextFileSync(logFile);
   return [...text.matchAll(/election took (\d+) ms/g)].map(([, ms]) =>

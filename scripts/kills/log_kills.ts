@@ -1,17 +1,17 @@
-// The broker is killed with kill -9, at moments that a seed gives, while records
-// are written, old ones are deleted, logs are compacted, and topics come and go.
-// After each kill its files are looked at as they are, and in every other round
-// repaired; after each start the records are read.
+// The broker is killed with kill -9 at seeded moments while records are written, old ones
+// are deleted, logs are compacted, and topics are created and deleted. After each kill
+// its files are verified as they are, and repaired in every other round; after each
+// restart the records are read.
 //
-//   kept       every record that was acknowledged is there, at its offset
-//   aged       the same from where the log starts, and that never moves back
-//   compacted  of each key the newest acknowledged record, or a later one
-//   passing-N  a topic that was made is there, with records of its own only; one
-//              that was deleted is not
+//   kept       every acknowledged record exists, at its offset
+//   aged       the same from the log start offset, which never moves back
+//   compacted  each key has its newest acknowledged record, or a later one
+//   passing-N  a created topic exists, with only its own records; a
+//              deleted one does not
 //
 //   deno run -A scripts/kills/log_kills.ts --seed 7 --rounds 20
 //
-// Ends with 1 where that does not hold, and leaves the files where they are.
+// Exits with 1 if that does not hold, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/log_kills.ts --seed 1 --rounds 4
 
@@ -28,7 +28,7 @@ import { numberFlags } from "./flags.ts";
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
   rounds: 10,
-  /** Milliseconds that a life lasts at most. */
+  /** The longest broker run between two kills, in milliseconds. */
   life: 1500,
 });
 const PARTITION_COUNT = 2;
@@ -64,7 +64,7 @@ const WRITTEN = (Object.keys(TOPICS) as (keyof typeof TOPICS)[]).flatMap(
     Array.from({ length: PARTITION_COUNT }, (_, partition) => ({
       topic,
       partition,
-      /** Numbers of records by offset, as acknowledged. */
+      /** Record numbers by acknowledged offset. */
       acknowledged: new Map<number, number>(),
       sentCount: 0,
       startOffset: 0,
@@ -72,12 +72,12 @@ const WRITTEN = (Object.keys(TOPICS) as (keyof typeof TOPICS)[]).flatMap(
 );
 type Written = typeof WRITTEN[number];
 
-/** A topic that is made, filled and deleted all the time. */
+/** A topic that is continuously created, filled and deleted. */
 interface Passing {
   readonly name: string;
-  /** Counts how often it was made. */
+  /** Counts how often it was created. */
   generation: number;
-  /** Whether it is there; `null` if the answer was lost. */
+  /** Whether it exists; `null` if the response was lost. */
   exists: boolean | null;
   acknowledgedCount: number;
 }
@@ -130,13 +130,13 @@ function write(to: Producer, written: Written): void {
     key: `key-${number % KEY_COUNT}`,
     value: `${number}:${PADDING}`,
   }, (error, metadata) => {
-    if (error !== null) return; // It may be there, or not.
+    if (error !== null) return; // The record may or may not be stored.
     written.acknowledged.set(metadata!.offset, number);
     acknowledgedCount++;
   });
 }
 
-/** Makes, fills and deletes one topic again and again until the broker is gone. */
+/** Repeatedly creates, fills and deletes one topic until the broker is down. */
 async function passOn(
   admin: Admin,
   to: Producer,
@@ -170,11 +170,11 @@ async function passOn(
       topic.exists = false;
     }
   } catch {
-    // The broker was killed; what it was asked last it may have done, or not.
+    // The broker was killed; its last request may or may not have taken effect.
   }
 }
 
-/** Reads partitions from their start to their end as it is now. */
+/** Reads partitions from their start offset to their current end offset. */
 async function readAll(
   places: readonly { readonly topic: string; readonly partition: number }[],
   take: (
@@ -290,7 +290,7 @@ async function checkPassing(admin: Admin): Promise<void> {
   }
 }
 
-/** What `kq log verify` finds; a repair must leave nothing. */
+/** The findings of `kq log verify`; a repair must leave none. */
 async function verify(args: readonly string[]): Promise<string[]> {
   const out = `${work}/verify.out`;
   await Deno.remove(out).catch(() => {});
@@ -344,7 +344,7 @@ try {
   maker.close();
   for (let round = 1; round <= flags.rounds; round++) {
     await liveAndDie();
-    // A process that was killed leaves nothing torn: the system has it all.
+    // A killed process leaves no torn writes, because the kernel has them all.
     problems.push(...await verify([]));
     if (round % 2 === 0) {
       problems.push(...await verify(["--repair", "--truncate-tail"]));
@@ -359,7 +359,7 @@ try {
     );
     if (problems.length > 0) break;
   }
-  await pause(400); // What was deleted is removed a little later.
+  await pause(400); // Deleted files are removed a little later.
   await broker.end("SIGTERM");
   problems.push(...await verify(["--repair"]));
 } finally {

@@ -1,12 +1,11 @@
-// Mirrors and the brokers of both their clusters are killed, held still and cut off
-// under load, at moments that a seed gives. In the end each mirror topic has every
-// committed record of its source once and in order, and each group would go on at the
-// same record.
+// Mirrors and the brokers of both their clusters are killed, paused and disconnected
+// under load, at seeded moments. At the end each mirror topic must have every committed
+// record of its source once and in order, and each group must resume at the same record.
 //
 //   deno run -A scripts/kills/mirror_kills.ts --seed 7 --rounds 30 --brokers 3
 //
-// Two processes run two flows over the same topics: one whose copies keep their offsets,
-// one whose copies do not. Ends with 1, and keeps its files, where anything differs.
+// Two processes run two flows over the same topics: one that preserves offsets, and one
+// that does not. Exits with 1, and keeps its files, if anything differs.
 //
 // short: scripts/deno run -A scripts/kills/mirror_kills.ts --seed 1 --rounds 6
 
@@ -30,7 +29,7 @@ const TOPICS = {
   zipped: { "compression.type": "lz4" },
   sure: { "transactional.id": "load" },
 };
-/** How much of what is written each group has read. */
+/** The fraction of the written records that each group has read. */
 const GROUPS = { near: 1, behind: 0.9, far: 0.4 };
 const PLACES = Object.keys(TOPICS).flatMap((topic) =>
   [0, 1].map((partition) => ({ topic, partition }))
@@ -56,7 +55,7 @@ function startMirror(index: number): void {
   mirrors[index] = kq(`mirror-${index}`, "start");
 }
 
-/** What fails is not retried: the source's log says what counts. */
+/** Failed sends are not retried; the source's log is the reference. */
 async function write(
   topic: string,
   config: Record<string, string>,
@@ -146,7 +145,7 @@ const faults: [name: string, (ms: number) => Promise<void>][] = [
   ]),
 ];
 
-/** Waits until every copy grows, so that the next fault meets mirrors at work. */
+/** Waits until every mirror topic grows, so that the next fault hits active mirrors. */
 async function untilCopying(): Promise<void> {
   const copies = FLOWS.flatMap((flow) =>
     PLACES.map((each) => ({ ...each, topic: `${flow}.${each.topic}` }))
@@ -160,7 +159,7 @@ async function untilCopying(): Promise<void> {
   );
 }
 
-/** Each kind once, in an order that the seed gives, and so again. */
+/** Injects each kind once in a seeded order, and repeats. */
 async function strike(): Promise<void> {
   const left: typeof faults = [];
   for (let round = 1; round <= flags.rounds; round++) {

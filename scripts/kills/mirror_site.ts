@@ -1,4 +1,4 @@
-// One cluster of a mirror's kill run. Mirrors reach it over a line that can be cut:
+// One cluster of a mirror's kill run. Mirrors reach it over a link that can be blocked:
 // what they send meanwhile arrives when it is restored, even if they have died.
 
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";

@@ -1,13 +1,11 @@
-// Brokers of kq and of Apache Kafka 3.9.1 in one cluster: each of three brokers
-// changes from one to the other and back, under load, on the very same directory and
-// configuration. So the controller, the leaders and the coordinators of groups are
-// now on this side, now on that.
+// Brokers of kq and of Apache Kafka 3.9.1 in one cluster. Each of three brokers switches
+// from one to the other and back, under load, on the same directory and configuration. So
+// the controller, the leaders and the group coordinators alternate between the two.
 //
 //   deno run -A scripts/kills/mixed_cluster.ts --rounds 1 --throughput 300
 //
-// A producer waits for all replicas, and a member of a group reads, Apache Kafka's
-// own both. At the end every record that was acknowledged has been read, once and in
-// order.
+// A producer waits for all replicas, and a group member reads; both are Apache Kafka's
+// own. At the end every acknowledged record must have been read, once and in order.
 //
 // short: scripts/deno run -A scripts/kills/mixed_cluster.ts --changes 2 --throughput 100
 
@@ -27,9 +25,9 @@ import { numberFlags } from "./flags.ts";
 import { checkKept } from "./replication/kept_records.ts";
 
 const flags = numberFlags(Deno.args, {
-  /** Of three changes to kq and three back. */
+  /** Each round has three switches to kq and three back. */
   rounds: 1,
-  /** Ends after so many changes; 0: after the rounds. */
+  /** Ends after this many switches; 0 ends after the rounds. */
   changes: 0,
   throughput: 300,
   partitions: 6,

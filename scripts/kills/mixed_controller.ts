@@ -1,13 +1,13 @@
-// A controller of kq or of Apache Kafka 3.9.1 with brokers of the other beside it:
-// topics are made, grown and deleted, also while a broker is offline; brokers of each
-// kind stop and are killed, the controller last; each of them coordinates groups and
-// transactions all the while.
+// A controller of kq or of Apache Kafka 3.9.1, with brokers of the other kind. Topics are
+// created, expanded and deleted, also while a broker is offline. Brokers of each kind are
+// stopped and killed, the controller last, and all of them coordinate groups and
+// transactions throughout.
 //
 //   deno run -A scripts/kills/mixed_controller.ts --kq 1 --controller 1
 //
-// Of three brokers the first ones are kq's. Everything that produces, consumes and
-// copies is Apache Kafka's own. At the end every record that was acknowledged is there,
-// once and in order, and so is every copy.
+// The first of the three brokers are kq's. All producers, consumers and copiers are
+// Apache Kafka's own. At the end every acknowledged record must exist once and in order,
+// and so must every copy.
 //
 // short: scripts/deno run -A scripts/kills/mixed_controller.ts --kq 2 --controller 3 --kills 1 --throughput 100
 
@@ -103,7 +103,7 @@ async function say(what: string): Promise<void> {
   );
 }
 
-/** Changes topics while a broker is away that holds replicas of them. */
+/** Changes topics while a broker that hosts their replicas is offline. */
 async function changeTopicsWithout(offline: MixedBroker): Promise<void> {
   await offline.stop();
   await cluster.untilInSync(KEPT, PARTITION_COUNT, BROKER_COUNT - 1);
@@ -133,7 +133,7 @@ async function killAndStart(
   await broker.stop("SIGKILL");
   await producer.untilMore(`${broker.name} is killed`);
   if (broker.kind === "Apache") {
-    // It ends at once where its former life is still registered.
+    // It exits at once if its previous registration still exists.
     await waitUntil(
       async () => await cluster.registered(broker) === null,
       `end of the session of ${broker.name}`,
@@ -150,7 +150,7 @@ async function killAndStart(
   );
 }
 
-/** A controller that is elected after a leader's return has not seen it go. */
+/** A controller that is elected after a leader's return has not seen it go offline. */
 async function returnUnseen(broker: MixedBroker): Promise<void> {
   const before = await cluster.states(KEPT);
   await cluster.withoutController(async () => {
@@ -178,7 +178,7 @@ try {
   await cluster.untilRegistered(BROKER_COUNT);
   await make(KEPT, PARTITION_COUNT);
   await make(COPIED, PARTITION_COUNT);
-  // New partitions take as many live brokers as they have replicas.
+  // New partitions need as many live brokers as they have replicas.
   await make(GROWN, 1, BROKER_COUNT - 1);
   await make(GONE, 2);
   await cluster.untilInSync(KEPT, PARTITION_COUNT);

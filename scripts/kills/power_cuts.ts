@@ -73,7 +73,7 @@ function valuesOn(
   );
 }
 
-/** Records below are on the disk. With flush.messages=1 that is all that was acknowledged. */
+/** Records below this offset are on disk. With flush.messages=1 that is all acknowledged records. */
 function syncedEnd(broker: ClusterBroker, topic: Topic): number {
   const path = `${dataOf(broker)}/recovery-point-offset-checkpoint`;
   const text = new TextDecoder().decode(readIfPresent(path));
@@ -110,7 +110,7 @@ async function cutPower(round: number): Promise<void> {
     (_, i) => cluster.brokers[(first + i) % 3],
   );
   await Promise.all(victims.map((broker) => broker.end("SIGKILL")));
-  // Acknowledgements that were sent before the cut arrive.
+  // Let acknowledgements that were sent before the cut arrive.
   await pause(200);
   const [cached, flushed] = topics;
   const before = valuesOn(victims, cached);

@@ -1,34 +1,33 @@
-// What members of a group have printed, and whether that is what they should:
-// every record once at least, and again only what was not committed when one of
-// them was killed.
+// Checks the output of group members: every record appears at least once, and is repeated
+// only if it was uncommitted when a member was killed.
 //
 // A line is `partition offset number`; the records of a partition carry the
 // numbers `offset * partitions + partition`.
 
-/** What was known when a member was killed. */
+/** The state at the time a member was killed. */
 export interface Checkpoint {
-  /** Committed offsets by partition, asked for after the kill. */
+  /** Committed offsets by partition, fetched after the kill. */
   readonly committed: readonly number[];
-  /** How much each file held when that was answered; 0 for files made later. */
+  /** The size of each file when that response arrived; 0 for files created later. */
   readonly sizes: ReadonlyMap<string, number>;
 }
 
 interface Verdict {
-  /** Records that nobody printed. */
+  /** Records that no member printed. */
   readonly lostCount: number;
-  /** Records printed more than once, each time after the first. */
+  /** Repeated prints of records, not counting the first. */
   readonly repeatedCount: number;
   /** Records printed again although they had been committed. */
   readonly committedAgainCount: number;
-  /** Lines that are not what was produced. */
+  /** Lines that do not match what was produced. */
   readonly wrongCount: number;
-  /** Lines that a kill has cut. */
+  /** Lines truncated by a kill. */
   readonly cutCount: number;
   /** One of each kind, for a message. */
   readonly examples: readonly string[];
 }
 
-/** Judges the files of all members, by name. */
+/** Checks the files of all members, by name. */
 export function judge(
   files: ReadonlyMap<string, Uint8Array>,
   checkpoints: readonly Checkpoint[],
@@ -95,7 +94,7 @@ const SPACE = 0x20;
 const NEWLINE = 0x0a;
 const ZERO = 0x30;
 
-/** Lines of three numbers, with their positions; `null` for a last one without end. */
+/** Lines of three numbers, with their positions; `null` for an unterminated last line. */
 function* linesOf(bytes: Uint8Array): Iterable<{
   readonly position: number;
   readonly numbers: readonly [number, number, number] | null;

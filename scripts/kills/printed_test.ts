@@ -16,7 +16,7 @@ function verdictOf(
 
 const ALL = "0 0 0\n1 0 1\n0 1 2\n1 1 3\n";
 
-Deno.test("judge() finds nothing where everything was printed once", () => {
+Deno.test("judge() finds nothing if everything was printed once", () => {
   deepStrictEqual(verdictOf({ a: ALL }), {
     lostCount: 0,
     repeatedCount: 0,
@@ -33,7 +33,7 @@ Deno.test("judge() finds a record that was skipped", () => {
   deepStrictEqual(examples, ["lost: 3"]);
 });
 
-Deno.test("judge() finds a record that is not the one produced there", () => {
+Deno.test("judge() finds a record that differs from the one produced at its offset", () => {
   const { wrongCount, lostCount } = verdictOf({
     a: ALL + "0 0 7\n0 9 18\nx 1 1\n1\n",
   });
@@ -41,7 +41,7 @@ Deno.test("judge() finds a record that is not the one produced there", () => {
   strictEqual(lostCount, 0);
 });
 
-Deno.test("judge() allows what was not committed at a kill again, and no more", () => {
+Deno.test("judge() allows repeats only of records that were uncommitted at a kill", () => {
   const files = { a: ALL, b: "0 1 2\n" };
   const at = (offset: number): Checkpoint => ({
     committed: [offset, 0],
@@ -66,7 +66,7 @@ Deno.test("judge() does not count what was printed before the kill", () => {
   strictEqual(verdictOf(files, [checkpoint]).committedAgainCount, 0);
 });
 
-Deno.test("judge() counts a line that a kill has cut, and takes it for nothing", () => {
+Deno.test("judge() counts a line truncated by a kill, and ignores its content", () => {
   const { cutCount, lostCount } = verdictOf({ a: ALL.slice(0, -2) });
   strictEqual(cutCount, 1);
   strictEqual(lostCount, 1);

@@ -1,12 +1,12 @@
-// Partitions are moved back and forth between brokers under idempotent, plain and
-// transactional producers and a group, while every other broker is killed and started
-// again; some moves are called off on the way, and begun again. Nothing may be lost or
-// there twice, and at the end neither a throttle nor a folder is left.
+// Partitions are reassigned back and forth under idempotent, plain and transactional
+// producers and a group, while every other broker is killed and restarted; some
+// reassignments are canceled midway and started again. Nothing may be lost or duplicated,
+// and at the end no throttle or folder may be left.
 //
 //   deno run -A scripts/kills/reassign_kills.ts --seed 7
 //   deno run -A scripts/kills/reassign_kills.ts --throttle 4000000     is that rate kept?
 //
-// Ends with 1 where something does not hold, and leaves the files where they are.
+// Exits with 1 if a check fails, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/reassign_kills.ts --seed 1 --moves 2 --partitions 8
 
@@ -31,27 +31,27 @@ import { measureThrottle } from "./replication/throttled_move.ts";
 
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
-  /** There and back is two. */
+  /** There and back counts as two. */
   moves: 20,
   partitions: 20,
-  /** Bytes per second at which the first move goes; each next one has more to copy. */
+  /** Bytes per second for the first reassignment; each later one has more to copy. */
   rate: 200_000,
-  /** Instead of all that: how well this rate is kept, without any kills. */
+  /** Instead of the above, measures how well this throttle is kept, without any kills. */
   throttle: 0,
   /** 1 for TLS on all links, and SCRAM at the brokers. */
   secure: 0,
-  /** 1 to leave the files where they are in any case. */
+  /** 1 to keep the files in any case. */
   keep: 0,
 });
 const BROKERS = 4;
 const FACTOR = 3;
-/** How often a move is called off on its way, and begun again. */
+/** How often a reassignment is canceled midway and started again. */
 const RECALL_CHANCE = 0.25;
 const DOWNTIME_MAX_MS = 2000;
 const REGISTERED_MAX_MS = 60_000;
 const MOVED_MAX_MS = 120_000;
 const CLEAN_MAX_MS = 60_000;
-/** How far a throttled move may be from the time that its rate says. */
+/** How far a throttled reassignment's duration may be from what its rate implies. */
 const THROTTLE_TOLERANCE = 0.1;
 
 const random = new SimRandom(flags.seed);
@@ -70,7 +70,7 @@ function problem(text: string): void {
   problems.push(text);
 }
 
-/** Three of four brokers; `side` 1 has the one that 0 lacks, and leads elsewhere. */
+/** Three of four brokers; `side` 1 includes the one that 0 lacks, and has other leaders. */
 function targetOf(side: number): Target {
   return Array.from({ length: flags.partitions }, (_, partition) =>
     Array.from(
@@ -110,11 +110,11 @@ const admin = createAdmin(host, {
   "default.api.timeout.ms": "120000",
 });
 
-/** Has all partitions moved while every other broker is killed. */
+/** Reassigns all partitions while every other broker is killed. */
 async function moveUnderKills(count: number): Promise<void> {
   const target = targetOf(1 - count % 2);
   const bytesPerSecond = flags.rate * (count + 1);
-  // Brokers get no replicas while they are away.
+  // Brokers get no replicas while they are offline.
   const begin = async (target: Target) => {
     const move = { target, bytesPerSecond };
     const ask = () => movePartitions(admin, KEPT, move);

@@ -1,13 +1,13 @@
-// Brokers that replicate are killed, ended, paused, cut off, slowed down and left
-// without a disk, by seed, under idempotent, plain and transactional producers, with
-// acks=all, and a group. Nothing that was acknowledged may be lost, none may be out of
-// order or there twice, no transaction torn; and how long do writes stand still?
+// Replicating brokers are killed, stopped, paused, disconnected, slowed down and left
+// without a disk, by seed, under idempotent, plain and transactional producers with
+// acks=all, and a group. No acknowledged record may be lost, reordered or duplicated, and
+// no transaction torn. The run also measures how long writes stall.
 //
 //   deno run -A scripts/kills/replica_kills.ts --seed 7 --seconds 300 [--kafka 1 | --kraft 1]
 //
-// Links and disks take network namespaces, failing disks a C compiler: faults that the
-// machine has no means for are left out. Ends with 1 where something does not hold, and
-// leaves the files where they are.
+// Link and disk faults need network namespaces, and failing disks a C compiler; faults
+// that the machine does not support are skipped. Exits with 1 if a check fails, and keeps
+// the files.
 //
 // short: scripts/deno run -A scripts/kills/replica_kills.ts --seed 1 --seconds 15 --every 2 --longest 2
 
@@ -32,7 +32,7 @@ const flags = numberFlags(Deno.args, {
   every: 5,
   /** Seconds that a fault may last at most. */
   longest: 30,
-  /** 1 for kill -9 and SIGTERM of single brokers alone. */
+  /** 1 for only kill -9 and SIGTERM of single brokers. */
   ends: 0,
   partitions: 6,
   brokers: 3,
@@ -46,19 +46,19 @@ const flags = numberFlags(Deno.args, {
   lag: 10_000,
   /** 1 for TLS on all links, and SCRAM at the brokers. */
   secure: 0,
-  /** 1 to leave the files where they are in any case. */
+  /** 1 to keep the files in any case. */
   keep: 0,
 });
 /** How often one of the copiers is killed as well. */
 const COPIER_CHANCE = 0.3;
 /** How often the next fault strikes before all are in sync again. */
 const UNSETTLED_CHANCE = 0.2;
-/** Until the clients are at work. */
+/** Time for the clients to get going. */
 const SETTLE_MS = 3000;
 /**
- * Why a broker may end by itself: as Apache Kafka's, it waits for a coordinator only so long,
- * and gives up a disk that has no room for the leader epochs of a log that it has cut.
- * A combined node ends when its controller cannot write.
+ * Reasons why a broker may exit by itself. Like Apache Kafka's, it waits only a limited
+ * time for a coordinator, and gives up a disk that has no space for the leader epochs of
+ * a log that it has truncated. A combined node exits when its controller cannot write.
  */
 const MAY_END =
   /Cannot reach ZooKeeper|disk|log directory|leader-epoch-checkpoint.*no space left|\/coordinator\/.*(no space left|input\/output)/i;
@@ -70,7 +70,7 @@ if (flags.kraft === 1 && flags.kafka + flags.secure > 0) {
   console.error("--kraft cannot be combined with --kafka or --secure");
   Deno.exit(2);
 }
-// Fetched before the network is left.
+// Downloaded before the script enters its own network.
 const classPath = flags.kafka === 0 ? "" : await kafkaClassPath();
 if (classPath === null) {
   console.error("Apache Kafka cannot be had here: it takes Java and Maven");
@@ -156,7 +156,7 @@ async function untilInSync(): Promise<void> {
   );
 }
 
-/** Has something happen, and waits until that is over, and mostly until all are in sync. */
+/** Injects a fault, waits until it is over, and usually until all replicas are in sync. */
 async function strike(): Promise<void> {
   const { kind, victims, strike } = await drawFault({
     cluster,
@@ -172,7 +172,7 @@ async function strike(): Promise<void> {
   const controller = await cluster.controller();
   say(`${kind}: ${ids} (controller ${controller?.id ?? "none"})`);
   faultCount += 1;
-  // What follows upon another one that is not over tells of both.
+  // A fault that overlaps the previous one would measure both.
   if (isSettled) standstills.begin({ kind, led });
   const beganMs = performance.now();
   if (random.chance(COPIER_CHANCE)) await clients.killCopier();
@@ -200,7 +200,7 @@ async function strike(): Promise<void> {
   );
 }
 
-/** Clients of a cluster that does not serve would try forever. */
+/** Clients of an unavailable cluster would retry forever. */
 async function untilFinished(): Promise<void> {
   const late = Promise.withResolvers<never>();
   const timer = setTimeout(

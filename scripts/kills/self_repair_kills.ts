@@ -22,7 +22,7 @@ import { ReplicaClients } from "./replication/replica_clients.ts";
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
   partitions: 30,
-  /** Of load before the kill, and again after the repair. */
+  /** Seconds of load before the kill, and again after the repair. */
   seconds: 15,
   /** 1 kills the controller; otherwise the seed chooses the node. */
   controller: 0,

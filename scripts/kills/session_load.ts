@@ -1,11 +1,11 @@
-// Many sessions on one ensemble, each with an ephemeral znode and nothing to say
-// but that it lives: none may end while its client is there.
+// Many sessions on one ensemble, each with an ephemeral znode and sending only pings. No
+// session may expire while its client is alive.
 //
 //   deno run -A scripts/kills/session_load.ts --sessions 10000 --minutes 10 --kills 0
 //
-// With `--kills N` the leader is killed with kill -9 so many times meanwhile, and
-// all of its sessions have to go on elsewhere. Ends with 1 where a session has
-// ended, or a znode is not there at the end.
+// With `--kills N` the leader is killed with kill -9 that many times meanwhile, and all
+// its sessions must move to other servers. Exits with 1 if a session has expired, or a
+// znode is missing at the end.
 //
 // short: scripts/deno run -A scripts/kills/session_load.ts --sessions 2000 --seconds 15 --kills 1
 
@@ -20,7 +20,7 @@ import { numberFlags } from "./flags.ts";
 const flags = numberFlags(Deno.args, {
   sessions: 10_000,
   minutes: 10,
-  // Instead of minutes, where not 0.
+  // Overrides minutes, unless it is 0.
   seconds: 0,
   timeout: 20_000,
   kills: 0,
@@ -46,7 +46,7 @@ const ensemble = await makeOrSkip(
   { ...DEFAULT_SETTINGS, maxClientCnxns: 0 },
 );
 
-/** Begins all, each at the server whose turn it is. */
+/** Opens all sessions, round-robin across the servers. */
 async function begin(): Promise<ZnodeSession[]> {
   const { ports } = ensemble;
   const sessions: ZnodeSession[] = [];
@@ -116,7 +116,7 @@ try {
   let killMs = performance.now() + killEveryMs;
   let killsLeft = flags.kills;
   let lookMs = performance.now() + LOOK_MS;
-  // How long this process was held up: what it did not send, nobody could hear.
+  // How long this process was stalled, and so sent no pings.
   let heldUpMs = 0;
   while (performance.now() < untilMs) {
     const sinceMs = performance.now();

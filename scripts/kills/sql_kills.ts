@@ -1,11 +1,11 @@
-// SQL servers are killed with kill -9, at moments that a seed gives, while records flow
-// through a filter, sums, windows and a join. Every query has to go on: nothing is missing,
-// and with exactly_once_v2 nothing is there twice.
+// SQL servers are killed with kill -9 at seeded moments while records flow through a
+// filter, sums, windows and a join. Every query must continue: nothing is missing, and
+// with exactly_once_v2 nothing is duplicated.
 //
 //   deno run -A scripts/kills/sql_kills.ts --seed 7 --rounds 20 --servers 2
 //
-// Before each kill a statement is acknowledged, which has to be there in the end. With
-// `--wipe 1` the last kill takes the server's state with it.
+// Before each kill a statement is acknowledged, and it must still be in effect at the
+// end. With `--wipe 1` the last kill also deletes the server's state.
 //
 // short: scripts/deno run -A scripts/kills/sql_kills.ts --seed 1 --rounds 2
 
@@ -75,7 +75,7 @@ const column = async (query: string) =>
 const total = async (table: string) =>
   (await column(`total FROM ${table}`)).reduce((a, b) => a + b, 0);
 
-/** How the results differ from what all records come to. */
+/** How the results differ from those expected for all records. */
 async function differences(): Promise<string[]> {
   const [even, towns] = [
     await column("n FROM even"),
@@ -109,7 +109,7 @@ async function differences(): Promise<string[]> {
   );
 }
 
-/** Whether it has come true in time. */
+/** Whether the condition became true in time. */
 async function awaited(isSo: () => Promise<boolean>): Promise<boolean> {
   for (
     const endMs = performance.now() + SETTLE_MS;
@@ -123,7 +123,7 @@ async function awaited(isSo: () => Promise<boolean>): Promise<boolean> {
 
 async function killOne(round: number): Promise<void> {
   const server = servers[random.below(servers.length)];
-  // Every second kill falls among commits, the others wherever the start has got to.
+  // Every second kill happens during commits, the others at any point of startup.
   const before = await total("seconds");
   if (
     round % 2 === 0 &&

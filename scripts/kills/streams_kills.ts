@@ -1,6 +1,6 @@
 // Instances of a stream application are killed with kill -9 while Apache Kafka's own
-// system tests feed and judge them; kq is the application and the broker. The broker is
-// killed, too, where asked.
+// system tests feed and verify them; kq is the application and the broker. Optionally the
+// broker is killed too.
 //
 //   plain, complex (default)    StreamsEosTest: every record counts once
 //   smoke                       StreamsSmokeTest: windows, suppression, joins; feeds for 90 s
@@ -8,8 +8,7 @@
 //
 //   deno run -A scripts/kills/streams_kills.ts plain --seed 7 --seconds 300 --broker-kills 3
 //
-// Takes Java and Maven. Ends with 1 where the judge is not content, and leaves the files
-// where they are.
+// Needs Java and Maven. Exits with 1 if the verification fails, and keeps the files.
 //
 // short: scripts/deno run -A scripts/kills/streams_kills.ts --seed 1 --seconds 60
 
@@ -35,7 +34,7 @@ const flags = numberFlags(Deno.args.slice(isNamed ? 1 : 0), {
 const GROUP = "EosTest";
 const APPLICATION =
   new URL(`streams/${judge.application}`, import.meta.url).pathname;
-/** What the last transactions may take, and copies that still warm up. */
+/** Time for the last transactions, and for replicas that are still warming up. */
 const SETTLE_MS = 120_000;
 
 const random = new SimRandom(flags.seed);
@@ -94,7 +93,7 @@ async function untilDone(inputs: readonly string[]): Promise<void> {
         }))
       ),
     );
-    // What is last may be the marker of a transaction.
+    // The last offset may be a transaction marker.
     open = ends.filter(({ topic, partition, value }) =>
       (offsets.get(`${topic} ${partition}`) ?? 0) < value!.offset - 1
     ).length;

@@ -1,22 +1,20 @@
-// Exactly-once copiers and their broker are killed with kill -9, at moments that a seed
-// gives, while they move numbered records from one topic to another: each transaction
-// has the copies, in several partitions, and the group's offsets; some are aborted on
-// purpose. A reader of committed data looks on all the time, and begins again
-// periodically.
+// Exactly-once copiers and their broker are killed with kill -9 at seeded moments while
+// they copy numbered records from one topic to another. Each transaction contains the
+// copies, in several partitions, and the group's offsets; some are aborted on purpose. A
+// read_committed consumer runs throughout, and rewinds periodically.
 //
 //   output     every number once, in order, nothing aborted
-//   history    of all processes, judged by the checkers of core/testing/history/history_checks.ts
+//   history    of all processes, verified by the checkers of core/testing/history/history_checks.ts
 //
 //   deno run -A scripts/kills/transaction_kills.ts --seed 7 --records 1000000 --kills 30 --broker-kills 30
 //
-// With `--hold 15` a proxy holds back 15 of a hundred requests of the copiers, for up
-// to `--hold-max` milliseconds, and delivers them after what was sent later. With
-// `--librdkafka 1` one of the copiers is librdkafka's, with `--java 1` one is Java's.
-// With `--apache-kafka 1` Apache Kafka 3.9.1 is put through the same, instead of kq;
-// it is not killed.
+// With `--hold 15` a proxy delays 15 percent of the copiers' requests for up to
+// `--hold-max` milliseconds, and delivers them after later ones. With `--librdkafka 1`
+// one of the copiers is librdkafka's, with `--java 1` one is Java's. With `--apache-kafka
+// 1` the run uses Apache Kafka 3.9.1 instead of kq; it is not killed.
 //
-// Ends with 1 where that does not hold, and leaves the files where they are, as it
-// does with `--keep 1`; `requests` there tells what came late.
+// Exits with 1 if that does not hold, and keeps the files, as it also does with `--keep
+// 1`; the file `requests` shows which requests arrived late.
 //
 // short: scripts/deno run -A scripts/kills/transaction_kills.ts --seed 1 --records 60000
 
@@ -52,23 +50,23 @@ const flags = numberFlags(Deno.args, {
   copiers: 2,
   /** How many of them are librdkafka's. */
   librdkafka: 0,
-  /** How many of the others are by Java's clients. */
+  /** How many of the others use Java's clients. */
   java: 0,
   inputs: 4,
   outputs: 3,
   session: 3000,
-  /** 1 for groups of the newer protocol. */
+  /** 1 for groups with the KIP-848 consumer protocol. */
   newer: 0,
   /** Milliseconds between two kills, at most. */
   between: 6000,
   /** How long records are produced at least, in seconds. */
   seconds: 1,
-  /** How many of a hundred requests of copiers are held back, and for how long at most. */
+  /** The percentage of copier requests that are delayed, and the maximum delay. */
   hold: 0,
   "hold-max": 30_000,
-  /** 1 for Apache Kafka in the place of kq. */
+  /** 1 for Apache Kafka instead of kq. */
   "apache-kafka": 0,
-  /** 1 to leave the files where they are in any case. */
+  /** 1 to keep the files in any case. */
   keep: 0,
 });
 if (flags["apache-kafka"] === 1) flags["broker-kills"] = 0;
@@ -76,9 +74,9 @@ const INPUT = "numbers";
 const OUTPUT = "copies";
 const GROUP = "copiers";
 const TRANSACTION_TIMEOUT_MS = 5000;
-/** What the coordinator may take beyond that. */
+/** The transaction coordinator's grace period beyond that. */
 const GRACE_MS = 10_000;
-/** Records sent between two looks at the clock. */
+/** Records sent between two clock checks. */
 const CHUNK_COUNT = 1000;
 const LAST_RECORDS_MS = 180_000;
 
@@ -118,7 +116,7 @@ function placesOf(topic: string, count: number) {
   }));
 }
 
-/** Between copiers and the broker: requests that come late, past later ones. */
+/** Starts the proxy between copiers and the broker, which delays requests past later ones. */
 async function startProxy(): Promise<HoldingProxy> {
   const port = freePorts();
   const started = await HoldingProxy.start(host, {
@@ -180,7 +178,7 @@ const copiers = Array.from(
     }),
 );
 
-/** Sends all numbers, at the pace that the kills take, and the rest at once. */
+/** Sends numbers at a pace that spans the kills, and the rest at once. */
 async function produce(
   isHurrying: () => boolean,
   perSecond: number,
@@ -301,7 +299,7 @@ try {
   await untilCopied(admin);
   await Promise.all(copiers.map((copier) => copier.end()));
   while ((proxy?.pendingCount ?? 0) > 0) await pause(100);
-  // What the last copiers left open is ended by the coordinator.
+  // The transaction coordinator ends the transactions that the last copiers left open.
   await pause(1000);
   await pollUntil(() => watch.isSettled, {
     timeoutMs: TRANSACTION_TIMEOUT_MS + GRACE_MS - 1000,

@@ -1,4 +1,4 @@
-// Makes the packages: see scripts/package.
+// Builds the packages: see scripts/package.
 
 import { VERSION } from "../../core/platform/base/version.ts";
 import { bundleProgram, run } from "./bundle.ts";
@@ -6,7 +6,7 @@ import { makeDeb } from "./deb.ts";
 import { makeImage } from "./image.ts";
 import { sha256 } from "./tree.ts";
 
-/** Each makes one file in an empty folder, and gives its name. */
+/** Each builds one file in an empty folder, and returns its name. */
 const PACKAGES = new Map<string, (work: string) => Promise<string>>([
   ["executable", async (work) => {
     await run("scripts/build", []);

@@ -1,13 +1,13 @@
-// Makes dist/kq: see scripts/build, which finds the pinned Deno and calls this.
+// Builds dist/kq: see scripts/build, which finds the pinned Deno and calls this.
 //
-// The bundle comes first in both ways, so that what `deno compile` embeds and
-// what unpacks itself is the same one file without an import left in it.
+// Both methods bundle first, so that `deno compile` and the self-extracting file contain
+// the same single file, with no imports left.
 
 import { bundleClient, bundleProgram, run } from "./bundle.ts";
 import { packPayload, writeSelfExtracting } from "./self_extracting.ts";
 
 const OUTPUT = "dist/kq";
-/** A folder of this build's own, so that two at once do not take each other's files. */
+/** A private folder for this build, so that concurrent builds do not mix their files. */
 await Deno.mkdir("dist", { recursive: true });
 const WORK = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
 const MADE = `${WORK}/kq`;
@@ -21,7 +21,7 @@ async function v8Flags(): Promise<string> {
   return /export DENO_V8_FLAGS="([^$"]+)/.exec(launcher)![1];
 }
 
-/** @returns Why it could not be done, or `null`. */
+/** @returns The reason for a failure, or `null`. */
 async function compile(): Promise<string | null> {
   await bundleProgram("deno compile", BUNDLE);
   const flags = ["--quiet", "--no-config", "--no-lock", "-A", "-o", MADE];
@@ -32,7 +32,7 @@ async function compile(): Promise<string | null> {
     await run(Deno.execPath(), ["compile", ...flags, BUNDLE]);
     return null;
   } catch (error) {
-    // The innermost cause says more than the outer ones and the stack below it.
+    // The innermost cause is more informative than the outer ones and the stack below it.
     const causes = (error as Error).message.split("Stack backtrace")[0];
     return causes.trim().split("\n").at(-1)!.trim();
   }

@@ -1,10 +1,10 @@
-// Makes one file of a program and all that it imports.
+// Bundles a program and all its imports into one file.
 
 import { crc32OfText } from "../../core/platform/base/crc32.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
 
-/** Runs a command; its output, trimmed. */
+/** Runs a command, and returns its trimmed output. */
 export async function run(
   command: string,
   args: readonly string[],
@@ -154,7 +154,7 @@ interface Checkout {
   readonly changes: string;
 }
 
-/** A version that tells the build of this checkout from those of others. */
+/** A version that distinguishes this checkout's build from others. */
 export function buildVersion({ hash, tags, changes }: Checkout): string {
   if (changes === "" && tags.includes(`v${VERSION}`)) return VERSION;
   const changed = changes === "" ? "" : `.${crc32OfText(changes).toString(16)}`;
@@ -194,8 +194,8 @@ function toAscii(program: string): string {
 }
 
 /**
- * The bundler puts imports of built-in modules before all else, also those of files
- * that are loaded when they are needed; together they doubled the time of a command.
+ * The bundler hoists imports of built-in modules, even those of lazily loaded files;
+ * together they doubled the time of a command.
  */
 function rejectEarlyImports(program: string): void {
   const early = /^import .*"node:.*"/m.exec(program);
@@ -208,8 +208,8 @@ function rejectEarlyImports(program: string): void {
 }
 
 /**
- * Takes out the import of `node:module` that the bundler puts first: it costs 10
- * to 20 ms at every start, and the CommonJS packages inside need only built-ins.
+ * Removes the import of `node:module` that the bundler puts first: it costs 10 to 20 ms
+ * at every start, and the CommonJS packages inside need only built-ins.
  */
 export function withoutModuleImport(program: string): string {
   const parts: [found: RegExp, replacement: string][] = [

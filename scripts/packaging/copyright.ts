@@ -1,4 +1,4 @@
-// Whose work is in a package, and on which terms.
+// The copyright notices and licenses of the code in a package.
 
 const OWN =
   `Licensed under the Apache License, Version 2.0; on Debian its text is in
@@ -22,7 +22,7 @@ function termsOf(folder: string): string {
   const texts = [...Deno.readDirSync(folder)]
     .filter(({ name, isFile }) => isFile && /^licen[cs]e/i.test(name))
     .map(({ name }) => read(name).replaceAll("\r", ""))
-    // Debian has that one once for all packages.
+    // Debian ships that license text once for all packages.
     .filter((text) => !/^\s*Apache License\s+Version 2\.0/.test(text));
   return [`== ${name} ${version}: ${license}\n`, ...texts].join("\n");
 }

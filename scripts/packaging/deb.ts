@@ -1,4 +1,5 @@
-// The package for Debian and its kin: kq, two units, manual pages and completion.
+// The package for Debian and its derivatives: kq, two systemd units, man pages and
+// completion.
 
 import { gzipSync } from "node:zlib";
 import { commands } from "../../commands/mod.ts";

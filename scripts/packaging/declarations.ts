@@ -1,17 +1,16 @@
-// The type declarations of the library, out of those of all modules that it is made
-// of: `deno transpile` writes one beside each, comments and paths of this machine
-// included.
+// Builds the library's type declarations from those of all its modules. `deno transpile`
+// writes one beside each module, including comments and paths of this machine.
 
 import { dirname, join, relative } from "node:path/posix";
 
-/** Where a declaration names another module. */
+/** Matches a declaration's reference to another module. */
 const IMPORT = /(\b(?:from|import)\s*\(?\s*")([^"]+)(")/g;
 const COMMENT = /\/\*[^]*?\*\//g;
 
 /**
- * Puts a declaration into the form in which others read it.
+ * Converts a declaration to a portable form.
  *
- * @param path From the folder of all declarations.
+ * @param path Relative to the folder of all declarations.
  * @param root The project's folder, which absolute imports begin with.
  * @returns Its text, and the declarations that it imports.
  */
@@ -34,7 +33,7 @@ function portable(
       return `${before}${from.startsWith(".") ? from : `./${from}`}${after}`;
     });
   const lines = text.replace(/^\/\/\/ <amd-module .*\n/, "");
-  // Examples in comments import what is not in the package.
+  // Examples in comments import modules that are not in the package.
   const comments = lines.match(COMMENT) ?? [];
   const parts = lines.split(COMMENT).map(rewrite);
   return {

@@ -1,5 +1,5 @@
-// What a program does that uses kq as a library, in Deno and, compiled, in Node:
-// scripts/packaging/installed runs it with the package that it has installed.
+// An example program that uses kq as a library, in Deno and, compiled, in Node.
+// scripts/packaging/installed runs it against the installed package.
 //
 //   node example.js 127.0.0.1:9092 TOPIC       prints what it has read
 

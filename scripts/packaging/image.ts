@@ -1,6 +1,6 @@
-// An image for containers, made without an engine: a layer of Debian's C library and
-// shell tools, a layer of kq. One archive is both OCI's layout and what `docker load` reads.
-// It has two tags with the same layers, which differ only in their user.
+// Builds a container image without an engine: one layer with Debian's C library and shell
+// tools, and one with kq. The same archive is both an OCI layout and valid input for
+// `docker load`. It has two tags with the same layers, which differ only in their user.
 //
 // Source: OCI Image Format Specification 1.1.
 
@@ -68,7 +68,8 @@ export async function makeImage(work: string): Promise<string> {
   const writable = putConventions(`${work}/kq`);
   await tar("kq", "-cf", "kq.tar", "usr");
   await putCache(`${work}/kq`, `${work}/cache`);
-  // Group 0 may write, too: OpenShift runs an image as any user of it.
+  // Group 0 may write too, because OpenShift runs an image as an arbitrary user in that
+  // group.
   await Deno.mkdir(`${work}/kq/data`);
   await tar(
     "kq",
@@ -90,8 +91,9 @@ export async function makeImage(work: string): Promise<string> {
 }
 
 /**
- * Deno searches a program for imports at its first start, for a second; in a container
- * every start is the first. So the image has the result, under the program's path there.
+ * Deno scans a program for imports at its first start, which takes a second, and in a
+ * container every start is the first. So the image contains the cached result, under the
+ * program's path there.
  */
 async function putCache(root: string, scratch: string): Promise<void> {
   const name = "dep_analysis_cache_v2";
@@ -114,7 +116,7 @@ async function putBase(root: string, debs: string): Promise<void> {
   await run("apt-get", ["download", ...BASE], { cwd: debs }).catch((error) => {
     throw new Error(`${error.message} (has apt-get update run?)`);
   });
-  // Packages have their files in the one place or in the other.
+  // Packages put their files in either location.
   for (const name of ["bin", "sbin", "lib", "lib64"]) {
     await Deno.mkdir(`${root}/usr/${name}`, { recursive: true });
     await Deno.symlink(`usr/${name}`, `${root}/${name}`);
@@ -123,7 +125,7 @@ async function putBase(root: string, debs: string): Promise<void> {
     const unpack = 'dpkg-deb --fsys-tarfile "$0" >files && tar -xf files ' +
       '-C "$1" --keep-directory-symlink --exclude=gconv --exclude=man';
     await run("sh", ["-c", unpack, name, root], { cwd: debs });
-    // Where scanners for known faults look.
+    // Vulnerability scanners read this.
     const fields = await run("dpkg-deb", ["--field", name], { cwd: debs });
     put(`${root}/var/lib/dpkg/status.d/${name.split("_")[0]}`, `${fields}\n`);
   }

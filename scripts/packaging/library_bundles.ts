@@ -9,7 +9,7 @@ const ENTRIES = ["library", "testing"];
 /** An application's bundler may turn CommonJS into an ES module, which has no `__filename`. */
 const MODULE_URL =
   '(typeof __filename === "string" ? process.getBuiltinModule("node:url").pathToFileURL(__filename).href : undefined)';
-/** Nor has it `require`. */
+/** It has no `require` either. */
 const BUILTIN_REQUIRE = /(?<![.\w])require\((?=\s*(\/\*.*?\*\/\s*)?"node:)/g;
 const NOT_IN_NODE_20 =
   /\b((Map|Object)\.groupBy|Promise\.(withResolvers|try)|Array\.fromAsync)\(/;

@@ -1,4 +1,4 @@
-// Manual pages, out of the rows that also make the help: kq(1), and one a command.
+// Man pages, from the rows that also generate the help: kq(1), and one per command.
 
 import { VERSION } from "../../core/platform/base/version.ts";
 import type {
@@ -25,7 +25,7 @@ const EXIT_CODES: Record<keyof typeof ExitCode, string> = {
   INTERRUPTED: "Interrupted.",
 };
 
-/** By the names of their files. */
+/** The pages by file name. */
 export async function manPages(
   table: CommandTable,
   date: Date,
@@ -100,7 +100,7 @@ function asItIs(text: string): string {
   return `.nf\n${roff(text)}\n.fi`;
 }
 
-/** Those that roff would act on, or print as what no shell takes. */
+/** Characters that roff would interpret, or print in a form that shells do not accept. */
 const ESCAPES: Record<string, string> = {
   "\\": "\\e",
   "-": "\\-",

@@ -1,5 +1,5 @@
-// Makes dist/npm, what the npm package has besides its launcher: the program, the
-// library, and the library's types. package.json says which is what.
+// Builds dist/npm, the npm package's content besides its launcher: the program, the
+// library, and the library's types. package.json declares which is which.
 //
 //   scripts/deno run -A scripts/packaging/npm.ts
 
@@ -9,7 +9,7 @@ import { buildLibrary } from "./library_bundles.ts";
 const OUTPUT = "dist/npm";
 
 await Deno.mkdir("dist", { recursive: true });
-/** A folder of this run's own, so that nobody meets half a package. */
+/** A private folder for this run, so that no other process sees a partial package. */
 const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
 await bundleProgram("npm package", `${work}/kq.js`);
 await bundleClient("npm package", work);

@@ -61,7 +61,7 @@ Deno.test("a self-extracting file unpacks once, also when many start at once", a
   }
 });
 
-Deno.test("a self-extracting file says which cache it cannot make", async () => {
+Deno.test("a self-extracting file reports the cache directory that it cannot create", async () => {
   const directory = await made();
   try {
     await Deno.writeTextFile(`${directory}/cache`, "a file in its place");
@@ -76,7 +76,7 @@ Deno.test("a self-extracting file says which cache it cannot make", async () => 
   }
 });
 
-Deno.test("packPayload() refuses a directory without the program", async () => {
+Deno.test("packPayload() rejects a directory without the program", async () => {
   const directory = await Deno.makeTempDir();
   try {
     await Deno.writeTextFile(`${directory}/deno`, STAND_IN);

@@ -1,5 +1,5 @@
-// Counts words with kq as a library, in Deno and, compiled, in Node: two lives of one
-// application, the second with the state of the first.
+// Counts words with kq as a library, in Deno and, compiled, in Node. It runs one
+// application twice, the second time with the state of the first.
 //
 //   node streams_example.js 127.0.0.1:9092 NAME STATE_DIR
 

@@ -1,4 +1,5 @@
-// What the deb and the image both have: kq below /usr of a folder that stands for /.
+// The files that the deb and the image share: kq below /usr, in a folder that represents
+// /.
 
 import { createHash } from "node:crypto";
 import { dirname } from "node:path/posix";
@@ -6,10 +7,10 @@ import { kafkaScripts } from "../../commands/kafka_scripts/mod.ts";
 import { bundle, bundleClient, bundleProgram, run } from "./bundle.ts";
 import { copyrightOf } from "./copyright.ts";
 
-/** As Debian and OCI both call it. */
+/** The name that both Debian and OCI use. */
 export const ARCHITECTURE = Deno.build.arch === "aarch64" ? "arm64" : "amd64";
 
-/** Where the links with the names of Kafka's scripts are. */
+/** The folder of the links named after Kafka's scripts. */
 export const SCRIPTS_FOLDER = "/usr/lib/kq/bin";
 export const SCRIPT_LINKS: readonly string[] = kafkaScripts.flatMap((
   { name },
@@ -17,7 +18,7 @@ export const SCRIPT_LINKS: readonly string[] = kafkaScripts.flatMap((
 
 export const SUMMARY = "broker, coordinator and command line for Kafka clients";
 
-/** A file that lies beside this one. */
+/** Reads a file next to this one. */
 export function ownText(name: string): string {
   return Deno.readTextFileSync(new URL(name, import.meta.url));
 }
@@ -33,7 +34,7 @@ export function sha256(data: string | Uint8Array): string {
   return createHash("sha256").update(data).digest("hex");
 }
 
-/** The time that packages bear: the last commit's, so that one commit gives the same bytes. */
+/** The timestamp for packages: that of the last commit, so that a commit always builds the same bytes. */
 export async function sourceDate(): Promise<Date> {
   const seconds = Deno.env.get("SOURCE_DATE_EPOCH") ??
     await run("git", ["log", "-1", "--format=%ct"])
@@ -47,7 +48,7 @@ export async function putProgram(root: string, kind: string): Promise<void> {
   put(`${root}${home}/deno`, Deno.readFileSync(Deno.execPath()), 0o755);
   const program = `${root}${home}/kq.js`;
   const libraries = new Set([
-    // The program has the page minified, where its libraries have no names.
+    // The program contains the page minified, without the names of its libraries.
     ...await bundle("page/page.tsx", program),
     ...await bundleProgram(kind, program),
   ]);

@@ -4,7 +4,7 @@ import type { PermissionRow } from "./needs.ts";
 
 /** The test builds a request from the API's schema, about one topic, group and transactional id of a tenant. */
 interface ApiRow extends PermissionRow {
-  /** Replace generated fields of the request. */
+  /** Overrides for generated fields of the request. */
   readonly fields?: object;
   /** The newest if omitted. */
   readonly version?: number;

@@ -1,7 +1,7 @@
-// What a release offered and later versions give differently on purpose: the only
-// exceptions that released_test.ts knows, each with its reason.
+// Released behavior that later versions changed on purpose: the only exceptions that
+// released_test.ts allows, each with its reason.
 
-/** Reasons by subject and fact, as the test names what is gone. */
+/** Reasons by subject and fact, as the test reports a missing fact. */
 export const corrections: { readonly [loss: string]: string } = {
   ...causedBy(
     "what is left of a deleted partition, and waits to be removed, is no fault",

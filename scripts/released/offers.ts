@@ -1,5 +1,5 @@
-// What this tree offers, as far as tables say it: commands, flags, exit codes,
-// configuration keys, versions of protocols, functions of the client library.
+// This tree's public surface, as far as tables define it: commands, flags, exit codes,
+// settings, protocol versions, and functions of the client library.
 
 import { commands } from "../../commands/mod.ts";
 import { servedApis } from "../../core/broker/features/mod.ts";
@@ -27,8 +27,8 @@ import * as library from "../../library.ts";
 import "./exported_types.ts";
 
 /**
- * Facts by what they are about, such as `topic create --partitions`. Whoever takes
- * more than before has more facts, so that a fact that is gone is always a loss.
+ * Facts by subject, such as `topic create --partitions`. Accepting more than before adds
+ * facts, so a missing fact is always a regression.
  */
 export type Offers = { readonly [subject: string]: readonly string[] };
 
@@ -83,7 +83,7 @@ export async function offersOfTables(): Promise<Offers> {
   ]);
 }
 
-/** How many arguments a command takes, each number a fact. */
+/** The numbers of arguments that a command accepts, each as one fact. */
 function numbersOfArguments(args: readonly ArgumentRow[]): string[] {
   const min = args.filter(({ optional }) => !optional).length;
   const max = args.some(({ many }) => many) ? args.length + 1 : args.length;
@@ -115,7 +115,7 @@ function factsOf(row: ReturnType<typeof brokerConfig.row> & object): string[] {
   ];
 }
 
-/** The default, and which of some numbers lie inside the limits. */
+/** The default, and which of some sample numbers are within the limits. */
 function limitsOf(
   row: { min?: number; max?: number; orElse?: number; default?: unknown },
 ): string[] {

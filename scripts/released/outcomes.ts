@@ -1,4 +1,4 @@
-// What commands print and how they end: in a session that uses them all, and on data
+// The output and exit codes of commands: in a session that uses them all, and on data
 // that a release has stored.
 
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
@@ -21,7 +21,7 @@ import {
 
 export { startBroker, startCoordinator };
 
-/** Commands whose text is data; that of others is for people, and may change. */
+/** Commands whose text output is data; that of others is for people, and may change. */
 const PRINTS_DATA = /^(consume|offset export|log dump|zk get) /;
 
 const COMMAND_MAX_MS = 60_000;
@@ -29,7 +29,7 @@ const COMMAND_MAX_MS = 60_000;
 /** Stands for an unreachable broker in a command line. */
 const UNREACHABLE = /^127\.0\.0\.1:1$/;
 
-/** How each command of a session ends, and the fields that it prints as JSON. */
+/** The exit code of each command in a session, and the JSON fields that it prints. */
 export async function offersOfSessions(work: string): Promise<Offers> {
   const broker = await startBroker(`${work}/broker`);
   const coordinator = await startCoordinator(`${work}/coordinator`);
@@ -48,7 +48,7 @@ export async function offersOfSessions(work: string): Promise<Offers> {
   return offers;
 }
 
-/** What is read of stored data, an archive in `folder` each. */
+/** The results of reading stored data, from each archive in `folder`. */
 export async function offersOfData(
   folder: string,
   work: string,
@@ -71,7 +71,7 @@ export async function offersOfData(
   return offers;
 }
 
-/** Runs command lines one after another, and says of each what became of it. */
+/** Runs command lines one after another, and returns the outcome of each. */
 async function outcomes(
   lines: readonly string[],
   prefix: string,
@@ -119,14 +119,14 @@ export function fieldsOf(value: unknown): string[] {
     .map(([path, leaf]) => `${path.replace(/\[\d+\]/g, "[]")}: ${typeof leaf}`);
 }
 
-/** The same with their values, but for those that each start may change. */
+/** The same with their values, except those that may change at each start. */
 export function valuesOf(value: unknown): string[] {
   return leavesOf(value)
     .filter(([path]) => !/\.(documentation|leaderEpoch)$/.test(path))
     .map(([path, leaf]) => `${path}: ${JSON.stringify(leaf)}`);
 }
 
-/** What is no list and has no fields, each by its path. */
+/** The scalar values, each by its path. */
 function leavesOf(value: unknown, path = ""): [string, unknown][] {
   if (typeof value !== "object" || value === null) return [[path, value]];
   return Object.entries(value).flatMap(([key, item]) =>

@@ -1,7 +1,7 @@
-// Records what this tree offers, so that released_test.ts holds later ones to it: in
-// testdata/released/NAME/ the facts, and what servers of this tree leave on the disk
-// when they are stopped, and when they are killed with a transaction open; and the
-// data of each scenario in scenarios/.
+// Records this tree's public surface, so that released_test.ts can check later versions
+// against it. testdata/released/NAME/ gets the facts; the data that this tree's servers
+// leave on disk when stopped, and when killed with a transaction open; and the data of
+// each scenario in scenarios/.
 //
 // usage: scripts/deno run -A scripts/released/record.ts NAME
 
@@ -28,7 +28,7 @@ function keep(archive: string, folder: string): Promise<void> {
   return pack(folder, `${target}/${archive}.tar.gz`);
 }
 
-/** What two runs have in common: no times, and no ports. */
+/** Keeps only what two runs have in common, which excludes times and ports. */
 async function twice(run: (work: string) => Promise<Offers>): Promise<Offers> {
   const first = await run(`${work}/first`);
   const second = await run(`${work}/second`);
@@ -85,5 +85,5 @@ for (const scenario of scenarios) {
   );
 }
 await Deno.remove(work, { recursive: true });
-// A producer with its transaction open does not end.
+// A producer with an open transaction would keep the process alive.
 Deno.exit(0);

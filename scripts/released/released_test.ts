@@ -1,6 +1,6 @@
-// What a release offered is offered still: commands, flags, exit codes, fields of JSON,
-// configuration keys, functions of the library, versions of protocols; and its stored
-// data opens whole. record.ts records a release, corrections.ts lists the exceptions.
+// Everything that a release offered is still offered: commands, flags, exit codes, JSON
+// fields, settings, library functions and protocol versions. Its stored data still opens
+// intact. record.ts records a release, and corrections.ts lists the exceptions.
 
 import { deepStrictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -22,7 +22,7 @@ async function withFolder<T>(use: (work: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** One line for each fact that is gone. */
+/** One line for each missing fact. */
 function lossesOf(released: Offers, now: Offers): string[] {
   return Object.entries(released).flatMap(([subject, facts]) =>
     Object.hasOwn(now, subject)
@@ -40,7 +40,7 @@ const offered = {
 
 for (const { name } of Deno.readDirSync(RELEASES)) {
   const folder = `${RELEASES}${name}`;
-  Deno.test(`what ${name} offered is offered, and its data opens whole`, async () => {
+  Deno.test(`everything that ${name} offered is still offered, and its data opens intact`, async () => {
     const released = JSON.parse(
       await Deno.readTextFile(`${folder}/offers.json`),
     );

@@ -1,7 +1,8 @@
-// Command lines for scripts/released/outcomes.ts. What follows ` < ` is standard input, {data}
-// the server's data directory, and what ends with & runs beside those after it.
+// Command lines for scripts/released/outcomes.ts. The text after ` < ` is standard input,
+// {data} is the server's data directory, and a line that ends with & runs concurrently
+// with the following ones.
 
-/** Keeps stored data small, and from ageing. */
+/** Keeps stored data small, and keeps it from expiring. */
 export const BROKER_FLAGS = [
   "broker.id=1",
   "log.index.size.max.bytes=4096",
@@ -125,7 +126,7 @@ export const COORDINATOR_SESSION = [
   "coordinator restore {data}-backup {data}",
 ];
 
-/** Reads the files of a broker that does not run. */
+/** Reads the files of a stopped broker. */
 export const BROKER_FILES = [
   "log verify {data} -o json",
   "log dump {data}/orders-0 -r",
@@ -133,7 +134,7 @@ export const BROKER_FILES = [
   "log dump {data}/payments-0 -r",
 ];
 
-/** Reads what a broker makes of stored data, and goes on from there. */
+/** Reads stored data through a broker, and continues from there. */
 export const BROKER_READING = [
   "wait topic orders prices packed payments --for 10s",
   "topic describe orders prices packed -o json",

@@ -6,7 +6,8 @@
 //   choose    any node picks the newest log of a majority
 //   write     that voter creates the znodes, and last the cluster id
 //
-// No node goes on before the cluster id exists. Each step may be repeated after a crash.
+// No node continues before the cluster id exists. Each step may be repeated after a
+// crash.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -286,7 +287,7 @@ class Adoption implements NodeAdoption {
         createOperation(CLUSTER_ID, encodeClusterId(data.clusterId)),
       ]);
     } catch (error) {
-      // A request was repeated after a lost response; the caller looks again.
+      // A request was repeated after a lost response; the caller checks again.
       if (isZkError(error, "NODE_EXISTS")) return;
       throw error;
     }

@@ -390,7 +390,7 @@ Deno.test("a cluster that began on kq is exported, also with a dynamic quorum", 
     await all(nodes, (node) => node.stop());
   }));
 
-Deno.test("users that Kafka 3.3 cannot store prevent the export, and kq goes on", () =>
+Deno.test("users that Kafka 3.3 cannot store prevent the export, and kq keeps running", () =>
   withNodes({}, async ([node]) => {
     const { disk } = node.sim.host;
     await write(node, [

@@ -45,7 +45,7 @@ import { lockDirectories, requireClusterId } from "./local_node.ts";
 
 export interface NodeExportOptions extends ExportOptions {
   readonly openEnsemble: () => Promise<EnsembleSession>;
-  /** Of a voter that was exported before; no quorum is needed then. */
+  /** The snapshot of a voter that was exported earlier; no quorum is needed then. */
   readonly snapshot?: ExportedSnapshot;
 }
 

@@ -1,6 +1,6 @@
-// Makes the snapshot that a voter hands to Apache Kafka. Kafka takes two snapshots of
-// the same name for equal, so the voters read it from a running ensemble, after they
-// have blocked all further changes.
+// Builds the snapshot that a voter hands to Apache Kafka. Kafka treats two snapshots of
+// the same name as equal, so the voters read it from a running ensemble, after they have
+// blocked all further changes.
 
 import { crc32c } from "../../platform/base/crc32c.ts";
 import { type Logger, WARN } from "../../platform/base/logger.ts";

@@ -27,7 +27,7 @@ export const LINGER_MS = 1000;
 
 /** What an export needs to remember of the Kafka cluster. */
 export interface Origin {
-  /** Of the adopted metadata log; offset 0 for a new cluster. */
+  /** The position of the adopted metadata log; offset 0 for a new cluster. */
   readonly position: LogPosition;
   readonly features: Readonly<Record<string, number>>;
 }

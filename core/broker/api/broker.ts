@@ -47,9 +47,9 @@ import type { BrokerProducer } from "../append/broker_producer.ts";
 
 export type { Logger };
 
-/** What a broker can be asked to do with one of its replicas. */
+/** The operations that a broker can perform on one of its replicas. */
 export interface ReplicaOrders {
-  /** Deletes one, and its log. */
+  /** Deletes the replica and its log. */
   delete(partition: Partition): void;
   /** Stops replicating it until its next metadata update. */
   pause(partition: Partition): void;
@@ -77,12 +77,9 @@ export interface Broker {
   readonly host: Host;
   readonly brokerId: number;
   readonly clusterId: string;
-  /**
-   * The configuration now in force; dynamic changes replace it, so read it again each
-   * time.
-   */
+  /** The current configuration; dynamic changes replace it, so read it again each time. */
   readonly config: BrokerConfig;
-  /** Where each part of the configuration comes from, as of now. */
+  /** The current source of each part of the configuration. */
   readonly configLayers: BrokerConfigLayers;
   readonly cluster: ClusterMembership;
   /** `null` with `zookeeper.connect`. */
@@ -93,12 +90,12 @@ export interface Broker {
   readonly fencedBrokers: () => Promise<FencedBroker[]>;
   /** The authorization state; `null` if authorization is off. */
   readonly access: Access | null;
-  /** How much of what clients may use. */
+  /** The limits on clients' resource use. */
   readonly quotas: ClientQuotas;
   readonly listenerTls: ListenerTls;
   readonly logDirs: LogDirs;
   readonly tiered: RemoteLogs;
-  /** Every append of a client or a feature passes it. */
+  /** Checks every append by a client or a feature. */
   readonly admission: Admission;
   readonly producer: BrokerProducer;
   readonly partitions: Partitions;
@@ -118,13 +115,13 @@ export interface Broker {
   readonly transactions: TransactionCoordinator;
   /** Ends transactions in the partitions that this broker leads. */
   readonly markers: LocalMarkers;
-  /** Of transactions that other brokers coordinate. */
+  /** For transactions that other brokers coordinate. */
   readonly remoteCoordinators: RemoteCoordinators;
-  /** Makes `__consumer_offsets` when the first group comes. */
+  /** Creates `__consumer_offsets` for the first group. */
   readonly offsetsTopic: InternalTopic;
-  /** Makes `__transaction_state` when the first transactional producer comes. */
+  /** Creates `__transaction_state` for the first transactional producer. */
   readonly transactionsTopic: InternalTopic;
-  /** How large a response may be now, given what all that are on their way hold. */
+  /** The current size limit for a response, given the memory that in-flight responses hold. */
   readonly responseBudgetBytes: () => number;
   readonly metrics: BrokerMetrics;
   readonly monitoring: Monitoring;
@@ -140,7 +137,7 @@ export type BrokerView<Uses extends keyof Broker = never> = Pick<
   "host" | "brokerId" | "config" | "cluster" | "logger" | Uses
 >;
 
-/** What a broker is made of; the rest follows from it. */
+/** The parts of a broker; the other fields are derived from them. */
 export type BrokerParts = Omit<
   Broker,
   | "config"
@@ -151,7 +148,7 @@ export type BrokerParts = Omit<
   | "transactionsTopic"
 >;
 
-/** Puts a broker together; its configuration is always the current one. */
+/** Assembles a broker; its configuration is always the current one. */
 export function makeBroker(
   configuration: Configuration,
   parts: BrokerParts,

@@ -1,4 +1,4 @@
-// What a request handler is given, and how a row of the API table is written.
+// The context of a request handler, and the definition of a row of the API table.
 //
 // A handler is a function from a decoded request and its context to a decoded response.
 // It throws `KafkaError` if the whole request fails; errors of single topics or
@@ -22,7 +22,7 @@ import { Failure } from "../common/error_response.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 
-/** The connection that a request came by. */
+/** The connection on which a request arrived. */
 export interface ClientConnection {
   readonly id: number;
   /** `host:port` of the client. */
@@ -40,7 +40,7 @@ export interface ClientConnection {
   /** As reported in the client's ApiVersions request; `""` until then. */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
-  /** False once the client has gone or is being disconnected. */
+  /** False once the client has disconnected or is being disconnected. */
   readonly isOpen: boolean;
   /** False once the client has closed its side, even while a response is pending. */
   readonly isReading: boolean;
@@ -66,16 +66,13 @@ export interface HandlerContext<Uses extends keyof Broker = never> {
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string | null;
-  /** A broker reads or writes records of its own; see `broker_traffic.ts`. */
+  /** Whether a broker reads or writes its own records; see `broker_traffic.ts`. */
   readonly isFromBroker: boolean;
   /** Time that worker threads spent on it, for the request quota. */
   workerMs?: number;
 }
 
-/**
- * A right without which the whole request is rejected; of the cluster where no name is
- * given.
- */
+/** A permission without which the whole request is rejected; it is on the cluster if no name is given. */
 type Requirement<Q extends MessageSchema> =
   | readonly [operation: Operation, resourceType: "Cluster"]
   | readonly [
@@ -97,8 +94,8 @@ interface ApiHandler<
   /** The versions served and advertised, both inclusive; Kafka 3.9's if omitted. */
   readonly versions?: readonly [first: number, last: number];
   /**
-   * The permissions that a client needs, in the order in which they are checked;
-   * `"each"` where the handler checks each resource that a request names.
+   * The permissions that a client needs, in the order in which they are checked; `"each"`
+   * if the handler checks each resource that a request names.
    */
   readonly requires: "nothing" | "each" | readonly Requirement<Q>[];
   /**
@@ -112,9 +109,9 @@ interface ApiHandler<
     context: HandlerContext<Uses>,
   ) => InferInput<R> | null | Promise<InferInput<R> | null>;
   /**
-   * The response that says an error, for the whole request; `null` if the response has
-   * no place for it, and then the connection is closed. `request` is `null` where it
-   * could not be decoded.
+   * Builds the error response for the whole request; `null` if the response has no error
+   * field, and then the connection is closed. `request` is `null` if it could not be
+   * decoded.
    */
   readonly failure: (
     failure: Failure,
@@ -137,10 +134,10 @@ export interface ServedApi {
   readonly minVersion: number;
   readonly maxVersion: number;
   readonly requires: "nothing" | "each" | "rights";
-  /** True for what brokers ask each other, which no quota holds back. */
+  /** True for inter-broker requests, which no quota throttles. */
   readonly isBetweenBrokers: boolean;
   readonly letsNextStart: boolean;
-  /** @throws {KafkaError} If a right is missing that the whole request needs. */
+  /** @throws {KafkaError} If a permission that the whole request needs is missing. */
   readonly checkPermissions: (request: unknown, authorizer: Authorizer) => void;
   readonly handle: (
     request: unknown,
@@ -154,7 +151,7 @@ export interface ServedApi {
 }
 
 /**
- * Makes a row of the API table out of two schemas and what serves them.
+ * Builds a row of the API table from two schemas and their handler.
  *
  * @param request The schema of the request; its key is the row's key.
  */
@@ -205,7 +202,7 @@ function checkOf<Q extends MessageSchema>(
   };
 }
 
-/** For responses that have one `errorCode` at the top and nothing else to say. */
+/** For responses that need only a top-level `errorCode`. */
 export function topLevelFailure(failure: Failure): { errorCode: number } {
   return { errorCode: failure.errorCode };
 }

@@ -67,7 +67,7 @@ export interface Served {
   readonly logins: SaslListeners;
   /** The API table, before any feature has wrapped it. */
   readonly apis: readonly ServedApi[];
-  /** As they were advertised at the start. */
+  /** The endpoints as advertised at startup. */
   readonly endpoints: readonly BrokerEndpoint[];
   /** All settings as they were given. */
   readonly texts: ReadonlyMap<string, string>;

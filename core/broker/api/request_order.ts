@@ -28,9 +28,9 @@ export class RequestOrder {
 
   /**
    * Runs `prepare`, then `work`, with no other request of the connection in between;
-   * at once where nothing is to be waited for.
+   * immediately if there is nothing to wait for.
    *
-   * @param work What it does before its first wait is in order; the rest is not.
+   * @param work Only the part before its first wait is ordered.
    */
   pass<P, R>(
     connection: ClientConnection,
@@ -41,7 +41,7 @@ export class RequestOrder {
     const prepared = before === undefined ? prepare() : before.then(prepare);
     if (!(prepared instanceof Promise)) return work(prepared);
     const result = prepared.then(work);
-    // Runs after `work` has, since that was asked for first.
+    // Runs after `work`, whose callback was registered first.
     const passed = prepared.then(() => {}, () => {});
     this.#waiting.set(connection, passed);
     void passed.then(() => {

@@ -5,14 +5,14 @@ import { RequestOrder } from "./request_order.ts";
 const connection = {} as ClientConnection;
 const other = {} as ClientConnection;
 
-/** A promise, and how it is settled. */
+/** A promise and the functions that settle it. */
 function held<T>() {
   let settle: { done: (value: T) => void; fail: (error: Error) => void };
   const promise = new Promise<T>((done, fail) => settle = { done, fail });
   return { promise, done: settle!.done, fail: settle!.fail };
 }
 
-Deno.test("requests work at once where nobody waits", () => {
+Deno.test("requests run at once if none is waiting", () => {
   const turnstile = new RequestOrder();
   strictEqual(turnstile.pass(connection, () => 2, (given) => given + 1), 3);
 });
@@ -58,7 +58,7 @@ Deno.test("no request of a connection overtakes one that waits", async () => {
   strictEqual(pass(connection, "e"), "e", "nobody waits any more");
 });
 
-Deno.test("one that fails lets the next through", async () => {
+Deno.test("a failed request does not block the next", async () => {
   const turnstile = new RequestOrder();
   const failing = held<number>();
   const rejected = turnstile.pass(connection, () => failing.promise, () => 1);

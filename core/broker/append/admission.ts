@@ -63,7 +63,7 @@ export interface AppendClient {
 /** The client id of Kafka's own tools, the only clients that may write to internal topics. */
 const ADMIN_CLIENT_ID = "__admin_client";
 
-/** Who appends. One object serves all partitions of a request. */
+/** The origin of an append. One object serves all partitions of a request. */
 export interface AppendSource {
   /** `null` for a broker, this one or another. */
   readonly client: AppendClient | null;

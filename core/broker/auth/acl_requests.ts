@@ -22,7 +22,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { CreateAclsRequest } from "../../platform/wire/kafka/messages/create_acls.ts";
 import type { DescribeAclsRequest } from "../../platform/wire/kafka/messages/describe_acls.ts";
 
-/** In place of a word in a filter: any will do. */
+/** The filter code that matches any value. */
 const ANY = 1;
 const MATCH = 2;
 
@@ -77,7 +77,7 @@ export function newRule(
   };
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where a number means nothing. */
+/** @throws {KafkaError} INVALID_REQUEST for an unknown code. */
 export function ruleFilter(
   request: Omit<DescribeAclsRequest, "unknownTags">,
 ): RuleFilter {

@@ -1,6 +1,6 @@
-// Who has few rights asks every API. What Apache Kafka 3.9.1 answered is in
-// testdata/conformance/access_answers.json, recorded by
-// `scripts/conformance/run --client "access control" --record`.
+// A principal with few permissions calls every API. Apache Kafka 3.9.1's responses are in
+// testdata/conformance/access_answers.json, recorded by `scripts/conformance/run --client
+// "access control" --record`.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeScramCredential } from "../../platform/security/sasl/scram_credential.ts";
@@ -67,7 +67,7 @@ async function setRules(
   }
 }
 
-/** As whoever may do everything. */
+/** Runs as a principal with all permissions. */
 async function prepareAll(broker: TestBroker): Promise<void> {
   const everything = ["Topic", "Group", "Cluster", "TransactionalId"] as const;
   const allow = async (isIn: boolean) => {
@@ -85,7 +85,7 @@ async function prepareAll(broker: TestBroker): Promise<void> {
   await allow(false);
 }
 
-Deno.test("every API answers those with few rights as Apache Kafka does", () =>
+Deno.test("every API responds to principals with few permissions as Apache Kafka does", () =>
   withRules(async (broker) => {
     await prepareAll(broker);
     const responses: Record<string, AccessResults[string]> = {};
@@ -97,20 +97,20 @@ Deno.test("every API answers those with few rights as Apache Kafka does", () =>
     deepStrictEqual(responses, kafka);
   }));
 
-/** What everybody may ask, and lists that leave out what one may not see. */
+/** APIs that need no permission, and listings that omit unauthorized resources. */
 const OPEN =
   /^(ApiVersions|DescribeCluster|List(Groups|Transactions)|Metadata 2)$/;
-/** Refused without a place to say so, as nothing was asked. */
+/** The request is empty, so the response has no field for the denial. */
 const EMPTY = /^(Create|Delete)Acls$/;
-/** 64: tokens are for those who have logged in. */
+/** 64: delegation tokens require an authenticated client. */
 const DENIAL = /[eE]rrorCode=(29|30|31|53|64|65)\b/;
 
-Deno.test("no API does anything for somebody without a right", () =>
+Deno.test("no API does anything for a principal without permissions", () =>
   withRules(async (broker) => {
     await prepareAll(broker);
     const requests = [...ALL, ...tokenRequests];
     const asked = new Set<number>(requests.map(({ api }) => apiKeys[api]));
-    // SASL is looked at before all rights.
+    // SASL requests are handled before authorization.
     for (const { key } of servedApis) {
       ok(asked.has(key) || [17, 36].includes(key), `nobody asks API ${key}`);
     }
@@ -124,7 +124,7 @@ Deno.test("no API does anything for somebody without a right", () =>
     }
   }));
 
-Deno.test("a rule that goes is missed at once, on connections that are open", () =>
+Deno.test("removing an ACL takes effect at once on open connections", () =>
   withRules(async (broker) => {
     await prepareAll(broker);
     const client = await broker.connect();
@@ -151,7 +151,7 @@ Deno.test("super users may do everything", () =>
     await prepare(await broker.connect());
     const responses = await askAll(await broker.connect(), ALL);
     for (const [name, lines] of Object.entries(responses)) {
-      // A batch in a transaction of nobody.
+      // A batch that belongs to no known transaction.
       if (name === "Produce 2") continue;
       ok(!lines.some((line) => DENIAL.test(line)), `${name}: ${lines}`);
     }
@@ -222,7 +222,7 @@ for (
     }, overrides));
 }
 
-Deno.test("brokers that may act for the cluster replicate, whatever else is forbidden", () =>
+Deno.test("brokers with ClusterAction replicate, whatever else is denied", () =>
   withBrokers(2, async (world) => {
     const [{ broker }] = world.brokers;
     const { store } = broker.access!;

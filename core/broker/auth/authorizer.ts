@@ -27,7 +27,7 @@ import {
   type AuditEvent,
 } from "../../platform/base/audit_event.ts";
 
-/** The rules of a broker that has `authorizer.class.name`. */
+/** The authorization state of a broker that has `authorizer.class.name`. */
 export interface Access {
   readonly store: AclStore;
   readonly settings: AccessSettings;
@@ -58,7 +58,7 @@ export function actorOf(
   };
 }
 
-/** Answers about one resource, one bit for each operation. */
+/** Cached decisions for one resource, one bit for each operation. */
 interface Decisions {
   known: number;
   allowed: number;
@@ -150,7 +150,7 @@ export class Authorizer {
     throw new KafkaError("CLUSTER_AUTHORIZATION_FAILED", reason);
   }
 
-  /** Whether there can be a resource of the type to which it is allowed. */
+  /** Whether the operation may be allowed on at least one resource of the type. */
   mayToSome(operation: Operation, resourceType: ResourceType): boolean {
     const { access } = this.#options;
     if (access === null) return true;

@@ -1,7 +1,7 @@
 // Brokers write dead letters, schemas and audit events, and read schemas, with ordinary
-// Produce, Fetch and ListOffsets requests. They also ask a group coordinator for a share
-// group's topics. Like replication, these requests need only ClusterAction and no quota
-// applies to them. A reserved client id tells them from a client's.
+// Produce, Fetch and ListOffsets requests. They also query a group coordinator for a
+// share group's topics. Like replication, these requests need only ClusterAction and no
+// quota applies to them. A reserved client id distinguishes them from client requests.
 
 import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";

@@ -2,7 +2,7 @@
 // its behalf. No secret is stored: a token's password is a hash of its id with the
 // cluster's secret key.
 //
-//   /delegation_token/tokens/ID                     whose it is, until when
+//   /delegation_token/tokens/ID                     its owner and expiry time
 //   /delegation_token/token_changes/token_change_N  which of them changed
 //
 // Source: KIP-48; observed in a ZooKeeper that Apache Kafka 3.9.1 uses.
@@ -48,7 +48,7 @@ const KNOWN_MAX = 1000;
 export class DelegationTokens {
   readonly #options: DelegationTokensOptions;
   readonly #key: Uint8Array | null;
-  /** Keys made of tokens' passwords, by mechanism and id. */
+  /** Credentials derived from the tokens' passwords, by mechanism and id. */
   readonly #credentials = new Map<string, ScramAccount["credential"]>();
   #stopChecking: () => void = () => {};
   #hasPaths = false;
@@ -111,12 +111,12 @@ export class DelegationTokens {
   }
 
   /**
-   * Lets a token live longer, or less long.
+   * Extends or shortens a token's lifetime.
    *
-   * @param periodMs From now; `null` ends it at once.
-   * @returns When it ends.
-   * @throws {KafkaError} If there is no such token, it has expired, or is neither the
-   *   principal's own nor its to renew.
+   * @param periodMs From now; `null` expires it at once.
+   * @returns The expiry time.
+   * @throws {KafkaError} If there is no such token, it has expired, or the principal is
+   * neither its owner nor a renewer.
    */
   async change(
     principal: string,
@@ -150,12 +150,12 @@ export class DelegationTokens {
     return expiresMs;
   }
 
-  /** How long a renewal lasts that does not say. */
+  /** The default renewal period. */
   get #periodMs(): number {
     return this.#options.config()["delegation.token.expiry.time.ms"];
   }
 
-  /** As `change`, by the configured time where a request has a negative one. */
+  /** As `change`, but uses the configured period if the requested one is negative. */
   renew(
     principal: string,
     password: Uint8Array,
@@ -199,7 +199,7 @@ export class DelegationTokens {
     };
   }
 
-  /** Made when a token is first used, as that takes some milliseconds. */
+  /** Derived when a token is first used, because that takes some milliseconds. */
   #credentialOf(token: DelegationToken, mechanism: ScramMechanism) {
     const key = `${mechanism.name}/${token.id}`;
     const known = this.#credentials.get(key);

@@ -2,7 +2,7 @@
 //
 //   Basic BASE64    a user and password of SCRAM or PLAIN
 //   Bearer TOKEN    a token of OAUTHBEARER
-//   Session ID      what the page was given for either, so that it keeps no password
+//   Session ID      issued to the page for either, so that it keeps no password
 //
 // The credentials are verified by the same SASL exchange that a Kafka client goes
 // through.
@@ -58,7 +58,7 @@ interface HttpUsersOptions {
   readonly logger: Logger;
 }
 
-/** A proof takes milliseconds: it is believed for so long. */
+/** Verification takes milliseconds, so its result is cached for this long. */
 const PROOF_MS = MINUTE_MS;
 const SESSION_MS = 12 * HOUR_MS;
 const KEPT_MAX = 1000;
@@ -68,9 +68,9 @@ const WAITING_MAX = { each: 16, all: 256 };
 export class HttpUsers {
   readonly #options: HttpUsersOptions;
   readonly #proved: Kept<HttpUser>;
-  /** The line that each was begun with. */
+  /** The `Authorization` header with which each session was started. */
   readonly #sessions: Kept<string>;
-  /** One at a time, so that guesses in parallel are no faster, and cost the broker little. */
+  /** Verifications run one at a time, so that parallel guesses are no faster and cost the broker little. */
   readonly #proofs = new Serial();
   /** Requests with the same credentials share one verification. */
   readonly #waiting = new Map<
@@ -97,7 +97,7 @@ export class HttpUsers {
 
   /**
    * @returns `null` if the request names no user, or the broker has no users.
-   * @throws {HttpStatusError} If it does not prove whom it names.
+   * @throws {HttpStatusError} If authentication fails.
    */
   async of(request: HttpRequest): Promise<HttpUser | null> {
     if (this.#options.ways.length === 0) return null;
@@ -124,7 +124,7 @@ export class HttpUsers {
     return await user;
   }
 
-  /** @returns What to send as `Authorization` from now on. */
+  /** @returns The `Authorization` value for later requests. */
   async logIn(request: HttpRequest): Promise<string> {
     const line = request.headers.get("authorization") ?? "";
     if (isSession(line) || await this.of(request) === null) {
@@ -191,7 +191,7 @@ export class HttpUsers {
   }
 }
 
-/** The page has a form of its own; others are asked in the way of HTTP. */
+/** The page has its own login form; other clients get an HTTP challenge. */
 export function loginNeeded(
   { headers }: HttpRequest,
   text = "Log in as a user of the broker.",
@@ -230,7 +230,7 @@ function claimOf(line: string): { user: string | null; secret: Secret } | null {
   }
 }
 
-/** @throws {SaslError} If the client proves nothing. */
+/** @throws {SaslError} If authentication fails. */
 async function exchange(
   client: SaslClient,
   server: SaslServer,
@@ -243,7 +243,7 @@ async function exchange(
   throw new SaslError("the exchange has ended without a login");
 }
 
-/** Values for a while, by the hash of a secret; the oldest go where there are too many. */
+/** Expiring values, keyed by the hash of a secret; the oldest are evicted if there are too many. */
 class Kept<T> {
   readonly #entries = new Map<string, { value: T; endsMs: number }>();
 

@@ -18,7 +18,7 @@ const sending = (line: string) => ({
 const basic = (password: string) =>
   sending(`Basic ${btoa(`alice:${password}`)}`);
 
-Deno.test("sessions end with their password and with time, and guesses wait in line", async () => {
+Deno.test("sessions end on a password change and on expiry, and guesses are queued", async () => {
   const sim = simHost(1);
   const { host } = sim;
   let password = "one";

@@ -21,7 +21,7 @@ import type { TlsServer } from "../../platform/host/tls/tls.ts";
 interface LinkSecurityOptions {
   readonly host: Host;
   readonly config: BrokerConfig;
-  /** All keys as they were given. */
+  /** All settings as they were given. */
   readonly texts: ReadonlyMap<string, string>;
   readonly listeners: readonly BrokerListener[];
   readonly jaas: JaasSections;
@@ -29,7 +29,7 @@ interface LinkSecurityOptions {
 }
 
 /**
- * What connections to other brokers begin with.
+ * The security setup for connections to other brokers.
  *
  * @throws {ConfigError} If the settings require authentication but give no credentials.
  */
@@ -68,7 +68,7 @@ function loginAtOthers(
   return saslLogin(host, nodeLogin(options, listener, mechanism));
 }
 
-/** The one by which brokers reach each other. */
+/** The inter-broker listener. */
 export function listenerBetweenBrokers(
   config: BrokerConfig,
   listeners: readonly BrokerListener[],

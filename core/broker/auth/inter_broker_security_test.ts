@@ -1,4 +1,4 @@
-// Brokers that log in at each other.
+// Inter-broker authentication.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -24,7 +24,7 @@ function secured(id: number, password = "inside") {
   };
 }
 
-Deno.test("brokers copy from each other over logins that they repeat", () =>
+Deno.test("brokers replicate over connections that they re-authenticate", () =>
   withBrokers(3, async (world) => {
     const [first] = world.brokers;
     await first.createTopic("t", { replicationFactor: 3 });
@@ -41,7 +41,7 @@ Deno.test("brokers copy from each other over logins that they repeat", () =>
       ),
       [6, 6, 6],
     );
-    // Nobody was sent away: each login was repeated in time.
+    // No connection was closed: each re-authenticated in time.
     const lines = world.brokers.flatMap(({ lines }) => lines).join("\n");
     ok(!/login|authenticat|SASL session/.test(lines), lines);
   }, {
@@ -52,7 +52,7 @@ Deno.test("brokers copy from each other over logins that they repeat", () =>
     }),
   }));
 
-Deno.test("a broker with a wrong password copies nothing, and both sides say why", () =>
+Deno.test("a broker with a wrong password replicates nothing, and both sides log why", () =>
   withBrokers(2, async (world) => {
     await world.broker(1).createTopic("t", {
       partitionCount: 4,
@@ -72,7 +72,7 @@ Deno.test("a broker with a wrong password copies nothing, and both sides say why
     ok(!(said(1) + said(2)).includes("typo"));
   }, { overridesOf: (id) => secured(id, id === 2 ? "typo" : "inside") }));
 
-Deno.test("a broker that has no login at others does not start", async () => {
+Deno.test("a broker without inter-broker credentials does not start", async () => {
   const without = {
     "listener.name.inside.plain.sasl.jaas.config":
       `${PLAIN} required user_a="b";`,

@@ -30,7 +30,7 @@ import { INFO, type Logger } from "../../platform/base/logger.ts";
 interface ListenerTlsOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
-  /** All keys as they are given now. */
+  /** All current settings as they were given. */
   readonly texts: () => ReadonlyMap<string, string>;
   readonly logger: Logger;
 }
@@ -39,7 +39,7 @@ interface ListenerTlsOptions {
 export class ListenerTls {
   readonly #options: ListenerTlsOptions;
   readonly #keys = new Map<BrokerListener, Renewed<TlsServer>>();
-  /** From a certificate's subject to a user's name, if no SASL authentication follows. */
+  /** Maps a certificate's subject to a user name, if no SASL authentication follows. */
   readonly #names = new Map<string, NameRule>();
   #stopLooking: () => void = () => {};
 
@@ -48,7 +48,8 @@ export class ListenerTls {
   }
 
   /**
-   * What a listener shows, trusts and asks for; `null` if it does not speak TLS.
+   * A listener's certificate, truststore and client authentication mode; `null` if it
+   * does not use TLS.
    *
    * @throws {ConfigError} If its keys cannot be used.
    */
@@ -85,9 +86,9 @@ export class ListenerTls {
   }
 
   /**
-   * Who a client is by its certificate; `null` if it has none that counts here.
+   * A client's principal by its certificate; `null` if it has none that applies here.
    *
-   * @throws {FrameError} If no rule gives it a name.
+   * @throws {FrameError} If no mapping rule matches.
    */
   principalOf(
     { listenerName, certificate }: Pick<
@@ -106,15 +107,15 @@ export class ListenerTls {
     );
   }
 
-  /** What a listener that is open shows and trusts now. */
+  /** The current certificate and truststore of an open listener. */
   keysOf(name: string): TlsServer {
     return [...this.#keys].find(([each]) => each.name === name)![1].current!;
   }
 
   /**
-   * Tries the files as they are now, by other texts of the configuration.
+   * Validates the current files against a proposed configuration.
    *
-   * @throws {ConfigError} If a listener could not go on with them.
+   * @throws {ConfigError} If a listener could not use them.
    */
   async check(texts: ReadonlyMap<string, string>): Promise<void> {
     for (const [listener, keys] of this.#keys) {
@@ -122,7 +123,7 @@ export class ListenerTls {
     }
   }
 
-  /** The configuration, or a file, may have changed. */
+  /** Call when the configuration or a file may have changed. */
   async refresh(): Promise<void> {
     for (const keys of this.#keys.values()) await keys.refresh();
   }
@@ -151,7 +152,7 @@ export class ListenerTls {
     const { host, config } = this.#options;
     const { name, securityProtocol } = listener;
     const own = configOfListener(config(), texts, name);
-    // With SASL, certificates count only where the listener itself asks for them.
+    // With SASL, client certificates apply only if the listener itself requests them.
     const asks = securityProtocol === "SSL" ||
       texts.has(`${listenerPrefix(name)}ssl.client.auth`);
     const clientAuth = own["ssl.client.auth"].toLowerCase();

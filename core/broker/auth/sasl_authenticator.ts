@@ -26,7 +26,7 @@ import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 export interface LoginRules {
   /** The mechanisms that are offered. */
   readonly mechanisms: readonly string[];
-  /** Begins an exchange by one of them. */
+  /** Starts an exchange with one of the mechanisms. */
   begin(mechanism: string): SaslServer;
   /** How long an authenticated session lasts; 0 means forever. */
   sessionMaxMs(mechanism: string): number;
@@ -42,7 +42,7 @@ interface LoginEvents {
   readonly onFailed: (reason: string) => void;
 }
 
-/** What is done with a frame. */
+/** How a frame is handled. */
 type Verdict = "serve" | "refuse" | "token";
 
 type Phase =
@@ -59,7 +59,7 @@ interface Exchange {
 
 export const ANONYMOUS = "User:ANONYMOUS";
 
-/** A client may start over no sooner than so long after the last time. */
+/** The minimum interval between a client's re-authentications. */
 const AGAIN_MIN_MS = 1000;
 
 /** Clients re-authenticate between fetches, so an ordinary one may outlast its session. */
@@ -83,7 +83,7 @@ export class SaslAuthenticator {
     this.#events = events;
   }
 
-  /** Who the client is. */
+  /** The client's principal. */
   get principal(): string {
     return this.#login === null ? ANONYMOUS : `User:${this.#login.user}`;
   }
@@ -105,7 +105,7 @@ export class SaslAuthenticator {
     return isScram ? this.#login?.user ?? null : null;
   }
 
-  /** True if a delegation token proved it. */
+  /** True if the client authenticated with a delegation token. */
   get isByToken(): boolean {
     return this.#login?.isByToken === true;
   }
@@ -113,7 +113,7 @@ export class SaslAuthenticator {
   /**
    * Whether a frame may be served now.
    *
-   * @throws {FrameError} If the connection must go.
+   * @throws {FrameError} If the connection must be closed.
    */
   judge(frame: Uint8Array): Verdict {
     const phase = this.#phase;
@@ -277,7 +277,7 @@ export class SaslAuthenticator {
   /**
    * Disconnects the client, and returns the error message for it.
    *
-   * @throws {FrameError} If it is not to blame: without a response it tries again.
+   * @throws {FrameError} If the client is not at fault: without a response, it retries.
    */
   async #rejected(error: unknown): Promise<string> {
     if (error instanceof SaslError) {
@@ -296,7 +296,7 @@ export class SaslAuthenticator {
   }
 }
 
-/** What a Kerberos token begins with: clients of 0.9 sent one without a handshake. */
+/** The first byte of a Kerberos token: 0.9 clients sent one without a handshake. */
 const GSSAPI_TOKEN = 0x60;
 
 const NOT_NOW = {

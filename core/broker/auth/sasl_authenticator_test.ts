@@ -1,4 +1,4 @@
-// Listeners with SASL: who gets in, and what nobody gets before that.
+// SASL listeners: which clients authenticate, and what is denied before that.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { generateKeyPairSync, sign } from "node:crypto";
@@ -83,7 +83,7 @@ function scram(mechanism: string, user: string, password: string) {
   });
 }
 
-/** Logs in as a client of Kafka 1.0 and later does; gives the last response. */
+/** Authenticates as a client of Kafka 1.0 or later does; returns the last response. */
 async function logIn(client: TestClient, sasl: SaslClient) {
   const { errorCode } = await client.call(HANDSHAKE, 1, {
     mechanism: sasl.mechanism,
@@ -115,7 +115,7 @@ async function addUser(broker: TestBroker, name: string, password: string) {
   admin.io.close();
 }
 
-Deno.test("clients log in by PLAIN and by SCRAM, and are served then", () =>
+Deno.test("clients authenticate with PLAIN and SCRAM, and are then served", () =>
   withBroker(async (broker) => {
     await addUser(broker, "Zoë, =", "päss=,");
     const ways = [
@@ -133,7 +133,7 @@ Deno.test("clients log in by PLAIN and by SCRAM, and are served then", () =>
       deepEqual([response.errorCode, response.sessionLifetimeMs], [0, 0]);
       const { brokers } = await client.call(METADATA, 9, ALL_TOPICS);
       equal(brokers[0].port, 9093);
-      // A login that never ends is not repeated.
+      // A session that never expires cannot re-authenticate.
       equal(
         (await client.call(HANDSHAKE, 1, { mechanism: "PLAIN" })).errorCode,
         34,
@@ -147,7 +147,7 @@ Deno.test("clients log in by PLAIN and by SCRAM, and are served then", () =>
     }
   }));
 
-Deno.test("a new password holds at once, and a deleted user is out", () =>
+Deno.test("a new password applies at once, and a deleted user is rejected", () =>
   withBroker(async (broker) => {
     const tryPassword = async (password: string) => {
       const client = await broker.connect(1);
@@ -171,7 +171,7 @@ Deno.test("a new password holds at once, and a deleted user is out", () =>
     equal(await tryPassword("two"), 58);
   }));
 
-Deno.test("who is refused waits, is told nothing of the user, and is sent away", () =>
+Deno.test("a rejected client is delayed, learns nothing about the user, and is disconnected", () =>
   withBroker(async (broker, { host }) => {
     await addUser(broker, "carol", "right");
     const reported = new Set<string | null>();
@@ -198,7 +198,7 @@ Deno.test("who is refused waits, is told nothing of the user, and is sent away",
     ok(!lines.includes("wrong-word"));
   }));
 
-Deno.test("before a login a client gets nothing but the login", () =>
+Deno.test("before authentication, a client can do nothing else", () =>
   withBroker(async (broker) => {
     const early = await broker.connect(1);
     await rejects(early.call(METADATA, 9, ALL_TOPICS), /closed/);
@@ -230,12 +230,12 @@ Deno.test("before a login a client gets nothing but the login", () =>
 
     const twice = await broker.connect(1);
     const software = { clientSoftwareName: "t", clientSoftwareVersion: "1" };
-    // The version that a client guesses may be wrong; then it asks again.
+    // A client may guess the wrong version, and then retries.
     equal((await twice.call(VERSIONS, 0, {})).errorCode, 0);
     await rejects(twice.call(VERSIONS, 3, software), /closed/);
   }));
 
-Deno.test("version 0 of the handshake takes tokens without Kafka's header", () =>
+Deno.test("version 0 of the handshake accepts tokens without Kafka's header", () =>
   withBroker(async (broker) => {
     const logInBare = async (password: string) => {
       const client = await broker.connect(1);
@@ -255,7 +255,7 @@ Deno.test("version 0 of the handshake takes tokens without Kafka's header", () =
     ok(await (await logInBare("wrong")).isClosed());
   }));
 
-Deno.test("a listener without SASL answers that no login is wanted", () =>
+Deno.test("a listener without SASL responds that no authentication is expected", () =>
   withBroker(async (broker) => {
     const client = await broker.connect(0);
     equal(
@@ -270,7 +270,7 @@ Deno.test("a listener without SASL answers that no login is wanted", () =>
     equal((await client.call(METADATA, 9, ALL_TOPICS)).brokers.length, 1);
   }));
 
-Deno.test("a login that ends is repeated by the same user, or the connection ends", () =>
+Deno.test("an expiring session re-authenticates as the same user, or the connection closes", () =>
   withBroker(async (broker, { host }) => {
     const alice = plainClient("alice", new Secret("geheim"));
     const bob = plainClient("bob", new Secret("x"));
@@ -286,7 +286,7 @@ Deno.test("a login that ends is repeated by the same user, or the connection end
     await sleep(host.clock, 4000);
     await client.call(METADATA, 9, ALL_TOPICS);
     await sleep(host.clock, 2000);
-    // Late, but not too late to log in again.
+    // Late, but not too late to re-authenticate.
     equal((await logIn(client, alice)).errorCode, 0);
     await sleep(host.clock, 5001);
     await rejects(client.call(METADATA, 9, ALL_TOPICS), /closed/);
@@ -306,7 +306,7 @@ Deno.test("a login that ends is repeated by the same user, or the connection end
     );
   }, { "connections.max.reauth.ms": "5000" }));
 
-Deno.test("frames before a login are small, and come soon", () =>
+Deno.test("frames before authentication must be small and arrive soon", () =>
   withBroker(async (broker, { host }) => {
     const large = encodeRequestFrame(saslHandshakeRequest, {
       version: 1,
@@ -326,7 +326,7 @@ Deno.test("frames before a login are small, and come soon", () =>
     await slow.io.write(Uint8Array.of(0, 0, 1));
     await sleep(host.clock, 12_000);
     ok(await slow.isClosed());
-    // Not once it has logged in.
+    // The limits do not apply after authentication.
     const known = await broker.connect(1);
     await logIn(known, plainClient("alice", new Secret("geheim")));
     const topics = Array.from(
@@ -337,7 +337,7 @@ Deno.test("frames before a login are small, and come soon", () =>
     equal((await known.call(METADATA, 9, body)).topics.length, 3000);
   }, { "sasl.server.max.receive.size": "20000" }));
 
-Deno.test("a token logs its owner in, for as long as it holds", async () => {
+Deno.test("a token authenticates its owner for as long as it is valid", async () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const keys = [{ ...publicKey.export({ format: "jwk" }), kid: "a" }];
   const sim = simHost(8);
@@ -403,7 +403,7 @@ Deno.test("unsecured tokens cause a warning, and with security.strict stop the s
   );
 });
 
-Deno.test("a listener whose logins cannot work stops the start, by name of the key", async () => {
+Deno.test("a listener with unusable SASL settings stops the start, and the error names the setting", async () => {
   const cases: [{ readonly [key: string]: string }, RegExp][] = [
     [{ "sasl.enabled.mechanisms": "GSSAPI" }, /CLIENTS enables GSSAPI.*SCRAM/],
     [

@@ -39,10 +39,10 @@ import { failedAuthentication } from "../../platform/base/audit.ts";
 export interface LoginsOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
-  /** All keys as they were given. */
+  /** All settings as they were given. */
   readonly texts: ReadonlyMap<string, string>;
   readonly listeners: readonly BrokerListener[];
-  /** Of the file that Java would be given. */
+  /** The sections of the JAAS file that Java would be given. */
   readonly jaas: JaasSections;
   /** Finds a SCRAM user. */
   readonly findAccount: ScramCredentials["find"];
@@ -58,7 +58,7 @@ const DECOY_KEY_BYTES = 32;
 const SERVED = ["SCRAM-SHA-512", "SCRAM-SHA-256", "OAUTHBEARER", "PLAIN"];
 
 export class SaslListeners {
-  /** Rises whenever a stored user may have changed. */
+  /** Incremented whenever a stored user may have changed. */
   usersVersion = 0;
   readonly #options: LoginsOptions;
   readonly #rules = new Map<string, LoginRules>();
@@ -140,7 +140,7 @@ export class SaslListeners {
     };
   }
 
-  /** What begins an exchange by a mechanism. */
+  /** Returns a function that starts an exchange with a mechanism. */
   #serverOf(listener: string, mechanism: string): () => SaslServer {
     const { texts, jaas: sections, host, findAccount, findToken } =
       this.#options;

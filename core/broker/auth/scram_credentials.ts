@@ -13,12 +13,12 @@ import {
 } from "../../platform/security/sasl/scram_credential.ts";
 import type { ScramAccount } from "../../platform/security/sasl/scram_server.ts";
 
-/** Users that are remembered; those who have not logged in for longest are forgotten. */
+/** The maximum number of cached users; the least recently authenticated are evicted. */
 const REMEMBERED_MAX = 10_000;
 
 export class ScramCredentials {
   readonly #cluster: Pick<ClusterMembership, "clientEntity">;
-  /** Those that exist, as they were last read. */
+  /** Existing users, as they were last read. */
   readonly #known = new Map<string, ConfigOverrides>();
 
   constructor(cluster: Pick<ClusterMembership, "clientEntity">) {

@@ -33,7 +33,7 @@ export class UserZnodes {
     this.#znodes = znodes;
   }
 
-  /** Makes the places of users where there was no broker yet. */
+  /** Creates the parent znodes of users if no broker has done so yet. */
   static async open(
     host: Pick<Host, "randomBytes">,
     znodes: ZnodeClient,

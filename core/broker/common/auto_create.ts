@@ -21,7 +21,7 @@ interface AutoCreator extends TopicMaker {
 /** Creates missing topics for one broker. */
 export class AutoCreation {
   readonly #broker: AutoCreator;
-  /** Names that are being created now: clients ask many times meanwhile. */
+  /** Topics that are being created: clients retry many times meanwhile. */
   readonly #creating = new Set<string>();
 
   constructor(broker: AutoCreator) {
@@ -29,9 +29,9 @@ export class AutoCreation {
   }
 
   /**
-   * Starts to create a topic that is missing, where that is allowed.
+   * Starts to create a missing topic, if that is allowed.
    *
-   * @param mayCreate Whether the client agrees.
+   * @param mayCreate Whether the client allows auto-creation.
    * @returns The error code that the client gets for the topic now.
    */
   start(name: string, mayCreate: boolean, actor: AuditActor): number {

@@ -5,18 +5,18 @@ import { ERROR, type Logger, stackOf } from "../../platform/base/logger.ts";
 import { HostError } from "../../platform/host/host.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 
-/** What a rejection puts into a response. */
+/** The error fields of a response. */
 export interface Failure {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
-/** Where failures are counted and traced. */
+/** Where failures are counted and logged. */
 interface FailureNotes {
   readonly logger: Logger;
 }
 
-/** What an exception says to a client. */
+/** Maps an exception to the error that a client gets. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof KafkaError) {
     return { errorCode: error.code, errorMessage: error.message };

@@ -23,7 +23,7 @@ const METADATA_VERSION = 33;
 /** The levels have never changed. */
 export const FEATURES_EPOCH = 0;
 
-/** Clients that ask in an older version of ApiVersions fail on a minimum level of 0. */
+/** Clients that use an older version of ApiVersions fail on a minimum level of 0. */
 const ZERO_MINIMUM_SINCE = 4;
 
 function fixed(name: string, level: number, minLevel = 1): Feature {

@@ -2,9 +2,9 @@
 // requests and responses for a thousand partitions list only those that changed.
 //
 //   session id, epoch of the request      what it means
-//   0 or an open one, 0                   everything is named; opens a session
-//   any, -1                               everything is named; closes the session
-//   an open one, the epoch expected       changes only, and the answer likewise
+//   0 or an open one, 0                   full fetch; opens a session
+//   any, -1                               full fetch; closes the session
+//   an open one, the epoch expected       incremental request and response
 //
 // The epoch increases by one with each request of a session and wraps around to 1. Each
 // session takes one slot. If no slot is free, the client gets id 0 and continues
@@ -27,7 +27,7 @@ export const EVICTION_MS = 120_000;
 
 /** What one fetch request reads. */
 export interface FetchPlan {
-  /** Not 0 where the session is not as the reader thinks; then nothing is read. */
+  /** Not 0 if the request does not match the session; then nothing is read. */
   readonly errorCode: number;
   /** `null` if the request has none. */
   readonly session: ConsumerSession | null;
@@ -56,7 +56,7 @@ export class FetchSessions {
   }
 
   /**
-   * Reads a request in the light of its session.
+   * Interprets a request in the context of its session.
    *
    * @param usesTopicIds Whether the request names topics by id.
    */
@@ -122,7 +122,7 @@ export class FetchSessions {
     this.#sessions.set(session.id, session);
   }
 
-  /** Positive and not in use; not to be guessed, since it is all that names a session. */
+  /** Positive, unused and unguessable, since the id alone identifies a session. */
   #newId(): number {
     for (;;) {
       const bytes = this.#options.randomBytes(4);
@@ -156,7 +156,7 @@ function wantedOf(
   return all;
 }
 
-/** Each partition once, as it was said last. */
+/** Deduplicates the partitions; the last entry wins. */
 function distinct(
   request: FetchRequest,
   usesTopicIds: boolean,

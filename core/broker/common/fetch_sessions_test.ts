@@ -20,7 +20,7 @@ import {
 
 type Names = Record<string, Record<number, number>>;
 
-/** A request as it comes off the wire; `topics` is offset by partition by topic. */
+/** A decoded request; `topics` has the offsets by topic and partition. */
 function request(
   sessionId: number,
   sessionEpoch: number,
@@ -79,14 +79,14 @@ const QUIET = {
   hasDivergingEpoch: false,
 };
 
-/** Answers all partitions alike; gives those that go into the response. */
+/** Gives all partitions the same result; returns those that go into the response. */
 function respond(plan: FetchPlan, responded = QUIET): string[] {
   return toRead(plan)
     .filter((w) => plan.session?.send(w, responded, false) ?? true)
     .map((w) => `${w.topicKey}-${w.partition}`);
 }
 
-Deno.test("FetchSessions names only what changed after the first answer", () => {
+Deno.test("FetchSessions lists only changed partitions after the first response", () => {
   const fetches = sessions();
   const full = fetches.plan(request(0, 0, { a: { 0: 5, 1: 6 } }), false, 0);
   strictEqual(full.errorCode, 0);
@@ -112,7 +112,7 @@ Deno.test("FetchSessions names only what changed after the first answer", () => 
   ]);
 });
 
-Deno.test("FetchSessions tells an error until it is over, and then the recovery", () => {
+Deno.test("FetchSessions reports an error until it clears, and then the recovery", () => {
   const fetches = sessions();
   const full = fetches.plan(request(0, 0, { a: { 0: 5 } }), false, 0);
   respond(full);
@@ -125,7 +125,7 @@ Deno.test("FetchSessions tells an error until it is over, and then the recovery"
   deepStrictEqual(respond(next(), QUIET), []);
 });
 
-Deno.test("FetchSessions lets those with records go to the end of the line", () => {
+Deno.test("FetchSessions moves partitions with records to the end of the order", () => {
   const fetches = sessions();
   const full = fetches.plan(
     request(0, 0, { a: { 0: 0, 1: 0, 2: 0 } }),
@@ -157,7 +157,7 @@ Deno.test("FetchSessions reads a partition that is named twice once, as named la
   deepStrictEqual(wanted(plan), ["a-0@8", "a-4@4"]);
 });
 
-Deno.test("FetchSessions refuses what does not fit the session", () => {
+Deno.test("FetchSessions rejects requests that do not match the session", () => {
   const fetches = sessions();
   const sessionId = idOf(
     fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0),
@@ -191,7 +191,7 @@ Deno.test("FetchSessions has no session for epoch -1, and ends the one named", (
   strictEqual(fetches.size, 0);
 });
 
-Deno.test("FetchSessions keeps no more sessions than slots, and gives up idle ones first", () => {
+Deno.test("FetchSessions keeps no more sessions than slots, and evicts idle ones first", () => {
   const fetches = sessions(2);
   const first = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 0);
   const second = fetches.plan(request(0, 0, { a: { 0: 0 } }), false, 10);

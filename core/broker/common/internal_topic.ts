@@ -19,9 +19,9 @@ import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 import { BROKER_ITSELF, logAudit } from "../../platform/base/audit.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
 
-/** What making a topic takes of a broker. */
+/** The parts of a broker that topic creation needs. */
 export interface TopicMaker {
-  /** The configuration now in force. */
+  /** The current configuration. */
   readonly config: BrokerConfig;
   readonly cluster: ClusterMembership;
   readonly logger: Logger;
@@ -49,7 +49,7 @@ export async function createImplicitly(
   });
 }
 
-/** What a topic is made with, as of now. */
+/** The current parameters for creating a topic. */
 interface InternalTopicPlan {
   readonly name: string;
   readonly partitionCount: number;
@@ -57,7 +57,7 @@ interface InternalTopicPlan {
   readonly config: Readonly<Record<string, string>>;
 }
 
-/** Where groups and their offsets are kept. */
+/** The topic that stores groups and their offsets. */
 export function offsetsTopicPlan(config: BrokerConfig): InternalTopicPlan {
   return {
     name: OFFSETS_TOPIC,
@@ -71,7 +71,7 @@ export function offsetsTopicPlan(config: BrokerConfig): InternalTopicPlan {
   };
 }
 
-/** Where the state of transactions is kept. */
+/** The topic that stores transaction state. */
 export function transactionsTopicPlan(config: BrokerConfig): InternalTopicPlan {
   const replicas = config["transaction.state.log.replication.factor"];
   return {
@@ -88,7 +88,7 @@ export function transactionsTopicPlan(config: BrokerConfig): InternalTopicPlan {
   };
 }
 
-/** Where the delivery state of share groups is kept. Its coordinator prunes it. */
+/** The topic that stores the delivery state of share groups. Its coordinator prunes it. */
 export function shareStateTopicPlan(config: BrokerConfig): InternalTopicPlan {
   return {
     name: SHARE_STATE_TOPIC,
@@ -154,9 +154,9 @@ export class InternalTopic {
   }
 
   /**
-   * Makes the topic where it is missing; resolves when that was tried.
+   * Creates the topic if it is missing; resolves after the attempt.
    *
-   * @returns `null` if the topic is there.
+   * @returns `null` if the topic exists.
    */
   ensure(): Promise<void> | null {
     const plan = this.#plan(this.#broker.config);

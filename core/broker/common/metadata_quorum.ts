@@ -31,7 +31,7 @@ export interface ControllerQuorum {
     version: number,
     request: InferInput<Q>,
   ): Promise<InferInput<R>>;
-  /** Asks every controller for its state; needs no leader. */
+  /** Queries every controller for its state; needs no leader. */
   describeVoters(
     compares: boolean,
   ): Promise<Pick<DescribeVotersResponse, "voters" | "nodeUser">>;

@@ -18,7 +18,7 @@ import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 
 const TICKS_PER_DISK_LOOK = 12;
 
-/** Of a broker. */
+/** The monitored parts of a broker. */
 interface Watched {
   readonly host: Host;
   readonly cluster: ClusterMembership;
@@ -31,7 +31,7 @@ interface MonitoredParts {
   /** `null` under simulation. */
   readonly program: Program | null;
   readonly connections: () => Iterable<ServerConnection>;
-  /** Of requests and responses in progress. */
+  /** The memory held by requests and responses in progress. */
   readonly bufferedBytes: () => number;
 }
 
@@ -42,11 +42,11 @@ interface MonitoredParts {
 export class Monitoring {
   /** By the path of the log directory. */
   readonly diskTrends = new Map<string, DiskTrend>();
-  /** By listener: the certificates that it shows now, as PEM. */
+  /** By listener: the certificates that it currently presents, as PEM. */
   readonly certificates = new Map<string, () => string>();
-  /** Notified of each request that is over, where traces are wanted. */
+  /** Notified of each completed request, if tracing is enabled. */
   onRequest: ((request: EndedRequest) => void) | null = null;
-  /** Whether the broker hands over what it leads. */
+  /** Whether the broker is in controlled shutdown. */
   isStopping = false;
   #stopTicking: () => void = () => {};
 
@@ -91,7 +91,7 @@ export class Monitoring {
   }
 }
 
-/** Both are -1 where the disk does not respond. */
+/** Both are -1 if the disk does not respond. */
 export function spaceOf({ host }: Watched, path: string) {
   try {
     return host.disk.space(path);
@@ -101,7 +101,10 @@ export function spaceOf({ host }: Watched, path: string) {
   }
 }
 
-/** A controller decides by an image that it has seen: a leader that was not in sync there was chosen uncleanly. */
+/**
+ * A controller decides based on an image that it has seen: a new leader that was not in
+ * the ISR of that image was elected uncleanly.
+ */
 function uncleanElectionCount(
   before: ClusterImage,
   after: ClusterImage,

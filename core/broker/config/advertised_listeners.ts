@@ -16,14 +16,14 @@ import type { Logger } from "../../platform/base/logger.ts";
 
 interface AdvertisingOptions {
   readonly cluster: ClusterMembership;
-  /** As they were bound, and as they were advertised at startup. */
+  /** The listeners as they were bound and advertised at startup. */
   readonly bound: readonly BoundListener[];
   readonly ownName: OwnName;
   readonly config: () => BrokerConfig;
   readonly logger: Logger;
 }
 
-/** Begins to follow the configuration; returns how to stop. */
+/** Starts following the configuration; returns a function that stops it. */
 export function startAdvertising(
   { cluster, bound, ownName, config, logger }: AdvertisingOptions,
 ): () => void {

@@ -15,7 +15,7 @@ export interface BoundListener extends BrokerEndpoint {
   readonly address: Address;
 }
 
-/** Gives this machine's name, for the listeners that name no host. */
+/** Returns this machine's name, for listeners without a host. */
 export type OwnName = () => Promise<string>;
 
 /**
@@ -23,7 +23,7 @@ export type OwnName = () => Promise<string>;
  *
  * @param threadsOf The TLS threads of a listener; left out, TLS runs on the main thread.
  * @throws {HostError} If one cannot be bound; it names the listener.
- * @throws {ConfigError} If one has no keys for TLS that can be used.
+ * @throws {ConfigError} If one has no usable TLS keys.
  */
 export async function bindListeners(
   server: RpcServer,

@@ -10,13 +10,13 @@ import { withSharedLimits } from "../../platform/config/broker/machine_brokers.t
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { listenerTexts } from "./listener_overrides.ts";
 
-/** The broker's configuration: what its file says, and what the cluster adds. */
+/** The broker's configuration: its static settings plus the cluster's dynamic ones. */
 export class Configuration {
   #layers: BrokerConfigLayers;
   #config: BrokerConfig;
   #texts: ReadonlyMap<string, string>;
 
-  /** @param fixed Texts of the file and the command line. */
+  /** @param fixed The settings from the file and the command line. */
   constructor(fixed: ReadonlyMap<string, string>, config: BrokerConfig) {
     this.#layers = { fixed, clusterWide: new Map(), thisBroker: new Map() };
     this.#config = withSharedLimits(config);
@@ -28,12 +28,12 @@ export class Configuration {
     return this.#config;
   }
 
-  /** All keys as single listeners read them. */
+  /** All settings, as individual listeners read them. */
   get texts(): ReadonlyMap<string, string> {
     return this.#texts;
   }
 
-  /** Lets listeners have what is kept for this broker, before there is an image. */
+  /** Makes this broker's stored overrides available to listeners before the first image. */
   foresee(thisBroker: ReadonlyMap<string, string>): void {
     this.#texts = listenerTexts({ ...this.#layers, thisBroker }, this.#config);
   }

@@ -1,5 +1,5 @@
-// What a client sees when configuration changes while it produces: each key takes
-// effect within a second of the response that says it was changed.
+// What a client sees when the configuration changes while it produces: each setting takes
+// effect within a second of the response that confirms the change.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -94,17 +94,17 @@ class World {
     await this.#running;
   }
 
-  /** Sets keys of the topic. */
+  /** Changes settings of the topic. */
   topic(texts: Texts): Promise<void> {
     return this.#alter([TOPIC, "t"], texts);
   }
 
-  /** Sets keys of all brokers. */
+  /** Changes settings of all brokers. */
   brokers(texts: Texts): Promise<void> {
     return this.#alter([BROKER, ""], texts);
   }
 
-  /** Sets keys of this broker. */
+  /** Changes settings of this broker. */
   thisBroker(texts: Texts): Promise<void> {
     return this.#alter([BROKER, "1"], texts);
   }
@@ -125,7 +125,7 @@ class World {
     strictEqual(responses[0].errorCode, 0, responses[0].errorMessage ?? "");
   }
 
-  /** Where the log starts, as a client is told. */
+  /** The log start offset, as a client sees it. */
   async earliestOffset(): Promise<number> {
     const { topics } = await this.#client.call(LIST_OFFSETS, 7, {
       replicaId: -1,
@@ -138,7 +138,7 @@ class World {
     return topics[0].partitions[0].offset;
   }
 
-  /** Waits for something that has to be so within a second. */
+  /** Waits for a condition that must hold within a second. */
   async soon(
     what: string,
     condition: () => boolean | Promise<boolean>,
@@ -177,7 +177,7 @@ function test(
   });
 }
 
-test("max.message.bytes, and message.max.bytes behind it", async (world) => {
+test("max.message.bytes, and its default message.max.bytes", async (world) => {
   strictEqual(world.seen, "NONE");
   await world.topic({ "max.message.bytes": "100" });
   await world.soon("refused", () => world.seen === "MESSAGE_TOO_LARGE");

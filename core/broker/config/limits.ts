@@ -18,16 +18,13 @@ import type { Configuration } from "./configuration.ts";
 import { listenerBetweenBrokers } from "../auth/inter_broker_security.ts";
 import { isLoopback } from "../../platform/base/ip_network.ts";
 
-/** Connections at once, where `max.connections` says nothing. */
+/** The maximum number of connections if `max.connections` is not set. */
 const CONNECTIONS_MAX = 16_384;
 
-/** Connections at once from one other machine, where `max.connections.per.ip` says nothing. */
+/** The maximum number of connections from one remote host if `max.connections.per.ip` is not set. */
 const CONNECTIONS_PER_HOST_MAX = 1000;
 
-/**
- * What requests and answers in progress may hold, where `queued.max.request.bytes` says
- * nothing.
- */
+/** The memory limit for requests and responses in progress if `queued.max.request.bytes` is not set. */
 const MEMORY_MAX_BYTES = 256 * MIB;
 
 /** The total memory for requests from clients that have not authenticated yet. */
@@ -40,7 +37,7 @@ export class BrokerLimits implements ServerLimits {
   readonly handshakeMs = 10 * SECOND_MS;
   readonly strangerMemoryMaxBytes = STRANGER_MEMORY_MAX_BYTES;
   readonly #configuration: Configuration;
-  /** The listener between brokers, where clients have others. */
+  /** The inter-broker listener, if clients have separate ones. */
   readonly #preferred: string | undefined;
 
   readonly #connectionsFitting: () => number;
@@ -48,8 +45,9 @@ export class BrokerLimits implements ServerLimits {
   readonly newConnectionWaitMs: ServerLimits["newConnectionWaitMs"];
 
   /**
-   * @param connectionsFitting How many leave the logs the files that they need.
-   * @param newConnectionWaitMs As the server asks it.
+   * @param connectionsFitting The most connections that leave the logs enough file
+   * descriptors.
+   * @param newConnectionWaitMs Called by the server.
    */
   constructor(
     configuration: Configuration,
@@ -74,7 +72,7 @@ export class BrokerLimits implements ServerLimits {
     return this.#config()["sasl.server.max.receive.size"];
   }
 
-  /** Kafka's -1 is forever. */
+  /** In Kafka, -1 means no limit. */
   get idleMs(): number {
     const idleMs = this.#config()["connections.max.idle.ms"];
     return idleMs < 0 ? Infinity : idleMs;
@@ -128,7 +126,7 @@ export class BrokerLimits implements ServerLimits {
   }
 }
 
-/** Reads `HOST:COUNT` by comma; the host may have colons of its own. */
+/** Parses comma-separated `HOST:COUNT` items; the host may contain colons. */
 function hostCounts(text: string): Map<string, number> {
   const counts = new Map<string, number>();
   for (const item of text.split(",")) {

@@ -29,7 +29,7 @@ interface Keeper {
   readonly logger: (line: string) => void;
 }
 
-/** The texts of the file, and those of listeners that win over them and can be used. */
+/** The settings of the file, plus the usable listener overrides, which take precedence. */
 export function listenerTexts(
   { fixed, clusterWide, thisBroker }: BrokerConfigLayers,
   config: EncoderConfig,
@@ -57,9 +57,9 @@ function fits(key: string, text: string): boolean {
 }
 
 /**
- * Overrides as they are kept: with the passwords encrypted that are new among them.
+ * The overrides in stored form, with new passwords encrypted.
  *
- * @throws {ConfigError} If there is one, and no secret.
+ * @throws {ConfigError} If there is a new password but no secret.
  */
 export function withSealedPasswords(
   wanted: ConfigOverrides,
@@ -74,7 +74,10 @@ export function withSealedPasswords(
   ]));
 }
 
-/** What is kept for a broker that starts; passwords of its old secret get the new one. */
+/**
+ * The stored overrides of a starting broker; passwords encrypted with its old secret are
+ * re-encrypted with the new one.
+ */
 export async function keptOverrides(
   znodes: ZnodeClient,
   brokerId: number,

@@ -46,7 +46,7 @@ export function balanceSettings(config: BrokerConfig): BalanceSettings {
   };
 }
 
-/** Who this broker is by its configuration, or by its directories where that does not say. */
+/** This broker's identity from its configuration or, failing that, from its directories. */
 export function knownIdentity(
   host: Host,
   config: BrokerConfig,

@@ -1,7 +1,8 @@
 // The names of topics that were deleted and are not in the broker's image again.
 //
 // A broker lists a recreated topic's znode before it has read it. In between, only this
-// set tells that topic from one that always existed and whose znode cannot be read.
+// set distinguishes that topic from one that always existed and whose znode cannot be
+// read.
 
 export class DeletedNames {
   readonly #names = new Set<string>();

@@ -108,7 +108,7 @@ export class DeletedTopics {
     this.restorer = new OffsetRestorer(options);
   }
 
-  /** @returns How to stop. */
+  /** @returns A function that stops it. */
   start(): () => void {
     const { cluster, keeper } = this.#options;
     keeper.onChange = () => this.#sweepSoon();
@@ -221,7 +221,7 @@ export class DeletedTopics {
     return this.#saves.run(() => this.#save());
   }
 
-  /** What fails stays for the next call. */
+  /** Tombstones that fail to save are retried by the next call. */
   async #save(): Promise<void> {
     const { cache } = this.#options.keeper;
     const removed = [...this.#removed];

@@ -13,8 +13,8 @@ import {
 } from "../../coordinators/groups/group_coordinator.ts";
 
 /**
- * Tells it now and after each change of the cluster, once the coordinator has
- * followed that; returns how to stop.
+ * Notifies it now and after each cluster change, once the coordinator has applied that
+ * change; returns a function that stops this.
  *
  * @param replaced Topics that were recreated while this broker was offline.
  */

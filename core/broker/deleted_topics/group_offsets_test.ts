@@ -1,5 +1,5 @@
-// Groups start over with a topic that was recreated, on a lone broker and on several,
-// running or away when it happened.
+// Groups start over on a recreated topic, on one broker and on several, whether these
+// were online or offline at the time.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -29,7 +29,7 @@ import { TOPICS } from "../../replication/metadata/znode_layout.ts";
 const COMMIT = [offsetCommitRequest, offsetCommitResponse] as const;
 const FIND = [findCoordinatorRequest, findCoordinatorResponse] as const;
 
-/** Has a group commit offset 5 of the first partition of topics; gives the error codes. */
+/** Commits offset 5 of the first partition of each topic for a group; returns the error codes. */
 async function commit(
   broker: TestBroker,
   groupId: string,
@@ -53,7 +53,7 @@ async function commit(
   return response.topics.map(({ partitions }) => partitions[0].errorCode);
 }
 
-/** The topics that a group has offsets of, where its coordinator is ready. */
+/** The topics in which a group has offsets, if its coordinator is ready. */
 function offsetsOf({ broker }: TestBroker, groupId: string): string[] | null {
   const shard = broker.groups.findShard(broker.groups.partitionOf(groupId));
   return shard?.isActive === true
@@ -61,7 +61,7 @@ function offsetsOf({ broker }: TestBroker, groupId: string): string[] | null {
     : null;
 }
 
-/** A group that a broker looks after. */
+/** A group that the given broker coordinates. */
 function groupOf(world: BrokerWorld, brokerId: number): string {
   const { cluster, groups } = world.broker(1).broker;
   const { partitions } = cluster.image.topics.get(OFFSETS_TOPIC)!;
@@ -85,7 +85,7 @@ async function withOffsetsTopic(
   await test();
 }
 
-Deno.test("groups of every broker forget a deleted topic, also where it is made anew at once", () =>
+Deno.test("groups on every broker forget a deleted topic, even if it is recreated at once", () =>
   withBrokers(2, (world) =>
     withOffsetsTopic(world, async () => {
       await world.createTopic("t", [1]);
@@ -107,7 +107,7 @@ for (const end of ["stopped", "killed"] as const) {
   Deno.test(`a broker that was ${end} forgets topics that were deleted meanwhile`, () =>
     withBrokers(2, (world) =>
       withOffsetsTopic(world, async () => {
-        // Its own logs tell the broker that "again" is another topic now.
+        // The broker sees from its own logs that "again" is now a different topic.
         for (const name of ["gone", "anew"]) await world.createTopic(name, [1]);
         await world.createTopic("kept", [2]);
         const group = groupOf(world, 1);
@@ -131,7 +131,7 @@ for (const end of ["stopped", "killed"] as const) {
         await until(world.zk.host, () => offsetsOf(again, group) !== null);
         deepEqual(offsetsOf(again, group), ["kept"]);
       }), {
-      // The group waits for its broker, which alone has its offsets.
+      // The group waits for its broker, the only one that has its offsets.
       overridesOf: () => ({ "offsets.topic.replication.factor": 1 }),
     }));
 }
@@ -173,12 +173,12 @@ Deno.test("a topic whose znode cannot be read keeps its records and offsets", as
 });
 
 for (const protocol of ["classic", "consumer"]) {
-  Deno.test(`a running consumer (${protocol}) reads a topic that was made anew from its start`, async () => {
+  Deno.test(`a running consumer (${protocol}) reads a recreated topic from its start`, async () => {
     const sim = simHost(32);
     await sim.run(async () => {
       const broker = await TestBroker.start(sim.host, {
         "group.initial.rebalance.delay.ms": 0,
-        // Else the consumer itself would make the topic again.
+        // Otherwise the consumer itself would recreate the topic.
         "auto.create.topics.enable": "false",
         "group.coordinator.rebalance.protocols": "classic,consumer",
       });

@@ -52,8 +52,8 @@ export function partPrefix(shard: number): string {
 }
 
 /**
- * A retry gives a part the same name, so it is not stored twice. The checksum tells parts
- * apart if a reloaded shard splits its offsets differently.
+ * A retry gives a part the same name, so it is not stored twice. The checksum
+ * distinguishes parts if a reloaded shard splits its offsets differently.
  */
 export function encodePart(
   part: OffsetsPart,

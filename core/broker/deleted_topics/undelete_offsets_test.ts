@@ -109,7 +109,8 @@ async function deleteAndUndelete(
     });
   }
   if (isRecreated && !cluster.image.topics.has("t")) {
-    // Without a marker in the log, old offsets cannot be told from the new topic's.
+    // Without a marker in the log, old offsets cannot be distinguished from the new
+    // topic's.
     for (const { log } of broker.groups.shards()) await log.log.written;
     await cluster.createTopic({ name: "t", assignments: new Map([[0, [1]]]) });
   }
@@ -240,7 +241,7 @@ Deno.test("The next group coordinator continues after a kill at any write", asyn
   ok(killCount > 4, `${killCount} kills`);
 });
 
-/** Makes calls of a method fail while `fails` is true of their path; returns how to stop. */
+/** Makes calls of a method fail while `fails` is true of their path; returns a function that undoes this. */
 function failCalls(
   znodes: ZnodeClient,
   method: "create" | "get",

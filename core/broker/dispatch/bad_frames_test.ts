@@ -1,7 +1,6 @@
-// What a broker makes of frames that no client should send: the items "Kafka
-// wire" 1 to 12 and 33 of the catalogue of bad input, each by its number. After
-// each, the broker still answers. Items 13 to 23, which are about records, are
-// in bad_records_test.ts.
+// How a broker handles frames that no client should send: the items "Kafka wire" 1 to 12
+// and 33 of the catalogue of bad input, each by its number. After each, the broker still
+// responds. Items 13 to 23, which are about records, are in bad_records_test.ts.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -29,7 +28,7 @@ interface Context {
   readonly connect: () => Promise<WireClient>;
 }
 
-/** Runs a test against a broker, which still has to answer after it. */
+/** Runs a test against a broker, which must still respond afterwards. */
 function onBroker(
   name: string,
   test: (context: Context) => Promise<void>,
@@ -59,7 +58,7 @@ function onBroker(
   });
 }
 
-/** Bytes that end the connection, with the reason that the broker traces. */
+/** Bytes that close the connection, with the reason that the broker logs. */
 async function expectClose(
   { connect, broker }: Context,
   bytes: Uint8Array,
@@ -72,7 +71,7 @@ async function expectClose(
   match(broker.lines.at(-1) ?? "nothing was traced", reason);
 }
 
-/** A body that does not decode, of an API whose response has no place for an error. */
+/** An undecodable body, for an API whose response has no error field. */
 async function expectBodyRejected(
   context: Context,
   api: { readonly key: number; readonly version: number },
@@ -85,7 +84,7 @@ async function expectBodyRejected(
   );
 }
 
-/** A body that does not decode, of FindCoordinator before version 4: it can be told. */
+/** An undecodable body for FindCoordinator before version 4, whose response can report the error. */
 async function expectInvalidRequest(
   { connect }: Context,
   version: number,
@@ -185,7 +184,7 @@ onBroker(
   { "connections.max.idle.ms": 30_000 },
 );
 
-Deno.test("4: a listener whose kind of login is not served is not opened", async () => {
+Deno.test("4: a listener with an unsupported kind of authentication is not opened", async () => {
   const sim = simHost(22);
   await sim.run(async () => {
     let rejection: unknown = null;
@@ -294,7 +293,7 @@ onBroker(
       await expectInvalidRequest(context, 3, (body) => {
         body.raw(Uint8Array.from(bytes));
       });
-      // Metadata may ask for null topics, which means all; then for wrong flags.
+      // Metadata allows null topics, which means all; then test invalid flags.
       if (what.startsWith("null")) continue;
       await expectBodyRejected(context, METADATA_FLEXIBLE, (body) => {
         body.raw(Uint8Array.from(bytes));
@@ -319,7 +318,7 @@ onBroker(
         body.raw(Uint8Array.of(2, 0x61, 0)); // Key "a", a group.
         body.raw(Uint8Array.from(bytes));
       });
-      // The same in the header, whose error nobody can be told.
+      // The same in the header, where the error cannot be reported.
       const writer = new Writer();
       writer.int16(3);
       writer.int16(12);
@@ -333,7 +332,7 @@ onBroker(
       );
       ok(what);
     }
-    // A tag that nobody knows is passed over, as KIP-482 asks.
+    // An unknown tag is skipped, as KIP-482 requires.
     const client = await context.connect();
     await client.sendRequest({ key: 10, version: 3 }, (body) => {
       body.raw(Uint8Array.of(2, 0x61, 0, 1, 99, 2, 7, 7));
@@ -349,7 +348,7 @@ onBroker(
     const wrong: number[][] = [
       [0xff],
       [0xc3],
-      [0xc0, 0x80], // NUL, longer than it need be
+      [0xc0, 0x80], // overlong encoding of NUL
       [0xed, 0xa0, 0x80], // half of a surrogate pair
       [0xf5, 0x80, 0x80, 0x80], // past the last code point
     ];

@@ -1,6 +1,6 @@
-// What a client can get wrong in frames that are whole: each case is sent as
-// bytes, and the broker has to answer INVALID_REQUEST where the response has a
-// place for it, or to close the connection; and to go on serving.
+// Client errors within complete frames. Each case is sent as bytes. The broker must
+// respond with INVALID_REQUEST if the response has an error field, or else close the
+// connection, and must keep serving.
 
 import { match, ok, strictEqual } from "node:assert/strict";
 import { gzipSync } from "node:zlib";
@@ -66,7 +66,7 @@ function bytes(...values: number[]): (writer: Writer) => void {
   return (writer) => writer.raw(Uint8Array.from(values));
 }
 
-/** Sends bytes on a connection of their own; gives the error code answered, or `closed`. */
+/** Sends bytes on a new connection; returns the response's error code, or `closed`. */
 async function exchange(
   broker: TestBroker,
   sent: Uint8Array,
@@ -87,7 +87,7 @@ async function exchange(
   }
 }
 
-Deno.test("a broker refuses bodies that lie about sizes, and goes on", async () => {
+Deno.test("a broker rejects bodies with false sizes, and keeps serving", async () => {
   const cases: [what: string, sent: Uint8Array, outcome: number | "closed"][] =
     [
       ["an array of 2^31-1", metadata((w) => w.int32(0x7fffffff)), "closed"],
@@ -173,7 +173,7 @@ Deno.test("a broker refuses bodies that lie about sizes, and goes on", async () 
   });
 });
 
-Deno.test("a broker takes odd headers as Kafka does", async () => {
+Deno.test("a broker handles unusual headers as Kafka does", async () => {
   const sim = simHost(82);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -195,7 +195,7 @@ Deno.test("a broker takes odd headers as Kafka does", async () => {
   });
 });
 
-Deno.test("a broker bounds what compressed records inflate to", async () => {
+Deno.test("a broker limits the decompressed size of records", async () => {
   const plain = batchOf(["x"]);
   const bomb = gzipSync(new Uint8Array(200 << 20));
   const batch = concatBytes([plain.subarray(0, BATCH_HEADER_BYTES), bomb]);
@@ -217,7 +217,7 @@ Deno.test("a broker bounds what compressed records inflate to", async () => {
   });
 });
 
-Deno.test("a broker refuses timestamps that lie too far off", async () => {
+Deno.test("a broker rejects timestamps that are too far off", async () => {
   const sim = simHost(84);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {
@@ -244,7 +244,7 @@ Deno.test("a broker refuses timestamps that lie too far off", async () => {
   });
 });
 
-Deno.test("a broker answers a producer id with an epoch out of nowhere as Kafka does", async () => {
+Deno.test("a broker responds to a producer id with an unexpected epoch as Kafka does", async () => {
   const sim = simHost(85);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);

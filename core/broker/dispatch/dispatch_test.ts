@@ -120,7 +120,7 @@ function coordinatorFrame(version = 4): Uint8Array {
   });
 }
 
-Deno.test("dispatch gives the handler what the header says, and sends its answer", () => {
+Deno.test("dispatch passes the header fields to the handler, and sends its response", () => {
   const seen: unknown[] = [];
   const bench = new Bench([coordinator((context) => {
     seen.push(
@@ -140,7 +140,7 @@ Deno.test("dispatch gives the handler what the header says, and sends its answer
   strictEqual(bench.metrics.request("FindCoordinator").bytes.count, 1);
 });
 
-Deno.test("dispatch answers a thrown KafkaError with its code, at once or later", async () => {
+Deno.test("dispatch responds to a thrown KafkaError with its code, at once or later", async () => {
   const reject = () => {
     throw new KafkaError("COORDINATOR_NOT_AVAILABLE", "not now");
   };
@@ -167,7 +167,7 @@ Deno.test("dispatch answers a thrown KafkaError with its code, at once or later"
   }
 });
 
-Deno.test("dispatch answers an unexpected error with UNKNOWN_SERVER_ERROR and traces it", () => {
+Deno.test("dispatch responds to an unexpected error with UNKNOWN_SERVER_ERROR and logs it", () => {
   const bench = new Bench([coordinator(() => {
     throw new TypeError("oops");
   })]);
@@ -177,7 +177,7 @@ Deno.test("dispatch answers an unexpected error with UNKNOWN_SERVER_ERROR and tr
   ok(bench.lines[0].includes("TypeError: oops"), bench.lines[0]);
 });
 
-Deno.test("dispatch answers a body that does not decode with INVALID_REQUEST", () => {
+Deno.test("dispatch responds to an undecodable body with INVALID_REQUEST", () => {
   const bench = new Bench([coordinator(() => ({ coordinators: [] }))]);
   const whole = coordinatorFrame();
   const response = bench.send(whole.subarray(0, whole.length - 2));
@@ -213,7 +213,7 @@ Deno.test("dispatch ignores bytes after a flexible body", () => {
   strictEqual(bench.metrics.malformedRequests, 0);
 });
 
-Deno.test("dispatch closes the connection where no answer can tell", () => {
+Deno.test("dispatch closes the connection if no response can carry the error", () => {
   const bench = new Bench([
     serve(metadataRequest, metadataResponse, {
       requires: "nothing",
@@ -250,7 +250,7 @@ Deno.test("dispatch closes the connection where no answer can tell", () => {
   }
 });
 
-Deno.test("dispatch closes the connection where the answer cannot be written", () => {
+Deno.test("dispatch closes the connection if the response cannot be encoded", () => {
   const api = serve(findCoordinatorRequest, findCoordinatorResponse, {
     requires: "nothing",
     handle: () => {
@@ -282,7 +282,7 @@ Deno.test("dispatch closes the connection where the answer cannot be written", (
   ok(bench.lines[0].startsWith("Failed to reject FindCoordinatorRequest"));
 });
 
-Deno.test("dispatch answers ApiVersions in a version that is not served in version 0, with the ranges", () => {
+Deno.test("dispatch responds to an unsupported ApiVersions version in version 0, with the ranges", () => {
   const apis: ServedApi[] = [coordinator(() => ({ coordinators: [] }))];
   apis.push(apiVersions(() => apis));
   const bench = new Bench(apis);
@@ -350,7 +350,7 @@ Deno.test("ApiVersions has no features to use beside a broker that has none", ()
   deepStrictEqual(body.apiKeys.map(({ apiKey }) => apiKey), [18]);
 });
 
-Deno.test("ApiVersions tells of kq's own APIs to kq's clients only", () => {
+Deno.test("ApiVersions advertises kq's own APIs only to kq's clients", () => {
   const apis: ServedApi[] = [compactPartitions];
   apis.push(apiVersions(() => apis));
   const keysFor = (clientSoftwareName: string, version = 3) => {
@@ -371,7 +371,7 @@ Deno.test("ApiVersions tells of kq's own APIs to kq's clients only", () => {
   deepStrictEqual(keysFor("", 0), [18]);
 });
 
-Deno.test("ApiVersions refuses a client that names itself badly", () => {
+Deno.test("ApiVersions rejects an invalid client software name", () => {
   const apis: ServedApi[] = [];
   apis.push(apiVersions(() => apis));
   const bench = new Bench(apis);

@@ -1,7 +1,7 @@
-// A fuzzer of whole brokers: 20,000 valid requests of every API that a broker
-// advertises, most of them damaged, sent as a hostile client would. The broker stays
-// up, meets nothing that it did not expect, keeps its memory, and gives every frame a
-// response or closes its connection.
+// Fuzzes whole brokers: 20,000 valid requests of every API that a broker advertises, most
+// of them corrupted, sent as a hostile client would. The broker must stay up, hit no
+// unexpected error, keep its memory bounded, and respond to every frame or close its
+// connection.
 //
 //   FUZZ_SEED=7 deno test -A core/broker/dispatch/fuzz_test.ts
 
@@ -36,7 +36,7 @@ import { servedApis } from "../features/mod.ts";
 const FRAME_COUNT = caseCount(4000, 20_000);
 const SEED = Number(Deno.env.get("FUZZ_SEED") ?? 20_251_122);
 
-/** How much the process may grow, where the frames together have a few megabytes. */
+/** How much the process may grow; the frames total only a few megabytes. */
 const GROWTH_MAX_BYTES = 400 * MIB;
 
 /** A response that takes longer than this of virtual time waits for something. */
@@ -50,9 +50,9 @@ const SENTINEL = encodeRequestFrame(apiVersionsRequest, {
   body: {},
 });
 
-/** Only these may wait for as long as the request says: Fetch, JoinGroup, SyncGroup. */
+/** Only these may wait for as long as the request specifies: Fetch, JoinGroup, SyncGroup. */
 const WAITING_APIS = new Set([1, 11, 14]);
-/** Times that requests are filled with are short. */
+/** Generated requests have short timeouts. */
 const CONFIG = {
   "group.min.session.timeout.ms": 1,
   "group.consumer.migration.policy": "bidirectional",
@@ -61,7 +61,7 @@ const CONFIG = {
 /** Only these may have no response: Produce with acks=0. */
 const SILENT_APIS = new Set([0]);
 
-Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${SEED})`, async () => {
+Deno.test(`a broker survives ${FRAME_COUNT} corrupt frames of every API (seed ${SEED})`, async () => {
   console.log(`FUZZ_SEED=${SEED}`);
   const sim = simHost(SEED);
   const before = ownBytes();
@@ -76,7 +76,7 @@ Deno.test(`a broker survives ${FRAME_COUNT} damaged frames of every API (seed ${
       `${fuzzer.responseCount} answered, ${fuzzer.closedCount} closed`,
     );
     strictEqual(await broker.stop(), true);
-    // What the frames left on the disk is a broker's state like any other.
+    // A broker must be able to restart on whatever the frames left on disk.
     const again = await TestBroker.start(sim.host, CONFIG);
     await new Fuzzer(sim, again).checkHealth("the restart");
     strictEqual(await again.stop(), true);
@@ -150,7 +150,7 @@ class Fuzzer {
     this.#client = null;
   }
 
-  /** Sends a frame behind a size that is not its own, and leaves. */
+  /** Sends a frame with a false size prefix, and disconnects. */
   async #lie(bytes: Uint8Array): Promise<void> {
     const random = this.#random;
     const client = await FuzzClient.connect(this.#sim, this.#broker);
@@ -187,7 +187,7 @@ class Fuzzer {
     };
   }
 
-  /** A topic can be made, and takes records. */
+  /** Checks that a topic can be created and accepts records. */
   async checkHealth(when: string): Promise<void> {
     const name = `health-${when.replaceAll(" ", "-")}`;
     await this.#broker.createTopic(name);
@@ -204,7 +204,7 @@ class Fuzzer {
     ok(heapUsed + external < 2 * GROWTH_MAX_BYTES, `${heapUsed + external}`);
   }
 
-  /** Nothing happened that the broker did not expect. */
+  /** Checks that the broker logged no unexpected error. */
   #checkLines(name: string, bytes: Uint8Array): void {
     const lines = this.#broker.lines as string[];
     const bad = lines.find((line) => /^Failed to|stops after/.test(line));
@@ -214,7 +214,7 @@ class Fuzzer {
   }
 }
 
-/** Members that groups have now: some of each kind. */
+/** Current group members: some of each kind. */
 function memberIdsOf({ broker }: TestBroker): string[] {
   const ids: string[] = [];
   for (const shard of broker.groups.shards()) {
@@ -227,7 +227,7 @@ function memberIdsOf({ broker }: TestBroker): string[] {
   return ids.slice(-20);
 }
 
-/** What came of a frame. */
+/** The outcome of a frame. */
 type Outcome = "answered" | "silent" | "waiting" | "closed";
 
 class FuzzClient {

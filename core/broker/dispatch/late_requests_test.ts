@@ -1,8 +1,8 @@
-// What a request does that comes after its transaction has ended, and the next one
-// of its producer has begun.
+// The effect of a request that arrives after its transaction has ended and its producer's
+// next one has started.
 //
-//   newer clients   nothing: it carries an epoch that has passed
-//   older clients   what it says, in the next transaction: nothing tells the two
+//   newer clients   none: it carries a stale epoch
+//   older clients   it applies to the next transaction: nothing tells the two
 //                   apart, and Apache Kafka 3.9 does the same
 //
 // Source: KIP-890; scripts/conformance/transaction-requests compares it.
@@ -45,7 +45,7 @@ function withProducer(
   });
 }
 
-/** Ends as a producer asked that was at another epoch then; gives the error code. */
+/** Ends the transaction with a request from another producer epoch; returns the error code. */
 async function endLate(
   producer: TestProducer,
   producerEpoch: number,
@@ -73,7 +73,8 @@ for (const isCommit of [true, false]) {
       deepStrictEqual(log(), { lastStable: 2, end: 3 });
       strictEqual(await producer.write(["c"]), ErrorCode.NONE);
       strictEqual(await producer.end(!isCommit), ErrorCode.NONE);
-      // Nor does it matter once that has ended, too, or another one is to begin.
+      // It also has no effect once that transaction has ended, or another is about to
+      // start.
       strictEqual(
         await endLate(producer, 0, isCommit),
         ErrorCode.PRODUCER_FENCED,
@@ -92,7 +93,7 @@ for (const isCommit of [true, false]) {
       deepStrictEqual(log(), { lastStable: 2, end: 3 });
       strictEqual(await producer.end(isCommit), ErrorCode.NONE);
       deepStrictEqual(log(), { lastStable: 4, end: 4 });
-      // What follows finds no transaction open, and begins none that nobody ends.
+      // The next batch finds no open transaction, and does not start one that would hang.
       const next = await producer.send(producer.batch(["c"]));
       strictEqual(next.errorCode, ErrorCode.TRANSACTION_ABORTABLE);
       strictEqual(
@@ -121,7 +122,7 @@ withProducer(
     strictEqual(await send(first), ErrorCode.NONE);
     strictEqual(await send(second), ErrorCode.NONE);
     strictEqual(await producer.end(true), ErrorCode.NONE);
-    // What it has had already is no reason to refuse what comes next.
+    // A batch that the broker already has is no reason to reject the next one.
     strictEqual(await send(first), TRANSACTION_ABORTABLE);
     strictEqual(await producer.write(["c"]), ErrorCode.NONE);
     deepStrictEqual(log(), { lastStable: 3, end: 4 });

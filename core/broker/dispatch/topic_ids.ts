@@ -101,7 +101,8 @@ const MAPPINGS = new Map<number, TopicIdMapping>([
     },
     addIds: ({ groups }: OffsetFetchResponse, image) => {
       for (const group of groups) {
-        // Among all offsets of a group, those of a deleted topic have no id to go by.
+        // When all offsets of a group are fetched, those of a deleted topic have no topic
+        // id.
         group.topics = group.topics.filter(({ name }) =>
           image.topics.has(name) || name.startsWith(UNKNOWN_PREFIX)
         );

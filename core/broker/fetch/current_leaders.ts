@@ -14,7 +14,7 @@ export class CurrentLeaders {
   readonly #isWanted: boolean;
   #leaderIds: Set<number> | null = null;
 
-  /** @param sinceVersion First version of the response that has a place for them. */
+  /** @param sinceVersion The first response version that has fields for them. */
   constructor(context: HandlerContext, sinceVersion: number) {
     this.#context = context;
     this.#isWanted = context.apiVersion >= sinceVersion;
@@ -33,7 +33,7 @@ export class CurrentLeaders {
     return { leaderId, leaderEpoch };
   }
 
-  /** What a response says of one partition, with that. */
+  /** A partition's response fields, with `currentLeader` added. */
   namedIn<F extends { readonly errorCode: number }>(
     fields: F,
     partition: Partition | undefined,

@@ -30,7 +30,7 @@ import {
 
 type Uses = "responseBudgetBytes" | "workers";
 
-/** Per stored byte. Plain records take less, gzip more. */
+/** The conversion time per stored byte. Uncompressed records take less, gzip more. */
 const BYTE_US = 0.05;
 
 /** A batch that decompresses to more is converted on a thread. */
@@ -39,7 +39,7 @@ const INLINE_BYTES_MAX = 256 * KIB;
 /** Stored bytes per response, unless a single partition may have more. */
 const RESPONSE_BYTES_MAX = 2 * MIB;
 
-/** What a fetch may read however much is being converted. */
+/** The minimum that a fetch may read, however much is being converted. */
 const ROOM_BYTES_MIN = MIB;
 
 export class DownConversion {
@@ -62,7 +62,7 @@ export class DownConversion {
       largestBytes = Math.max(largestBytes, maxBytes);
       totalBytes += maxBytes;
     }
-    // Jobs in progress will need room for their responses too.
+    // Jobs in progress will need memory for their responses too.
     const roomBytes = responseBudgetBytes() - workers.pendingBytes;
     this.maxBytes = Math.min(largestBytes, Math.max(ROOM_BYTES_MIN, roomBytes));
     this.#start =

@@ -1,7 +1,7 @@
 // Serves follower fetches for the partitions that this broker leads.
 //
-//   request ─► what it names is noted: how far the follower is
-//           ─► marked partitions are read ─► records, errors, a log that has parted: answered
+//   request ─► its fetch offsets are recorded: the follower's position
+//           ─► marked partitions are read ─► records, errors, a diverged log: respond
 //                                          ─► nothing: waits for a mark, or `maxWaitMs`
 //
 // A partition of which the follower has everything is not read.
@@ -44,7 +44,7 @@ type TopicResponse = Response["responses"][number];
 type PartitionResponse = TopicResponse["partitions"][number];
 
 const LEADERS_SINCE = 16;
-/** The longest wait while followers are expected to ask for more. */
+/** The longest wait while followers are expected to request more. */
 const HURRIED_MS = 10;
 
 /** Errors of a follower that is ahead of this broker's metadata. */
@@ -60,11 +60,11 @@ interface Found {
   readonly fields: PartitionResponse;
   readonly highWatermark: number;
   readonly startOffset: number;
-  /** Whether the follower need not wait for more. */
+  /** Whether the result justifies an immediate response. */
   readonly isNews: boolean;
-  /** Whether it may be left out of the answer. */
+  /** Whether it may be left out of the response. */
   readonly isHeld: boolean;
-  /** There are records, but no room for them in this answer. */
+  /** There are records, but they do not fit in this response. */
   readonly isStarved: boolean;
   readonly bytes: number;
 }
@@ -82,7 +82,7 @@ export function respondToFollower(
     : new FollowerFetch(open, follower, request, context).respond();
 }
 
-/** One request, which may look several times. */
+/** One request, which may read its partitions several times. */
 class FollowerFetch {
   readonly #open: OpenSession;
   readonly #follower: FollowerId;
@@ -93,9 +93,9 @@ class FollowerFetch {
   #found: Found[] = [];
   /** The marked partitions that needed no read. */
   #caughtUp: Followed<Partition>[] = [];
-  /** True if it is answered before its time. */
+  /** True if the response is sent before the maximum wait. */
   #isHurried = false;
-  /** What the current look has started to load into the page cache. */
+  /** The bytes that the current pass has started to load into the page cache. */
   #coldBytes = 0;
 
   constructor(
@@ -146,13 +146,13 @@ class FollowerFetch {
     });
   }
 
-  /** @returns Whether it shall not wait long; a full answer could not leave out what is held. */
+  /** @returns Whether the wait must be short; a full response could not leave out held partitions. */
   #hurry(): boolean {
     return this.#isHurried ||= this.#context.broker.followerReads.isHurried &&
       !(this.#isFull && this.#found.some(({ isHeld }) => isHeld));
   }
 
-  /** Reads what is marked. @returns Whether there is something to answer now. */
+  /** Reads the marked partitions. @returns Whether there is something to respond with now. */
   #look(): boolean {
     const { session } = this.#open;
     session.settle();
@@ -226,7 +226,7 @@ class FollowerFetch {
           : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       );
     }
-    // It says where it is all the same.
+    // A throttled follower still reports its position.
     const isHeld = throttle.waitMs(partition) > 0 &&
       !partition.leadership.isr.includes(this.#follower.brokerId);
     try {
@@ -322,7 +322,7 @@ class FollowerFetch {
     };
   }
 
-  /** Whether it is held back for the first time: the next answer says what is wrong. */
+  /** Whether it is held back for the first time: the next response reports the error. */
   #isYoung(followed: Followed<Partition>): boolean {
     if (this.#isHurried) return true;
     const isFirstTime = followed.sentHighWatermark !== HELD;
@@ -331,7 +331,7 @@ class FollowerFetch {
   }
 }
 
-/** In the place of a high watermark: nothing was sent to the follower for now. */
+/** A placeholder for the high watermark: nothing has been sent to the follower for now. */
 const HELD = -2;
 const NO_RECORDS = new Uint8Array(0);
 
@@ -354,7 +354,7 @@ function foundOf(
   partition: Partition,
   read: PartitionRead,
 ): Found {
-  // What was read may have let the high watermark go on.
+  // The read may have advanced the high watermark.
   const highWatermark = partition.log?.highWatermark ?? read.highWatermark;
   return {
     followed,

@@ -24,20 +24,17 @@ type PartitionResponse = InferInput<
   typeof fetchResponse
 >["responses"][number]["partitions"][number];
 
-/** First versions that may be given magic 1, magic 2, and zstd. */
+/** The first versions that support magic 1, magic 2, and zstd. */
 const MAGIC_1_SINCE = 2;
 export const MAGIC_2_SINCE = 4;
 const ZSTD_SINCE = 10;
 
-/**
- * First version whose size limits give way to the first batch; a truncated batch is no
- * use then.
- */
+/** The first version in which the first batch may exceed the size limits; a partial batch is useless then. */
 export const WHOLE_BATCH_SINCE = 3;
 
-/** What was found, and the fields that say so. */
+/** The result of a read, and its response fields. */
 export interface PartitionRead extends ResponsePartition {
-  /** Size of the records as they lie in the log, which the request's limits count. */
+  /** The size of the records as stored in the log, which the request's limits count. */
   readonly logBytes: number;
   /** Whether waiting cannot add to them; see `LogRead`. */
   readonly isInOlderSegment: boolean;
@@ -49,7 +46,7 @@ export interface PartitionRead extends ResponsePartition {
 /** What a fetch found in one partition. */
 export interface Found {
   readonly wanted: WantedPartition;
-  /** Missing where this broker knows no such partition. */
+  /** Missing if this broker does not know the partition. */
   readonly partition: Partition | undefined;
   readonly read: PartitionRead;
 }
@@ -68,11 +65,11 @@ interface PartitionReadOptions {
   readonly tiered?: Pick<RemoteLogs, "read" | "newReplicaStart">;
   readonly apiVersion: number;
   readonly maxBytes: number;
-  /** Gives one batch whole, even past `maxBytes`. */
+  /** Returns one whole batch, even if it exceeds `maxBytes`. */
   readonly minOneBatch: boolean;
-  /** Nothing of open transactions, and a list of the aborted ones. */
+  /** Excludes open transactions, and lists the aborted ones. */
   readonly isCommittedOnly: boolean;
-  /** A follower reads to the end of the log, not to the high watermark. */
+  /** A follower reads to the log end offset, not to the high watermark. */
   readonly isFollower?: boolean;
   /** Any replica will do, not just the leader. */
   readonly fromAnyReplica?: boolean;
@@ -82,8 +79,8 @@ interface PartitionReadOptions {
 }
 
 /**
- * Finds what a reader gets of a partition that this broker holds. Records are
- * not read yet, save where they have to be converted.
+ * Determines what a fetcher gets from a partition on this broker. Records are not read
+ * yet, unless they must be converted.
  *
  * @throws {KafkaError} OFFSET_OUT_OF_RANGE, NOT_LEADER_OR_FOLLOWER,
  * FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, UNSUPPORTED_COMPRESSION_TYPE,
@@ -97,7 +94,7 @@ export function readPartition(
   const log = logFor(partition, wanted, options);
   const { highWatermark, lastStableOffset, earliestOffset: logStartOffset } =
     log;
-  // Where the log has gone on without the reader, there is no epoch to compare.
+  // If the log start offset has passed the fetcher, there is no epoch to compare.
   const diverging = wanted.fetchOffset < logStartOffset
     ? null
     : divergence(log, wanted);
@@ -159,7 +156,7 @@ function readVisible(
   const limits = {
     maxBytes: options.maxBytes,
     minOneBatch: options.minOneBatch,
-    // Where the response has no room left, only the offset is checked.
+    // If the response is full, only the offset is checked.
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
     onCold: options.onCold,
@@ -185,7 +182,8 @@ function checkIsLocal(
 }
 
 /**
- * Unlike other requests, a fetch means by any negative leader epoch that it has none.
+ * Unlike in other requests, any negative leader epoch in a fetch means that there is
+ * none.
  *
  * If there is no leader, as far as is known here, this broker may have led before it
  * lost records: it must then not report any offsets.
@@ -204,10 +202,7 @@ function logFor(
 
 const NO_RECORDS = new Uint8Array(0);
 
-/**
- * Where the reader's log has parted from this one; `null` if it has not, or it does not
- * ask.
- */
+/** Where the fetcher's log diverges from this one; `null` if it does not, or the request does not ask. */
 function divergence(
   log: PartitionLog,
   wanted: WantedPartition,
@@ -225,7 +220,7 @@ function divergence(
     : null;
 }
 
-/** @throws {KafkaError} If the reader cannot be given what the topic holds. */
+/** @throws {KafkaError} If the topic's message format cannot be served to the fetcher. */
 function checkFormat({ config }: PartitionLog, apiVersion: number): void {
   if (apiVersion < ZSTD_SINCE && config["compression.type"] === "zstd") {
     throw new KafkaError(
@@ -254,7 +249,7 @@ function usableRecords(
   return isUseless ? null : read.source;
 }
 
-/** `undefined` if the reader can take the records as they are. */
+/** `undefined` if the fetcher supports the records' format. */
 function conversionOf(
   source: RecordSource | null,
   isInOlderSegment: boolean | undefined,

@@ -8,13 +8,13 @@ import { preferredReplica } from "../../replication/replicas/leader/preferred_re
 import type { HandlerContext } from "../api/context.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 
-/** Value of `replica.selector.class` that has racks looked at. */
+/** The value of `replica.selector.class` that enables rack awareness. */
 const RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
-/** First version in which a consumer says its rack, and may read from followers. */
+/** The first version in which a consumer sends its rack, and may read from followers. */
 export const ANY_REPLICA_SINCE = 11;
 
-/** The follower that a consumer is to read a partition from; `null` for this broker. */
+/** The preferred read replica for a consumer; `null` for this broker. */
 export function placeOfReader(
   partition: Partition,
   reader: { readonly rack: string; readonly fetchOffset: number },

@@ -31,7 +31,7 @@ const withRacks = (test: (world: BrokerWorld) => Promise<void>) =>
     }),
   });
 
-/** Makes a topic with some records; gives its leader and a follower. */
+/** Creates a topic with some records; returns its leader and a follower. */
 async function makeTopic(
   { brokers }: BrokerWorld,
 ): Promise<{ leaderId: number; followerId: number }> {
@@ -109,10 +109,10 @@ Deno.test("a leader names the replica in a consumer's rack, at once and without 
     }
   }));
 
-Deno.test("a follower serves consumers since Fetch 11, as far as it knows that all have the records", () =>
+Deno.test("a follower serves consumers from Fetch 11 on, up to its high watermark", () =>
   withRacks(async (world) => {
     const { followerId } = await makeTopic(world);
-    // The follower hears of the last high watermark with its next answer.
+    // The follower learns the latest high watermark from its next fetch response.
     const read = await fetchFrom(world, followerId, {
       offset: 2,
       maxWaitMs: 5000,

@@ -34,7 +34,7 @@ export const alterReplicaLogDirs = serve(
   },
 );
 
-/** Topics come once each, however many directories name them. */
+/** Each topic appears once, however many directories name it. */
 function respond(
   { dirs }: AlterReplicaLogDirsRequest,
   codeOf: (wanted: Wanted) => number,

@@ -1,4 +1,4 @@
-// Moving partitions between directories as clients ask for it and see it.
+// Moving partitions between log directories, as clients request and observe it.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import {
@@ -36,7 +36,7 @@ async function move(
   return results[0].partitions[0].errorCode;
 }
 
-/** `directory partition lag`, with `future` where it is on its way. */
+/** `directory partition lag`, with `future` for a move in progress. */
 async function places(client: TestClient): Promise<string[]> {
   const { results } = await client.call(
     [describeLogDirsRequest, describeLogDirsResponse],
@@ -54,7 +54,7 @@ async function places(client: TestClient): Promise<string[]> {
   );
 }
 
-Deno.test("AlterReplicaLogDirs moves a partition under its producers, and DescribeLogDirs shows how far", async () => {
+Deno.test("AlterReplicaLogDirs moves a partition during produce traffic, and DescribeLogDirs shows the progress", async () => {
   const sim = simHost(421);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {
@@ -110,7 +110,7 @@ Deno.test("AlterReplicaLogDirs moves a partition under its producers, and Descri
   });
 });
 
-Deno.test("AlterReplicaLogDirs remembers where new partitions are to be, and refuses what cannot be", async () => {
+Deno.test("AlterReplicaLogDirs remembers the directories of new partitions, and rejects invalid moves", async () => {
   const sim = simHost(422);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, TWO_DIRECTORIES);
@@ -140,7 +140,7 @@ Deno.test("AlterReplicaLogDirs remembers where new partitions are to be, and ref
   });
 });
 
-Deno.test("A group's partition that moves goes on with its offsets", async () => {
+Deno.test("A group's partition keeps its offsets when it moves", async () => {
   const sim = simHost(423);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, TWO_DIRECTORIES);

@@ -21,14 +21,14 @@ import { featureFields, FEATURES_EPOCH } from "../common/feature_levels.ts";
 import { shareApis } from "./share_groups/apis.ts";
 
 /**
- * Makes the row for ApiVersions.
+ * Builds the row for ApiVersions.
  *
- * @param served All rows, this one included; read when a client asks.
+ * @param served All rows, this one included; read at each request.
  */
 export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
   const ranges = (softwareName: string, isMixed: boolean) =>
     apiRanges(
-      // Share consumers go by the APIs, not by the feature.
+      // Share consumers check the APIs, not the feature.
       served().filter(({ key }) =>
         !isMixed || !shareApis.some((api) => api.key === key)
       ),
@@ -51,7 +51,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
       return {
         errorCode: ErrorCode.NONE,
         apiKeys: ranges(connection.clientSoftwareName, isMixed),
-        // A client that has heard of a feature uses it with all brokers.
+        // A client that has seen a feature uses it with all brokers.
         ...isMixed
           ? { finalizedFeaturesEpoch: FEATURES_EPOCH }
           : featureFields(broker.config, apiVersion),
@@ -59,7 +59,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
     },
     failure: ({ errorCode }, _request, { broker }) => ({
       errorCode,
-      // Only a client that asked too high needs to know how low to go.
+      // Only a client that used too high a version needs the supported range.
       apiKeys: errorCode === ErrorCode.UNSUPPORTED_VERSION
         ? ranges("", broker.cluster.isMixed)
         : [],

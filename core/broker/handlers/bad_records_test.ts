@@ -1,6 +1,6 @@
-// What a broker makes of records that no producer should send: the items "Kafka
-// wire" 13 to 23 of the catalogue of bad input, each by its number. After each
-// the partition holds what it held before, and takes good records.
+// How a broker handles records that no producer should send: the items "Kafka wire" 13 to
+// 23 of the catalogue of bad input, each by its number. After each, the partition is
+// unchanged and accepts valid records.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
@@ -46,7 +46,7 @@ interface Context {
   readonly logEnd: () => number;
 }
 
-/** Runs a test against a broker with one topic, `t`, which still has to take records after it. */
+/** Runs a test against a broker with one topic, `t`, which must still accept records afterwards. */
 function onTopic(
   name: string,
   test: (context: Context) => Promise<void>,
@@ -74,7 +74,7 @@ function onTopic(
   });
 }
 
-/** Records that are refused with one of some codes, and leave nothing behind. */
+/** Expects records to be rejected with one of the given codes, and nothing to be appended. */
 async function expectRejected(
   { client, logEnd }: Context,
   what: string,
@@ -94,7 +94,7 @@ async function expectRejected(
   strictEqual(logEnd(), end, `${what}: something was appended`);
 }
 
-/** A batch of three records, changed by hand, with a right checksum unless told otherwise. */
+/** A modified batch of three records, with a valid checksum by default. */
 function changed(
   change: (bytes: Uint8Array, view: DataView) => void,
   { isSealed = true } = {},
@@ -516,7 +516,7 @@ onTopic("22: every batch is looked at, not only the first", async (context) => {
   );
   deepStrictEqual(
     responses[0].partitionResponses.map(({ errorCode }) => errorCode),
-    // The id is asked of the whole request.
+    // The transactional id is authorized for the whole request.
     Array(2).fill(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED),
   );
   const { log } = context.broker.broker.partitions.get("t", 1);
@@ -562,11 +562,11 @@ onTopic(
     for (let i = 0; i < 7; i++) {
       deepStrictEqual(await send(numbered(2 * i)), [ErrorCode.NONE, 2 * i]);
     }
-    // The last five again: the offsets they have.
+    // Resending the last five batches returns their existing offsets.
     for (let i = 2; i < 7; i++) {
       deepStrictEqual(await send(numbered(2 * i)), [ErrorCode.NONE, 2 * i]);
     }
-    // An older one may as well be new, of a producer whose broker was lost.
+    // An older batch could also be new, from a producer whose broker was lost.
     deepStrictEqual(await send(numbered(0)), [
       ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       -1,
@@ -600,7 +600,7 @@ onTopic(
   },
 );
 
-/** A message of magic 1 that says its value is compressed, around a set that says the same. */
+/** A magic 1 message marked as compressed, wrapping a set that is also marked as compressed. */
 function wrapped(set: Uint8Array): Uint8Array {
   const value = gzipSync(set);
   const plain = encodeMessageSet({

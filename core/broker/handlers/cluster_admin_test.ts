@@ -91,7 +91,7 @@ function code(name: ErrorName): number {
   return ErrorCode[name];
 }
 
-Deno.test("ElectLeaders says of each partition that its leader is the preferred one", async () => {
+Deno.test("ElectLeaders reports that each partition already has its preferred leader", async () => {
   await withBroker(async (client) => {
     const topicPartitions = [{ topic: "t", partitions: [0, 1, 2] }];
     for (const version of [0, 1, 2]) {
@@ -121,7 +121,7 @@ Deno.test("ElectLeaders says of each partition that its leader is the preferred 
   });
 });
 
-Deno.test("AlterPartitionReassignments takes what is so already, and says why it takes no more", async () => {
+Deno.test("AlterPartitionReassignments accepts the current assignment, and explains why it rejects others", async () => {
   await withBroker(async (client, { broker }) => {
     const { brokerId } = broker;
     const move = async (partitionIndex: number, replicas: number[] | null) => {
@@ -171,7 +171,7 @@ function upsertion(rest: Partial<Upsertion> = {}): Upsertion {
   };
 }
 
-Deno.test("SCRAM credentials are kept, described without their keys, and deleted", async () => {
+Deno.test("SCRAM credentials are stored, described without their keys, and deleted", async () => {
   await withBroker(async (client, { broker }) => {
     const alter = async (
       upsertions: readonly Upsertion[],
@@ -211,7 +211,7 @@ Deno.test("SCRAM credentials are kept, described without their keys, and deleted
     const sha512 = { name: "ann", mechanism: 2 };
     deepStrictEqual(await alter([], [sha512]), [["ann", ErrorCode.NONE]]);
     deepStrictEqual(await describe("ann"), [["ann", 0, "1/4096"]]);
-    // Nothing is done of what cannot be done as a whole.
+    // If one part of the change is invalid, none of it is applied.
     deepStrictEqual(await alter([upsertion({ mechanism: 1 })], [sha512]), [[
       "ann",
       code("RESOURCE_NOT_FOUND"),
@@ -233,7 +233,7 @@ Deno.test("SCRAM credentials are kept, described without their keys, and deleted
 
 type Parts = [type: string, name: string | null][];
 
-Deno.test("quotas of clients are kept, found by filters, and removed", async () => {
+Deno.test("client quotas are stored, found by filters, and removed", async () => {
   await withBroker(async (client) => {
     const set = async (parts: Parts, key: string, value: number | null) =>
       (await client.call(SET_QUOTAS, 1, {
@@ -313,12 +313,12 @@ Deno.test("quotas of clients are kept, found by filters, and removed", async () 
   });
 });
 
-/** Where an entity comes in a list of all: users, client ids, addresses, users' client ids. */
+/** An entity's position in the full list: users, client ids, addresses, users' client ids. */
 function order([name]: string[]): number {
   return ["u", "c", "::1", "v+"].indexOf(name);
 }
 
-Deno.test("rules of access are told to be nobody's business here", async () => {
+Deno.test("ACL requests report that authorization is disabled", async () => {
   await withBroker(async (client) => {
     const rule = { principal: "User:a", host: "*", operation: 3 };
     const created = await client.call(

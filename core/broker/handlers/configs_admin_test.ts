@@ -120,7 +120,7 @@ async function change(
   return responses[0];
 }
 
-Deno.test("DescribeConfigs shows a topic's values, and what is behind them", async () => {
+Deno.test("DescribeConfigs shows a topic's values and their synonyms", async () => {
   await withBroker(async (client) => {
     const { configs, errorCode } = await describe(client, [TOPIC, "t"]);
     strictEqual(errorCode, ErrorCode.NONE);
@@ -167,7 +167,7 @@ Deno.test("DescribeConfigs shows a broker's values", async () => {
   });
 });
 
-Deno.test("DescribeConfigs gives the keys asked for, and passes over unknown ones", async () => {
+Deno.test("DescribeConfigs returns the requested settings, and skips unknown ones", async () => {
   await withBroker(async (client) => {
     const keys = ["retention.ms", "no.such"];
     const some = await describe(client, [TOPIC, "t"], keys);
@@ -177,7 +177,7 @@ Deno.test("DescribeConfigs gives the keys asked for, and passes over unknown one
   });
 });
 
-Deno.test("DescribeConfigs tells defaults from others in version 0, and the source later", async () => {
+Deno.test("DescribeConfigs marks defaults in version 0, and reports the source in later versions", async () => {
   await withBroker(async (client) => {
     for (let version = 0; version <= 4; version++) {
       const { results } = await client.call(DESCRIBE, version, {
@@ -197,7 +197,7 @@ Deno.test("DescribeConfigs tells defaults from others in version 0, and the sour
   });
 });
 
-Deno.test("DescribeConfigs refuses what has no configuration", async () => {
+Deno.test("DescribeConfigs rejects resources that have no configuration", async () => {
   const cases: [type: number, name: string, error: ErrorName, RegExp][] = [
     [TOPIC, "nope", "UNKNOWN_TOPIC_OR_PARTITION", /'nope'/],
     [TOPIC, "a/b", "INVALID_TOPIC_EXCEPTION", /alphanumerics/],
@@ -221,7 +221,7 @@ Deno.test("DescribeConfigs refuses what has no configuration", async () => {
   });
 });
 
-Deno.test("AlterConfigs replaces all that a topic says", async () => {
+Deno.test("AlterConfigs replaces all overrides of a topic", async () => {
   await withBroker(async (client, { broker }) => {
     const overrides = () =>
       Object.fromEntries(broker.cluster.image.topics.get("t")!.config);
@@ -277,7 +277,7 @@ Deno.test("IncrementalAlterConfigs sets, unsets, appends and subtracts", async (
   });
 });
 
-Deno.test("changes that come at the same time do not undo each other", async () => {
+Deno.test("concurrent changes do not undo each other", async () => {
   await withBroker(async (client, testBroker) => {
     const other = await testBroker.connect();
     await Promise.all([
@@ -293,7 +293,7 @@ Deno.test("changes that come at the same time do not undo each other", async () 
   });
 });
 
-Deno.test("what cannot be set is refused, by both ways of altering", async () => {
+Deno.test("invalid settings are rejected by both alter APIs", async () => {
   type Case = [
     resource: [type: number, name: string],
     key: string,
@@ -369,7 +369,7 @@ Deno.test("what cannot be set is refused, by both ways of altering", async () =>
   });
 });
 
-Deno.test("lists alone are appended to, and a key or resource is named once", async () => {
+Deno.test("only lists can be appended to, and a setting or resource may be named only once", async () => {
   await withBroker(async (client) => {
     const target: [number, string] = [TOPIC, "t"];
     const rejections: [
@@ -441,7 +441,7 @@ Deno.test("a broker's dynamic configuration takes effect and survives", async ()
   });
 });
 
-Deno.test("DescribeCluster names the cluster, its brokers and its controller", async () => {
+Deno.test("DescribeCluster returns the cluster id, its brokers and its controller", async () => {
   await withBroker(async (client, { broker }) => {
     for (const version of [0, 1]) {
       const response = await client.call(CLUSTER, version, {
@@ -472,7 +472,7 @@ Deno.test("DescribeCluster names the cluster, its brokers and its controller", a
   });
 });
 
-Deno.test("DescribeLogDirs shows directories, sizes and room", async () => {
+Deno.test("DescribeLogDirs shows directories, sizes and free space", async () => {
   await withBroker(async (client, broker) => {
     await broker.createTopic("u", { partitionCount: 2 });
     const batch = batchOf(["some text"]);

@@ -1,4 +1,4 @@
-// What a controller asks of a broker: LeaderAndIsr, UpdateMetadata, StopReplica.
+// The controller's requests to a broker: LeaderAndIsr, UpdateMetadata, StopReplica.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import {
@@ -109,7 +109,7 @@ const codes = (response: LeaderAndIsrResponse) => [
   ),
 ];
 
-Deno.test("LeaderAndIsr says in every version that a replica can be used", () =>
+Deno.test("LeaderAndIsr reports a usable replica, in every version", () =>
   withTopic(async (world) => {
     for (let version = 0; version <= 7; version++) {
       const response = await leaderAndIsr(world, version);
@@ -118,7 +118,7 @@ Deno.test("LeaderAndIsr says in every version that a replica can be used", () =>
     }
   }));
 
-Deno.test("LeaderAndIsr refuses what is over, and what is not here", () =>
+Deno.test("LeaderAndIsr rejects stale epochs, and partitions that are not on this broker", () =>
   withTopic(async (world) => {
     const { STALE_CONTROLLER_EPOCH, STALE_BROKER_EPOCH } = ErrorCode;
     const cases = [
@@ -136,7 +136,7 @@ Deno.test("LeaderAndIsr refuses what is over, and what is not here", () =>
     for (const [changes, expected] of cases) {
       deepStrictEqual(codes(await leaderAndIsr(world, 7, changes)), expected);
     }
-    // A controller that nobody knows of has no say.
+    // A request from an unknown controller has no effect.
     const { controllerEpoch } = world;
     const unknown = { controllerEpoch: controllerEpoch + 1 };
     deepStrictEqual(codes(await leaderAndIsr(world, 7, unknown)), [
@@ -146,7 +146,7 @@ Deno.test("LeaderAndIsr refuses what is over, and what is not here", () =>
     deepStrictEqual(codes(await leaderAndIsr(world, 7)), [0, 0]);
   }));
 
-Deno.test("a newer state holds as soon as the controller says it; an older one does not come back", () =>
+Deno.test("a newer state applies as soon as the controller sends it; an older one does not return", () =>
   withTopic(async (world) => {
     const { partitions } = world.broker.broker;
     const newer = { leaderEpoch: 3, partitionEpoch: 3 };
@@ -160,7 +160,7 @@ Deno.test("a newer state holds as soon as the controller says it; an older one d
     strictEqual(known.leadership.leaderEpoch, 3);
   }));
 
-Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it is of a former leader epoch (KAFKA-13972)", () =>
+Deno.test("StopReplica deletes a replica that the znodes no longer assign, unless the leader epoch is stale (KAFKA-13972)", () =>
   withTopic(async (world) => {
     const { client, broker, controllerEpoch } = world;
     const znodes = await broker.connectZnodes();
@@ -210,13 +210,13 @@ Deno.test("StopReplica deletes a replica that is to go by the znodes, unless it 
       deepStrictEqual(await stop(version, 2), [0, 0], `v${version}`);
       strictEqual(logDirs.log("t", 0), undefined);
     }
-    // A newer leader epoch has it recreated.
+    // A newer leader epoch recreates it.
     await assign([]);
     await leaderAndIsr(world, 7, { leaderEpoch: 3, partitionEpoch: 3 });
     ok(logDirs.log("t", 0) !== undefined);
   }));
 
-Deno.test("UpdateMetadata ends a topic only where somebody has deleted it, in every version", () =>
+Deno.test("UpdateMetadata removes a topic only if it was really deleted, in every version", () =>
   withTopic(async ({ client, broker, topicId, controllerEpoch }) => {
     const state = {
       ...ASSIGNED,

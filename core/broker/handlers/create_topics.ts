@@ -3,7 +3,7 @@
 //
 //   assignments   numPartitions, replicationFactor
 //   none          at least 1, or -1 for the broker's default
-//   given         -1 both: the assignment says it all
+//   given         both -1: the assignment determines them
 //
 // Topics are independent: one that is rejected does not affect the others.
 //
@@ -43,18 +43,18 @@ type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResponse = InferInput<typeof createTopicsResponse>["topics"][number];
 
 const DEFAULT = -1;
-/** Of one topic. A million would keep brokers busy for minutes. */
+/** The limit per topic. A million would keep brokers busy for minutes. */
 export const PARTITION_COUNT_MAX = 10_000;
 /** First version whose clients know THROTTLING_QUOTA_EXCEEDED. */
 const QUOTA_KNOWN_SINCE = 6;
-/** From here on the response says what was made. */
+/** First version whose response describes the created topic. */
 const DETAILS_SINCE = 5;
 
 export const createTopics = serve(createTopicsRequest, createTopicsResponse, {
   requires: "each",
   handle: async (request, context: HandlerContext<Uses>) => {
     const twice = repeated(request.topics.map(({ name }) => name));
-    // Names that this request takes, so that two of them cannot collide.
+    // The names that this request claims, so that two of them cannot collide.
     const taken = new Set<string>();
     const topics = await startInTurns(
       context.broker.host.clock,
@@ -156,7 +156,7 @@ async function createOne(
 }
 
 /**
- * What is wrong with the name comes before all else, as in Kafka.
+ * Errors in the name take precedence over all others, as in Kafka.
  *
  * @throws {KafkaError} INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS.
  */
@@ -202,7 +202,7 @@ type Shape = Pick<
 >;
 
 /**
- * How many partitions and replicas, or which.
+ * The partition and replica counts, or the explicit assignment.
  *
  * @throws {KafkaError} INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
  * INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST.

@@ -23,7 +23,7 @@ type PartitionResponse = InferInput<
   typeof deleteRecordsResponse
 >["topics"][number]["partitions"][number];
 
-/** Stands for the end of what readers can see. */
+/** The special offset that means the high watermark. */
 const HIGH_WATERMARK = -1;
 
 export const deleteRecords = serve(

@@ -23,7 +23,7 @@ import { rejectionOf } from "../common/error_response.ts";
 type Response = InferInput<typeof deleteTopicsResponse>;
 type TopicResponse = Response["responses"][number];
 
-/** What a request names: by name, by id, wrongly by both or by neither. */
+/** A topic in a request: named by name or by id, or invalidly by both or neither. */
 interface Wanted {
   readonly name: string | null;
   readonly topicId: string;
@@ -32,7 +32,7 @@ interface Wanted {
 const IDS_SINCE = 6;
 /** First version whose clients know THROTTLING_QUOTA_EXCEEDED. */
 const QUOTA_KNOWN_SINCE = 5;
-/** Clients before do not know the error. */
+/** Older clients do not know the error. */
 const DELETION_DISABLED_SINCE = 3;
 
 export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
@@ -83,7 +83,7 @@ function distinct(all: readonly Wanted[]): Wanted[] {
   return [...new Map(all.map((each) => [keyOf(each), each])).values()];
 }
 
-/** The name of what is wanted, where it is known. */
+/** The name of the requested topic, if it is known. */
 function nameOf(
   { name, topicId }: Wanted,
   { broker }: HandlerContext<"quotas">,
@@ -110,7 +110,7 @@ async function deleteOne(
   try {
     checkWanted(wanted);
     if (name !== null) {
-      // The response would tell the name of what was named by its id.
+      // The response would reveal the name of a topic that was requested by id.
       if (wanted.name === null) authorizer.need("Describe", "Topic", name);
       authorizer.need("Delete", "Topic", name);
     }
@@ -129,11 +129,11 @@ async function deleteOne(
         : { name: wanted.name },
       { timeoutMs },
     );
-    // As it was named: who deletes by name does not learn the id.
+    // As requested: a client that deletes by name does not learn the id.
     const { topicId } = wanted;
     return { name, topicId, errorCode: ErrorCode.NONE, errorMessage: null };
   } catch (error) {
-    // Who named it by its id hears the name where it is none to hide.
+    // A client that deletes by id gets the name only if it is authorized to see it.
     const isVisible = name !== null &&
       authorizer.sees("Describe", "Topic", name);
     return rejected(
@@ -143,7 +143,7 @@ async function deleteOne(
   }
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where it is not named in exactly one way. */
+/** @throws {KafkaError} INVALID_REQUEST unless the topic is named in exactly one way. */
 function checkWanted({ name, topicId }: Wanted): void {
   const byId = topicId !== ZERO_UUID;
   if (name !== null && byId) {

@@ -39,7 +39,7 @@ type Response = InferInput<typeof describeConfigsResponse>;
 type ResourceResponse = Response["results"][number];
 type EntryResponse = ResourceResponse["configs"][number];
 
-/** From here on the source says more than "is it the default". */
+/** First version that reports a value's source, not just whether it is the default. */
 const SOURCE_SINCE = 1;
 
 export const describeConfigs = serve(

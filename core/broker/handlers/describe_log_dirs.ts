@@ -21,7 +21,7 @@ type Response = InferInput<typeof describeLogDirsResponse>;
 type DirectoryResponse = Response["results"][number];
 type TopicResponse = DirectoryResponse["topics"][number];
 
-/** From here on the response has an error of its own. */
+/** First version with a top-level error. */
 const TOP_LEVEL_ERROR_SINCE = 3;
 
 export const describeLogDirs = serve(

@@ -89,7 +89,7 @@ export const describeTopicPartitions = serve(
 /**
  * The names from the cursor on, in order, each once.
  *
- * @throws {KafkaError} INVALID_REQUEST where the cursor points nowhere.
+ * @throws {KafkaError} INVALID_REQUEST if the cursor is invalid.
  */
 function wantedNames(
   { topics, cursor }: DescribeTopicPartitionsRequest,
@@ -102,7 +102,8 @@ function wantedNames(
   all.sort(byCodeUnits);
   if (cursor === null) return all;
   const { topicName, partitionIndex } = cursor;
-  // A topic out of all may have been deleted since the page before.
+  // When all topics are listed, the cursor's topic may have been deleted since the
+  // previous page.
   if (partitionIndex < 0 || (!isAll && !all.includes(topicName))) {
     throw new KafkaError(
       "INVALID_REQUEST",
@@ -117,9 +118,9 @@ function byCodeUnits(a: string, b: string): number {
 }
 
 interface PageOptions {
-  /** Of the first topic. */
+  /** The first partition index of the first topic. */
   readonly startIndex: number;
-  /** Of partitions. */
+  /** The maximum number of partitions. */
   readonly limit: number;
   readonly context: HandlerContext<"logDirs">;
 }

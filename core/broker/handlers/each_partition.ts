@@ -13,7 +13,7 @@ interface NamedPartitions {
   readonly partitionIndexes: readonly number[];
 }
 
-/** The response that holds one for each partition, in the order of the request. */
+/** Builds a response with one result for each partition, in the order of the request. */
 export function eachPartition<P>(
   topics: readonly NamedPartitions[],
   respond: (topic: string, partitionIndex: number) => P,

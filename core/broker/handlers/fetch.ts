@@ -64,7 +64,7 @@ type Response = InferInput<typeof fetchResponse>;
 type TopicResponse = Response["responses"][number];
 type PartitionResponse = TopicResponse["partitions"][number];
 
-/** First version in which a follower says who it is in `replicaState`. */
+/** First version in which a follower identifies itself in `replicaState`. */
 const REPLICA_STATE_SINCE = 15;
 const TOPIC_IDS_SINCE = 13;
 const LEADERS_SINCE = 16;
@@ -101,13 +101,13 @@ export const fetch = serve(fetchRequest, fetchResponse, {
     return new Fetch(request, context, plan).run();
   },
   failure: ({ errorCode }, request, { apiVersion }) =>
-    // Before sessions an error can only be said of each partition.
+    // Versions without sessions have only per-partition errors.
     apiVersion >= 7 ? { errorCode, responses: [] } : request === null ? null : {
       responses: request.topics.map((topic) => rejectTopic(topic, errorCode)),
     },
 });
 
-/** The broker that follows; `null` if a client asks. */
+/** The fetching follower; `null` for a consumer. */
 function followerOf(
   request: FetchRequest,
   apiVersion: number,
@@ -120,7 +120,7 @@ function followerOf(
     : { brokerId: replicaId, brokerEpoch: replicaEpoch };
 }
 
-/** One request, which may look several times. */
+/** One request, which may read its partitions several times. */
 class Fetch {
   readonly #request: FetchRequest;
   readonly #context: HandlerContext<Uses>;
@@ -168,7 +168,7 @@ class Fetch {
   }
 
   /**
-   * Looks what is there; true if it is to be sent now.
+   * Checks the available data; true if the response is due now.
    *
    * @param loads Collects the loads of partitions that were skipped because they are cold.
    */
@@ -212,7 +212,7 @@ class Fetch {
     return this.#request.maxWaitMs <= 0;
   }
 
-  /** Answers when there is enough, or the time is up. */
+  /** Responds when there is enough data, or the time is up. */
   wait(): Promise<Response> {
     const { broker, connection } = this.#context;
     const { session } = this.#plan;
@@ -266,7 +266,7 @@ class Fetch {
       : this.#respond();
   }
 
-  /** For a reader over its quota: a session goes on, and none begins. */
+  /** For a client over its quota: an existing session continues, but no new one starts. */
   #emptyResponse(throttleTimeMs: number): Response {
     let sessionId = this.#plan.session?.id ?? 0;
     if (this.#request.sessionEpoch <= 0) {
@@ -361,10 +361,7 @@ class Fetch {
   }
 }
 
-/**
- * A session that was begun with the right is not gone on with, so that each partition
- * gets its response.
- */
+/** A session that was opened with the permission is not continued, so that each partition gets its response. */
 function rejectFollower({ sessionEpoch, topics }: FetchRequest): Response {
   if (sessionEpoch > 0) {
     return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] };
@@ -377,7 +374,7 @@ function rejectFollower({ sessionEpoch, topics }: FetchRequest): Response {
   };
 }
 
-/** @throws {KafkaError} UNKNOWN_TOPIC_ID: ids are no secret, names are. */
+/** @throws {KafkaError} UNKNOWN_TOPIC_ID: topic ids are not secret, but names are. */
 function topicNameOf(
   { partitions, cluster }: BrokerView<Uses>,
   { topicKey, knownAs }: WantedPartition,
@@ -399,7 +396,7 @@ interface TopicBuilder {
  * from one that was never known.
  *
  * @throws {KafkaError} UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,
- *   INCONSISTENT_TOPIC_ID where the topic was deleted and recreated.
+ * INCONSISTENT_TOPIC_ID if the topic was deleted and recreated.
  */
 function findById(
   { partitions }: BrokerView<Uses>,
@@ -421,7 +418,7 @@ function findById(
   return found;
 }
 
-/** Limits of a read that only looks whether one could be made. */
+/** The limits of a read that only checks whether reading is possible. */
 const NOTHING = { maxBytes: 0, minOneBatch: false };
 
 function redirected(read: PartitionRead, replicaId: number): PartitionRead {

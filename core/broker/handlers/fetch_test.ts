@@ -88,7 +88,7 @@ function values(response: FetchResponse): string[] {
   return recordsOf(records).map(({ value }) => decodeUtf8(value!));
 }
 
-Deno.test("Fetch gives what was produced, in every version, by name and by id", async () => {
+Deno.test("Fetch returns what was produced, in every version, by name and by id", async () => {
   await withBroker(async ({ client, topicId }) => {
     await produceOne(client, "t", batchOf(["a", "b"]));
     await produceOne(client, "t", batchOf(["c"], { compression: "gzip" }));
@@ -122,7 +122,7 @@ Deno.test("Fetch starts with the batch that holds the offset", async () => {
   });
 });
 
-Deno.test("Fetch says what is wrong with each partition", async () => {
+Deno.test("Fetch reports an error for each invalid partition", async () => {
   await withBroker(async ({ client, topicId }) => {
     await produceOne(client, "t", batchOf(["a"]));
     const cases: [wanted: Partial<Partition>, code: number][] = [
@@ -152,12 +152,12 @@ Deno.test("Fetch says what is wrong with each partition", async () => {
   });
 });
 
-Deno.test("Fetch from a broker that holds no replica is refused by partition", async () => {
+Deno.test("Fetch from a broker without a replica is rejected per partition", async () => {
   await withBroker(async ({ client, topicId }) => {
     const codes: number[] = [];
     const old = await client.call(FETCH, 4, body([{}], { replicaId: 2 }));
     codes.push(partitionsOf(old)[0].errorCode);
-    // With the leader epoch, the leader may not have heard of the replica yet.
+    // With the leader epoch, the leader may not know of the replica yet.
     const replicaState = { replicaId: 2, replicaEpoch: 5 };
     const asked = [{ currentLeaderEpoch: 0 }];
     const now = await client.call(
@@ -173,7 +173,7 @@ Deno.test("Fetch from a broker that holds no replica is refused by partition", a
   });
 });
 
-Deno.test("Fetch waits for records, and no longer than it may", async () => {
+Deno.test("Fetch waits for records, but no longer than its maximum wait", async () => {
   await withBroker(async ({ host, broker, client }) => {
     const writer = await broker.connect();
     const startMs = host.clock.monotonicMs();
@@ -247,7 +247,7 @@ Deno.test("Fetch does not wait for more than a segment has, unless it is the las
   });
 });
 
-Deno.test("Fetch does not wait where a partition has an error", async () => {
+Deno.test("Fetch does not wait if a partition has an error", async () => {
   await withBroker(async ({ host, client }) => {
     const takesTime = async (partitions: Partial<Partition>[]) => {
       const startMs = host.clock.monotonicMs();
@@ -257,7 +257,7 @@ Deno.test("Fetch does not wait where a partition has an error", async () => {
     };
     strictEqual(await takesTime([{}, { partition: 1, fetchOffset: 7 }]), false);
     strictEqual(await takesTime([{ partition: 9 }]), false);
-    // Beside others, one that nobody knows must not make its reader spin.
+    // An unknown partition among others must not make the client spin.
     strictEqual(await takesTime([{}, { partition: 9 }]), true);
   });
 });
@@ -276,7 +276,7 @@ Deno.test("Fetch has no list of aborted transactions for what it could not read"
   });
 });
 
-Deno.test("Fetch in a session says that a topic is gone, and that it was made anew", async () => {
+Deno.test("Fetch in a session reports that a topic was deleted, and that it was recreated", async () => {
   await withBroker(async ({ broker, client, topicId }) => {
     const { sessionId } = await client.call(
       FETCH,
@@ -309,7 +309,7 @@ Deno.test("Fetch in a session says that a topic is gone, and that it was made an
   });
 });
 
-Deno.test("Fetch minds no negative leader epoch", async () => {
+Deno.test("Fetch ignores a negative leader epoch", async () => {
   await withBroker(async ({ client }) => {
     const wanted = body([{ currentLeaderEpoch: -2 }]);
     const [found] = partitionsOf(await client.call(FETCH, 12, wanted));
@@ -317,7 +317,7 @@ Deno.test("Fetch minds no negative leader epoch", async () => {
   });
 });
 
-Deno.test("Fetch counts what lies in the log, whatever old clients make of it", async () => {
+Deno.test("Fetch counts the stored size, not the size after down-conversion", async () => {
   await withBroker(async ({ client }) => {
     for (const partition of [0, 1]) {
       await produceOne(client, "t", batchOf(["a"]), { partition });
@@ -358,7 +358,7 @@ Deno.test("Fetch ends its wait when its topic is deleted", async () => {
   });
 });
 
-Deno.test("Fetch keeps to its limits, but for the first batch", async () => {
+Deno.test("Fetch respects its limits, except for the first batch", async () => {
   await withBroker(async ({ client }) => {
     const value = "x".repeat(1000);
     for (let i = 0; i < 6; i++) {
@@ -421,7 +421,7 @@ Deno.test("Fetch never sends more than the broker's fetch.max.bytes", async () =
   }, { "fetch.max.bytes": 2048 });
 });
 
-Deno.test("Fetch in a session names only what changed", async () => {
+Deno.test("Fetch in a session lists only changed partitions", async () => {
   await withBroker(async ({ client }) => {
     const opened = await client.call(
       FETCH,
@@ -545,7 +545,7 @@ Deno.test("Fetch returns an overflow message to old clients at a transaction mar
   });
 });
 
-Deno.test("Fetch refuses old clients what has no old form", async () => {
+Deno.test("Fetch rejects old clients if the records cannot be down-converted", async () => {
   await withBroker(async ({ broker, client }) => {
     await broker.createTopic("z", { config: { "compression.type": "zstd" } });
     await produceOne(client, "z", batchOf(["a"]));
@@ -573,7 +573,7 @@ Deno.test("Fetch refuses old clients what has no old form", async () => {
   });
 });
 
-Deno.test("Fetch tells a reader where its log has parted from the leader's", async () => {
+Deno.test("Fetch reports where a fetcher's log diverges from the leader's", async () => {
   await withBroker(async ({ broker, client }) => {
     await produceOne(client, "t", batchOf(["a", "b"]));
     const leaderEpoch = beginLeaderEpoch(broker, "t") - 1;
@@ -605,7 +605,7 @@ Deno.test("Fetch tells a reader where its log has parted from the leader's", asy
   });
 });
 
-Deno.test("Fetch ends its wait when another term begins", async () => {
+Deno.test("Fetch ends its wait when a new leader epoch begins", async () => {
   await withBroker(async ({ host, broker, client }) => {
     const { leaderEpoch } = broker.broker.partitions.get("t", 0).leadership;
     const waiting = client.call(
@@ -620,7 +620,7 @@ Deno.test("Fetch ends its wait when another term begins", async () => {
   });
 });
 
-Deno.test("Fetch forgets a client that goes while it waits", async () => {
+Deno.test("Fetch forgets a client that disconnects while it waits", async () => {
   await withBroker(async ({ host, broker, client }) => {
     await client.send(fetchRequest, 12, body([{}], { maxWaitMs: 60_000 }));
     await sleep(host.clock, 100);

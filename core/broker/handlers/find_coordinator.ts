@@ -37,7 +37,7 @@ const BATCHED_SINCE = 4;
 const GROUP = 0;
 const TRANSACTION = 1;
 const SHARE = 2;
-/** First version that may ask for a share group's. */
+/** First version that can request a share coordinator. */
 const SHARE_SINCE = 6;
 
 /** Group id, topic id and partition. */

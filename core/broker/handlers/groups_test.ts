@@ -106,7 +106,7 @@ function join(groupId: string, memberId = "") {
   };
 }
 
-/** Joins alone and takes everything; gives who it is. */
+/** Joins as the only member and takes the whole assignment; returns the member's identity. */
 async function joinAlone(client: TestClient, groupId: string) {
   const { memberId, generationId } = await client.call(JOIN, 3, join(groupId));
   await client.call(SYNC, 3, {
@@ -160,7 +160,7 @@ async function committed(
   return offsets;
 }
 
-Deno.test("the first to ask for a coordinator gets one, and the topic is made", async () => {
+Deno.test("the first coordinator lookup succeeds, and creates the topic", async () => {
   const sim = simHost(711);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, CONFIG);
@@ -215,7 +215,7 @@ Deno.test("offsets are committed and fetched in every version", async () => {
   });
 });
 
-Deno.test("several groups are asked for at once, each with its own answer", async () => {
+Deno.test("several groups are fetched at once, each with its own result", async () => {
   await withGroups(async ({ client }) => {
     await commit(client, "a", [1]);
     await commit(client, "b", [2, 3]);
@@ -240,7 +240,7 @@ Deno.test("several groups are asked for at once, each with its own answer", asyn
   });
 });
 
-Deno.test("a commit is refused partition by partition, or as a whole", async () => {
+Deno.test("a commit is rejected per partition, or as a whole", async () => {
   await withGroups(async ({ client }) => {
     const { topics } = await client.call(COMMIT, 7, {
       groupId: "g",
@@ -295,7 +295,7 @@ Deno.test("a commit is refused partition by partition, or as a whole", async () 
   }, { "offset.metadata.max.bytes": 10 });
 });
 
-Deno.test("two members share a group, and one that goes leaves it to the other", async () => {
+Deno.test("two members share a group, and when one leaves the other takes over", async () => {
   await withGroups(async ({ sim, broker, client }) => {
     const other = await broker.connect();
     const first = await joinAlone(client, "g");
@@ -325,7 +325,7 @@ Deno.test("two members share a group, and one that goes leaves it to the other",
       }],
     });
     deepStrictEqual([...(await waiting).assignment], [9]);
-    // The first says no more that it lives.
+    // The first member stops sending heartbeats.
     const startMs = sim.host.clock.monotonicMs();
     const says = { groupId: "g", generationId: 2, memberId: second.memberId };
     await until(sim.host, async () => {
@@ -426,7 +426,7 @@ Deno.test("offsets that members use are not deleted, others are", async () => {
 });
 
 for (const end of ["stop", "kill"] as const) {
-  Deno.test(`groups and offsets are there after a ${end}`, async () => {
+  Deno.test(`groups and offsets survive a ${end}`, async () => {
     const sim = simHost(712);
     let member = { memberId: "", generationId: -1 };
     await sim.run(async () => {
@@ -446,7 +446,7 @@ for (const end of ["stop", "kill"] as const) {
     await sim.run(async () => {
       const broker = await TestBroker.start(sim.host, CONFIG);
       const client = await broker.connect();
-      // Loading takes a moment, in which nobody is told that there is nothing.
+      // Loading takes a moment, during which no client gets an empty result.
       await until(sim.host, async () => {
         const { errorCode } = await client.call(FETCH, 7, {
           groupId: "g",
@@ -468,7 +468,7 @@ for (const end of ["stop", "kill"] as const) {
   });
 }
 
-Deno.test("while groups load, callers are told so and get no empty answer", async () => {
+Deno.test("while groups load, clients get a loading error and not an empty result", async () => {
   const sim = simHost(713);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, CONFIG);
@@ -505,7 +505,7 @@ Deno.test("while groups load, callers are told so and get no empty answer", asyn
   });
 });
 
-Deno.test("offsets that nobody needs expire, and the group with them", async () => {
+Deno.test("unused offsets expire, and the group with them", async () => {
   await withGroups(async ({ sim, client }) => {
     await commit(client, "g", [1]);
     await sleep(sim.host.clock, 50_000);
@@ -519,7 +519,7 @@ Deno.test("offsets that nobody needs expire, and the group with them", async () 
   });
 });
 
-Deno.test("commits count once they are on the disk where that is asked for", async () => {
+Deno.test("commits take effect only once they are on disk, if so configured", async () => {
   const sim = simHost(714);
   const config = { ...CONFIG, "log.flush.interval.messages": 1 };
   await sim.run(async () => {

@@ -80,7 +80,7 @@ export function inspectRequest(
     .then(() => inspections);
 }
 
-/** All that most uncompressed requests pay for. Only large ones look up their topics. */
+/** The only cost for most uncompressed requests. Only large ones look up their topics. */
 function isCheap(
   { topicData }: ProduceRequest,
   { broker: { partitions } }: HandlerContext<Uses>,

@@ -1,7 +1,7 @@
 // ListOffsets (key 2): returns a partition's earliest or latest offset, or the offset
 // for a timestamp.
 //
-//   timestamp   what is asked                       since version
+//   timestamp   what is requested                   since version
 //   -1          the end that the reader may see     0
 //   -2          the start                           0
 //   -3          the record with the latest time     7
@@ -46,7 +46,7 @@ const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
 const EARLIEST_PENDING_UPLOAD = -6;
 
-/** First version in which a special timestamp means something. */
+/** The first version that supports each special timestamp. */
 const SPECIAL_SINCE: ReadonlyMap<Int64, number> = new Map([
   [LATEST, 0],
   [EARLIEST, 0],
@@ -165,7 +165,7 @@ function rejected(
 
 const NONE_REPEATED: ReadonlySet<string> = new Set();
 
-/** Partitions that a request names twice; Kafka refuses them, save in version 0. */
+/** Partitions that a request names twice; Kafka rejects them, except in version 0. */
 function repeatedPartitions(topics: readonly TopicRequest[]): Set<string> {
   const seen = new Set<string>();
   const repeated = new Set<string>();
@@ -241,12 +241,12 @@ interface Found {
 
 const NOTHING: Found = { offset: -1, timestampMs: -1, leaderEpoch: -1 };
 
-/** First version that knows an error for an end that is not known yet. */
+/** First version that has an error code for an end offset that is not known yet. */
 const NOT_AVAILABLE_SINCE = 5;
 
 /**
- * A new leader does not know at once how far its followers are; what it would say
- * could be less than a reader has seen already.
+ * A new leader does not know its followers' positions at once, so it could report a lower
+ * offset than a consumer has already seen.
  *
  * @throws {KafkaError} OFFSET_NOT_AVAILABLE, LEADER_NOT_AVAILABLE.
  */
@@ -271,7 +271,7 @@ function lookUp(
   partition: Partition,
   wanted: PartitionRequest,
   reader: {
-    /** True of another replica: not only what is committed. */
+    /** True for another replica, which also sees uncommitted offsets. */
     readonly seesAll: boolean;
     readonly needsLeader: boolean;
     readonly isCommittedOnly: boolean;
@@ -355,7 +355,7 @@ function segmentOffsets(
         createdMs <= wanted.timestamp)
     )
     .map(({ baseOffset }) => Math.max(baseOffset, log.logStartOffset));
-  // The end counts as written now.
+  // The end offset counts as written now.
   if (isLatest || nowMs <= wanted.timestamp) offsets.push(log.highWatermark);
   return [...new Set(offsets)]
     .filter((offset) => offset <= log.highWatermark)

@@ -25,7 +25,10 @@ const OFFSET_FOR_LEADER_EPOCH = [
 
 const T0 = 1_700_000_000_000;
 
-/** A topic `t` with offsets 0 to 5; the record at offset n is of T0 + 1000 n, but the last two are swapped. */
+/**
+ * A topic `t` with offsets 0 to 5; the record at offset n has the timestamp T0 + 1000 n,
+ * but the last two are swapped.
+ */
 async function withRecords(
   test: (client: TestClient, broker: TestBroker) => Promise<void>,
 ): Promise<void> {
@@ -66,7 +69,7 @@ async function listOne(
   return topics[0].partitions[0];
 }
 
-Deno.test("ListOffsets finds ends and times, from version 1 on", async () => {
+Deno.test("ListOffsets finds the earliest and latest offsets and timestamps, from version 1 on", async () => {
   await withRecords(async (client) => {
     const cases: [
       timestamp: number,
@@ -127,7 +130,7 @@ Deno.test("ListOffsets version 0 lists where segments begin, newest first", asyn
   });
 });
 
-Deno.test("ListOffsets and OffsetForLeaderEpoch say what is wrong with each partition", async () => {
+Deno.test("ListOffsets and OffsetForLeaderEpoch report an error for each invalid partition", async () => {
   await withRecords(async (client, broker) => {
     const { leaderEpoch } = broker.broker.partitions.get("t", 0).leadership;
     const cases: [partition: number, epoch: number, code: number][] = [
@@ -154,7 +157,7 @@ Deno.test("ListOffsets and OffsetForLeaderEpoch say what is wrong with each part
   });
 });
 
-Deno.test("ListOffsets refuses a partition that is named twice", async () => {
+Deno.test("ListOffsets rejects a partition that is named twice", async () => {
   await withRecords(async (client) => {
     const wanted = { partitionIndex: 0, timestamp: -1 };
     const { topics } = await client.call(LIST_OFFSETS, 3, {
@@ -176,7 +179,7 @@ Deno.test("ListOffsets refuses a partition that is named twice", async () => {
   });
 });
 
-Deno.test("ListOffsets takes the first record as the latest where none has a time", async () => {
+Deno.test("ListOffsets treats the first record as the newest if none has a timestamp", async () => {
   await withRecords(async (client, broker) => {
     await broker.createTopic("untimed");
     for (const value of ["a", "b"]) {
@@ -195,14 +198,14 @@ Deno.test("ListOffsets takes the first record as the latest where none has a tim
   });
 });
 
-Deno.test("a leader epoch below -1 is an old one", async () => {
+Deno.test("a leader epoch below -1 counts as stale", async () => {
   await withRecords(async (client) => {
     const { errorCode } = await listOne(client, 9, -1, { epoch: -2 });
     strictEqual(errorCode, ErrorCode.FENCED_LEADER_EPOCH);
   });
 });
 
-Deno.test("OffsetForLeaderEpoch gives the end of each term, in every version", async () => {
+Deno.test("OffsetForLeaderEpoch returns the end offset of each leader epoch, in every version", async () => {
   await withRecords(async (client, broker) => {
     const first = broker.broker.partitions.get("t", 0).leadership.leaderEpoch;
     for (let epoch = 0; epoch < 2; epoch++) {

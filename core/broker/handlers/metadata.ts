@@ -103,7 +103,7 @@ interface View {
   readonly reachable: ReadonlySet<number>;
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where ids are used in a version that has them half only. */
+/** @throws {KafkaError} INVALID_REQUEST if ids are used in a version that only partly supports them. */
 function checkTopicIds(request: MetadataRequest, apiVersion: number): void {
   if (apiVersion >= TOPIC_IDS_SINCE) return;
   for (const { name, topicId } of request.topics ?? []) {
@@ -120,7 +120,7 @@ function isAll(request: MetadataRequest, apiVersion: number): boolean {
     (apiVersion < NULL_TOPICS_SINCE && request.topics.length === 0);
 }
 
-/** Each once; where there are ids, names do not count. */
+/** The distinct requested topics; if there are ids, names are ignored. */
 function wantedTopics({ topics }: MetadataRequest): TopicRequest[] {
   const byId = new Map<string, TopicRequest>();
   const byName = new Map<string | null, TopicRequest>();
@@ -181,9 +181,9 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
 }
 
 /**
- * A topic is made before its leaders are elected. Apache Kafka's brokers hear of
- * it with the leaders only, and there are clients that take a partition without a
- * leader for one on a broker without a name.
+ * A topic is created before its leaders are elected. Apache Kafka's brokers learn of it
+ * only together with the leaders, and some clients mistake a partition without a leader
+ * for one on a broker without a name.
  */
 function isReady(topic: TopicImage): boolean {
   return topic.partitions.some(hasHadLeader);
@@ -206,7 +206,7 @@ function missing(
   };
 }
 
-/** What a client may do with a topic that it named, be it there or not. */
+/** A client's authorized operations on a topic that it named, whether or not it exists. */
 function operations(
   name: string,
   { context, request }: View,

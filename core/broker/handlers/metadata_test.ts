@@ -91,7 +91,7 @@ Deno.test("Metadata finds topics by id", async () => {
   });
 });
 
-Deno.test("Metadata creates what is missing, and says first that it has no leader", async () => {
+Deno.test("Metadata auto-creates a missing topic, and first reports that it has no leader", async () => {
   await withBroker(async (broker, client) => {
     const ask = (name: string, version = 9) =>
       client.call(METADATA, version, { topics: [{ name }] });
@@ -108,7 +108,7 @@ Deno.test("Metadata creates what is missing, and says first that it has no leade
   }, { "num.partitions": 3 });
 });
 
-Deno.test("Metadata creates nothing that it may not", async () => {
+Deno.test("Metadata creates no topic that it is not allowed to", async () => {
   await withBroker(async (broker, client) => {
     const cases: [name: string, may: boolean, code: number][] = [
       ["no", false, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
@@ -140,7 +140,7 @@ Deno.test("Metadata creates nothing whose name collides with another", async () 
   });
 });
 
-Deno.test("Metadata answers for each topic once, and for ids alone where there are any", async () => {
+Deno.test("Metadata returns each topic once, and ignores names if there are ids", async () => {
   await withBroker(async (broker, client) => {
     const topicId = await broker.createTopic("t");
     await broker.createTopic("u");
@@ -175,7 +175,7 @@ Deno.test("Metadata obeys auto.create.topics.enable and the replication factor",
   }, { "default.replication.factor": 3 });
 });
 
-Deno.test("Metadata tells what a client may do, where it asks", async () => {
+Deno.test("Metadata returns the authorized operations on request", async () => {
   await withBroker(async (broker, client) => {
     await broker.createTopic("t");
     const asked = await client.call(METADATA, 8, {
@@ -198,7 +198,7 @@ Deno.test("Metadata tells what a client may do, where it asks", async () => {
   });
 });
 
-Deno.test("Metadata names brokers by the listener that the client came by", async () => {
+Deno.test("Metadata returns broker addresses for the client's listener", async () => {
   await withBroker(async (broker) => {
     const { addresses } = broker.running;
     for (const [index, host] of ["127.0.0.1", "kq.example"].entries()) {
@@ -229,7 +229,8 @@ Deno.test("Metadata shows a new topic with its leaders, not before", async () =>
       apiVersion: 9,
     } as unknown as RequestContext;
     const seen = new Set<string>();
-    // Asked at once when the broker knows of the topic: it has no leader then.
+    // The request is sent as soon as the broker knows of the topic, which has no leader
+    // yet.
     broker.cluster.onChange(() => {
       for (const name of [null, "t"]) {
         const topics = name === null ? null : [{ name, topicId: ZERO_UUID }];

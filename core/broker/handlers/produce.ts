@@ -1,12 +1,12 @@
 // Produce (key 0): appends what producers send, partition by partition.
 //
-//   acks    the answer comes
-//   0       never; an error closes the connection, which is all it can be told by
+//   acks    the response is sent
+//   0       never; an error closes the connection, the only way to report it
 //   1       when the leader has written it
-//   -1      when every replica in sync has it
+//   -1      when every in-sync replica has it
 //
-// With `flush.messages=1` "written" and "has" mean on the disk. While a disk has a
-// backlog, a connection that writes to it is not read until its records are written.
+// With `flush.messages=1` "written" and "has" mean on disk. While a disk has a backlog, a
+// connection that writes to it is not read until its records are written.
 //
 // Records in a transaction are appended once its coordinator knows of the
 // partition (see `verify_transaction.ts`).
@@ -60,7 +60,7 @@ type PartitionData =
 type TopicResponse = Response["responses"][number];
 type PartitionResponse = TopicResponse["partitionResponses"][number];
 
-/** Refusals of records that the log has seen; their responses say where it starts. */
+/** Errors for records that reached the log; their responses include the log start offset. */
 const JUDGED_BY_LOG: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD,
   ErrorCode.INVALID_TIMESTAMP,
@@ -70,13 +70,13 @@ const JUDGED_BY_LOG: ReadonlySet<number> = new Set([
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ]);
 
-/** First version whose response names the leader that the client should ask. */
+/** First version whose response names the current leader. */
 const LEADERS_SINCE = 10;
 
 const ACKS_NONE = 0;
 const ACKS_ALL = -1;
 
-/** What came of one partition's records. */
+/** The outcome for one partition's records. */
 type Outcome =
   | {
     readonly kind: "appended";
@@ -266,7 +266,7 @@ interface AppendOptions extends Checks, AppendSource {
   readonly needsAll: boolean;
   readonly isLeaderAck: boolean;
   readonly onNewProducer: (producerId: number) => void;
-  /** What is in a transaction has to belong to one that is open. */
+  /** Transactional records must belong to an open transaction. */
   readonly verification: null;
 }
 
@@ -293,7 +293,7 @@ function appendOptions(
   };
 }
 
-/** @param position Among all partitions of the request. */
+/** @param position The index among all partitions of the request. */
 function appendOne(
   topic: string,
   { index, records }: PartitionData,
@@ -355,7 +355,7 @@ function endWithoutResponse(results: readonly PartitionResult[]): null {
   return null;
 }
 
-/** Topics come once each, however often they were named. */
+/** Each topic appears once, however often it was named. */
 function respond(
   context: HandlerContext<Uses>,
   results: readonly PartitionResult[],

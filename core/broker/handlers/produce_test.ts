@@ -59,7 +59,7 @@ Deno.test("Produce gives each partition its own offsets, in every version", asyn
   });
 });
 
-Deno.test("Produce takes the message sets of old clients", async () => {
+Deno.test("Produce accepts the message sets of old clients", async () => {
   await withBroker(async ({ broker, client }) => {
     for (const [version, magic] of [[0, 0], [1, 0], [2, 1]] as const) {
       const records = encodeMessageSet({
@@ -81,7 +81,7 @@ Deno.test("Produce takes the message sets of old clients", async () => {
   });
 });
 
-Deno.test("Produce stamps the time of the append where the topic asks for it", async () => {
+Deno.test("Produce sets the log append time if the topic is configured for it", async () => {
   await withBroker(async ({ broker, client }) => {
     const nowMs = broker.broker.host.clock.wallMs();
     const response = await produceOne(client, "t", batchOf(["a"]));
@@ -96,7 +96,7 @@ function damaged(position: number, value: number, isSealed: boolean) {
   return batch;
 }
 
-Deno.test("Produce refuses what is wrong with records, one partition at a time", async () => {
+Deno.test("Produce rejects invalid records per partition", async () => {
   const two = Uint8Array.from([...batchOf(["a"]), ...batchOf(["b"])]);
   const cases: [what: string, records: Uint8Array | null, code: number][] = [
     ["no records", null, ErrorCode.INVALID_RECORD],
@@ -162,7 +162,7 @@ Deno.test("Produce names the records that made a batch fail", async () => {
   });
 });
 
-Deno.test("Produce refuses unknown partitions, and acks that do not exist", async () => {
+Deno.test("Produce rejects unknown partitions and invalid acks", async () => {
   await withBroker(async ({ client }) => {
     const records = batchOf(["a"]);
     const cases: [
@@ -191,7 +191,7 @@ Deno.test("Produce refuses unknown partitions, and acks that do not exist", asyn
   });
 });
 
-Deno.test("Produce answers for each topic once, and not where it has no records", async () => {
+Deno.test("Produce responds once per topic, and not for a topic without records", async () => {
   await withBroker(async ({ broker, client }) => {
     await broker.createTopic("u");
     const named = (name: string, ...indexes: number[]) => ({
@@ -228,7 +228,7 @@ Deno.test("Produce lets an old client send nothing", async () => {
   });
 });
 
-Deno.test("Produce says where the log starts that has refused records", async () => {
+Deno.test("Produce returns the log start offset when the log rejects records", async () => {
   await withBroker(async ({ client }) => {
     const options = { producerId: 4, producerEpoch: 0 };
     await produceOne(client, "t", batchOf(["a"], options));
@@ -240,7 +240,7 @@ Deno.test("Produce says where the log starts that has refused records", async ()
   });
 });
 
-Deno.test("Produce refuses clients that write into internal topics", async () => {
+Deno.test("Produce rejects client writes to internal topics", async () => {
   await withBroker(async ({ broker, client }) => {
     await broker.createTopic("__transaction_state");
     const response = await produceOne(
@@ -252,7 +252,7 @@ Deno.test("Produce refuses clients that write into internal topics", async () =>
   });
 });
 
-Deno.test("Produce with acks=all is refused where too few replicas are in sync", async () => {
+Deno.test("Produce with acks=all is rejected if too few replicas are in sync", async () => {
   await withBroker(async ({ broker, client }) => {
     const alone = await produceOne(client, "t", batchOf(["a"]));
     strictEqual(alone.errorCode, ErrorCode.NONE, "it has one replica only");
@@ -270,7 +270,7 @@ Deno.test("Produce with acks=all is refused where too few replicas are in sync",
   }, { "min.insync.replicas": 2 });
 });
 
-Deno.test("Produce with acks=0 has no answer, and an error closes the connection", async () => {
+Deno.test("Produce with acks=0 has no response, and an error closes the connection", async () => {
   await withBroker(async ({ broker, client }) => {
     const send = (name: string) =>
       client.send(produceRequest, 9, {
@@ -298,7 +298,7 @@ Deno.test("Produce with acks=0 has no answer, and an error closes the connection
   });
 });
 
-Deno.test("Produce takes a repeated batch once, and refuses a gap", async () => {
+Deno.test("Produce appends a duplicate batch once, and rejects a sequence gap", async () => {
   await withBroker(async ({ client }) => {
     const numbered = (baseSequence: number, producerEpoch = 0) =>
       batchOf(["a", "b"], { producerId: 7, producerEpoch, baseSequence });
@@ -321,7 +321,7 @@ Deno.test("Produce takes a repeated batch once, and refuses a gap", async () => 
   });
 });
 
-Deno.test("Produce answers many requests at once in order, and appends them in order", async () => {
+Deno.test("Produce responds to pipelined requests in order, and appends them in order", async () => {
   await withBroker(async ({ client }) => {
     const { 1: response } = PRODUCE;
     const ids: number[] = [];
@@ -344,7 +344,7 @@ Deno.test("Produce answers many requests at once in order, and appends them in o
   }, { "log.flush.interval.messages": 1 });
 });
 
-Deno.test("Produce with flush.messages=1 survives a power cut, batch for batch, and so do the producers", async () => {
+Deno.test("Produce with flush.messages=1 keeps every batch and the producer state across a power failure", async () => {
   const sim = simHost(12);
   const flushed = { "log.flush.interval.messages": 1 };
   const numbered = (baseSequence: number) =>
@@ -379,7 +379,7 @@ Deno.test("Produce with flush.messages=1 survives a power cut, batch for batch, 
   });
 });
 
-Deno.test("Produce is refused where the disk is full, and taken again when it is not", async () => {
+Deno.test("Produce is rejected while the disk is full, and accepted again afterwards", async () => {
   const sim = simHost(13);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);

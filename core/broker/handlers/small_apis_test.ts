@@ -51,7 +51,7 @@ async function withBroker(
   });
 }
 
-Deno.test("InitProducerId never gives an id twice, not even after a crash", async () => {
+Deno.test("InitProducerId never assigns an id twice, not even after a crash", async () => {
   const sim = simHost(52);
   const seen = new Set<number>();
   for (let life = 0; life < 3; life++) {
@@ -79,7 +79,7 @@ Deno.test("InitProducerId never gives an id twice, not even after a crash", asyn
   }
 });
 
-Deno.test("InitProducerId refuses what it cannot do", async () => {
+Deno.test("InitProducerId rejects requests that it cannot serve", async () => {
   await withBroker(async (_, client) => {
     const cases: [
       id: string | null,
@@ -105,7 +105,7 @@ Deno.test("InitProducerId refuses what it cannot do", async () => {
   });
 });
 
-Deno.test("FindCoordinator names the broker that leads a group, in every version", async () => {
+Deno.test("FindCoordinator returns a group's coordinator, in every version", async () => {
   await withBroker(async (_, client) => {
     for (let version = 0; version <= 6; version++) {
       const body = version < 4 ? { key: "g" } : { coordinatorKeys: ["g", "h"] };
@@ -129,7 +129,7 @@ Deno.test("FindCoordinator names the broker that leads a group, in every version
   });
 });
 
-Deno.test("DeleteRecords moves the start of the log", async () => {
+Deno.test("DeleteRecords advances the log start offset", async () => {
   await withBroker(async (broker, client) => {
     await produceOne(client, "t", batchOf(["a", "b", "c", "d"]));
     await broker.createTopic("compacted", {
@@ -162,7 +162,7 @@ Deno.test("DeleteRecords moves the start of the log", async () => {
   });
 });
 
-Deno.test("DescribeProducers shows who has written", async () => {
+Deno.test("DescribeProducers lists the producers that have written", async () => {
   await withBroker(async (_, client) => {
     await produceOne(
       client,

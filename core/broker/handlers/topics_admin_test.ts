@@ -85,7 +85,7 @@ async function create(
   return (await client.call(CREATE, version, body)).topics;
 }
 
-Deno.test("CreateTopics says what it made", async () => {
+Deno.test("CreateTopics describes the topics that it created", async () => {
   await withBroker(async (client, { broker }) => {
     const configs = [{ name: "retention.ms", value: "12345" }];
     const [made] = await create(client, [
@@ -108,7 +108,7 @@ Deno.test("CreateTopics says what it made", async () => {
   });
 });
 
-Deno.test("CreateTopics takes -1 for the broker's defaults in every version", async () => {
+Deno.test("CreateTopics accepts -1 for the broker's defaults in every version", async () => {
   await withBroker(async (client, { broker }) => {
     for (let version = 0; version <= 7; version++) {
       const name = `defaults-${version}`;
@@ -121,7 +121,7 @@ Deno.test("CreateTopics takes -1 for the broker's defaults in every version", as
   }, { "num.partitions": 2 });
 });
 
-Deno.test("CreateTopics refuses what no topic can be", async () => {
+Deno.test("CreateTopics rejects invalid topics", async () => {
   const config = (name: string, value: string | null) => ({
     configs: [{ name, value }],
   });
@@ -134,7 +134,7 @@ Deno.test("CreateTopics refuses what no topic can be", async () => {
     [topic("tópic"), "INVALID_TOPIC_EXCEPTION", /alphanumerics/],
     [topic("x".repeat(250)), "INVALID_TOPIC_EXCEPTION", /249/],
     [topic("there"), "TOPIC_ALREADY_EXISTS", /'there'/],
-    // The name comes first: what else is wrong does not matter.
+    // An error in the name takes precedence over other errors.
     [topic("there", { numPartitions: 0 }), "TOPIC_ALREADY_EXISTS", /'there'/],
     [topic("a_b"), "INVALID_TOPIC_EXCEPTION", /collides.*a\.b/],
     [topic("n", { numPartitions: 0 }), "INVALID_PARTITIONS", /1 to 10000/],
@@ -196,7 +196,7 @@ Deno.test("CreateTopics refuses what no topic can be", async () => {
   });
 });
 
-Deno.test("CreateTopics lets every topic stand for itself", async () => {
+Deno.test("CreateTopics handles each topic independently", async () => {
   await withBroker(async (client, { broker }) => {
     const responses = await create(client, [
       topic("good"),
@@ -215,7 +215,7 @@ Deno.test("CreateTopics lets every topic stand for itself", async () => {
   });
 });
 
-Deno.test("CreateTopics changes nothing where it only validates", async () => {
+Deno.test("CreateTopics changes nothing if it only validates", async () => {
   await withBroker(async (client, { broker }) => {
     const [response] = await create(client, [
       topic("v", { numPartitions: 4 }),
@@ -280,7 +280,7 @@ Deno.test("DeleteTopics deletes by name and by id", async () => {
   });
 });
 
-Deno.test("DeleteTopics refuses what is named twice, also by name and id", async () => {
+Deno.test("DeleteTopics rejects a topic that is named twice, also by name and id", async () => {
   await withBroker(async (client, { broker }) => {
     const [made] = await create(client, [topic("once")]);
     const twice = await remove(client, [
@@ -295,7 +295,7 @@ Deno.test("DeleteTopics refuses what is named twice, also by name and id", async
   });
 });
 
-Deno.test("who does not wait for a topic is told that the time was up", async () => {
+Deno.test("a request that does not wait for a topic gets a timeout error", async () => {
   await withBroker(async (client, { broker }) => {
     const { topics } = await client.call(CREATE, 5, {
       topics: [topic("t")],
@@ -329,7 +329,7 @@ Deno.test("DeleteTopics works in the versions without ids", async () => {
   });
 });
 
-Deno.test("DeleteTopics is refused where deletion is switched off", async () => {
+Deno.test("DeleteTopics is rejected if deletion is disabled", async () => {
   await withBroker(async (client, { broker }) => {
     await create(client, [topic("kept")]);
     const [response] = await remove(client, [{ name: "kept" }]);
@@ -343,7 +343,7 @@ Deno.test("DeleteTopics is refused where deletion is switched off", async () => 
   }, { "delete.topic.enable": "false" });
 });
 
-Deno.test("CreatePartitions adds partitions that take records at once", async () => {
+Deno.test("CreatePartitions adds partitions that accept records at once", async () => {
   await withBroker(async (client, { broker }) => {
     await create(client, [topic("grow")]);
     const add = async (
@@ -391,7 +391,7 @@ Deno.test("CreatePartitions adds partitions that take records at once", async ()
   });
 });
 
-Deno.test("CreatePartitions refuses unknown topics and topics named twice", async () => {
+Deno.test("CreatePartitions rejects unknown topics and topics named twice", async () => {
   await withBroker(async (client) => {
     await create(client, [topic("grow")]);
     const two = { name: "grow", count: 2, assignments: null };
@@ -444,7 +444,7 @@ function describeAll(
   return client.call(DESCRIBE, 0, body);
 }
 
-Deno.test("DescribeTopicPartitions says what it does not know", async () => {
+Deno.test("DescribeTopicPartitions reports unknown topics", async () => {
   await withBroker(async (client) => {
     await create(client, [topic("a")]);
     const ask = (names: string[], partitionIndex: number | null = null) =>

@@ -1,5 +1,5 @@
-// Transactions through a whole broker: what producers of each version ask, and
-// what they are told.
+// Transactions through a whole broker: the requests and responses of each producer
+// version.
 
 import {
   deepStrictEqual,
@@ -93,7 +93,7 @@ async function withTransactions(
   });
 }
 
-/** Gets an id; gives the whole answer. */
+/** Requests a producer id; returns the whole response. */
 function init(
   client: TestClient,
   transactionalId = "tx",
@@ -107,7 +107,7 @@ function init(
   });
 }
 
-/** Adds partitions of `t` as a client of an older protocol; gives their codes. */
+/** Adds partitions of `t` as a client of an older protocol; returns their error codes. */
 async function add(
   client: TestClient,
   { producerId, producerEpoch }: Identity,
@@ -176,7 +176,7 @@ async function describe(client: TestClient, transactionalId = "tx") {
   return state;
 }
 
-Deno.test("the first to ask for a transaction's coordinator gets one, in every version", async () => {
+Deno.test("the first transaction coordinator lookup succeeds, in every version", async () => {
   const sim = simHost(721);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -201,7 +201,7 @@ Deno.test("the first to ask for a transaction's coordinator gets one, in every v
   });
 });
 
-Deno.test("InitProducerId raises the epoch, in every version", async () => {
+Deno.test("InitProducerId bumps the epoch, in every version", async () => {
   await withTransactions(async ({ client }) => {
     const first = await init(client, "tx", NOBODY, 0);
     strictEqual(first.producerEpoch, 0);
@@ -214,7 +214,7 @@ Deno.test("InitProducerId raises the epoch, in every version", async () => {
     }
     const other = await init(client, "other");
     notStrictEqual(other.producerId, first.producerId);
-    // Who goes on with an epoch that is not the last one has been replaced.
+    // A producer that continues with an old epoch has been fenced.
     for (let version = 3; version <= 5; version++) {
       const { errorCode } = await init(client, "tx", first, version);
       strictEqual(
@@ -227,7 +227,7 @@ Deno.test("InitProducerId raises the epoch, in every version", async () => {
   });
 });
 
-Deno.test("InitProducerId refuses time-outs that the broker does not allow", async () => {
+Deno.test("InitProducerId rejects timeouts that the broker does not allow", async () => {
   await withTransactions(async ({ client }) => {
     for (const transactionTimeoutMs of [0, -1, 1001]) {
       const { errorCode, producerId } = await client.call(INIT, 4, {
@@ -387,7 +387,7 @@ Deno.test("a transaction is ended in every version; only newer clients get an ep
           : ErrorCode.PRODUCER_FENCED,
       );
       strictEqual((await end(client, identity, true, version)).errorCode, 0);
-      // It is safe to ask again, and only for the same.
+      // A retry is safe, but only with the same outcome.
       strictEqual((await end(client, identity, true, version)).errorCode, 0);
       strictEqual(
         (await end(client, identity, false, version)).errorCode,
@@ -412,7 +412,7 @@ Deno.test("a transaction is ended in every version; only newer clients get an ep
   });
 });
 
-Deno.test("records of a partition that is not in the transaction are refused", async () => {
+Deno.test("records for a partition that is not in the transaction are rejected", async () => {
   await withTransactions(async ({ client }) => {
     const identity = await init(client);
     for (const version of [3, 10, 11]) {
@@ -432,7 +432,7 @@ Deno.test("records of a partition that is not in the transaction are refused", a
   });
 });
 
-Deno.test("a new producer aborts what the one before it left open, and fences it", async () => {
+Deno.test("a new producer aborts its predecessor's open transaction, and fences it", async () => {
   await withTransactions(async ({ client, broker }) => {
     const before = await init(client);
     await add(client, before, [0]);
@@ -540,7 +540,7 @@ Deno.test("transactions are described one by one", async () => {
   });
 });
 
-Deno.test("an open transaction survives a kill, and is aborted when its time is up", async () => {
+Deno.test("an open transaction survives a kill, and is aborted when it times out", async () => {
   const sim = simHost(722);
   const config = {
     "transaction.state.log.num.partitions": 1,

@@ -207,7 +207,7 @@ const describeCluster = controllerApi(
   describeClusterRequest,
   describeClusterResponse,
   {
-    // As in Kafka, which asks for no permission only on a broker listener.
+    // As in Kafka, where only a broker listener requires no permission.
     requires: "Alter",
     handle: async (request, { controller, client, version }) => {
       checkEndpointType(

@@ -1,5 +1,5 @@
-// What another controller has reported, and how its cluster is told from this node's if both
-// have the same id.
+// What another controller has reported, and how its cluster is distinguished from this
+// node's if both have the same id.
 
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import type { OpenQuorumChannelResponse } from "../../platform/wire/kafka/messages/open_quorum_channel.ts";

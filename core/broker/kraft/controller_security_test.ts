@@ -51,7 +51,7 @@ function plain(user: string, password = "secret"): Settings {
   );
 }
 
-/** Asks for a session without authenticating. */
+/** Requests a session without authenticating. */
 async function openSession(world: KraftWorld) {
   const { request, response, key } = OPEN_QUORUM_CHANNEL;
   const client = await world.connect(1, CONTROLLER_PORT);
@@ -73,7 +73,7 @@ Deno.test("a SASL controller listener admits only nodes with credentials", () =>
     await world.untilSettled();
   }));
 
-Deno.test("a channel ends with its SASL session, and the cluster goes on", () =>
+Deno.test("a channel ends with its SASL session, and the cluster keeps running", () =>
   withKraftWorld(NODES, async (world) => {
     world.settingsOf = () => ({
       ...plain("node"),
@@ -154,7 +154,7 @@ Deno.test("with an authorizer, controllers are super users and brokers need Clus
     await world.start([3]);
   }));
 
-Deno.test("controllers that are not super users form no quorum, and say why", () =>
+Deno.test("controllers that are not super users form no quorum, and log why", () =>
   withKraftWorld({ 1: BOTH, 2: BOTH }, async (world) => {
     world.settingsOf = () => ({
       ...AUTHORIZER,

@@ -13,7 +13,7 @@ import { Channel } from "./channels.ts";
 const TICK_MS = 500;
 /** How long a follower may take to load the leader's snapshot. */
 const SYNCHRONIZATION_MS = 20_000;
-/** Room for the replica assignment of a very large topic. */
+/** Large enough for the replica assignment of a very large topic. */
 const REQUEST_MAX_BYTES = 16 * MIB;
 
 export function ensembleConfig(

@@ -35,7 +35,7 @@ export class EnsembleMember {
     return this.#suspended.promise;
   }
 
-  /** @param onFailure Called if the member cannot go on. */
+  /** @param onFailure Called if the member fails fatally. */
   async start(onFailure: (error: unknown) => void): Promise<void> {
     const running = await (this.#running = this.#start());
     this.#view = running.view;

@@ -75,7 +75,7 @@ import { discoverVoters } from "./voter_discovery.ts";
 import { WaitLog } from "./wait_log.ts";
 
 const POLL_MS = 25;
-/** How often a controller without a leader asks the others about their state. */
+/** How often a controller without a leader queries the others for their state. */
 const SURVEY_INTERVAL_MS = 1000;
 /** The same for a leader that some bootstrap server does not follow. */
 const LEADER_SURVEY_INTERVAL_MS = 10_000;
@@ -85,7 +85,7 @@ export class KraftController implements ControllerState {
   readonly context: NodeContext;
   readonly net: QuorumNet;
   readonly listeners: ControllerListeners;
-  /** Resolves, never rejects, when the controller cannot go on; call `close` then. */
+  /** Resolves, never rejects, when the controller fails fatally; call `close` then. */
   readonly failed: Promise<Error>;
   /** During voter discovery: the controllers with which this one would form a quorum. */
   candidateIds: number[] | null = null;
@@ -272,7 +272,7 @@ export class KraftController implements ControllerState {
     return members;
   }
 
-  /** A quorum that exists counts more than what the storage was formatted with. */
+  /** An existing quorum takes precedence over what the storage was formatted with. */
   async #firstVoters(stored: QuorumConfig | null): Promise<QuorumConfig> {
     const formatted = this.#formatted?.voters;
     const own = stored ?? (formatted && ensembleOf(formatted));
@@ -432,7 +432,7 @@ export class KraftController implements ControllerState {
     return this.#initialUsers().get(name) ?? new Map();
   }
 
-  /** A controller with a new disk has only its own login to recognize the others by. */
+  /** A controller with a new disk can recognize the others only by its own credentials. */
   #initialUsers(): ScramUsers {
     const formatted = this.#formatted?.users ?? new Map();
     const own = this.#nodeUser;

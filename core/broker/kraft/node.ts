@@ -121,7 +121,7 @@ export class KraftNode {
     );
   }
 
-  /** Resolves when the controller cannot go on; never on a node without one. */
+  /** Resolves when the controller fails fatally; never on a node without one. */
   get failed(): Promise<Error> {
     return this.controller?.failed ?? new Promise(() => {});
   }

@@ -19,7 +19,7 @@ export interface NodeUser {
   config(): ConfigOverrides;
 }
 
-/** `null` unless the node logs in with SCRAM and a password. */
+/** `null` unless the node authenticates with SCRAM and a password. */
 export function nodeUser(context: NodeContext): NodeUser | null {
   const { host, config, texts, settings, jaas } = context;
   const mechanism = scramMechanism(

@@ -35,7 +35,7 @@ import { createPipe } from "./pipe.ts";
 /** For each step of opening a connection. */
 const CONNECT_TIMEOUT_MS = 5000;
 
-/** The same for a survey, which goes on without the controllers that do not respond. */
+/** The same for a survey, which continues without the controllers that do not respond. */
 const SURVEY_TIMEOUT_MS = 2000;
 
 /** The id of a controller that is known only by its address. */
@@ -111,7 +111,7 @@ export class QuorumNet implements Net {
     return this.#acceptors.has(channel);
   }
 
-  /** Gives an incoming channel to the local controller. */
+  /** Passes an incoming channel to the local controller. */
   accept(channel: number, io: Connection): void {
     const accept = this.#acceptors.get(channel);
     if (accept === undefined) io.close();

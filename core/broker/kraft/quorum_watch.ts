@@ -14,7 +14,7 @@ import {
 } from "./controller_report.ts";
 import { ANY_NODE } from "./quorum_net.ts";
 
-/** Asks the configured controllers and the known voters, except this node. */
+/** Queries the configured controllers and the known voters, except this node. */
 export async function surveyControllers(
   { net, voters, context: { settings } }: ControllerState,
 ): Promise<ControllerReport[]> {
@@ -35,8 +35,8 @@ export function reportedVoters(
 }
 
 /**
- * Takes over newer voters: this node may have returned from a snapshot of a time when it
- * was a majority alone.
+ * Adopts a newer voter set: this node may have been restored from a snapshot in which it
+ * was a majority by itself.
  *
  * @throws {ConfigError} If this node has founded a second cluster.
  */

@@ -1,7 +1,7 @@
 // Finds the voters of a dynamic quorum for a controller whose storage names none.
 //
-// The controller asks every bootstrap server. If one already belongs to a quorum, its
-// voters are taken. Otherwise the bootstrap servers form a new quorum, but only when all
+// The controller queries every bootstrap server. If one already belongs to a quorum, its
+// voters are used. Otherwise the bootstrap servers form a new quorum, but only when all
 // of them have responded and all have found the same set. So a controller that lost its
 // disk cannot form a second quorum while another bootstrap server has the first.
 
@@ -57,7 +57,7 @@ function decideVoters(
   return { voters: isAgreed ? [...servers.values()] : null, candidateIds };
 }
 
-/** Asks the bootstrap servers until the voters are known. */
+/** Queries the bootstrap servers until the voters are known. */
 export async function discoverVoters(
   context: NodeContext,
   options: {

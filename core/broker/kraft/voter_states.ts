@@ -12,7 +12,7 @@ import type { ControllerReport } from "./controller_report.ts";
 const COMPARE_TIMEOUT_MS = 3000;
 const POLL_MS = 100;
 
-/** @param survey Asks all controllers; with `true`, the leader sends its digest first. */
+/** @param survey Queries all controllers; with `true`, the leader sends its digest first. */
 export async function collectVoterStates(
   clock: Clock,
   survey: (sendsDigest: boolean) => Promise<ControllerReport[]>,

@@ -185,7 +185,7 @@ export class BrokerInstance {
     this.abort();
   }
 
-  /** The broker cannot go on: it stops serving now, and its owner shuts it down. */
+  /** Handles a fatal failure: the broker stops serving now, and its owner shuts it down. */
   fail(reason: string, error: unknown): void {
     if (this.#hasFailed || this.#isAborted || this.stopped !== null) return;
     this.#hasFailed = true;

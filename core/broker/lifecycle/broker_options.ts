@@ -52,7 +52,7 @@ export interface RunningBroker {
   readonly addresses: readonly BoundListener[];
   readonly httpAddresses: MonitorServer["addresses"];
   readonly getLocally: MonitorServer["getLocally"];
-  /** Resolves, never rejects, when the broker cannot go on; call `shutdown` then. */
+  /** Resolves, never rejects, when the broker fails fatally; call `shutdown` then. */
   readonly failed: Promise<Error>;
   /**
    * Stops cleanly; a second call waits for the first.

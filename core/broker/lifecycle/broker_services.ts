@@ -79,7 +79,7 @@ export class BrokerServices {
   readonly #reconciler: LogReconciler;
   readonly #peerWatch: PeerWatch;
   readonly #follower: MetadataPublisher;
-  /** Of groups, transactions and share partitions. */
+  /** The shards of the group, transaction and share coordinators. */
   #shards: readonly TopicShards[] = [];
   #stopFollowing: () => void = () => {};
 
@@ -336,7 +336,7 @@ export class BrokerServices {
     return describeLogs(self, brokerId, queries);
   }
 
-  /** Logs have moved, or are lost. */
+  /** Call when logs have moved or are lost. */
   refresh(): void {
     this.#follower.refresh();
     for (const each of this.#shards) each.refresh();

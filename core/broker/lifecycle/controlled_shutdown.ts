@@ -24,7 +24,7 @@ const CONTROLLED_SHUTDOWN = exchange(
 
 /** How long the metadata update with the new leaders may take to arrive here. */
 const NEWS_MS = 1000;
-/** For so long it still tells clients who leads now: they go on without a pause. */
+/** How long the broker keeps pointing clients to the new leaders, so that they continue without a backoff. */
 const POINTING_MS = 200;
 const LOOK_MS = 5;
 /** How long a controller may take; without a coordinator it can decide nothing. */
@@ -39,7 +39,7 @@ interface ControlledShutdownOptions {
   readonly logger: (line: string) => void;
 }
 
-/** Resolves when others lead all that they can, or when that was tried often enough. */
+/** Resolves when other brokers lead every partition that they can, or the retries are exhausted. */
 export async function controlledShutdown(
   { clock, cluster, partitions, peers, config, logger }:
     ControlledShutdownOptions,
@@ -47,7 +47,8 @@ export async function controlledShutdown(
   const handed = [...partitions].filter(isLedForOthers);
   if (!config["controlled.shutdown.enable"]) return;
   for (const partition of handed) partition.beginHandOver();
-  // Also where it leads nothing: it may not have heard yet of what it leads.
+  // Runs even if the broker leads nothing, because it may not know of a new leadership
+  // yet.
   if (cluster.image.brokers.size < 2) return;
   const triesMax = config["controlled.shutdown.max.retries"];
   const untilMs = clock.monotonicMs() + LEAVE_MAX_MS;
@@ -96,7 +97,7 @@ function inTime<T>(clock: Clock, untilMs: number, work: Promise<T>) {
   });
 }
 
-/** @returns How many partitions no other broker can lead. */
+/** @returns The number of partitions that no other broker can lead. */
 async function ask(
   cluster: ClusterMembership,
   peers: Pick<PeerBrokers, "ask">,

@@ -23,7 +23,7 @@ interface CoordinatorOptions {
   readonly logger: (line: string) => void;
 }
 
-/** Looks after groups and their offsets. */
+/** Creates the coordinator of groups and their offsets. */
 export function newGroupCoordinator(
   { host, cluster, config, logger, shareState }:
     & CoordinatorOptions
@@ -47,7 +47,7 @@ export function newGroupCoordinator(
   });
 }
 
-/** Looks after transactional ids and their transactions. */
+/** Creates the coordinator of transactional ids and their transactions. */
 export function newTransactionCoordinator(
   { host, cluster, config, logger, producerIds, markers }:
     & CoordinatorOptions

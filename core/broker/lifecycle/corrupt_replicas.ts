@@ -23,7 +23,7 @@ export function withholdCorrupt(
     if (!log.isCorrupt) continue;
     const { isr = [], elr = [] } =
       partitionOf(image, log.topic, log.partition) ?? {};
-    // What is corrupt is better than nothing.
+    // A corrupt replica is better than none.
     if (![...isr, ...elr.map(({ id }) => id)].some((id) => id !== brokerId)) {
       continue;
     }

@@ -5,12 +5,12 @@ import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 const LOG = "/data/logs/t-0/00000000000000000000.log";
-/** By then it is written down how far logs are synced. */
+/** By then the recovery points are checkpointed. */
 const CHECKPOINT_MS = 61_000;
 
 for (const wasLeader of [true, false]) {
   Deno.test(
-    `a replica that is damaged below its recovery point is filled again from another one (${
+    `a replica that is corrupt below its recovery point is rebuilt from another one (${
       wasLeader ? "its leader" : "a follower"
     })`,
     () =>

@@ -1,5 +1,5 @@
-// Brokers on a coordinator outside of them, each on a machine of its own: what
-// each owns, and what becomes of it when brokers, connections or sessions end.
+// Brokers on an external coordinator, each on its own machine: what each owns, and what
+// happens to it when brokers, connections or sessions end.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
@@ -123,7 +123,7 @@ Deno.test("each broker leads the partitions whose only replica it holds", () =>
     for (const id of [1, 2, 3]) {
       equal(leaders.filter((leader) => leader === id).length, 2);
     }
-    // A producer id that one broker has given is good on all of them.
+    // A producer id that one broker has assigned is valid on all of them.
     const producerId = await first.broker.producerIds.next();
     for (const [index, each] of brokers.entries()) {
       const client = await each.connect();
@@ -162,7 +162,7 @@ Deno.test("each broker leads the partitions whose only replica it holds", () =>
     for (const each of [third, second, first]) equal(await each.stop(), true);
   }));
 
-Deno.test("more replicas than there are brokers are refused", () =>
+Deno.test("a replication factor above the broker count is rejected", () =>
   withMachines(2, async (world) => {
     const brokers = [await world.start(1), await world.start(2)];
     const client = await brokers[0].connect();
@@ -255,7 +255,7 @@ Deno.test("two brokers of one id: the second does not start", () =>
     await first.stop();
   }));
 
-Deno.test("a broker cut off from the coordinator serves nothing before its session can have ended, and is back with a new one", () =>
+Deno.test("a broker cut off from the coordinator stops serving before its session can expire, and returns with a new one", () =>
   withMachines(2, async (world) => {
     const first = await world.start(1), second = await world.start(2);
     await until(
@@ -308,7 +308,7 @@ Deno.test("a restart of the coordinator's server ends no session and no service"
     await world.server.stop();
     await sleep(world.zk.host.clock, 1500);
     world.server = await startServer(world.zk);
-    // Asked for while nobody may be connected again.
+    // Requested while the brokers may still be reconnecting.
     await brokers[1].createTopic("u", { partitionCount: 2 });
     await until(
       world.host(1),
@@ -330,13 +330,13 @@ Deno.test("requests that need a coordinator end without one, and the broker stop
     equal(await only.stop(), true);
     ok(world.zk.loop.nowMs - startMs < 6000);
     world.zk.net.heal();
-    // It was let go, not carried out later by somebody who is no more.
+    // The request was abandoned, and not executed later on behalf of the stopped broker.
     const again = await world.start(1);
     deepEqual(leadersOf(again, "t"), []);
     await again.stop();
   }));
 
-Deno.test("an only broker whose session expires is controller again", () =>
+Deno.test("a single broker whose session expires becomes controller again", () =>
   withMachines(1, async (world) => {
     const only = await world.start(1);
     await only.createTopic("t", { partitionCount: 3 });
@@ -354,12 +354,12 @@ Deno.test("an only broker whose session expires is controller again", () =>
     equal(await only.stop(), true);
   }));
 
-Deno.test("answers that are lost with their connections change nothing twice", async () => {
+Deno.test("responses lost with their connections cause no change to apply twice", async () => {
   for (let seed = 100; seed < 105; seed++) {
     await withMachines(2, async (world) => {
       const brokers = [await world.start(1), await world.start(2)];
       let isOver = false;
-      // A change is made long before its response is there.
+      // A change is applied long before its response arrives.
       for (const name of ["b1", "b2"]) world.zk.net.slow("zk", name, 30);
       const breaking = (async () => {
         while (!isOver) {
@@ -402,7 +402,7 @@ Deno.test("answers that are lost with their connections change nothing twice", a
 
 const BOOTSTRAP = "b1:9092,b2:9092,b3:9092";
 
-/** Values of a topic that are committed; waits until there are so many. */
+/** The committed values of a topic; waits until there are enough of them. */
 async function committedValues(
   host: Host,
   topic: string,
@@ -420,7 +420,7 @@ async function committedValues(
       for (const { value } of records) values.push(decodeUtf8(value!));
     }
   }
-  // What is too much would be there by now.
+  // Any surplus records would have arrived by now.
   for (const { records } of await consumer.poll(1000)) {
     for (const { value } of records) values.push(decodeUtf8(value!));
   }
@@ -428,7 +428,7 @@ async function committedValues(
   return values.sort();
 }
 
-Deno.test("transactions go over all brokers, whoever coordinates them", () =>
+Deno.test("transactions span all brokers, whichever one coordinates them", () =>
   withMachines(3, async (world) => {
     const overrides = { "transaction.state.log.num.partitions": 6 };
     const brokers = await Promise.all(
@@ -472,7 +472,7 @@ Deno.test("transactions go over all brokers, whoever coordinates them", () =>
     for (const each of brokers) await each.stop();
   }));
 
-Deno.test("a transaction ends in a partition whose broker was away meanwhile", () =>
+Deno.test("a transaction ends in a partition whose broker was offline meanwhile", () =>
   withMachines(3, async (world) => {
     const overrides = { "transaction.state.log.num.partitions": 6 };
     const brokers = await Promise.all(
@@ -484,7 +484,7 @@ Deno.test("a transaction ends in a partition whose broker was away meanwhile", (
         brokers.every(({ broker }) => broker.cluster.image.brokers.size === 3),
     );
     await brokers[0].createTopic("t", { partitionCount: 3 });
-    // Coordinated by another than the one that will be away.
+    // Its coordinator is not the broker that will go offline.
     const client = createProducer(world.host(1), {
       "bootstrap.servers": BOOTSTRAP,
       "transactional.id": "first",

@@ -1,5 +1,5 @@
-// How soon others take the place of a broker whose process ends: by proof, long
-// before its session does.
+// How quickly a broker whose process ends is replaced: on proof of its exit, long before
+// its session expires.
 
 import { equal, ok } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -32,7 +32,7 @@ function leadersOf({ broker }: TestBroker): number[] {
     .map(({ leader }) => leader) ?? [];
 }
 
-/** Kills a broker; says how long it took until the others knew of no partition that it leads. */
+/** Kills a broker; returns how long it took until the others saw it lead no partition. */
 async function failoverMs(world: BrokerWorld, killed: number): Promise<number> {
   const { host } = world.zk;
   const startMs = host.clock.monotonicMs();
@@ -48,13 +48,13 @@ async function failoverMs(world: BrokerWorld, killed: number): Promise<number> {
 const controllerOf = (world: BrokerWorld) =>
   world.broker(2).broker.cluster.image.controllerId;
 
-Deno.test("others lead at once what a killed broker led, controller or not", () =>
+Deno.test("a killed broker's partitions get new leaders at once, whether or not it was the controller", () =>
   withBrokers(3, async (world) => {
     await createReplicated(world);
     const controller = controllerOf(world);
     const other = controller % 3 + 1;
     ok(await failoverMs(world, other) < 300);
-    // Its own former registration is no reason to wait, either.
+    // Its own previous registration does not delay it either.
     const startMs = world.zk.host.clock.monotonicMs();
     await world.start(other);
     ok(world.zk.host.clock.monotonicMs() - startMs < 1000);
@@ -64,7 +64,10 @@ Deno.test("others lead at once what a killed broker led, controller or not", () 
     await world.untilAll((each) => leadersOf(each).join() === "1,2,3");
   }));
 
-/** Writes to what a broker leads, again and again, until it is over; gives the longest that one took. */
+/**
+ * Writes repeatedly to a partition that a broker leads, until the test is over; returns
+ * the longest write time.
+ */
 async function longestWriteMs(
   world: BrokerWorld,
   leader: number,
@@ -85,7 +88,7 @@ async function longestWriteMs(
   return longestMs;
 }
 
-/** As a broker does that copies on while it stops, and never gets to say that it has. */
+/** Acts as a broker that keeps replicating during its shutdown, and dies before it reports completion. */
 async function leaveAndDie(world: BrokerWorld, id: number): Promise<void> {
   const { brokerEpoch } = world.broker(id).broker.cluster;
   const controller = world.broker(controllerOf(world)).broker.cluster;
@@ -124,7 +127,7 @@ for (
     }, { overridesOf: () => ({ "min.insync.replicas": 2 }) }));
 }
 
-Deno.test("a broker that is cut off keeps what it leads until its session ends", () =>
+Deno.test("a partitioned broker keeps its leaderships until its session expires", () =>
   withBrokers(3, async (world) => {
     await createReplicated(world);
     const cut = controllerOf(world) % 3 + 1;
@@ -137,7 +140,7 @@ Deno.test("a broker that is cut off keeps what it leads until its session ends",
     world.zk.net.heal();
   }));
 
-Deno.test("nobody is replaced early where a proxy may be between brokers", () =>
+Deno.test("no broker is replaced early if a proxy may be between brokers", () =>
   withBrokers(3, async (world) => {
     await createReplicated(world);
     const killed = controllerOf(world) % 3 + 1;

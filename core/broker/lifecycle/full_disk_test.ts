@@ -1,5 +1,5 @@
-// A disk that fills up: producers are refused in time, groups go on committing,
-// and all of it passes when there is room again.
+// A disk that fills up: producers are rejected in time, groups keep committing, and
+// everything recovers when there is free space again.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import { clusterHealth } from "../../tools/admin/cluster_health.ts";
@@ -21,7 +21,7 @@ import {
 
 await loadLazyModules();
 
-Deno.test("A nearly full disk refuses producers and nobody else, until there is room again", async () => {
+Deno.test("A nearly full disk rejects only producers, until there is free space again", async () => {
   const sim = simHost(411);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {

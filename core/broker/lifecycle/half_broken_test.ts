@@ -1,4 +1,5 @@
-// A broker that is alive, but cannot do its work: others take over, and health says so.
+// A broker that is alive but cannot do its work: other brokers take over, and health
+// reports it.
 
 import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";

@@ -216,7 +216,7 @@ async function recoverLogs(
   return opened;
 }
 
-/** Sends the producers of a stalled disk elsewhere, and has the controller check its replicas. */
+/** Redirects the producers of a stalled disk, and makes the controller check its replicas. */
 function followStalls(
   instance: BrokerInstance,
   cluster: ClusterMembership,

@@ -6,9 +6,9 @@ import type { Clock } from "../../platform/host/host.ts";
 import type { JobTurn } from "../../platform/host/job_turns.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 
-/** So many logs in a row are handled at once; further ones only while the turn lasts. */
+/** This many consecutive logs are handled at once; further ones only while the turn lasts. */
 const LOGS_AT_ONCE = 8;
-/** A pause of this length ends a row of logs. */
+/** A pause of this length ends a run of consecutive logs. */
 const ROW_PAUSE_MS = 100;
 
 export class LogTurns {

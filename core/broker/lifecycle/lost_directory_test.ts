@@ -1,5 +1,5 @@
-// What clients see of a log directory that fails while others go on, and of its
-// repair.
+// What clients see when one log directory fails while the others keep working, and after
+// its repair.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import type { Host } from "../../platform/host/host.ts";
@@ -116,7 +116,7 @@ async function leadersAre(
   });
 }
 
-Deno.test("The partitions of a failed directory answer KAFKA_STORAGE_ERROR and have no leader; after its repair they are back", async () => {
+Deno.test("The partitions of a failed directory return KAFKA_STORAGE_ERROR and have no leader; after its repair they are back", async () => {
   const sim = simHost(401);
   const isLost = (index: number) => index % 2 === 0;
   await sim.run(async () => {
@@ -187,7 +187,7 @@ Deno.test("The partitions of a failed directory answer KAFKA_STORAGE_ERROR and h
         { logDir: "/data/two", errorCode: NONE, partitions: [1, 3] },
       ],
     );
-    // Another configuration, and another topic, make nothing of what is lost.
+    // Neither a config change nor a new topic recreates the lost partitions.
     await broker.broker.cluster.setTopicConfig(
       "t",
       new Map([["retention.ms", "5000"]]),
@@ -213,7 +213,7 @@ Deno.test("The partitions of a failed directory answer KAFKA_STORAGE_ERROR and h
   });
 });
 
-Deno.test("A directory that fails at a start has its partitions waited for, not made anew elsewhere", async () => {
+Deno.test("The partitions of a directory that fails at startup are waited for, not recreated elsewhere", async () => {
   const sim = simHost(402);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, TWO_DIRECTORIES);
@@ -238,7 +238,7 @@ Deno.test("A directory that fails at a start has its partitions waited for, not 
         index % 2 === 0 ? NONE : KAFKA_STORAGE_ERROR,
       );
     }
-    // A new topic, and one made again, go where there is a directory.
+    // New and recreated topics go to a working directory.
     await broker.broker.cluster.deleteTopic({ name: "t" });
     await broker.createTopic("t", { partitionCount: PARTITIONS.length });
     for (const index of PARTITIONS) {
@@ -261,7 +261,7 @@ Deno.test("A directory that fails at a start has its partitions waited for, not 
   });
 });
 
-Deno.test("Groups whose partition lies in a failed directory are given up", async () => {
+Deno.test("Groups whose partition is in a failed directory are unloaded", async () => {
   const sim = simHost(403);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {

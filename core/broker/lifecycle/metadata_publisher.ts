@@ -24,11 +24,11 @@ import { ReplicaLogs, type ReplicaLogsOptions } from "./replica_logs.ts";
 
 interface MetadataPublisherOptions extends ReplicaLogsOptions {
   readonly surroundings: LeaderContext;
-  /** Called for each partition that is as the cluster says now. */
+  /** Called for each partition once it matches the cluster metadata. */
   readonly onUpdated: (partition: Partition) => void;
   /** Called when the broker's configuration has changed. */
   readonly onConfigured: () => void;
-  /** Called when there are partitions that were not there before. */
+  /** Called when partitions have been added. */
   readonly onAdded: () => void;
 }
 
@@ -39,7 +39,7 @@ export const KEEP_EVERYTHING: ReadonlyMap<string, string> = new Map([
   ["max.compaction.lag.ms", String(Number.MAX_SAFE_INTEGER)],
 ]);
 
-/** Logs that are named one by one. */
+/** The maximum number of logs that are named individually. */
 const NAMED_MAX = 5;
 
 function ofNoTopic(logs: readonly PartitionLog[]): string {
@@ -83,7 +83,7 @@ export class MetadataPublisher {
     return this.#logs.replacedTopics;
   }
 
-  /** Takes over the image as it is, and every one that follows; returns how to stop. */
+  /** Applies the current image and every later one; returns a function that stops this. */
   start(): () => void {
     const { cluster, logger, logDirs } = this.#options;
     // A topic may have been undeleted under another name while this broker was offline.
@@ -115,10 +115,7 @@ export class MetadataPublisher {
     };
   }
 
-  /**
-   * Looks at all partitions again: a directory has failed, a log was moved, or there
-   * was no space for one.
-   */
+  /** Rechecks all partitions, after a directory has failed, a log was moved, or there was no space for one. */
   refresh(): void {
     for (const topic of this.#options.cluster.image.topics.values()) {
       for (const partition of topic.partitions) {
@@ -132,7 +129,7 @@ export class MetadataPublisher {
   }
 
   /**
-   * Deletes this broker's replica of a partition, as its controller says. It is not
+   * Deletes this broker's replica of a partition, at the controller's request. It is not
    * recreated until there is a newer leader epoch.
    */
   deleteReplica(partition: Partition): void {
@@ -318,7 +315,7 @@ export class MetadataPublisher {
     this.#options.onUpdated(partition);
   }
 
-  /** A topic that had no id has got one: its logs are the same. */
+  /** A topic without an id has been assigned one; it keeps its logs. */
   #nameTopic(topic: TopicImage): void {
     for (const partition of this.#options.partitions.removeTopic(topic.name)) {
       partition.close();

@@ -1,5 +1,5 @@
-// Leaders that hear nothing from the coordinator: they go on for as long as nobody can
-// have taken their place, and nothing that was acknowledged by all is lost.
+// Leaders that are cut off from the coordinator: they keep serving for as long as no
+// other broker can have replaced them, and nothing acknowledged with acks=all is lost.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
@@ -24,7 +24,7 @@ const BROKERS = ["b1", "b2", "b3"];
 const withThree = (test: (world: BrokerWorld) => Promise<void>) =>
   withBrokers(3, test, { overridesOf: () => ({ "min.insync.replicas": 2 }) });
 
-/** Makes `t`, which all brokers have, and a topic of the first broker alone. */
+/** Creates `t` with a replica on every broker, and a topic only on the first broker. */
 async function createTopics(world: BrokerWorld): Promise<void> {
   const { cluster } = world.broker(1).broker;
   const assignments = new Map([[0, [1, 2, 3]]]);
@@ -37,7 +37,7 @@ async function createTopics(world: BrokerWorld): Promise<void> {
   await world.createTopic("single", [1]);
 }
 
-Deno.test("leaders go on without a coordinator while all in sync follow them", () =>
+Deno.test("leaders keep serving without a coordinator while the whole ISR fetches from them", () =>
   withThree(async (world) => {
     await createTopics(world);
     const client = await world.broker(1).connect();
@@ -48,10 +48,10 @@ Deno.test("leaders go on without a coordinator while all in sync follow them", (
       equal(await write("t"), ErrorCode.NONE, `after ${second} s`);
       await sleep(world.zk.host.clock, 1000);
     }
-    // Nobody would tell whether others lead these.
+    // Without followers, the leader cannot tell whether it has been replaced.
     equal(await write("single"), ErrorCode.NOT_LEADER_OR_FOLLOWER);
     equal(await write("risky"), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    // One that follows no more may lead.
+    // A follower that has stopped fetching may have become the leader.
     for (const name of ["b1", "b2"]) world.zk.net.partition("b3", name);
     await until(
       world.zk.host,
@@ -73,7 +73,7 @@ Deno.test("leaders go on without a coordinator while all in sync follow them", (
     client.io.close();
   }));
 
-Deno.test("a leader that was paused serves nobody before it knows who leads now", () =>
+Deno.test("a paused leader serves no client before it knows the current leader", () =>
   withThree(async (world) => {
     await createTopics(world);
     const { clock } = world.zk.host;
@@ -82,7 +82,7 @@ Deno.test("a leader that was paused serves nobody before it knows who leads now"
       broker.cluster.image.topics.get("t")!.partitions[0].leader;
     const client = await world.broker(1).connect();
     for (let round = 0; round < 5; round++) {
-      // So that followers ask again just when it is paused.
+      // Makes the followers fetch again just when the leader is paused.
       await until(world.zk.host, async () => {
         const { errorCode } = await produceOne(client, "t", batchOf(["v"]));
         return errorCode === ErrorCode.NONE;
@@ -104,7 +104,7 @@ Deno.test("a leader that was paused serves nobody before it knows who leads now"
     client.io.close();
   }));
 
-Deno.test("nothing is lost that was acknowledged while others took a leader's place", () =>
+Deno.test("nothing acknowledged during a leader failover is lost", () =>
   withThree(async (world) => {
     await createTopics(world);
     const producer = createProducer(world.zk.host, {

@@ -5,7 +5,7 @@
 //
 //   open ── closed ──► dial ──┬─ accepted ──► open
 //                             ├─ refused, and again a moment later ──► ended
-//                             └─ no answer ──► dial again, later
+//                             └─ no response ──► dial again, later
 //
 // The only proof is a refused connection to a machine where this same registration was
 // reached before: nothing listens there any more. Silence proves nothing: the broker
@@ -24,7 +24,7 @@ import {
 import { sleep } from "../../platform/host/host.ts";
 import type { LinkSecurity } from "../../platform/rpc/client.ts";
 
-/** Between two refusals that are proof together. */
+/** The interval between the two refused connections that together are proof. */
 const SURE_MS = 30;
 const REDIAL_MS = 1000;
 const DIAL_MS = 5000;
@@ -32,11 +32,11 @@ const DIAL_MS = 5000;
 interface PeerWatchOptions {
   readonly host: Host;
   readonly cluster: ClusterMembership;
-  /** Where a broker listens for others; `null` if it does not. */
+  /** A broker's inter-broker address; `null` if it has none. */
   readonly addressOf: (
     broker: BrokerImage,
   ) => { readonly host: string; readonly port: number } | null;
-  /** What connections begin with; these connections do not authenticate. */
+  /** The security setup for connections; these connections do not authenticate. */
   readonly security: LinkSecurity;
   /** Whether a refused connection is proof here: no proxy is between the brokers. */
   readonly isTrusted: () => boolean;
@@ -45,7 +45,7 @@ interface PeerWatchOptions {
 
 export class PeerWatch {
   readonly #options: PeerWatchOptions;
-  /** How to stop watching a broker, by its id; with its registration. */
+  /** By broker id: its broker epoch, and the function that stops watching it. */
   readonly #watched = new Map<number, { epoch: number; stop: () => void }>();
   readonly #stopFollowing: () => void;
 

@@ -1,4 +1,4 @@
-// Partitions that a client has moved to other brokers.
+// Partitions that a client reassigns to other brokers.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import {
@@ -52,7 +52,7 @@ const controllerOf = ({ brokers: [{ broker }] }: BrokerWorld) =>
 const partitionOf = ({ brokers: [{ broker }] }: BrokerWorld) =>
   broker.cluster.image.topics.get("t")!.partitions[0];
 
-/** Asks one broker to move the partition `t-0`. */
+/** Sends one broker a request to reassign the partition `t-0`. */
 async function move(
   world: BrokerWorld,
   replicas: number[] | null,
@@ -67,7 +67,7 @@ async function move(
   return response.errorCode || response.responses[0].partitions[0].errorCode;
 }
 
-Deno.test("a partition moves to other brokers with all it has, while it is written", () =>
+Deno.test("a partition is reassigned with all its records, while it is being written", () =>
   withBrokers(3, async (world) => {
     await world.createTopic("t", [1]);
     const write = async (value: string) => {
@@ -96,12 +96,12 @@ Deno.test("a partition moves to other brokers with all it has, while it is writt
       );
     }
     equal(world.broker(1).broker.logDirs.log("t", 0), undefined);
-    // Another order moves nothing, and says who leads by preference.
+    // Reordering the replicas moves no data, and changes the preferred leader.
     equal(await move(world, [3, 2]), ErrorCode.NONE);
     deepEqual(partitionOf(world).replicas, [3, 2]);
   }));
 
-Deno.test("a move that is called off leaves everything as it was", () =>
+Deno.test("a cancelled reassignment leaves everything as it was", () =>
   withBrokers(3, async (world) => {
     await world.createTopic("t", [1]);
     const target = controllerOf(world) === 2 ? 3 : 2;
@@ -129,7 +129,7 @@ Deno.test("a move that is called off leaves everything as it was", () =>
     world.zk.net.heal();
   }));
 
-Deno.test("only the controller moves partitions and elects leaders", () =>
+Deno.test("only the controller reassigns partitions and elects leaders", () =>
   withBrokers(2, async (world) => {
     await world.createTopic("t", [1]);
     const other = 3 - controllerOf(world);
@@ -151,7 +151,7 @@ Deno.test("only the controller moves partitions and elects leaders", () =>
     client.io.close();
   }));
 
-Deno.test("a throttled move takes its time, and nothing of the throttle is left", () =>
+Deno.test("a throttled reassignment keeps to its rate, and its throttle is removed afterwards", () =>
   withBrokers(2, async (world) => {
     await world.createTopic("t", [1]);
     const leader = await world.broker(1).connect();
@@ -180,7 +180,7 @@ Deno.test("a throttled move takes its time, and nothing of the throttle is left"
       () => partitionOf(world).replicas.join() === "2",
     );
     const tookMs = clock.monotonicMs() - startMs;
-    // The last fetch may go past the rate, by the most that one carries.
+    // The last fetch may exceed the rate, by at most the size of one fetch.
     ok(tookMs > 4500, `${tookMs} ms`);
     await until(world.zk.host, () => {
       const { topics, brokerConfigs } = cluster.image;
@@ -190,7 +190,7 @@ Deno.test("a throttled move takes its time, and nothing of the throttle is left"
     client.io.close();
   }));
 
-Deno.test("after a move all tell clients the epoch that its leader has (KAFKA-9212)", () =>
+Deno.test("after a reassignment, all brokers report the leader's current epoch (KAFKA-9212)", () =>
   withBrokers(3, async (world) => {
     await world.createTopic("t", [1]);
     for (const replicas of [[1, 2], [1, 3]]) {

@@ -48,7 +48,7 @@ export class ReplicaLogs {
   /** Leader epochs in which the controller has deleted this broker's replica. */
   readonly #deletedIn = new Map<Partition, number>();
 
-  /** @param retry Asks for every partition's log again. */
+  /** @param retry Requests every partition's log again. */
   constructor(options: ReplicaLogsOptions, retry: () => void) {
     this.#options = options;
     this.#retry = retry;
@@ -170,7 +170,7 @@ export class ReplicaLogs {
     return false;
   }
 
-  /** A topic's configuration over the broker's as it is now. */
+  /** A topic's configuration, layered over the broker's current one. */
   topicConfig(topic: TopicImage | undefined): TopicConfig {
     return topicConfigFromBroker(
       this.#options.configuration.config,

@@ -1,4 +1,4 @@
-// The broker's own topics get their replicas once there are brokers for them.
+// Internal topics gain replicas once there are enough brokers.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
@@ -25,7 +25,7 @@ function partitionsOf({ brokers }: BrokerWorld, topic: string) {
   return brokers[0].broker.cluster.image.topics.get(topic)?.partitions ?? [];
 }
 
-Deno.test("topics that one broker made alone get replicas on those that join", () =>
+Deno.test("topics created by a single broker gain replicas on brokers that join", () =>
   withBrokers(3, async (world) => {
     const [first, second, third] = world.brokers;
     await third.stop();
@@ -58,7 +58,7 @@ Deno.test("topics that one broker made alone get replicas on those that join", (
     }
   }));
 
-Deno.test("replicas on their way do not count for min.insync.replicas", () =>
+Deno.test("replicas that are being added do not count for min.insync.replicas", () =>
   withBrokers(1, async (world) => {
     const [{ broker }] = world.brokers;
     const client = await world.brokers[0].connect();

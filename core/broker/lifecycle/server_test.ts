@@ -63,7 +63,7 @@ Deno.test("A broker that is killed loses nothing that was written", async () => 
   });
 });
 
-Deno.test("A broker that stops answers what waits, and is gone within a second", async () => {
+Deno.test("A stopping broker responds to waiting requests, and exits within a second", async () => {
   const sim = simHost(63);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -102,7 +102,7 @@ Deno.test("A start that fails leaves nothing behind", async () => {
   });
 });
 
-Deno.test("A data directory of another broker is refused, and the listener is free again", async () => {
+Deno.test("A data directory of another broker is rejected, and the listener is released", async () => {
   const sim = simHost(65);
   await sim.run(async () => {
     const first = await TestBroker.start(sim.host);
@@ -130,7 +130,7 @@ Deno.test("A broker without an id keeps the one it was given", async () => {
   strictEqual(ids[1], ids[0]);
 });
 
-Deno.test("A deleted topic takes its logs along; one of the same name is another", async () => {
+Deno.test("Deleting a topic deletes its logs; a topic of the same name is a new one", async () => {
   const sim = simHost(67);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -172,7 +172,7 @@ Deno.test("A topic's partitions and configuration change while it is served", as
   });
 });
 
-Deno.test("A client that sends no frames is sent away with the reason in the trace", async () => {
+Deno.test("A client that sends invalid frames is disconnected, and the reason is logged", async () => {
   const sim = simHost(69);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -215,7 +215,7 @@ async function readToEnd(io: Connection): Promise<number> {
   }
 }
 
-Deno.test("Requests and answers pass a network that cuts them anywhere", async () => {
+Deno.test("Requests and responses survive a network that splits them anywhere", async () => {
   for (let seed = 70; seed < 75; seed++) {
     const sim = simHost(seed);
     await sim.run(async () => {
@@ -241,7 +241,7 @@ Deno.test("Requests and answers pass a network that cuts them anywhere", async (
   }
 });
 
-Deno.test("A thousand pipelined requests are answered in order, in bounded memory", async () => {
+Deno.test("A thousand pipelined requests get their responses in order, in bounded memory", async () => {
   const sim = simHost(75);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -273,7 +273,7 @@ Deno.test("A thousand pipelined requests are answered in order, in bounded memor
   }, { limitMs: 10 * 3_600_000 });
 });
 
-Deno.test("A frame of many megabytes is taken, and its memory comes back", async () => {
+Deno.test("A frame of many megabytes is accepted, and its memory is released", async () => {
   const sim = simHost(76);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {
@@ -315,7 +315,7 @@ Deno.test("A failed fsync is never acknowledged, and ends a broker with one dire
   });
 });
 
-Deno.test("A failed directory takes its partitions along, and leaves the others", async () => {
+Deno.test("A failed directory takes only its own partitions offline", async () => {
   const sim = simHost(78);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {
@@ -347,7 +347,7 @@ Deno.test("A failed directory takes its partitions along, and leaves the others"
   });
 });
 
-Deno.test("A flood of connections leaves the logs the files that they need", async () => {
+Deno.test("A flood of connections leaves the logs the file descriptors that they need", async () => {
   const sim = simHost(67);
   await sim.run(async () => {
     const { disk } = sim.host;

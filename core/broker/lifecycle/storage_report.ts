@@ -38,7 +38,7 @@ export function checkStorage(check: StorageCheck): StorageReport {
   return { kind: isEmpty ? "empty" : "unclean", lastEpoch: -1 };
 }
 
-/** Whether every replica that the cluster counts on is present and undamaged. */
+/** Whether every replica that the cluster counts on is present and intact. */
 function hasCompleteLogs({ logDirs, image, brokerId }: StorageCheck): boolean {
   return image.topics.values().every(({ name, topicId, partitions }) =>
     partitions.every(({ index, replicas, isr, elr }) => {

@@ -1,5 +1,5 @@
-// Logs that are of no topic of the cluster, as where a coordinator was lost or another
-// one is asked. They may be all that is left of their records.
+// Logs that belong to no topic of the cluster, as when a coordinator was lost or a
+// different one is used. They may be the only copy of their records.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -15,7 +15,7 @@ import { parseName } from "../../platform/monitor/object_name.ts";
 const STRAY = /^t-0\.[0-9a-f]{32}-stray$/;
 const LONG_MS = 600_000;
 
-Deno.test("A topic that is made anew takes no records away with the log of another one", async () => {
+Deno.test("A recreated topic does not delete the records in its predecessor's log", async () => {
   const sim = simHost(1);
   const { disk, clock } = sim.host;
   const folders = () =>

@@ -32,7 +32,7 @@ interface TopicShardsOptions {
   readonly timeoutMs: () => number;
 }
 
-/** What a partition was led with. */
+/** The state with which a partition's leadership began. */
 interface Leadership {
   readonly leadershipId: number;
   readonly log: PartitionLog;
@@ -46,7 +46,7 @@ export class TopicShards {
     this.#options = options;
   }
 
-  /** Looks now and after each change of the cluster, once the partitions have followed it. */
+  /** Checks now and after each cluster change, once the partitions have applied it. */
   start(): () => void {
     this.refresh();
     const stop = this.#options.cluster.onChange((image, before) => {
@@ -78,7 +78,7 @@ export class TopicShards {
         continue;
       }
       this.#leaderships.set(index, { log, leadershipId });
-      // Not awaited: meanwhile, requests get the error that it is loading.
+      // Not awaited: meanwhile, requests get a loading error.
       void coordinator.lead(this.#shardLog(partition, log));
     }
   }
@@ -87,7 +87,7 @@ export class TopicShards {
     return {
       partition: partition.partition,
       name: log.name,
-      // It rises while this broker leads on, as when a follower dies.
+      // It increases while this broker stays leader, for example when a follower dies.
       get leaderEpoch() {
         return partition.leadership.leaderEpoch;
       },

@@ -1,5 +1,5 @@
-// Replicas out of sync lead where their topic, or the broker's configuration, lets them,
-// from the moment on that it does.
+// Out-of-sync replicas are elected as soon as their topic, or the broker's configuration,
+// allows it.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -16,7 +16,7 @@ import {
 
 const KEY = "unclean.leader.election.enable";
 
-/** Leaves `t-0` without a leader: only the broker 1, which is away, was in sync. */
+/** Leaves `t-0` without a leader: only broker 1, which is offline, was in sync. */
 async function withoutLeader(
   test: (world: BrokerWorld, leader: () => number) => Promise<void>,
 ): Promise<void> {
@@ -39,14 +39,14 @@ async function withoutLeader(
   });
 }
 
-Deno.test("a replica out of sync leads as soon as its topic lets it", () =>
+Deno.test("an out-of-sync replica is elected as soon as its topic allows it", () =>
   withoutLeader(async (world, leader) => {
     const { cluster } = world.broker(3).broker;
     await cluster.setTopicConfig("t", new Map([[KEY, "true"]]));
     await until(world.zk.host, () => leader() === 2);
   }));
 
-Deno.test("a replica out of sync leads as soon as the cluster lets all do so, save where a topic does not", () =>
+Deno.test("an out-of-sync replica is elected as soon as the cluster default allows it, unless its topic does not", () =>
   withoutLeader(async (world, leader) => {
     const { cluster } = world.broker(3).broker;
     await cluster.setTopicConfig("t", new Map([[KEY, "false"]]));
@@ -61,7 +61,7 @@ Deno.test("a replica out of sync leads as soon as the cluster lets all do so, sa
     await until(world.zk.host, () => leader() === 2);
   }));
 
-Deno.test("a replica tells where its log ends, whoever leads, to somebody who looks for faults", () =>
+Deno.test("a replica reports its log end offset to a debugging client, whichever broker leads", () =>
   withoutLeader(async (world) => {
     const client = await world.broker(2).connect();
     const ask = async (replicaId: number) => {

@@ -156,8 +156,8 @@ export class MetadataKeeper {
    * Resolves when a restored coordinator would no longer allocate ids up to `lastId` again.
    * Waits for as long as the coordinator takes.
    *
-   * @throws {KafkaError} COORDINATOR_LOAD_IN_PROGRESS, which producers retry, if no log
-   *   directory takes the copy.
+   * @throws {KafkaError} COORDINATOR_LOAD_IN_PROGRESS, which producers retry, if the copy
+   * cannot be written to any log directory.
    */
   async saveProducerIds(lastId: number): Promise<void> {
     this.#allocatedProducerId = Math.max(this.#allocatedProducerId, lastId);
@@ -204,7 +204,7 @@ export class MetadataKeeper {
       case "otherHistory":
         return `INCONSISTENT_CLUSTER_ID: the coordinator holds a cluster with this broker's cluster id (${clusterId}) that was set up separately. ${keeps}: check zookeeper.connect`;
       default: {
-        // At once, so that no other broker goes on with the old metadata meanwhile.
+        // At once, so that no other broker continues with the old metadata meanwhile.
         if (verdict === "older") {
           const known = [
             brokerId,

@@ -13,7 +13,7 @@ import { tlsListening } from "../../platform/security/tls/secured_net.ts";
 import type { Broker } from "../api/broker.ts";
 import { brokerMbeans } from "./broker_mbeans.ts";
 
-/** Its keys are `ssl.*`, or `listener.name.jmx.ssl.*`; a password says who a client is. */
+/** Its settings are `ssl.*`, or `listener.name.jmx.ssl.*`; clients authenticate with a password. */
 const AS_LISTENER = {
   name: "JMX",
   securityProtocol: "SASL_SSL",

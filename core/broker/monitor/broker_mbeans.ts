@@ -32,7 +32,7 @@ const BrokerState = { RUNNING: 3, PENDING_CONTROLLED_SHUTDOWN: 6 };
 
 const tables = new WeakMap<Broker, MbeanTable>();
 
-/** Made at the first call; its values are always those of now. */
+/** Built at the first call; its values are always current. */
 export function brokerMbeans(broker: Broker): MbeanTable {
   if (!tables.has(broker)) tables.set(broker, new MbeanTable(allRows(broker)));
   return tables.get(broker)!;

@@ -1,4 +1,4 @@
-// That the numbers are right, those first that people are paged for.
+// Checks the values of metrics, above all those that operators alert on.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
@@ -103,7 +103,7 @@ function routeOf({ broker }: TestBroker) {
   return metricsRoutes({ broker, peers });
 }
 
-Deno.test("the alarms follow a partition that loses its replicas, and gets them back", () =>
+Deno.test("the alert metrics follow a partition that loses its replicas and gets them back", () =>
   withBrokers(3, async (world) => {
     const chief = world.brokers.find(({ broker }) =>
       broker.cluster.isController
@@ -165,7 +165,7 @@ Deno.test("the alarms follow a partition that loses its replicas, and gets them 
     });
   }, { overridesOf: () => ({ "auto.leader.rebalance.enable": "false" }) }));
 
-Deno.test("a directory that fails is told of, and all else still is", () =>
+Deno.test("a failed directory is reported, and all other metrics remain available", () =>
   withBrokers(1, async ({ brokers }) => {
     await brokers[0].createTopic("t", { partitionCount: 4 });
     brokers[0].broker.logDirs.directories[1].state.fail(new Error("gone"));
@@ -174,7 +174,7 @@ Deno.test("a directory that fails is told of, and all else still is", () =>
     equal(samples.get("kafka_server_replicamanager_offlinereplicacount"), 2);
   }, { overridesOf: () => ({ "log.dirs": "/data/a,/data/b" }) }));
 
-Deno.test("traffic is counted by topic, for as long as the topic is there", () =>
+Deno.test("traffic is counted by topic, for as long as the topic exists", () =>
   withBrokers(1, async ({ brokers, brokers: [one] }) => {
     await one.createTopic("t", {
       config: { "max.message.bytes": "200", "flush.messages": "1" },
@@ -205,7 +205,7 @@ Deno.test("traffic is counted by topic, for as long as the topic is there", () =
     });
   }));
 
-Deno.test("a fetch that waits has its time as remote, and is not traced as slow", () =>
+Deno.test("a waiting fetch counts as remote time, and is not traced as slow", () =>
   withBrokers(1, async ({ brokers, brokers: [one] }) => {
     const { broker } = one;
     const spans: Span[] = [];
@@ -240,7 +240,7 @@ Deno.test("a fetch that waits has its time as remote, and is not traced as slow"
     ]]);
   }));
 
-Deno.test("lags are of the whole cluster, told once, and a broker that hangs holds up no scrape", () =>
+Deno.test("lags cover the whole cluster, are reported once, and a hanging broker delays no scrape", () =>
   withBrokers(2, async (world) => {
     await world.createTopic("t", [1, 2]);
     for (const [partition, each] of world.brokers.entries()) {
@@ -276,7 +276,7 @@ Deno.test("lags are of the whole cluster, told once, and a broker that hangs hol
     );
   }));
 
-Deno.test("a scrape outlives a topic that is deleted meanwhile", () =>
+Deno.test("a scrape survives the deletion of a topic", () =>
   withBrokers(1, async ({ brokers: [one] }) => {
     const name = "t".repeat(200);
     await one.createTopic(name, { partitionCount: 200 });
@@ -328,7 +328,7 @@ Deno.test("a client reads MBeans over Kafka's port, but not of topics that it ma
     deepEqual(seen.map(({ keys }) => keys[2].value), ["open"]);
   }));
 
-Deno.test("details that are too many are left out, and counted", () => {
+Deno.test("details beyond the limit are left out, and counted", () => {
   const detail = (name: string, subjectCount: number) => ({
     subjectCount,
     series: seriesOf(name, only(null), { a: ["", () => 1], b: ["", () => 1] }),

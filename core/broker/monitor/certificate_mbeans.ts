@@ -9,7 +9,7 @@ import { derOf, pemBlocks } from "../../platform/security/tls/pem.ts";
 import { subjectOf } from "../../platform/security/tls/subject.ts";
 import type { Broker } from "../api/broker.ts";
 
-/** Of the version, which certificates of the first lack. */
+/** The tag of the version field, which version 1 certificates lack. */
 const VERSION_TAG = 0xa0;
 
 export function certificateRows(

@@ -11,29 +11,32 @@ import type { Partition } from "../../replication/replicas/partition.ts";
 import type { EndOffsets } from "./end_offsets.ts";
 import { coordinatedGroups } from "./group_mbeans.ts";
 
-/** Where a group is in one partition. */
+/** A group's position in one partition. */
 export interface Position {
   readonly groupId: string;
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** Of the partition, shared by all its readers; `null` if unknown. */
+  /** The partition's end offset, shared by all its readers; `null` if unknown. */
   readonly end: { offset: number | null };
 }
 
 export interface ClusterSample {
   readonly partitions: readonly Partition[];
-  /** Those whose first partition with a leader it leads; the controller has those without any. */
+  /**
+   * The topics in which this broker leads the first partition that has a leader; the
+   * controller has those without any leader.
+   */
   readonly topics: readonly TopicImage[];
   readonly groups: readonly {
     readonly group: Group;
     readonly commitCount: number;
   }[];
-  /** Each list is of one group and topic. */
+  /** Each list belongs to one group and topic. */
   readonly positions: readonly (readonly Position[])[];
 }
 
-/** Series with a sample for each of many. */
+/** Series that have one sample for each of many items. */
 export interface Detail {
   readonly series: readonly Series[];
   readonly subjectCount: number;
@@ -54,7 +57,7 @@ export async function clusterSample(
       wanted.set(topic, indexes);
       const inTopic: Position[] = [];
       for (const [partition, kept] of committed) {
-        // What a client commits to say that it has no place.
+        // A client commits a negative offset to mean that it has no position.
         if (kept.offset < 0) continue;
         let end = indexes.get(partition);
         if (end === undefined) indexes.set(partition, end = { offset: null });
@@ -96,7 +99,7 @@ export function lagOf({ offset, end }: Position): number | null {
   return end.offset === null ? null : Math.max(0, end.offset - offset);
 }
 
-/** What both exporters tell of a group and a topic. */
+/** The sums that both exporters report for a group and a topic. */
 export const POSITION_SUMS = {
   offset: [
     "Sum of the committed offsets.",
@@ -108,7 +111,7 @@ export const POSITION_SUMS = {
   ],
 } as const;
 
-/** The details that fit, in their order, and one series that says how much did not. */
+/** The details that fit, in order, and one series that counts those left out. */
 export function withinLimit(
   details: readonly Detail[],
   samplesMax: number,

@@ -16,7 +16,7 @@ const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 const KEPT_MS = 10_000;
 /** A broker that hangs must not make the scrapes of all others time out. */
 const PATIENCE_MS = 1000;
-/** As ListOffsets says "one past the last record". */
+/** The ListOffsets timestamp for "one past the last record". */
 const LATEST = -1;
 const NOT_A_REPLICA = -1;
 
@@ -43,7 +43,7 @@ export class EndOffsets {
       : this.#ends.get(`${topic}:${partition}`) ?? null;
   }
 
-  /** Asks the leaders for what is not led here, unless that was done a moment ago. */
+  /** Queries the leaders of remote partitions, unless that was done a moment ago. */
   async refresh(wanted: WantedEnds): Promise<void> {
     const nowMs = this.#broker.host.clock.monotonicMs();
     if (nowMs - this.#askedMs < KEPT_MS) return;

@@ -16,7 +16,7 @@ import {
 } from "./cluster_sample.ts";
 import { isUnderReplicated, PARTITION_TAGS } from "./replica_mbeans.ts";
 
-/** @param samplesMax Of single partitions; lags are the last to be left out. */
+/** @param samplesMax The limit on per-partition samples; lags are the last to be left out. */
 export function exporterSeries(
   { cluster, brokerId }: Broker,
   sample: ClusterSample,

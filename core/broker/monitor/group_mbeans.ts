@@ -53,7 +53,7 @@ export function groupRows(broker: Broker): MbeanRow[] {
   ];
 }
 
-/** How long the shards that it has now took to load, and other attributes of the same MBean. */
+/** The load times of the current shards, and other attributes of the same MBean. */
 export function loadRows(
   what: string,
   coordinator: { shards(): Iterable<{ readonly loadMs: number }> },

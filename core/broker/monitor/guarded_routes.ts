@@ -1,9 +1,9 @@
 // Authorization on a broker's HTTP port, by listener type:
 //
 //              local        https                             open
-//   /metrics   everybody    who may describe the cluster (*)  everybody
-//   /jolokia   everybody    who may describe the cluster      nobody
-//   console    as a client  as a client, after a login        nobody
+//   /metrics   anyone       Describe on the cluster (*)       anyone
+//   /jolokia   anyone       Describe on the cluster           denied
+//   console    as a client  as a client, after a login        denied
 //
 // (*) Open to all clients with http.metrics.open.
 
@@ -123,8 +123,9 @@ export function advertised(
 }
 
 /**
- * Those with TLS first, as the console sends passwords on through them. Unsecured tokens are
- * left out: an HTTP port may be reachable by clients that cannot reach their listener.
+ * TLS listeners come first, because the console forwards passwords through them.
+ * Unsecured tokens are left out: an HTTP port may be reachable by clients that cannot
+ * reach their listener.
  */
 function loginWays(served: Served): LoginWay[] {
   const rank = ({ securityProtocol }: BrokerEndpoint) =>

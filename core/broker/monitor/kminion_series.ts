@@ -27,7 +27,7 @@ const TAGS = {
   partition_id: PARTITION_TAGS.partition,
 };
 
-/** @param samplesMax Of single partitions. */
+/** @param samplesMax The limit on per-partition samples. */
 export function kminionSeries(
   broker: Broker,
   sample: ClusterSample,
@@ -230,7 +230,7 @@ function assignments(
         ([topic, { length }]) => ({ topic, count: length }),
       ));
   } catch {
-    // Members may hand each other any bytes, of any version.
+    // Members may exchange arbitrary bytes, of any version.
     return [];
   }
 }

@@ -92,7 +92,7 @@ function cleanerRows(
   return [
     ...new Rows("kafka.log:type=LogCleaner", only(null)).gauges({
       int: {
-        // The cleaner sets aside a log that it fails at, and goes on.
+        // The cleaner sets aside a log that it fails on, and continues.
         "DeadThreadCount": () => 0,
         "max-buffer-utilization-percent": () =>
           Math.floor(100 * cleaner.metrics.maxMapUtilization),

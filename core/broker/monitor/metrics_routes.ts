@@ -38,10 +38,10 @@ interface Monitored {
   readonly peers: PeerBrokers;
 }
 
-/** Of an exporter's, about single partitions. */
+/** The limit on an exporter's per-partition samples. */
 const SAMPLES_MAX = 20_000;
 
-/** Made once, at the first request; who may ask has been seen to. */
+/** Created once, at the first request; the caller has already authorized the client. */
 export function metricsRoutes(monitored: Monitored): HttpRoute {
   const { broker } = monitored;
   const jolokia = jolokiaRoute(brokerMbeans(broker), broker.host.clock);
@@ -93,7 +93,7 @@ function ownSeries(broker: Broker, { naming }: Dialect): Series[] {
   ];
 }
 
-/** @param choices The first is for who does not say. */
+/** @param choices The first is the default. */
 function chosen<T>(
   { query }: HttpRequest,
   key: string,

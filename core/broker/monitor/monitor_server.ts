@@ -1,7 +1,7 @@
 // A broker's HTTP server, and the routes that need no authentication:
 //
-//   /livez     whether it still answers: by the very loop that serves clients
-//   /readyz    whether it serves: 503 with the reason where it does not
+//   /livez     whether it still responds, from the event loop that serves clients
+//   /readyz    whether it serves: 503 with the reason if it does not
 //
 // They respond from the beginning of startup, so that an operator can see why a broker
 // is not ready. All other routes are in guarded_routes.ts, which is loaded on first
@@ -57,7 +57,7 @@ export class MonitorServer {
 
   /**
    * @throws {HostError} If an address cannot be bound.
-   * @throws {ConfigError} If there are no keys for TLS that can be used.
+   * @throws {ConfigError} If there are no usable TLS keys.
    */
   async listen(
     listeners: readonly HttpListener[],

@@ -83,7 +83,7 @@ async function expectStatus(
 
 const GUARDED = ["GET /page.js", "GET /api/session", "GET /jolokia/version"];
 
-Deno.test("a broker is alive from its start, and says why it is not ready", () =>
+Deno.test("a broker is live from its start, and reports why it is not ready", () =>
   withBroker([], async (ask) => {
     await expectStatus(ask, 200, ["GET /livez", "GET /readyz"], {
       Host: "pod.example",
@@ -115,7 +115,7 @@ Deno.test("a broker is not ready while its session may have expired", () =>
     }
   }));
 
-Deno.test("foreign hosts, other origins and paths outside are refused", () =>
+Deno.test("foreign hosts, other origins and outside paths are rejected", () =>
   withBroker([
     "http.host.names=Proxy.example",
     "advertised.listeners=PLAINTEXT://b1.example:9092",
@@ -165,7 +165,7 @@ Deno.test("foreign hosts, other origins and paths outside are refused", () =>
     equal(body, "page");
   }));
 
-Deno.test("the console takes only the calls that its page makes, and only reads", () =>
+Deno.test("the console accepts only the calls that its page makes, and only reads", () =>
   withBroker([], async (ask) => {
     for (
       const [call, expected] of [
@@ -177,7 +177,7 @@ Deno.test("the console takes only the calls that its page makes, and only reads"
         [{ command: "topic list", flags: { X: "client.id=a" } }, 403],
         [{ command: "offset reset", flags: { execute: true } }, 403],
         [{ command: "offset reset", flags: { execute: "true" } }, 403],
-        // Let through, as far as the process that there is none of.
+        // Allowed, and fails only because there is no runner process.
         [{ command: "offset reset", flags: { execute: false } }, 503],
       ]
     ) {
@@ -190,7 +190,7 @@ Deno.test("the console takes only the calls that its page makes, and only reads"
     }
   }));
 
-Deno.test("a port that is open to all has metrics and health alone", () =>
+Deno.test("an open port serves only metrics and health", () =>
   withBroker(
     ["http.listeners=0.0.0.0:9404", "http.metrics.open=true"],
     async (ask) => {

@@ -87,7 +87,7 @@ function loopRows(
   ];
 }
 
-/** Counts nanoseconds, as Kafka's does. Alerts read the mean: it is of the last minute too. */
+/** Counts nanoseconds, as Kafka's does. Alerts read the mean, so it also covers only the last minute. */
 function idleOf(busy: Meter): Rates {
   const rest = (share: number) => Math.max(0, 1 - share);
   return {
@@ -109,7 +109,7 @@ function listenerRows({ metrics }: Broker): MbeanRow[] {
       (each: ListenerMetrics) => each[field].oneMinuteRate,
     ] as const,
   ]);
-  // A connection that is too many is refused: accepting never waits.
+  // A connection over the limit is rejected, so accepting never blocks.
   const never = new Meter();
   return [
     ...new Rows(SOCKETS, subjects(all, { listener, networkProcessor: () => 0 }))

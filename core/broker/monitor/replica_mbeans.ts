@@ -26,7 +26,7 @@ export function replicaRows(broker: Broker): MbeanRow[] {
   ];
 }
 
-/** As Apache Kafka, only the controller counts; all others say 0. */
+/** As in Apache Kafka, only the controller counts; all other brokers report 0. */
 function controllerRows({ cluster, metrics }: Broker): MbeanRow[] {
   const here = (read: () => number) => () => cluster.isController ? read() : 0;
   const count = (test: (partition: PartitionImage) => boolean) =>
@@ -60,7 +60,7 @@ function controllerRows({ cluster, metrics }: Broker): MbeanRow[] {
   ];
 }
 
-/** Only its leader tells of the state of a partition. */
+/** Only the leader reports the state of a partition. */
 const STATES = {
   UnderReplicated: (each: Partition) =>
     Number(each.isLeader && isUnderReplicated(each.leadership)),
@@ -98,7 +98,7 @@ function managerRows(
     });
 }
 
-/** The tags of what is about one partition. */
+/** The tags of per-partition MBeans. */
 export const PARTITION_TAGS = {
   topic: (each: { readonly topic: string }) => each.topic,
   partition: (each: { readonly partition: number }) => each.partition,
@@ -166,7 +166,7 @@ export function isUnderReplicated(
   return isr.length < replicas.length - adding.length;
 }
 
-/** As Apache Kafka, not more is asked for than there are replicas. */
+/** As in Apache Kafka, the minimum is capped at the number of replicas. */
 function inSyncBeyondMin({ leadership, log }: Partition): number {
   const wanted = log?.config["min.insync.replicas"] ?? 1;
   return leadership.isr.length - Math.min(wanted, leadership.replicas.length);

@@ -17,7 +17,7 @@ import type { Broker } from "../api/broker.ts";
 const REQUESTS = "kafka.network:type=RequestMetrics";
 const TOPICS = "kafka.server:type=BrokerTopicMetrics";
 
-/** Tools expect these before the first has come. */
+/** Tools expect these even before the first such request. */
 const ALWAYS_REPORTED = [
   "Produce",
   "Fetch",
@@ -40,7 +40,7 @@ const PURGATORIES = Object.entries({
   topic: ["CreateTopics", "CreatePartitions", "DeleteTopics"],
 });
 
-/** Kafka 3.9 calls the versions below these deprecated. */
+/** Kafka 3.9 deprecates the versions below these. */
 const CURRENT_SINCE: Readonly<Record<string, number>> = {
   AlterReplicaLogDirs: 1,
   CreateAcls: 1,

@@ -11,7 +11,7 @@ import {
 } from "../../platform/metrics/request_metrics.ts";
 import type { Broker } from "../api/broker.ts";
 
-/** They wait for records or members, as their clients want: that is not being slow. */
+/** These wait for records or members at the client's request, so they do not count as slow. */
 const WAITING: ReadonlySet<string> = new Set([
   "FetchConsumer",
   "FetchFollower",
@@ -19,7 +19,7 @@ const WAITING: ReadonlySet<string> = new Set([
   "SyncGroup",
 ]);
 
-/** A broker on which all is slow shall not be slowed further. */
+/** Tracing must not further slow a broker on which every request is slow. */
 const PER_SECOND_MAX = 100;
 
 /** Returns the callback for each completed request. */

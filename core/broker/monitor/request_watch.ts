@@ -29,7 +29,7 @@ export class RequestWatch implements EndedRequest, SendWatch {
   sentMs = NaN;
   throttleMs = 0;
   responseBytes = 0;
-  /** The first in its response. */
+  /** The first error code in its response. */
   errorCode = 0;
   readonly #api: ServedApi;
   readonly #listener: ListenerMetrics;
@@ -72,7 +72,7 @@ export class RequestWatch implements EndedRequest, SendWatch {
     };
   }
 
-  /** Its version is one that is served: no client can make up more. */
+  /** Only supported versions get here, so a client cannot invent more. */
   decoded(body: unknown): void {
     const { broker: { metrics }, apiKey, apiVersion } = this.context;
     this.#kind.countRequest(apiVersion, this.requestBytes);
@@ -92,7 +92,7 @@ export class RequestWatch implements EndedRequest, SendWatch {
     this.#kind.waitingCount--;
   }
 
-  /** @param response `null` where it gets none, and so is over. */
+  /** @param response `null` if the request gets none, and so is complete. */
   onResponse(response: unknown): void {
     this.respondedMs = this.#nowMs();
     if (Number.isNaN(this.handledMs)) this.handledMs = this.respondedMs;

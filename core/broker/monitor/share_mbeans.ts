@@ -91,7 +91,7 @@ export function shareRows(broker: Broker): MbeanRow[] {
   ];
 }
 
-/** Of the share partitions that this broker leads and has loaded. */
+/** The rows for the share partitions that this broker leads and has loaded. */
 function partitionRows({ shares }: Broker): MbeanRow[] {
   const loaded = subjects(
     () => [...shares.leaders()].filter(({ state }) => state !== null),

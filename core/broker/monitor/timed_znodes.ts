@@ -5,7 +5,7 @@ import type { Clock } from "../../platform/host/host.ts";
 import type { SessionMetrics } from "../../platform/metrics/broker_metrics.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
-/** @param znodes Is connected. */
+/** @param znodes Must be connected. */
 export function timedZnodes(
   znodes: ZnodeClient,
   clock: Clock,

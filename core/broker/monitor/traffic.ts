@@ -62,7 +62,7 @@ export function countRead(
 ): void {
   metrics.fetched(topic, recordBytes);
   if (!NO_FAILURES.has(errorCode)) metrics.add(topic, "failedFetches");
-  // Only what was converted has been read by now.
+  // Only converted records have been read by now.
   if (!(records instanceof Uint8Array)) return;
   for (
     let at = 0;

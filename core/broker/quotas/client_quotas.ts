@@ -7,10 +7,10 @@
 import type { ClientEntity } from "../../replication/metadata/entity_admin.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
-/** One part of who a quota is for. */
+/** One component of a quota entity. */
 interface EntityPart {
   readonly entityType: string;
-  /** Null for all that have no own. */
+  /** Null for the default entity. */
   readonly entityName: string | null;
 }
 
@@ -31,7 +31,7 @@ const CLIENT_KEYS: ReadonlyMap<string, ValueKind> = new Map([
 const IP_KEYS: ReadonlyMap<string, ValueKind> = new Map([
   ["connection_creation_rate", "whole"],
 ]);
-/** How far from a whole number one may be that went through a double. */
+/** The tolerance for an integer that was sent as a double. */
 const EPSILON = 1e-6;
 
 export function isQuotaKey(key: string): boolean {
@@ -60,7 +60,7 @@ export function clientEntityOf(parts: readonly EntityPart[]): ClientEntity {
   return entity;
 }
 
-/** The other way round. */
+/** The inverse of `clientEntityOf`. */
 export function entityPartsOf(entity: ClientEntity): EntityPart[] {
   return Object.entries(FIELDS).flatMap(([entityType, field]) => {
     const entityName = entity[field];
@@ -68,16 +68,17 @@ export function entityPartsOf(entity: ClientEntity): EntityPart[] {
   });
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where there is no such type. */
+/** @throws {KafkaError} INVALID_REQUEST for an unknown type. */
 export function entityField(entityType: string): keyof ClientEntity {
   const field = Object.hasOwn(FIELDS, entityType) ? FIELDS[entityType] : null;
   return field ?? reject(`Unhandled client quota entity type: ${entityType}`);
 }
 
 /**
- * A quota as it is kept.
+ * Formats a quota for storage.
  *
- * @throws {KafkaError} INVALID_REQUEST where the entity has no such quota, or not such a value.
+ * @throws {KafkaError} INVALID_REQUEST if the entity has no such quota, or the value is
+ * invalid.
  */
 export function formatQuota(
   entity: ClientEntity,
@@ -99,7 +100,7 @@ export function formatQuota(
   return String(whole);
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where the entity has no such quota. */
+/** @throws {KafkaError} INVALID_REQUEST if the entity has no such quota. */
 export function checkQuotaKey(entity: ClientEntity, key: string): void {
   if (!keysOf(entity).has(key)) reject(`Invalid configuration key ${key}`);
 }

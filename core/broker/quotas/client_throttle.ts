@@ -13,7 +13,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { FetchRequest } from "../../platform/wire/kafka/messages/fetch.ts";
 import type { HandlerContext, ServedApi } from "../api/context.ts";
 
-/** The longest wait for time that was used on the broker, as in Kafka. */
+/** The maximum throttle time for the request time quota, as in Kafka. */
 const REQUEST_WAIT_MAX_MS = 1000;
 
 const APPENDS: ReadonlySet<number> = new Set([
@@ -35,13 +35,13 @@ const MUTATIONS: ReadonlySet<number> = new Set([
 
 /** What a request has cost. */
 interface RequestCost {
-  /** Of its frame. */
+  /** The size of its frame. */
   readonly requestBytes: number;
-  /** Of the records in its response. */
+  /** The size of the records in its response. */
   readonly responseBytes: number;
-  /** Of the event loop. */
+  /** Its time on the event loop. */
   readonly busyMs: number;
-  /** Its handler may have named a wait in it; `null` with acks=0, whose time is free. */
+  /** Its handler may have set a throttle time in it; `null` with acks=0, whose time is not counted. */
   readonly response: unknown;
 }
 
@@ -138,10 +138,10 @@ export function waitBeforeFetch(
 }
 
 /**
- * Counts partitions that are about to be made or deleted.
+ * Counts partitions that are about to be created or deleted.
  *
- * @param rejectsSince The first version whose clients know the rejection; those before
- *   are served, and wait afterwards.
+ * @param rejectsSince The first version whose clients know the rejection; older clients
+ * are served, and throttled afterwards.
  * @throws {KafkaError} THROTTLING_QUOTA_EXCEEDED
  */
 export function countMutations(

@@ -21,7 +21,7 @@ const KINDS: ReadonlySet<string> = new Set(["users", "clients", "ips"]);
  *
  * @param logger Logs a failure to read the quotas; the previous ones then stay in
  *   effect.
- * @returns How to stop.
+ * @returns A function that stops it.
  */
 export async function followClientEntities(
   znodes: ZnodeClient,
@@ -48,7 +48,7 @@ export async function followClientEntities(
   await serial.run(() => read(true));
   let session = znodes.sessionId;
   const stopListening = znodes.onState((state) => {
-    // No watch is left in another session.
+    // A new session has no watches.
     if (state !== "connected" || znodes.sessionId === session) return;
     session = znodes.sessionId;
     inBackground(true);

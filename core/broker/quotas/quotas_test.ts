@@ -1,5 +1,5 @@
-// Clients that use more than they may: their responses say how long they have to wait,
-// and what they send meanwhile waits.
+// Clients over their quota: their responses carry a throttle time, and their further
+// requests wait for it.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import {
@@ -66,11 +66,11 @@ async function produce(client: TestClient, acks = 1) {
   });
 }
 
-Deno.test("a producer over its quota is answered at once, and then waits", () =>
+Deno.test("a producer over its quota gets its response at once, and is then throttled", () =>
   withQuota(async ({ sim, client, limit }) => {
     strictEqual((await produce(client)).throttleTimeMs, 0);
     await limit("producer_byte_rate", SIZE / 10);
-    // Ten seconds' worth may go at once.
+    // A burst of ten seconds' worth is allowed.
     ok((await produce(client)).throttleTimeMs < 1000);
     const { clock } = sim.host;
     const beganMs = clock.monotonicMs();
@@ -100,7 +100,7 @@ function fetch(client: TestClient, sessionId = 0, sessionEpoch = -1) {
   });
 }
 
-Deno.test("a consumer gets what its quota bears, and is sent away empty beyond that", () =>
+Deno.test("a consumer gets what its quota allows, and empty responses beyond that", () =>
   withQuota(async ({ broker, client, limit }) => {
     for (let i = 0; i < 5; i++) await produce(client);
     await limit("consumer_byte_rate", SIZE / 5);
@@ -122,7 +122,7 @@ Deno.test("a consumer gets what its quota bears, and is sent away empty beyond t
     }
   }));
 
-Deno.test("a batch that is larger than all of a quota comes all the same", () =>
+Deno.test("a batch that exceeds the whole quota is still delivered", () =>
   withQuota(async ({ client, limit }) => {
     await produce(client);
     await limit("consumer_byte_rate", SIZE / 100);
@@ -136,7 +136,7 @@ const TWO_LISTENERS = {
   "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,OUT:PLAINTEXT",
 };
 
-Deno.test("new connections wait for their listener's rate and the broker's, those of brokers for neither", async () => {
+Deno.test("new connections wait for the listener's and the broker's rate limits, inter-broker ones for neither", async () => {
   for (const prefix of ["", "listener.name.out."]) {
     await withQuota(async ({ sim: { host: { clock } }, broker }) => {
       const tenTakeMs = async (listener: number) => {
@@ -154,7 +154,7 @@ Deno.test("new connections wait for their listener's rate and the broker's, thos
   }
 });
 
-Deno.test("a listener has a number of connections of its own, and a full broker lets brokers in", () =>
+Deno.test("a listener has its own connection limit, and a full broker still admits brokers", () =>
   withQuota(async ({ broker }) => {
     const outside = await broker.connect(1);
     await fetch(outside);
@@ -187,7 +187,7 @@ Deno.test("an address that connects too fast has its connections closed", () =>
     );
   }));
 
-Deno.test("who makes too many partitions is refused, or waits where it does not know the refusal", () =>
+Deno.test("a client that creates too many partitions is rejected, or throttled if it does not know the error", () =>
   withQuota(async ({ broker, client, limit }) => {
     await limit("controller_mutation_rate", 1);
     const create = async (

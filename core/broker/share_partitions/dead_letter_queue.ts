@@ -167,7 +167,7 @@ export class DeadLetterQueue {
     }
   }
 
-  /** The remaining headers still say where the record is. */
+  /** The remaining headers still identify the record. */
   async #produceWithoutContent(
     target: Target,
     record: RecordInput,

@@ -70,7 +70,7 @@ Deno.test("a record in backoff does not stop the records after it", () =>
     equal(await member.next(), "", "the limit of locks still holds");
   }, { group: { ...BACKOFF, "share.partition.max.record.locks": 100 } }));
 
-Deno.test("a record is delivered no earlier than its header says, also after a restart", () =>
+Deno.test("a record is delivered no earlier than its header specifies, also after a restart", () =>
   withShareWorld(async (world) => {
     const nowMs = world.host.clock.wallMs();
     const [soonMs, laterMs] = [nowMs + 5000, nowMs + 150_000];

@@ -70,7 +70,7 @@ export class SharePartitionLeader {
   readonly #options: LeaderOptions;
   #loaded: Loaded | null = null;
   #isLoading = false;
-  /** Of the last load; `error` is `null` if clients should just wait. */
+  /** The failure of the last load; `error` is `null` if clients should just wait. */
   #failure:
     | { readonly error: KafkaError | null; readonly retryMs: number }
     | null = null;

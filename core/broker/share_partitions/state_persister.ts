@@ -237,7 +237,7 @@ export class StatePersister {
     );
   }
 
-  /** @param calls Of one API and one group. */
+  /** @param calls All for one API and one group. */
   async #send(brokerId: number, calls: readonly RemoteCall[]): Promise<void> {
     const topics = Array.from(
       groupBy(calls, ({ key }) => key.topicId),

@@ -1,5 +1,5 @@
-// What a broker makes of requests about transactions that no client should send.
-// After each, it still commits a transaction.
+// How a broker handles transaction requests that no client should send. After each, it
+// still commits a transaction.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import {

@@ -63,7 +63,7 @@ export class ClusterMarkers implements MarkerWriter {
     return codes;
   }
 
-  /** The broker to ask: this one, too, where there is no other. */
+  /** The broker that writes the marker; this one if there is no other leader. */
   #writerOf({ topic, partition }: TopicPartition): number {
     const { image, brokerId } = this.#options.cluster;
     const leader = partitionOf(image, topic, partition)?.leader ?? -1;

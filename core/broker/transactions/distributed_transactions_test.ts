@@ -47,7 +47,7 @@ const FETCH_OFFSETS = [offsetFetchRequest, offsetFetchResponse] as const;
 const GROUP = 0;
 const TRANSACTION = 1;
 
-/** Makes the topic behind coordinators of a type; waits until all know its leaders. */
+/** Creates the internal topic of a coordinator type; waits until all brokers know its leaders. */
 async function ensureCoordinators(
   world: BrokerWorld,
   keyType: number,
@@ -62,7 +62,7 @@ async function ensureCoordinators(
   );
 }
 
-/** A transactional id, or a group, that a broker looks after. */
+/** A transactional id or group id that the given broker coordinates. */
 function keyOf(world: BrokerWorld, keyType: number, brokerId: number): string {
   const { cluster, groups, transactions } = world.broker(1).broker;
   const [topic, coordinator] = keyType === GROUP
@@ -84,7 +84,7 @@ function producerOf(world: BrokerWorld, transactionalId: string): Producer {
   });
 }
 
-/** Values that committed readers see, once there are so many. */
+/** The values that read_committed consumers see, once there are enough of them. */
 async function committedValues(
   world: BrokerWorld,
   topic: string,
@@ -105,16 +105,16 @@ async function committedValues(
   for (let round = 0; round < 100 && values.length < count; round++) {
     await take();
   }
-  await take(); // What is too much would be there by now.
+  await take(); // Any surplus records would have arrived by now.
   consumer.close();
   return values.sort();
 }
 
-Deno.test("one transaction follows another over slow links, with nothing lost and nothing refused", () =>
+Deno.test("consecutive transactions over slow links lose nothing and get no rejection", () =>
   withBrokers(2, async (world) => {
     await ensureCoordinators(world, TRANSACTION);
     await world.createTopic("t", [1, 2]);
-    // Markers are on their way while the next transaction begins.
+    // Markers are in flight while the next transaction begins.
     world.zk.net.slow("b1", "b2", 7);
     world.zk.net.slow("b2", "b1", 7);
     const expected: string[] = [];
@@ -178,7 +178,7 @@ Deno.test("a coordinator killed between its decision and the markers writes them
     }
     deepEqual(await committedValues(world, "t", 3), ["true", "true", "true"]);
   }, {
-    // It decides alone, while the others cannot be reached.
+    // It decides by itself, while the others are unreachable.
     overridesOf: () => ({
       "transaction.state.log.replication.factor": 1,
       "transaction.state.log.min.isr": 1,
@@ -222,7 +222,7 @@ Deno.test("offsets of a group on one broker are committed by a transaction on an
     await producer.close();
   }));
 
-Deno.test("the leader asks another broker's coordinator about what older clients say they have added", () =>
+Deno.test("the leader verifies with a remote coordinator the partitions that older clients claim to have added", () =>
   withBrokers(2, async (world) => {
     await ensureCoordinators(world, TRANSACTION);
     await world.createTopic("t", [1, 1]);
@@ -264,7 +264,7 @@ Deno.test("the leader asks another broker's coordinator about what older clients
     const [{ resultsByPartition }] = add.resultsByTopicV3AndBelow;
     equal(resultsByPartition[0].partitionErrorCode, ErrorCode.NONE);
     equal(await produce(0), ErrorCode.NONE);
-    // Known to be open, so nobody is asked.
+    // The transaction is known to be open, so no verification request is sent.
     world.zk.net.partition("b1", "b2");
     equal(await produce(0, 1), ErrorCode.NONE);
     world.zk.net.heal();
@@ -281,7 +281,7 @@ Deno.test("the leader asks another broker's coordinator about what older clients
     for (const client of [coordinator, leader]) client.io.close();
   }));
 
-Deno.test("a question that is overtaken by the marker of the transaction before is asked again", () =>
+Deno.test("a verification that is overtaken by the previous transaction's marker is retried", () =>
   withBrokers(2, async (world) => {
     await ensureCoordinators(world, TRANSACTION);
     await world.createTopic("t", [1]);
@@ -335,7 +335,8 @@ Deno.test("a question that is overtaken by the marker of the transaction before 
       });
     world.zk.net.slow("b1", "b2", 7);
     world.zk.net.slow("b2", "b1", 7);
-    // The leader has asked nobody yet, and so has to connect first; the coordinator has not.
+    // The leader has sent no request yet, and so has to connect first; the coordinator
+    // does not.
     for (let round = 0; round < 2; round++) {
       await coordinator.call(ADD, 3, {
         v3AndBelowTransactionalId: transactionalId,
@@ -346,7 +347,7 @@ Deno.test("a question that is overtaken by the marker of the transaction before 
       await produce(11, 0);
       if (round === 0) await end().then(untilEnded);
     }
-    // The producer goes on before the marker arrives, as it does after a slow one.
+    // The producer continues before the marker arrives, as it does after a slow one.
     const ending = end();
     producer = { ...producer, producerEpoch: producer.producerEpoch + 1 };
     await sleep(world.zk.host.clock, 2);
@@ -362,7 +363,7 @@ Deno.test("a question that is overtaken by the marker of the transaction before 
     }),
   }));
 
-Deno.test("a coordinator that cannot be reached refuses nobody for good", () =>
+Deno.test("an unreachable coordinator causes no permanent rejection", () =>
   withBrokers(2, async (world) => {
     await ensureCoordinators(world, TRANSACTION);
     await world.createTopic("t", [1]);

@@ -1,9 +1,9 @@
 // Reconciles a log that may have lost its end with the transaction and group coordinators.
 //
 // A transaction whose marker was lost looks open, and the producer's next commit would
-// commit it even if it was aborted. So the leader holds back that producer and its markers,
-// asks the coordinators how the transaction ended, and writes the marker again. It also
-// reports groups whose committed offset is beyond the end of the log.
+// commit it even if it was aborted. So the leader holds back that producer and its
+// markers, asks the coordinators how the transaction ended, and writes the marker again.
+// It also reports groups whose committed offset is beyond the log end offset.
 //
 // An undeleted log lacks the markers of the transactions that ended while it was deleted.
 

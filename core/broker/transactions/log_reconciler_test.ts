@@ -1,4 +1,5 @@
-// A power cut takes the end of a partition, the end of `__transaction_state`, or both.
+// A power failure loses the tail of a partition, the tail of `__transaction_state`, or
+// both.
 
 import { deepEqual, equal, notEqual } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";

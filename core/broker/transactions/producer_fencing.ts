@@ -16,9 +16,9 @@ const FENCED_SINCE = {
 } as const;
 
 /**
- * An error code as clients of a version know it.
+ * Maps an error code to one that clients of a version know.
  *
- * @param api Which request the version is of.
+ * @param api The API that the version belongs to.
  */
 export function fencingCode(
   errorCode: number,

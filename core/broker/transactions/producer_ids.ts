@@ -5,32 +5,32 @@
 //
 // A producer may still hold an id from before the cluster lost its data. It keeps that
 // id, and no other producer is given the same one. Otherwise the two would be confused,
-// and one's records would be taken for duplicates of the other's.
+// and one's records would be mistaken for duplicates of the other's.
 
 import { assert } from "../../platform/base/assert.ts";
 import { Serial } from "../../platform/base/serial.ts";
 
-/** Consecutive producer ids that belong to this broker alone. */
+/** Consecutive producer ids that belong only to this broker. */
 interface ProducerIdBlock {
   readonly firstId: number;
   readonly count: number;
 }
 
-/** Where the ids of the whole cluster are kept. */
+/** The cluster-wide source of producer ids. */
 interface ProducerIdSource {
   allocateProducerIds(): Promise<ProducerIdBlock>;
 }
 
-/** How many ids that producers have brought along are kept in mind. */
+/** The maximum number of remembered ids that producers already had. */
 const USED_COUNT_MAX = 10_000;
 
 export class ProducerIds {
   readonly #source: ProducerIdSource;
-  /** Those who come while a block is being fetched wait for the same one. */
+  /** Callers that arrive while a block is being fetched wait for the same one. */
   readonly #fetching = new Serial();
   #nextId = 0;
   #leftCount = 0;
-  /** Ids that this broker has not given out, and may come to. */
+  /** Ids in use that this broker has not assigned, and might reach. */
   readonly #used = new Set<number>();
 
   constructor(source: ProducerIdSource) {
@@ -47,7 +47,7 @@ export class ProducerIds {
   async next(): Promise<number> {
     for (;;) {
       if (this.#leftCount === 0) await this.#fetching.run(() => this.#fetch());
-      // Others have waited for the same block, and may have emptied it.
+      // Other callers have waited for the same block, and may have used it up.
       if (this.#leftCount === 0) continue;
       this.#leftCount--;
       const producerId = this.#nextId++;

@@ -28,7 +28,7 @@ interface AskedTransaction {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** Whether to ask only, and add nothing. */
+  /** Whether to verify only, and add nothing. */
   readonly verifyOnly: boolean;
   readonly partitions: readonly TopicPartition[];
 }
@@ -45,7 +45,7 @@ interface RemoteCoordinatorsOptions {
   readonly clock: Clock;
   readonly cluster: ClusterMembership;
   readonly peers: Pick<PeerBrokers, "ask">;
-  /** The partition of `__transaction_state` that looks after an id. */
+  /** The partition of `__transaction_state` that owns an id. */
   readonly partitionOf: (transactionalId: string) => number;
 }
 
@@ -74,10 +74,7 @@ export class RemoteCoordinators {
     return leader < 0 || leader === brokerId ? null : leader;
   }
 
-  /**
-   * Never rejects; COORDINATOR_NOT_AVAILABLE where the response may be another one
-   * soon.
-   */
+  /** Never rejects; returns COORDINATOR_NOT_AVAILABLE for a transient failure. */
   ask(brokerId: number, transaction: AskedTransaction): Promise<Rejections> {
     return new Promise((done) =>
       this.#questions.add(brokerId, { transaction, done })
@@ -101,8 +98,8 @@ export class RemoteCoordinators {
         );
       }
     } catch (error) {
-      // Whatever the error, the producer retries, and the current coordinator is asked
-      // then.
+      // Whatever the error, the producer retries, and the request then goes to the
+      // current coordinator.
       const reason = error instanceof Error ? error.message : String(error);
       const rejection = new KafkaError("COORDINATOR_NOT_AVAILABLE", reason);
       for (const { transaction, done } of questions) {
@@ -112,7 +109,7 @@ export class RemoteCoordinators {
   }
 }
 
-/** The error codes of a response, to be looked up. */
+/** The error codes of a response, indexed for lookup. */
 class ErrorCodes {
   readonly #errorCode: number;
   readonly #codes = new Map<string, Map<string, Map<number, number>>>();
@@ -144,7 +141,7 @@ function rejectionFor(
   switch (code) {
     case ErrorCode.NONE:
       return null;
-    // The partition is led here: its coordinator has yet to hear of it.
+    // This broker leads the partition, so the coordinator has not learned of it yet.
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode.OPERATION_NOT_ATTEMPTED:
       return new KafkaError(

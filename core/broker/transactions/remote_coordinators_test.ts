@@ -1,4 +1,4 @@
-// Questions to coordinators on other brokers: what goes into one request, and what its
+// Requests to coordinators on other brokers: what goes into one request, and what its
 // response means.
 
 import { deepEqual, equal } from "node:assert/strict";
@@ -41,7 +41,7 @@ function transaction(transactionalId: string, ...partitions: number[]) {
   };
 }
 
-/** A response that has the same for each partition of a transaction. */
+/** A response with the same result for each partition of a transaction. */
 function respondToAll(
   { transactions }: AddPartitionsToTxnRequest,
   code: number,
@@ -62,7 +62,7 @@ function respondToAll(
   });
 }
 
-Deno.test("another broker is asked only where it coordinates", () => {
+Deno.test("a request goes to another broker only if that is the coordinator", () => {
   const { coordinators } = coordinatorsOf((each) => respondToAll(each, 0), [
     1,
     2,
@@ -76,7 +76,7 @@ Deno.test("another broker is asked only where it coordinates", () => {
   ]);
 });
 
-Deno.test("transactions of one turn are asked about together; each once", async () => {
+Deno.test("transactions of one event loop turn share a request, each once", async () => {
   const asked: string[][] = [];
   const { sim, coordinators } = coordinatorsOf((request) => {
     asked.push(request.transactions.map((each) => each.transactionalId));
@@ -93,7 +93,7 @@ Deno.test("transactions of one turn are asked about together; each once", async 
   deepEqual(asked, [["a", "b"], ["a"]]);
 });
 
-Deno.test("refusals are told as they are, but for those that will pass", async () => {
+Deno.test("errors are passed on unchanged, except transient ones", async () => {
   const cases: [ask: Ask, expected: string][] = [
     [
       (each) => respondToAll(each, ErrorCode.TRANSACTION_ABORTABLE),
@@ -103,7 +103,7 @@ Deno.test("refusals are told as they are, but for those that will pass", async (
       (each) => respondToAll(each, ErrorCode.PRODUCER_FENCED),
       "PRODUCER_FENCED",
     ],
-    // The coordinator's picture of the cluster is older than the leader's.
+    // The coordinator's metadata is older than the leader's.
     [
       (each) => respondToAll(each, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
       "COORDINATOR_NOT_AVAILABLE",

@@ -24,9 +24,9 @@ const WRITE_TXN_MARKERS = exchange(
   writeTxnMarkersResponse,
 );
 
-/** Of transactions that have an epoch each. */
+/** The transaction version in which each transaction has its own epoch. */
 const EPOCH_EACH = 2;
-/** Of those that go on with the same epoch. */
+/** The transaction version in which transactions share an epoch. */
 const SAME_EPOCH = 0;
 
 type Codes = readonly number[];
@@ -52,8 +52,8 @@ export class RemoteMarkers {
   }
 
   /**
-   * One error code for each partition, in order: the broker's, or where it cannot be
-   * asked, or does not respond, why. Never rejects.
+   * One error code for each partition, in order: the broker's, or the cause if it is
+   * unreachable or does not respond. Never rejects.
    */
   write(
     brokerId: number,
@@ -111,7 +111,7 @@ function codesOf(
       ),
     ]),
   );
-  // What is not answered for is asked again.
+  // A partition that the response omits is retried.
   return partitions.map(({ topic, partition }) =>
     topics.get(topic)?.get(partition) ?? ErrorCode.UNKNOWN_SERVER_ERROR
   );

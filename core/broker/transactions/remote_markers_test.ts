@@ -18,7 +18,7 @@ interface Asked {
   readonly request: WriteTxnMarkersRequest;
 }
 
-/** Runs a test with brokers that answer as `response` says: a code for each partition. */
+/** Runs a test with brokers that respond as `response` specifies: a code for each partition. */
 async function withPeers(
   code: (asked: Asked, partition: number) => number,
   test: (markers: RemoteMarkers, asked: Asked[]) => Promise<void>,
@@ -59,7 +59,7 @@ function marker(producerId: number, isEpochRaised = true): MarkerToWrite {
 
 const at = (topic: string, partition: number) => ({ topic, partition });
 
-Deno.test("what one turn brings for a broker goes in one request", () =>
+Deno.test("the markers of one event loop turn for a broker go in one request", () =>
   withPeers(({ brokerId }, partition) => 10 * brokerId + partition, async (
     markers,
     asked,
@@ -82,7 +82,7 @@ Deno.test("what one turn brings for a broker goes in one request", () =>
     equal(asked.length, 3);
   }));
 
-Deno.test("two markers of one producer go in two requests, since the answer names the producer only", () =>
+Deno.test("two markers of one producer go in two requests, since the response names only the producer", () =>
   withPeers(({ request }) => request.markers.length, async (markers, asked) => {
     const codes = await Promise.all([
       markers.write(1, marker(7), [at("t", 0)]),
@@ -93,7 +93,7 @@ Deno.test("two markers of one producer go in two requests, since the answer name
     equal(asked.length, 2);
   }));
 
-Deno.test("a broker that does not answer, or not for all, is a code for each partition", async () => {
+Deno.test("a missing or incomplete response becomes an error code for each partition", async () => {
   const sim = simHost(32);
   const writeTo = (ask: () => Promise<unknown>) =>
     new RemoteMarkers(
@@ -121,7 +121,7 @@ Deno.test("a broker that does not answer, or not for all, is a code for each par
   });
 });
 
-Deno.test("markers go to whoever leads; nothing is waited for where that is this broker alone", async () => {
+Deno.test("markers go to each partition's leader, without a wait if all leaders are local", async () => {
   const written: string[] = [];
   const writeAs = (name: string) => (partitions: readonly object[]) => {
     written.push(`${name} ${partitions.length}`);

@@ -1,5 +1,4 @@
-// Transactions and groups whose partitions have replicas: what one broker knew of them
-// the next one knows, too.
+// Transactions and groups on replicated partitions: their state survives a leader change.
 import { moveIn } from "../../testing/fixtures/cluster_fixture.ts";
 
 import { deepEqual, equal, ok } from "node:assert/strict";
@@ -15,7 +14,7 @@ import {
 
 const OWN_TOPICS = ["__consumer_offsets", "__transaction_state"];
 
-/** One after the other, of which each third is aborted; gives what was committed. */
+/** Runs transactions in sequence, aborting every third; returns the committed values. */
 async function runTransactions(
   producer: Producer,
   { from, count }: { readonly from: number; readonly count: number },
@@ -35,7 +34,7 @@ async function runTransactions(
   return committed;
 }
 
-/** What committed readers see from the beginning on, and nothing after it. */
+/** Reads what read_committed consumers see from the beginning, and expects nothing after it. */
 async function readCommitted(
   world: BrokerWorld,
   count: number,
@@ -51,7 +50,7 @@ async function readCommitted(
     for (const { records } of await consumer.poll(500)) {
       for (const { value } of records) values.push(decodeUtf8(value!));
     }
-    // What is too much would be there by the next poll.
+    // Any surplus records would arrive by the next poll.
     if (values.length >= count) rest = Math.min(rest, 2);
   }
   consumer.close();
@@ -75,7 +74,7 @@ function transactionsIn(world: BrokerWorld, id: number, partition: number) {
   };
 }
 
-Deno.test("producers and aborted transactions are the same on every replica, whoever leads", () =>
+Deno.test("producers and aborted transactions are the same on every replica, whichever leads", () =>
   withBrokers(3, async (world) => {
     const assignments = new Map([[0, [1, 2, 3]], [1, [2, 3, 1]]]);
     const { cluster } = world.broker(1).broker;
@@ -87,7 +86,7 @@ Deno.test("producers and aborted transactions are the same on every replica, who
     await producer.initTransactions();
     const committed = await runTransactions(producer, { from: 0, count: 6 });
     for (const killed of [1, 2]) {
-      // A transaction is open in what the killed broker leads.
+      // A transaction is open in the partitions that the killed broker leads.
       producer.beginTransaction();
       for (const partition of [0, 1]) {
         const value = `open/${killed}/${partition}`;
@@ -165,7 +164,7 @@ Deno.test("groups and transactions of a cluster that began with one broker outli
     for (const id of [2, 3]) await world.start(id);
     const moves = [0, 1].map((index) => ({ index, replicas: [1, 2, 3] }));
     deepEqual(await moveIn(cluster, "t", moves), [null, null]);
-    // Clients go on while the replicas are made.
+    // Clients continue while the replicas are created.
     committed.push(...await runTransactions(producer, { from: 6, count: 6 }));
     await untilRead(committed);
     await until(

@@ -5,7 +5,7 @@ import type { Clock } from "../../platform/host/host.ts";
 
 interface PerTurnOptions<T> {
   readonly clock: Clock;
-  /** What may be in a request only once, since its response goes by it. */
+  /** A key may appear only once per request, since the response is matched by it. */
   readonly keyOf: (item: T) => string | number;
   /** Called with at least one item; no two have the same key. */
   readonly send: (brokerId: number, items: readonly T[]) => void;
@@ -34,7 +34,7 @@ export class RequestBatcher<T> {
     for (const [brokerId, items] of waiting) this.#sendTo(brokerId, items);
   }
 
-  /** What has a key that is taken goes in the next request. */
+  /** An item with a duplicate key goes in the next request. */
   #sendTo(brokerId: number, items: readonly T[]): void {
     const { keyOf, send } = this.#options;
     let rest = items;

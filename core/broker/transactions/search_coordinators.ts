@@ -145,7 +145,7 @@ async function findOutcomes(
       isComplete: fromOffset === 0,
       skewMs: cluster.image.brokers.size === 1 ? 0 : SKEW_MS,
     });
-    // Otherwise the producer could still commit, and be told that it succeeded.
+    // Otherwise the producer could still commit, and get a successful response.
     const mayCommit = outcome === Outcome.IN_DOUBT &&
       current.producerId === open.producerId &&
       current.producerEpoch === open.producerEpoch;

@@ -32,14 +32,14 @@ interface LocalMarkersOptions {
   ) => void;
 }
 
-/** Refusals of a group coordinator that is not ready; who writes markers asks again after this one. */
+/** Errors of a group coordinator that is not ready; the marker's sender retries after this one. */
 const NOT_READY: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
 
-/** Writes markers on this broker alone. */
+/** Writes markers only on this broker. */
 export class LocalMarkers implements MarkerWriter {
   readonly #options: LocalMarkersOptions;
 
@@ -48,10 +48,10 @@ export class LocalMarkers implements MarkerWriter {
   }
 
   /**
-   * One error code for each partition: NONE where the marker, or that of a transaction
-   * after it, is on all in-sync replicas. What may come right when it is retried:
-   * NOT_LEADER_OR_FOLLOWER, UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS,
-   * REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR. What will not: INVALID_PRODUCER_EPOCH,
+   * One error code for each partition: NONE if the marker, or that of a later
+   * transaction, is on all in-sync replicas. Retriable: NOT_LEADER_OR_FOLLOWER,
+   * UNKNOWN_TOPIC_OR_PARTITION, NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT,
+   * KAFKA_STORAGE_ERROR. Not retriable: INVALID_PRODUCER_EPOCH,
    * TRANSACTION_COORDINATOR_FENCED.
    */
   write(

@@ -50,14 +50,14 @@ const ANY = 1;
 const MATCH = 2;
 const LITERAL = 3;
 
-/** Version 0 knows whole names only, so that these are all rules. */
+/** Version 0 has only literal names, so literal ACLs are all the ACLs there. */
 function filterIn(version: number, filter: AclFilter): AclFilter {
   return version === 0 && filter.patternTypeFilter === ANY
     ? { ...filter, patternTypeFilter: LITERAL }
     : filter;
 }
 
-/** @throws {KafkaError} SECURITY_DISABLED where the cluster has no access control. */
+/** @throws {KafkaError} SECURITY_DISABLED if the cluster has no authorizer. */
 export async function describeAcls(
   cluster: Cluster,
   filter: AclFilter,
@@ -86,7 +86,7 @@ export async function describeAcls(
   );
 }
 
-/** @returns For each its error, or `null`. */
+/** @returns The error of each ACL, or `null`. */
 export async function createAcls(
   cluster: Cluster,
   creations: readonly AclEntry[],

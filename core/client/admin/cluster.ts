@@ -45,10 +45,10 @@ const DESCRIBE_LOG_DIRS = exchange(
   describeLogDirsResponse,
 );
 
-/** What the brokers send where nobody asked for operations. */
+/** What brokers send if the authorized operations were not requested. */
 const NO_OPERATIONS = -(2 ** 31);
 
-/** Asks by DescribeCluster, and brokers that lack it by Metadata. */
+/** Uses DescribeCluster, or Metadata on brokers that lack it. */
 export async function describeCluster(
   cluster: Cluster,
   options: {
@@ -94,8 +94,8 @@ export async function describeCluster(
 }
 
 /**
- * @param options `brokers`: ids to ask, all that are up if omitted; `partitions`: what
- *   to tell of, everything if omitted.
+ * @param options `brokers`: the ids to query, all online brokers if omitted;
+ * `partitions`: the partitions to describe, all if omitted.
  */
 export async function describeLogDirs(
   cluster: Cluster,
@@ -153,7 +153,7 @@ function logDir(
   };
 }
 
-/** Asks each broker to move replicas of its own. */
+/** Requests each broker to move its own replicas. */
 export async function alterReplicaLogDirs(
   cluster: Cluster,
   replicas: readonly ReplicaDirectory[],

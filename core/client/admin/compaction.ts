@@ -36,7 +36,7 @@ export interface CompactionOutcome {
   /** Milliseconds since 1970 UTC. */
   readonly endedMs: number;
   readonly elapsedMs: number;
-  /** Of the segments that were cleaned. */
+  /** The size of the segments that were cleaned. */
   readonly bytesBefore: number;
   readonly bytesAfter: number;
   readonly recordsBefore: number;
@@ -45,16 +45,16 @@ export interface CompactionOutcome {
 
 /** The compaction status of a partition. */
 export interface CompactionDescription {
-  /** Whether `cleanup.policy` says so. */
+  /** Whether `cleanup.policy` includes compaction. */
   readonly isCompacted: boolean;
   readonly isRunning: boolean;
-  /** Part of what may be compacted that is dirty, 0 to 1. */
+  /** The dirty share of the cleanable part of the log, 0 to 1. */
   readonly dirtyRatio: number;
   readonly cleanBytes: number;
   readonly dirtyBytes: number;
   /** The log is compacted below this offset; -1 if the broker does not report it. */
   readonly cleanOffset: number;
-  /** Of the run in progress. */
+  /** The bytes read by the run in progress. */
   readonly readBytes: number;
   readonly totalBytes: number;
   /** `null` if there was none since the broker started. */
@@ -71,12 +71,12 @@ export interface CompactionDescription {
 
 interface CompactionCall {
   readonly deadlineMs: number;
-  /** The broker whose replicas are meant. Default: each partition's leader. */
+  /** The broker whose replicas are addressed. Default: each partition's leader. */
   readonly brokerId?: number;
 }
 
 /**
- * Has partitions compacted now.
+ * Requests immediate compaction of partitions.
  *
  * @returns The number of each request: it has ended when `endedRequestId` of the
  * partition's description reaches it.
@@ -119,7 +119,7 @@ export function describeCompaction(
   });
 }
 
-/** Whether an error says that a broker is no broker of kq. */
+/** Whether an error means that the broker is not a kq broker. */
 export function isNotServed(error: Error | null): boolean {
   return error instanceof KafkaError &&
     error.errorName === "UNSUPPORTED_VERSION";

@@ -56,7 +56,7 @@ const LIST_CONFIG_RESOURCES = exchange(
   listConfigResourcesResponse,
 );
 
-/** The first version of DescribeConfigs that tells where a value is from. */
+/** The first version of DescribeConfigs that reports a value's source. */
 const SYNONYMS_VERSION = 1;
 
 const OPERATION_CODES: Readonly<Record<ConfigOperation, number>> = {
@@ -68,11 +68,11 @@ const OPERATION_CODES: Readonly<Record<ConfigOperation, number>> = {
 
 export interface DescribeConfigsOptions {
   readonly deadlineMs: number;
-  /** Keys to tell of; all if omitted. */
+  /** The settings to describe; all if omitted. */
   readonly keys?: readonly string[];
   readonly includeSynonyms?: boolean;
   readonly includeDocumentation?: boolean;
-  /** Rejects by name where the broker could not change what it would tell. */
+  /** Rejects with a specific error if the broker could not change the settings that it reports. */
   readonly toChange?: boolean;
 }
 
@@ -89,7 +89,7 @@ function ownerOf(resource: ConfigResource): number | null {
   return Number(resource.name);
 }
 
-/** Sorts items by the broker that has to be asked. */
+/** Groups items by the broker that must receive them. */
 function byOwner<T extends { readonly resource: ConfigResource }>(
   items: readonly T[],
 ): Map<number | null, T[]> {
@@ -129,7 +129,7 @@ function leftOut(resource: ConfigResource): KafkaError {
   );
 }
 
-/** Puts one result per item together out of several brokers' answers. */
+/** Combines the responses of several brokers into one result per item. */
 async function perOwner<
   T extends { readonly resource: ConfigResource },
   E extends { readonly resource: ConfigResource },
@@ -146,7 +146,7 @@ async function perOwner<
         results.set(resourceKey(type, name), result);
       }
     } catch (error) {
-      // One broker's refusal is that of its items alone.
+      // One broker's error affects only its own items.
       if (owner === null || !(error instanceof KafkaError)) throw error;
       for (const { resource } of group) {
         const key = resourceKey(resource.type, resource.name);
@@ -209,7 +209,7 @@ function configEntry(type: number, entry: ConfigResourceResult): ConfigEntry {
   const source = isVersion0
     ? sourceOfVersion0(type, entry)
     : entry.configSource;
-  // The one value that is told stands for itself there.
+  // There, the only reported value is its own synonym.
   const { name, value } = entry;
   const synonyms = isVersion0 ? [{ name, value, source }] : entry.synonyms;
   return {
@@ -228,7 +228,7 @@ function configEntry(type: number, entry: ConfigResourceResult): ConfigEntry {
   };
 }
 
-/** Version 0 tells only whether a value is the default. */
+/** Version 0 reports only whether a value is the default. */
 function sourceOfVersion0(type: number, entry: ConfigResourceResult): number {
   if (entry.isDefault) return ConfigSource.default;
   return type === ConfigResourceType.topic
@@ -237,10 +237,10 @@ function sourceOfVersion0(type: number, entry: ConfigResourceResult): number {
 }
 
 /**
- * Brokers change their own configuration since the release that tells where a
- * value is from; no API says so by itself.
+ * Brokers support dynamic broker configs from the release that reports a value's source;
+ * no API indicates this directly.
  *
- * @throws {KafkaError} UNSUPPORTED_VERSION where one before it is to.
+ * @throws {KafkaError} UNSUPPORTED_VERSION if the change is for an older broker.
  */
 function checkChange(
   broker: AskedBroker,
@@ -258,7 +258,7 @@ function checkChange(
   });
 }
 
-/** Changes single keys; on brokers that cannot, by all that the entity has. */
+/** Changes individual settings; on brokers that cannot, replaces the entity's whole config. */
 export function incrementalAlterConfigs(
   cluster: Cluster,
   changes: readonly ConfigChanges[],

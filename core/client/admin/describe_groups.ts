@@ -64,7 +64,7 @@ export interface DescribeCall extends Timed {
   readonly asked: readonly string[];
 }
 
-/** In this order: what one request does not know, the next may. */
+/** Tried in this order: a group that one API does not know may be known to the next. */
 const KINDS = [
   { request: consumerGroupDescribeRequest, describe: describeConsumer },
   { request: describeGroupsRequest, describe: describeClassic },
@@ -73,8 +73,8 @@ const KINDS = [
 ] as const;
 
 /**
- * State, members and assignments of groups, of whichever kind. A group that does
- * not exist has the error `GROUP_ID_NOT_FOUND`.
+ * State, members and assignments of groups of any type. A group that does not exist has
+ * the error `GROUP_ID_NOT_FOUND`.
  */
 export async function describeGroups(
   cluster: Cluster,
@@ -93,7 +93,7 @@ export async function describeGroups(
         if (open.length === 0 || connection.versionOf(request) < 0) continue;
         const call = { nodeId, asked: open, deadlineMs };
         for (const reply of await describe(cluster, call)) {
-          // Kafka 3.9 answers once for each of its shards, of which one knows the group.
+          // Kafka 3.9 responds once for each of its shards, of which one knows the group.
           if (isOfOtherKind(found.get(reply.group))) {
             found.set(reply.group, reply);
           }
@@ -112,7 +112,7 @@ function isOfOtherKind(reply: Result | undefined): boolean {
     reply.errorCode === ErrorCode.UNSUPPORTED_VERSION;
 }
 
-/** No kind knows it: what the last one said of it would mislead. */
+/** No API knows the group, and the last one's error message would mislead. */
 function named(reply: Result): Result {
   if (!isOfOtherKind(reply)) return reply;
   return {
@@ -122,7 +122,7 @@ function named(reply: Result): Result {
   };
 }
 
-/** What the newer kinds of groups tell alike. */
+/** The fields that the newer group types have in common. */
 function newerGroup(
   group: {
     readonly groupId: string;
@@ -233,7 +233,7 @@ async function describeStreams(
         instanceId: member.instanceId,
         clientId: member.clientId,
         host: member.clientHost,
-        // A task reads the partition of its number of each of its topics.
+        // A task reads the partition with its number in each of its topics.
         partitions: member.assignment.activeTasks.flatMap((task) =>
           (sources.get(task.subtopologyId) ?? []).flatMap((topic) =>
             task.partitions.map((partition) => ({ topic, partition }))
@@ -305,7 +305,7 @@ function classicGroup(
   };
 }
 
-/** Members may put there what they like. */
+/** Members may put arbitrary bytes there. */
 function assignmentOf(bytes: Uint8Array): TopicPartition[] {
   try {
     return decodeAssignment(bytes);

@@ -28,7 +28,7 @@ type MetadataTopic = Infer<typeof metadataResponse>["topics"][number];
 type PartitionsResponse = Infer<typeof describeTopicPartitionsResponse>;
 type DescribedTopic = PartitionsResponse["topics"][number];
 
-/** What the brokers send where nobody asked for operations. */
+/** What brokers send if the authorized operations were not requested. */
 const NO_OPERATIONS = -(2 ** 31);
 
 export interface DescribeOptions {
@@ -56,7 +56,7 @@ export async function listTopics(
     .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
 }
 
-/** Asks by DescribeTopicPartitions, and brokers that lack it by Metadata. */
+/** Uses DescribeTopicPartitions, or Metadata on brokers that lack it. */
 export async function describeTopics(
   cluster: Cluster,
   names: readonly string[],
@@ -101,7 +101,7 @@ async function describeByMetadata(
   });
 }
 
-/** The response comes in pages; a topic may be cut between two. */
+/** The response is paginated; a topic may be split across two pages. */
 async function describeByPartitions(
   cluster: Cluster,
   names: readonly string[],
@@ -109,7 +109,7 @@ async function describeByPartitions(
 ): Promise<TopicDescription[]> {
   const found = new Map<string, DescribedTopic>();
   const partitions = new Map<string, DescribedPartition[]>();
-  // Brokers answer in the order of names, and continue by it.
+  // Brokers respond, and paginate, in name order.
   const topics = [...new Set(names)].sort().map((name) => ({ name }));
   let cursor: PartitionsResponse["nextCursor"] = null;
   do {

@@ -31,14 +31,14 @@ const DESCRIBE_REPLICA_LOGS = exchange(
 const ELECT_LEADERS = exchange(electLeadersRequest, electLeadersResponse);
 
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
-/** Whom a replica answers although it does not lead: somebody who looks for faults. */
+/** The replica id of a debugging client, which followers also serve. */
 const ANY_REPLICA = -2;
 
 const ELECTION_TYPES = { preferred: 0, unclean: 1 } as const;
-/** Before it, the preferred leader was the only one to be elected. */
+/** Earlier versions support only preferred leader elections. */
 const TYPE_SINCE = 1;
 
-/** The contract is `Admin.electLeaders`'s. */
+/** See `Admin.electLeaders`. */
 export async function electLeaders(
   cluster: Cluster,
   { type, partitions, deadlineMs }: {
@@ -86,7 +86,7 @@ export async function electLeaders(
   return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(({ partitionId, errorCode, errorMessage }) => {
       const error = errorOfCode(errorCode, errorMessage);
-      // A request whose response was lost has held it.
+      // An earlier request, whose response was lost, has run the election.
       const isDone = isInDoubt && error?.errorName === "ELECTION_NOT_NEEDED";
       return { topic, partition: partitionId, error: isDone ? null : error };
     })
@@ -132,7 +132,7 @@ export async function replicaEndOffsets(
   );
 }
 
-/** The contract is `Admin.describeReplicaLogs`'s. */
+/** See `Admin.describeReplicaLogs`. */
 export async function describeReplicaLogs(
   cluster: Cluster,
   { brokerId, partitions, deadlineMs }: Parameters<typeof replicaEndOffsets>[1],

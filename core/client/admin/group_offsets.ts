@@ -33,9 +33,9 @@ interface Timed {
 }
 
 /**
- * Committed offsets of groups: of the partitions asked for, offset -1 where there
- * is none, or of all that a group has committed. A group that does not exist has
- * none.
+ * The committed offsets of groups: for the requested partitions, with offset -1 if there
+ * is none, or for all partitions that a group has committed. A group that does not exist
+ * has none.
  */
 export async function listGroupOffsets(
   cluster: Cluster,
@@ -58,7 +58,7 @@ export async function listGroupOffsets(
   });
 }
 
-/** An offset that is not stable yet makes its group asked again. */
+/** An offset that is not stable yet causes a retry for its whole group. */
 function failedAsOne(
   result: CoordinatorResult<CommittedOffset[]>,
 ): CoordinatorResult<CommittedOffset[]> {
@@ -71,10 +71,9 @@ function failedAsOne(
 }
 
 /**
- * Sets offsets of a group that has no members; the group is made where it does
- * not exist.
+ * Sets offsets of a group that has no members; the group is created if it does not exist.
  *
- * @returns One result per offset; where the group has members, all have the error
+ * @returns One result per offset; if the group has members, all have the error
  * `UNKNOWN_MEMBER_ID`.
  */
 export async function alterGroupOffsets(
@@ -92,7 +91,7 @@ export async function alterGroupOffsets(
         nodeId,
         ...options,
       });
-      // A coordinator that has moved says so for each partition.
+      // A coordinator that has moved reports that for each partition.
       const whole = results.find(({ error }) =>
         error !== null && WHOLE.has(error.errorName)
       );
@@ -113,7 +112,7 @@ const WHOLE: ReadonlySet<string> = new Set([
   "NOT_COORDINATOR",
 ]);
 
-/** Forgets offsets of partitions that the group's members do not read. */
+/** Deletes the offsets of partitions that the group's members do not consume. */
 export async function deleteGroupOffsets(
   cluster: Cluster,
   group: string,

@@ -31,7 +31,7 @@ const LIST_GROUPS = exchange(listGroupsRequest, listGroupsResponse);
 const DELETE_GROUPS = exchange(deleteGroupsRequest, deleteGroupsResponse);
 const LEAVE_GROUP = exchange(leaveGroupRequest, leaveGroupResponse);
 const MEMBERS_VERSION_MIN = 3;
-/** The first version of ListGroups that tells states. */
+/** The first version of ListGroups that reports states. */
 const STATES_VERSION_MIN = 4;
 
 interface Timed {
@@ -41,8 +41,8 @@ interface Timed {
 /**
  * Groups of all brokers, by name.
  *
- * @throws What the first broker failed with that did not respond: the list would not be
- *   whole.
+ * @throws The error of the first broker that did not respond, since the list would be
+ * incomplete.
  */
 export async function listGroups(
   cluster: Cluster,
@@ -141,7 +141,7 @@ export async function deleteGroups(
 }
 
 /**
- * Removes members from a group; they join again if they live.
+ * Removes members from a group; those that are still running rejoin.
  *
  * @throws {KafkaError} If the coordinator rejects the whole request.
  */
@@ -165,7 +165,7 @@ export async function removeMembers(
             memberId: isBatched ? "" : batch[0].memberId,
             members: isBatched
               ? batch.map(({ memberId, instanceId }) => ({
-                // One with a fixed name is removed by that alone.
+                // A static member is removed by its instance id only.
                 memberId: instanceId === null ? memberId : "",
                 groupInstanceId: instanceId,
                 reason: version >= 5 ? options.reason : null,

@@ -15,7 +15,7 @@ import {
   ConfigSource,
 } from "./types.ts";
 
-/** The source of what is set of an entity itself. */
+/** The config source of an entity's own overrides. */
 export function ownSource({ type, name }: ConfigResource): number {
   if (type === ConfigResourceType.topic) return ConfigSource.dynamicTopic;
   if (type === ConfigResourceType.group) return ConfigSource.group;
@@ -25,11 +25,11 @@ export function ownSource({ type, name }: ConfigResource): number {
 }
 
 /**
- * What replaces an entity's configuration.
+ * Computes the replacement for an entity's configuration.
  *
- * @param entries All that is in force of it.
- * @throws {KafkaError} `INVALID_CONFIG` where a value would be lost that brokers do
- * not tell.
+ * @param entries All its effective settings.
+ * @throws {KafkaError} `INVALID_CONFIG` if a value that brokers do not report would be
+ * lost.
  */
 export function withChanges(
   resource: ConfigResource,
@@ -54,7 +54,7 @@ export function withChanges(
   return configs;
 }
 
-/** What an entity has of its own after a change; `null` for nothing. */
+/** An entity's override after a change; `null` for none. */
 export function changedText(
   { operation, value }: ConfigChange,
   current: string | null | undefined,
@@ -68,7 +68,7 @@ export function changedText(
     : before.filter((item) => !given.includes(item)).join(",");
 }
 
-/** The items of a list as configurations have it. */
+/** The items of a list setting. */
 export function listItems(list: string | null | undefined): string[] {
   return (list ?? "").split(",").map((item) => item.trim())
     .filter((item) => item !== "");

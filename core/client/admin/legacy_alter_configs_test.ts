@@ -22,7 +22,7 @@ function entry(
   };
 }
 
-Deno.test("withChanges() keeps what a topic has of its own, and takes over no defaults", () => {
+Deno.test("withChanges() keeps a topic's overrides, and copies no defaults", () => {
   const source = ConfigSource.default;
   const entries = [
     entry("retention.ms", "5"),
@@ -40,7 +40,7 @@ Deno.test("withChanges() keeps what a topic has of its own, and takes over no de
   );
 });
 
-Deno.test("withChanges() refuses to lose a value that is not told", () => {
+Deno.test("withChanges() fails rather than lose a value that is not reported", () => {
   const entries = [entry("secret", null, { isSensitive: true })];
   const set = (name: string) =>
     withChanges(TOPIC, entries, [{ name, operation: "set", value: "1" }]);

@@ -10,12 +10,12 @@ import type { Cluster } from "../cluster.ts";
 import type { CoordinatorResult } from "../coordinator_calls.ts";
 import { sendOffsetFetch } from "../group/group_offsets.ts";
 
-/** It came with the release that keeps groups without members. */
+/** This version came with the release that keeps empty groups. */
 const JOIN_VERSION_MIN = 1;
 
 type Result = CoordinatorResult<GroupDescription>;
 
-/** What a coordinator said of groups, with those that it only has offsets of. */
+/** A coordinator's results, plus the groups for which it has only offsets. */
 export async function withForgotten(
   cluster: Cluster,
   results: readonly Result[],

@@ -28,12 +28,12 @@ export interface RawMember {
 }
 
 export interface RawGroup {
-  /** As Kafka writes it; `Dead` where there is no such group. */
+  /** As Kafka writes it; `Dead` if there is no such group. */
   readonly state: string;
   readonly members: readonly RawMember[];
 }
 
-/** Members of a group with their own words. */
+/** The members of a group, with their raw protocol data. */
 export async function describeMembers(
   cluster: Cluster,
   group: string,

@@ -19,7 +19,7 @@ export interface RecordsToDelete extends TopicPartition {
   readonly beforeOffset: number;
 }
 
-/** @returns The new first offset of each partition. */
+/** @returns The new log start offset of each partition. */
 export function deleteRecords(
   cluster: Cluster,
   partitions: readonly RecordsToDelete[],

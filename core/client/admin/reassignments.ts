@@ -38,7 +38,7 @@ const LIST_PARTITION_REASSIGNMENTS = exchange(
   listPartitionReassignmentsResponse,
 );
 
-/** Those of all topics. */
+/** Lists the reassignments of all topics. */
 export async function listPartitionReassignments(
   cluster: Cluster,
   options: { readonly deadlineMs: number },
@@ -120,7 +120,7 @@ export async function alterPartitionReassignments(
     }))
   );
   return resultsOf(partitions, responses).map((result, index) => {
-    // A request whose response was lost has called it off.
+    // An earlier request, whose response was lost, has cancelled it.
     const isDone = isInDoubt && partitions[index].replicas === null &&
       result.error?.errorName === "NO_REASSIGNMENT_IN_PROGRESS";
     return isDone ? { ...result, error: null } : result;

@@ -13,7 +13,7 @@ import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { Infer, MessageSchema } from "../../platform/wire/kafka/schema.ts";
 import type { Cluster, RequestFor } from "../cluster.ts";
 
-/** What a response says of one topic. */
+/** The result for one topic in a response. */
 export interface TopicResponse {
   readonly name: string;
   readonly errorCode: number;
@@ -32,7 +32,7 @@ export interface TopicChange<
   readonly request: (topics: readonly T[]) => RequestFor<Q>;
   readonly resultsOf: (response: Infer<R>) => readonly A[];
   readonly throttleTimeMs: (response: Infer<R>) => number;
-  /** Whether an error means that the change is there, where it was not before. */
+  /** Whether an error means that the change is now applied, although it was not before. */
   readonly isDone: (
     topic: T,
     errorCode: number,
@@ -41,9 +41,10 @@ export interface TopicChange<
 }
 
 /**
- * Asks for changes until each topic has a response.
+ * Retries the changes until each topic has a result.
  *
- * @returns Results by topic; `errorCode` is 0 for what a lost request has done.
+ * @returns Results by topic; `errorCode` is 0 for a change made by a request whose
+ * response was lost.
  */
 export async function changeTopics<
   T extends { readonly name: string },
@@ -72,7 +73,7 @@ export async function changeTopics<
         onLost: () => isInDoubt = true,
       },
     ).catch((error) => {
-      // What was answered before says more than that the time is over.
+      // An earlier response is more informative than a timeout.
       if (attempt > 1 && clock.monotonicMs() >= deadlineMs) return null;
       throw error;
     });
@@ -125,7 +126,7 @@ function throttled<A extends TopicResponse>(response: A, waitMs: number): A {
   };
 }
 
-/** How many partitions topics have; 0 for those that are missing. */
+/** The partition counts of topics; 0 for missing ones. */
 async function partitionCounts(
   cluster: Cluster,
   topics: readonly { readonly name: string }[],

@@ -23,7 +23,7 @@ import {
 } from "../../platform/wire/kafka/messages/describe_configs.ts";
 import { type Admin, createAdmin } from "../admin.ts";
 
-/** A cluster of one broker that makes, enlarges and deletes topics; "old" is there. */
+/** A single-broker cluster that creates, grows and deletes topics; the topic "old" exists. */
 async function scene(
   job: (
     parts: {
@@ -91,7 +91,7 @@ async function scene(
   fake.stop();
 }
 
-Deno.test("What a lost answer was about is not reported as somebody else's", async () => {
+Deno.test("A change whose response was lost is not reported as a conflict", async () => {
   await scene(async ({ fake, admin }) => {
     const broker = fake.broker(1);
     broker.script(apiKeys.CreateTopics, "closeAfter");
@@ -127,7 +127,7 @@ Deno.test("What a lost answer was about is not reported as somebody else's", asy
   });
 });
 
-Deno.test("A broker that limits changes is asked again when it says so", async () => {
+Deno.test("A throttled change is retried after the broker's throttle time", async () => {
   await scene(async ({ fake, admin, sim }) => {
     const errorCode = ErrorCode.THROTTLING_QUOTA_EXCEEDED;
     const rejection = (throttleTimeMs: number) => ({
@@ -145,7 +145,7 @@ Deno.test("A broker that limits changes is asked again when it says so", async (
   });
 });
 
-Deno.test("Kafka 2.3 gets the numbers of new topics from its own configuration", async () => {
+Deno.test("For Kafka 2.3, the counts of new topics come from its own configuration", async () => {
   await scene(async ({ fake, admin }) => {
     const broker = fake.broker(1);
     const values = new Map([
@@ -187,7 +187,7 @@ Deno.test("Kafka 2.3 gets the numbers of new topics from its own configuration",
   }, "0.10.2");
 });
 
-Deno.test("A broker that lets the time run out has its last word told, not the time's end", async () => {
+Deno.test("If the time runs out, the broker's last error is reported, not the timeout", async () => {
   await scene(async ({ fake, admin, sim }) => {
     const broker = fake.broker(1);
     broker.serve(

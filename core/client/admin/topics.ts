@@ -46,7 +46,7 @@ export interface ChangeOptions {
   readonly validateOnly?: boolean;
 }
 
-/** The part of the time that the broker may use for itself: its response takes the rest. */
+/** The share of the timeout that the broker may use; the rest is left for its response. */
 function brokerTimeoutMs(cluster: Cluster, deadlineMs: number): number {
   const leftMs = deadlineMs - cluster.host.clock.monotonicMs();
   const timeoutMs = Math.min(leftMs, cluster.settings.requestTimeoutMs);
@@ -56,7 +56,7 @@ function brokerTimeoutMs(cluster: Cluster, deadlineMs: number): number {
 
 const RESPONSE_MAX_MS = 1000;
 
-/** The first version in which -1 stands for the broker's own numbers. */
+/** The first version in which -1 means the broker's defaults. */
 const DEFAULTS_VERSION_MIN = 4;
 
 /**
@@ -116,7 +116,7 @@ export async function createTopics(
   return await withNumbers(cluster, created, deadlineMs);
 }
 
-/** What a lost answer would have told of topics that were made all the same. */
+/** Fetches the counts of topics that were created although the response was lost. */
 async function withNumbers(
   cluster: Cluster,
   created: readonly CreatedTopic[],
@@ -148,7 +148,7 @@ const NOTHING_CREATED = {
   configs: null,
 };
 
-/** What a broker gives a topic for which nobody has said more. */
+/** A broker's defaults for a new topic. */
 interface TopicDefaults {
   readonly partitionCount: number;
   readonly replicationFactor: number;
@@ -244,7 +244,7 @@ export async function deleteTopics(
   });
 }
 
-/** The last version in which a broker that deletes nothing lets the time run out. */
+/** The last version in which a broker with deletion disabled lets the request time out. */
 const DISABLED_VERSION_MAX = 1;
 
 function notDeleted(name: string): KafkaError {

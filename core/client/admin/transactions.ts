@@ -81,15 +81,15 @@ export interface TransactionFilter {
   /** As Kafka writes them; all if empty. */
   readonly states: readonly string[];
   readonly producerIds: readonly number[];
-  /** Only what has been open for longer; `null` for all. */
+  /** Only transactions that have been open for longer; `null` for all. */
   readonly minDurationMs: number | null;
 }
 
 /**
  * Transactional ids of all brokers, by name.
  *
- * @throws What the first broker failed with that did not respond: the list would not be
- *   whole. `UNSUPPORTED_VERSION` where it cannot filter by duration.
+ * @throws The error of the first broker that did not respond, since the list would be
+ * incomplete. `UNSUPPORTED_VERSION` if it cannot filter by duration.
  */
 export async function listTransactions(
   cluster: Cluster,
@@ -193,10 +193,9 @@ export function describeTransactions(
 }
 
 /**
- * Takes the epoch of transactional ids away from the producers that have it, and
- * aborts what they have open.
+ * Fences the current producers of transactional ids, and aborts their open transactions.
  *
- * @returns The id and the epoch that took their place.
+ * @returns The new producer id and epoch.
  */
 export function fenceProducers(
   cluster: Cluster,
@@ -222,7 +221,7 @@ export function fenceProducers(
   });
 }
 
-/** Asks again while the end of a transaction is on its way. */
+/** Retries while a transaction is still ending. */
 async function initProducer(
   cluster: Cluster,
   nodeId: number,
@@ -263,9 +262,9 @@ function missingMessage(errorCode: number, id: string): string | null {
 }
 
 /**
- * The producers that partitions know.
+ * The producer state of partitions.
  *
- * @param options.brokerId Asks this replica in place of the leaders.
+ * @param options.brokerId Queries this replica instead of the leaders.
  */
 export async function describeProducers(
   cluster: Cluster,
@@ -320,11 +319,11 @@ async function producersOn(
 }
 
 /**
- * Has a partition's leader end a producer's transaction there, in place of its
- * coordinator: for one that no coordinator will end.
+ * Makes a partition's leader abort a producer's transaction there, bypassing its
+ * coordinator. Use it for a hanging transaction.
  *
- * @throws {KafkaError} `INVALID_PRODUCER_EPOCH` or `TRANSACTION_COORDINATOR_FENCED`
- * where the partition has seen a higher epoch.
+ * @throws {KafkaError} `INVALID_PRODUCER_EPOCH` or `TRANSACTION_COORDINATOR_FENCED` if
+ * the partition has seen a higher epoch.
  */
 export async function abortTransaction(
   cluster: Cluster,
@@ -342,7 +341,7 @@ export async function abortTransaction(
           producerEpoch,
           transactionResult: false,
           topics: [{ name: topic, partitionIndexes: [partition] }],
-          // Where no marker has been seen yet, none can come before this one.
+          // If no marker has been seen yet, none can precede this one.
           coordinatorEpoch: Math.max(transaction.coordinatorEpoch, 0),
         }],
       }, { deadlineMs });

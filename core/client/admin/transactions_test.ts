@@ -31,7 +31,7 @@ import { type Admin, createAdmin } from "../admin.ts";
 // Loaded beforehand, since simulated time does not wait for it.
 import "./transactions.ts";
 
-/** Two brokers; the first letter of an id says which one coordinates it. */
+/** Two brokers; the first letter of an id selects its coordinator. */
 async function withAdmin(
   use: (admin: Admin, fake: FakeCluster) => Promise<void>,
 ): Promise<void> {
@@ -82,7 +82,7 @@ async function withAdmin(
   fake.stop();
 }
 
-Deno.test("Admin.listTransactions() asks every broker, and gives the filters to each", () =>
+Deno.test("Admin.listTransactions() queries every broker, and passes the filters to each", () =>
   withAdmin(async (admin, fake) => {
     fake.broker(2).script(
       apiKeys.ListTransactions,
@@ -125,7 +125,7 @@ Deno.test("Admin.listTransactions() asks every broker, and gives the filters to 
     });
   }));
 
-Deno.test("Admin.listTransactions() refuses a filter that a broker would pass over", () =>
+Deno.test("Admin.listTransactions() rejects a filter that a broker would ignore", () =>
   withAdmin(async (admin, fake) => {
     fake.broker(2).ranges.set(apiKeys.ListTransactions, [0, 0]);
     strictEqual((await admin.listTransactions()).length, 2);
@@ -134,7 +134,7 @@ Deno.test("Admin.listTransactions() refuses a filter that a broker would pass ov
     });
   }));
 
-Deno.test("Admin.describeTransactions() asks the coordinator of each id", () =>
+Deno.test("Admin.describeTransactions() queries the coordinator of each id", () =>
   withAdmin(async (admin, fake) => {
     for (const broker of fake.brokers) {
       broker.serve(
@@ -178,7 +178,7 @@ Deno.test("Admin.describeTransactions() asks the coordinator of each id", () =>
     );
   }));
 
-Deno.test("Admin.fenceProducers() waits for the end of a transaction, and tells of each id", () =>
+Deno.test("Admin.fenceProducers() waits for a transaction to end, and returns a result for each id", () =>
   withAdmin(async (admin, fake) => {
     let asked = 0;
     for (const broker of fake.brokers) {
@@ -211,7 +211,7 @@ Deno.test("Admin.fenceProducers() waits for the end of a transaction, and tells 
     );
   }));
 
-Deno.test("Admin.describeProducers() asks leaders, or the replica that is named", () =>
+Deno.test("Admin.describeProducers() queries the leaders, or the given replica", () =>
   withAdmin(async (admin, fake) => {
     fake.state.createTopic("t", 1);
     for (const broker of fake.brokers) {
@@ -254,7 +254,7 @@ Deno.test("Admin.describeProducers() asks leaders, or the replica that is named"
     }
   }));
 
-Deno.test("Admin.abortTransaction() has the partition's leader write the marker", () =>
+Deno.test("Admin.abortTransaction() makes the partition's leader write the marker", () =>
   withAdmin(async (admin, fake) => {
     fake.state.createTopic("t", 2);
     let errorCode: number = ErrorCode.NOT_LEADER_OR_FOLLOWER;

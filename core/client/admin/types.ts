@@ -373,7 +373,7 @@ export interface DeletedTopic {
   readonly expiresMs: number;
   readonly partitionCount: number;
   readonly replicationFactor: number;
-  /** Of all replicas on online brokers. */
+  /** The size of all replicas on online brokers. */
   readonly sizeBytes: number;
   /** Partitions of which no online broker has an in-sync replica. */
   readonly missingPartitions: readonly number[];

@@ -57,7 +57,7 @@ export async function listUsers(
   })).sort((a, b) => a.name < b.name ? -1 : 1);
 }
 
-/** Gives users their passwords; what they had for these mechanisms no longer holds. */
+/** Sets users' passwords, replacing their credentials for these mechanisms. */
 export async function setPasswords(
   cluster: Cluster,
   passwords: readonly UserPassword[],
@@ -93,7 +93,10 @@ export async function deleteUsers(
   return await alter(cluster, { deletions, upsertions: [] }, options);
 }
 
-/** Apache Kafka's controllers take one change of a user in a request: one request a mechanism. */
+/**
+ * Apache Kafka's controllers accept only one change per user in a request, so each
+ * mechanism gets its own request.
+ */
 async function alter(
   cluster: Cluster,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,
@@ -109,7 +112,7 @@ async function alter(
     };
     if (request.deletions.length + request.upsertions.length === 0) continue;
     for (const result of await alterOnce(cluster, request, options)) {
-      // What failed first is told.
+      // The first failure is reported.
       if (results.get(result.name)?.error) continue;
       results.set(result.name, result);
     }
@@ -133,7 +136,7 @@ async function alterOnce(
   }));
 }
 
-/** What is made of a password, in the form that is sent and kept. */
+/** Derives the salted password, the form that is sent and stored. */
 export function saltedPassword(
   { hash }: ScramMechanism,
   password: string | Secret,

@@ -19,7 +19,7 @@ import {
   recordsOfBatch,
 } from "../../platform/record/record_stream.ts";
 
-/** The whole batches among bytes; messages of before Kafka 0.11 become one each. */
+/** The whole batches in the bytes; each message from before Kafka 0.11 counts as one. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   return Array.from(
     batchesIn(bytes),
@@ -66,10 +66,10 @@ export function committedOf(
   });
 }
 
-/** By what the last batch that was copied is known again at the source. */
+/** Identifies the last copied batch, so that it can be recognized at the source. */
 export interface Seam {
   readonly lastOffset: number;
-  /** Of its records and their time; `null` if compaction has written it again. */
+  /** The checksum of its records and their timestamp; `null` if compaction has rewritten it. */
   readonly checksum: number | null;
 }
 
@@ -84,7 +84,7 @@ export function seamOf(batch: Uint8Array): Seam {
   };
 }
 
-/** Whether two batches that have an offset in common are the same, but for compaction. */
+/** Whether two batches that share an offset are the same, apart from compaction. */
 export function isSameSeam(one: Seam, other: Seam): boolean {
   return one.lastOffset === other.lastOffset &&
     (one.checksum === other.checksum || one.checksum === null ||

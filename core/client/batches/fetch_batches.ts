@@ -75,7 +75,7 @@ export interface Fetched {
   readonly readableEnd: number;
 }
 
-/** What a partition has from an offset on: one whole batch at least, where there is one. */
+/** Fetches a partition from an offset on: at least one whole batch, if there is one. */
 export async function fetchAt(
   cluster: Cluster,
   place: Place,
@@ -149,7 +149,8 @@ export async function* recordsFrom(
       if (records.length > 0) yield { ...chunk, records };
     }
     if (data.nextOffset <= offset) {
-      // Compaction has left nothing, unless a new leader has yet to learn what may be read.
+      // Compaction has left nothing, unless a new leader does not yet know the readable
+      // end offset.
       if (readableEnd >= end) return;
       throw new KafkaError("OFFSET_NOT_AVAILABLE");
     }
@@ -157,7 +158,7 @@ export async function* recordsFrom(
   }
 }
 
-/** All committed records of a topic, as far as there is one, partition after partition. */
+/** All committed records of a topic, if it exists, one partition after another. */
 export async function* recordsOfTopic(
   admin: Admin,
   name: string,
@@ -172,7 +173,7 @@ export async function* recordsOfTopic(
   }
 }
 
-/** Up to where the fetch that had this response may read. */
+/** The end offset up to which the fetch with this response may read. */
 export function readableEndOf(
   data: { readonly highWatermark: number; readonly lastStableOffset: number },
   isCommittedOnly: boolean,

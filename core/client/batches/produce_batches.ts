@@ -70,7 +70,7 @@ export async function sendParcels(
   );
 }
 
-/** Makes a batch this producer's, in place; its records stay as they are. */
+/** Stamps a batch as this producer's, in place; its records are unchanged. */
 export function stampBatch(
   batch: Uint8Array,
   producer: ProducerEpoch | null,

@@ -31,7 +31,7 @@ export interface PackOptions {
   /** Records before it are left out. */
   readonly from: number;
   readonly maxBytes: number;
-  /** Of what has none. */
+  /** The compression for uncompressed batches. */
   readonly compression: CompressionName;
 }
 

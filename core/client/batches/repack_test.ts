@@ -20,7 +20,7 @@ function records(...offsets: number[]) {
   }));
 }
 
-Deno.test("a compressed batch goes as it is, whatever is asked of plain ones", () => {
+Deno.test("a compressed batch is sent unchanged, whatever is configured for uncompressed ones", () => {
   const zipped = encodeBatch({ records: records(2, 3), compression: "gzip" });
   const plain = [0, 1].map((offset) =>
     encodeBatch({ records: records(offset) })
@@ -33,7 +33,7 @@ Deno.test("a compressed batch goes as it is, whatever is asked of plain ones", (
   equal(packs[1].batch, zipped);
 });
 
-Deno.test("holes are closed, and the broker's time becomes the records' own", () => {
+Deno.test("offset gaps are closed, and the log append time becomes the records' timestamp", () => {
   const batch = encodeBatch({
     records: records(3, 4, 5, 9),
     compression: "snappy",
@@ -49,7 +49,7 @@ Deno.test("holes are closed, and the broker's time becomes the records' own", ()
   );
 });
 
-Deno.test("messages of old formats keep their offsets, and a cut one is left for later", () => {
+Deno.test("messages of old formats keep their offsets, and a partial one is left for later", () => {
   const bytes = concatBytes([
     encodeMessageSet({ magic: 0, records: records(4, 6) }),
     encodeMessageSet({ magic: 1, records: records(7, 8), compression: "gzip" }),
@@ -61,7 +61,7 @@ Deno.test("messages of old formats keep their offsets, and a cut one is left for
   ], [6, 1]], [[7, 2]]]);
 });
 
-Deno.test("a damaged batch does not get a new checksum", () => {
+Deno.test("a corrupt batch does not get a new checksum", () => {
   const batch = encodeBatch({ records: records(5), compression: "gzip" });
   batch[batch.length - 1] ^= 1;
   throws(() => repack([batch], OPTIONS), /offset 5 is corrupt/);

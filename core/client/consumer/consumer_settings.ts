@@ -15,7 +15,7 @@ import {
 } from "../client_settings.ts";
 import type { IsolationLevel } from "../list_offsets.ts";
 
-/** Where to read where there is no valid position. */
+/** Where to start reading if there is no valid position. */
 export type OffsetReset = "latest" | "earliest" | "none";
 
 export interface ConsumerSettings {
@@ -28,17 +28,17 @@ export interface ConsumerSettings {
   readonly isolationLevel: IsolationLevel;
   readonly offsetReset: OffsetReset;
   readonly checksCrcs: boolean;
-  /** No key sets it: for those within kq who want records in another form. */
+  /** Not configurable by a setting: for kq code that needs records in another form. */
   readonly readRecord?: DecodeBatchOptions["read"];
   readonly rack: string;
   /** `null` if no group is named. */
   readonly group: GroupSettings | null;
 }
 
-/** How the members of a group agree: among each other, or by the coordinator. */
+/** Whether the members compute the assignment among themselves, or the coordinator does. */
 export type GroupProtocol = "classic" | "consumer";
 
-/** Keys that one of the protocols alone has a use for. */
+/** Settings that apply to only one of the protocols. */
 const KEYS_OF_PROTOCOL = {
   classic: [
     "heartbeat.interval.ms",
@@ -52,9 +52,9 @@ const KEYS_OF_PROTOCOL = {
 export interface GroupSettings {
   readonly groupId: string;
   readonly protocol: GroupProtocol;
-  /** Which of the coordinator's assignors; `null` for its own choice. */
+  /** The coordinator's assignor to use; `null` for its default. */
   readonly remoteAssignor: string | null;
-  /** Fixed name of the member; `null` for none. */
+  /** The static member's instance id; `null` for none. */
   readonly instanceId: string | null;
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
@@ -70,7 +70,7 @@ export interface GroupSettings {
 /**
  * Reads a consumer's configuration.
  *
- * @throws {ConfigError} If a value is wrong.
+ * @throws {ConfigError} If a value is invalid.
  */
 export function readConsumerSettings(texts: ConfigTexts): ConsumerSettings {
   const values = readClientConfig(consumerConfig, texts);
@@ -124,7 +124,7 @@ function groupSettings(
   };
 }
 
-/** As in Java's consumer, what would be without effect is rejected. */
+/** As in Java's consumer, settings that would have no effect are rejected. */
 function checkProtocol(
   protocol: GroupProtocol,
   texts: ReadonlyMap<string, string>,

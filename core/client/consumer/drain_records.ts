@@ -3,7 +3,7 @@
 import type { RecordChunk } from "./fetched_data.ts";
 import type { PartitionPosition } from "./position.ts";
 
-/** What one round gave. */
+/** The result of one round. */
 export interface TakenRecords {
   readonly chunks: RecordChunk[];
   /** True if a position moved, with or without records. */
@@ -11,11 +11,11 @@ export interface TakenRecords {
 }
 
 /**
- * Takes at most `countMax` records, and moves the positions behind them.
+ * Takes at most `countMax` records, and advances the positions past them.
  *
- * @param options `first`: which partition begins, modulo their number.
- * @throws {KafkaError} If the first batch met is corrupt; one met later is left to the
- *   next call, so that what came before it is given.
+ * @param options `first`: the partition to start with, modulo their number.
+ * @throws {KafkaError} If the first batch is corrupt; a later corrupt batch is left to
+ * the next call, so that the records before it are returned.
  */
 export function takeRecords(
   positions: readonly PartitionPosition[],

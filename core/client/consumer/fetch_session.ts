@@ -24,7 +24,7 @@ export interface FetchPartition extends TopicPartition {
   readonly maxBytes: number;
 }
 
-/** What a request has to say. */
+/** The session fields of a request. */
 export interface SessionRequest {
   readonly sessionId: number;
   readonly epoch: number;
@@ -39,7 +39,7 @@ export class FetchSession {
   #partitions = new Map<string, FetchPartition>();
   #usesTopicIds = true;
 
-  /** All partitions of the session; the response may speak of any. */
+  /** All partitions of the session; the response may include any of them. */
   get partitions(): Iterable<FetchPartition> {
     return this.#partitions.values();
   }
@@ -47,8 +47,8 @@ export class FetchSession {
   /**
    * The next request, for the partitions that are wanted now.
    *
-   * @param usesTopicIds True where the request names topics by id; a change
-   * starts a new session.
+   * @param usesTopicIds True if the request names topics by id; a change starts a new
+   * session.
    */
   next(
     wanted: readonly FetchPartition[],
@@ -80,10 +80,10 @@ export class FetchSession {
   }
 
   /**
-   * Takes note of a response.
+   * Handles a response.
    *
-   * @returns False if the broker rejected the session: the request has to be made
-   *   again, and will be full.
+   * @returns False if the broker rejected the session: the request must be retried, and
+   * will be a full fetch.
    */
   onResponse(sessionId: number, error: SessionError | null): boolean {
     if (error !== null) {
@@ -96,13 +96,13 @@ export class FetchSession {
     return true;
   }
 
-  /** Takes note that no response will come. */
+  /** Handles a request that will get no response. */
   failed(): void {
     this.#epoch = INITIAL_EPOCH;
   }
 }
 
-/** Errors of a response as a whole that end a session. */
+/** Top-level errors that end a session. */
 export type SessionError =
   | "FETCH_SESSION_ID_NOT_FOUND"
   | "INVALID_FETCH_SESSION_EPOCH"

@@ -18,7 +18,7 @@ function partition(
   };
 }
 
-Deno.test("FetchSession tells the broker enough to know what is wanted, whatever is lost", () => {
+Deno.test("FetchSession keeps the broker's view of the wanted partitions correct, whatever is lost", () => {
   const round = fc.record({
     wanted: fc.uniqueArray(fc.record({ id: fc.nat(5), offset: fc.nat(3) }), {
       selector: (p) => p.id,

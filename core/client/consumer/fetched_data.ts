@@ -39,7 +39,7 @@ export interface RecordChunk extends TopicPartition {
   readonly timestampType: TimestampType;
 }
 
-/** A transaction that was aborted, from its first record in the partition on. */
+/** An aborted transaction, with its first offset in the partition. */
 export interface AbortedTransaction {
   readonly producerId: number;
   readonly firstOffset: number;
@@ -53,7 +53,7 @@ export interface FetchedDataOptions {
   readonly readRecord?: DecodeBatchOptions["read"];
 }
 
-/** Bytes of one partition out of one response. */
+/** The bytes of one partition from one response. */
 export class FetchedData implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
@@ -64,7 +64,7 @@ export class FetchedData implements TopicPartition {
   readonly #decoding: DecodeBatchOptions;
   /** Aborted transactions still to come, by first offset; `null` reads all. */
   readonly #aborted: AbortedTransaction[] | null;
-  /** Producers in whose aborted transaction the reading is. */
+  /** Producers whose aborted transaction spans the current position. */
   readonly #abortedProducers = new Set<number>();
   #position = 0;
   #nextOffset: number;
@@ -102,11 +102,11 @@ export class FetchedData implements TopicPartition {
   }
 
   /**
-   * The next records, at most `countMax`, all of one batch; `null` if no more are left.
-   * What is not to be seen is skipped on the way.
+   * The next records, at most `countMax`, all from one batch; `null` if none are left.
+   * Invisible records are skipped.
    *
-   * @throws {KafkaError} `CORRUPT_MESSAGE` and its like, where a batch is corrupt; each
-   *   call throws again.
+   * @throws {KafkaError} `CORRUPT_MESSAGE` or a similar error if a batch is corrupt; each
+   * call throws again.
    */
   take(countMax: number): RecordChunk | null {
     for (;;) {
@@ -142,7 +142,7 @@ export class FetchedData implements TopicPartition {
     return { ...chunk, records: taken };
   }
 
-  /** Decodes a batch, unless it is not to be seen, and steps behind it. */
+  /** Decodes a batch, unless it is invisible, and advances past it. */
   #open(span: BatchSpan): void {
     const bytes = this.#bytes, at = span.position;
     let records: readonly Record[] = NO_RECORDS;
@@ -186,7 +186,7 @@ export class FetchedData implements TopicPartition {
     return recordsOfBatch(this.#bytes, span, this.#decoding);
   }
 
-  /** Follows the transactions, and tells whether a batch's records are to be seen. */
+  /** Tracks transactions, and returns whether a batch's records are visible. */
   #isVisible(span: BatchSpan): boolean {
     const bytes = this.#bytes, at = span.position;
     const isControl = batchIsControl(bytes, at);
@@ -223,8 +223,8 @@ const NO_RECORDS: readonly Record[] = [];
 const SMALL_FETCH_BYTES = 1024;
 
 /**
- * How large a response has to be for its first batch, of which this one has only a
- * part; `null` if it has all of it, or where it is corrupt.
+ * The response size needed for the first batch, if this response has only part of it;
+ * `null` if the batch is complete or corrupt.
  *
  * Brokers before Fetch version 3 truncate responses at `max.partition.fetch.bytes`.
  */
@@ -247,7 +247,7 @@ function endOffsetOf(bytes: Uint8Array, fetchOffset: number): number {
       position += span.sizeBytes;
     }
   } catch (error) {
-    // Whoever takes the damaged batch meets the error.
+    // The error surfaces when the corrupt batch is taken.
     if (!(error instanceof KafkaError)) throw error;
   }
   return Math.max(endOffset, fetchOffset);

@@ -47,7 +47,7 @@ function drain(fetched: FetchedData, countMax = 1000): number[] {
   }
 }
 
-Deno.test("FetchedData.take() gives all records from the fetch offset on, in any portions", () => {
+Deno.test("FetchedData.take() returns all records from the fetch offset on, in any portions", () => {
   fc.assert(
     fc.property(
       fc.array(
@@ -156,13 +156,13 @@ Deno.test("FetchedData.take() leaves aborted transactions out under read_committ
   for (const [aborted, offsets] of cases) {
     const fetched = data(LOG, 0, aborted);
     deepStrictEqual(drain(fetched), offsets);
-    // Past the last marker, though it gives no record.
+    // Past the last marker, though it yields no record.
     strictEqual(fetched.nextOffset, 9);
     strictEqual(fetched.endOffset, 9);
   }
 });
 
-Deno.test("FetchedData.take() says where a damaged batch is, each time, after what comes before it", () => {
+Deno.test("FetchedData.take() reports a corrupt batch's position each time, after the records before it", () => {
   const good = encodeBatch({ records: records(2) });
   const bad = encodeBatch({ records: records(2, 2) });
   bad[bad.length - 1] ^= 1;

@@ -40,7 +40,7 @@ const UNREADABLE_MS = 5000;
 type FetchResponse = Infer<typeof fetchResponse>;
 type PartitionResult = FetchResponse["responses"][number]["partitions"][number];
 
-/** What the fetcher keeps of a broker. */
+/** The fetcher's state for one broker. */
 interface Source {
   readonly session: FetchSession;
   isBusy: boolean;
@@ -48,7 +48,7 @@ interface Source {
   retryAtMs: number;
 }
 
-/** A partition as it was when it was asked for. */
+/** A partition's state at the time of the request. */
 interface Asked {
   readonly position: PartitionPosition;
   readonly generation: number;
@@ -60,7 +60,7 @@ export interface FetcherParts {
   readonly cluster: Cluster;
   readonly watch: TopicWatch;
   readonly settings: ConsumerSettings;
-  /** Called when records, or errors, have come; and when a broker is free again. */
+  /** Called when records or errors have arrived, and when a broker is free again. */
   readonly onChange: () => void;
 }
 
@@ -75,8 +75,8 @@ export class Fetcher {
   /**
    * Sends what can be sent for these partitions, all of which have positions.
    *
-   * @returns When to look again, on the monotonic clock; `Infinity` if a change will
-   *   tell.
+   * @returns When to check again, on the monotonic clock; `Infinity` if a change will
+   * trigger that.
    */
   pump(positions: readonly PartitionPosition[]): number {
     const { watch, cluster } = this.#parts;
@@ -125,7 +125,7 @@ export class Fetcher {
     return source;
   }
 
-  /** The follower that the leader has named, while that lasts; else the leader. */
+  /** The preferred read replica, until it expires; otherwise the leader. */
   #nodeFor(
     position: PartitionPosition,
     nowMs: number,
@@ -174,7 +174,7 @@ export class Fetcher {
     const asked = new Map<string, Asked>();
     const wanted: FetchPartition[] = [];
     for (const position of positions) {
-      // A seek, or another leader, while the connection was made.
+      // A seek or a leader change may have happened while connecting.
       if (position.needsReset || position.isPaused) continue;
       if (this.#nodeFor(position, this.#nowMs())?.id !== node.id) continue;
       const partition = this.#partition(position);
@@ -273,8 +273,8 @@ export class Fetcher {
       for (const partition of partitions) {
         const before = asked.get(`${name}-${partition.partitionIndex}`);
         if (before === undefined) continue;
-        // A seek, or another assignment, in between; or another broker, which leads
-        // now, was asked as well and has answered first.
+        // A seek or a new assignment happened meanwhile; or the new leader was also
+        // fetched from, and responded first.
         const { position, generation, fetchOffset } = before;
         if (position.generation !== generation) continue;
         if (position.fetchOffset !== fetchOffset) continue;
@@ -282,9 +282,9 @@ export class Fetcher {
         this.#take(before, partition);
       }
     }
-    // What a response leaves out is as it was.
+    // A partition that the response omits is unchanged.
     for (const position of fine) position.unhinder();
-    // Otherwise, other partitions or a quota may have left no room for records.
+    // Otherwise, other partitions or a quota may have left no space for records.
     const hadRoom = response.throttleTimeMs === 0 &&
       response.responses.every(({ partitions }) =>
         partitions.every(({ records }) => !records?.length)
@@ -346,7 +346,7 @@ export class Fetcher {
     );
   }
 
-  /** Asks for all of a batch next time, unless it is larger than may be. */
+  /** Requests the whole batch next time, unless it exceeds the limit. */
   #enlarge({ position, fetchOffset }: Asked, neededBytes: number): void {
     const { fetchMaxBytes } = this.#parts.settings;
     const isAsked = neededBytes <= position.neededBytes;
@@ -371,7 +371,7 @@ export class Fetcher {
     const wasFollower = position.preferredReplica >= 0;
     position.preferredReplica = -1;
     if (error.errorName === "OFFSET_OUT_OF_RANGE") {
-      // A follower may lag; what the leader says of the offset counts.
+      // A follower may lag, so only the leader's verdict on the offset counts.
       if (wasFollower) return;
       if (settings.offsetReset === "none") {
         position.error = new KafkaError(

@@ -1,5 +1,5 @@
-// What a consumer makes of the errors that brokers give for partitions, of answers
-// that hold too little, and of topics that change while it reads.
+// How a consumer handles partition errors, incomplete responses, and topics that change
+// while it reads.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -65,7 +65,7 @@ function fill(partition: FakePartition, ...values: string[]): void {
   }
 }
 
-/** Polls so often; gives the values. */
+/** Polls `pollCount` times; returns the values. */
 async function read(consumer: Consumer, pollCount = 10): Promise<string[]> {
   const values: string[] = [];
   for (let i = 0; i < pollCount; i++) {
@@ -76,7 +76,7 @@ async function read(consumer: Consumer, pollCount = 10): Promise<string[]> {
   return values;
 }
 
-/** An error for the partition that a fetch asks for first. */
+/** An error for the first partition of a fetch. */
 function rejection(errorCode: number): ScriptedAction {
   return {
     respond: ({ body }) => ({
@@ -136,7 +136,7 @@ for (const name of ["CORRUPT_MESSAGE", "TOPIC_AUTHORIZATION_FAILED"] as const) {
     }));
 }
 
-Deno.test("Consumer.poll() gives what comes before a damaged batch, then throws", () =>
+Deno.test("Consumer.poll() returns the records before a corrupt batch, then throws", () =>
   scene(async ({ fake, partition, consumer }) => {
     fill(partition, "a", "b");
     fake.broker(1).script(
@@ -151,7 +151,7 @@ Deno.test("Consumer.poll() gives what comes before a damaged batch, then throws"
     await rejects(read(c), /at offset 2: .*Seek past it/);
   }));
 
-Deno.test("Consumer.poll() finds its position although a leader has no code for its failure", () =>
+Deno.test("Consumer.poll() finds its position although a leader has no error code for its failure", () =>
   scene(async ({ fake, partition, consumer }) => {
     fill(partition, "a");
     const rejected: ScriptedAction = {
@@ -166,7 +166,7 @@ Deno.test("Consumer.poll() finds its position although a leader has no code for 
     deepStrictEqual(await read(consumer()), ["a"]);
   }));
 
-/** Serves fetches as Kafka 0.10.0 does: bytes are cut where they are too many. */
+/** Serves fetches as Kafka 0.10.0 does: the bytes are truncated at the limit. */
 function serveCutFetches(fake: FakeCluster, partition: FakePartition): void {
   const broker = fake.broker(1);
   broker.serve(fetchRequest, fetchResponse, async ({ topics }) => {
@@ -189,7 +189,7 @@ function serveCutFetches(fake: FakeCluster, partition: FakePartition): void {
   broker.ranges.set(apiKeys.Fetch, [0, 2]);
 }
 
-Deno.test("Consumer.poll() asks for all of a batch that a broker cuts off", () =>
+Deno.test("Consumer.poll() requests the whole of a batch that a broker truncates", () =>
   scene(async ({ fake, partition, consumer }) => {
     const large = "x".repeat(5000);
     fill(partition, "a", large, "b");
@@ -198,7 +198,7 @@ Deno.test("Consumer.poll() asks for all of a batch that a broker cuts off", () =
     deepStrictEqual(await read(c), ["a", large, "b"]);
   }));
 
-Deno.test("Consumer.poll() names a batch that is larger than fetch.max.bytes", () =>
+Deno.test("Consumer.poll() reports a batch that is larger than fetch.max.bytes", () =>
   scene(async ({ fake, partition, consumer }) => {
     fill(partition, "x".repeat(5000));
     serveCutFetches(fake, partition);
@@ -209,7 +209,7 @@ Deno.test("Consumer.poll() names a batch that is larger than fetch.max.bytes", (
     await rejects(read(c), /at offset 0: .* 5\d\d\d bytes, .* is 4000/);
   }));
 
-Deno.test("Consumer reads a topic that is made anew from its start", () =>
+Deno.test("Consumer reads a recreated topic from its start", () =>
   scene(async ({ fake, partition, consumer }) => {
     fill(partition, "a", "b");
     const c = consumer({ "auto.offset.reset": "none" });
@@ -225,10 +225,10 @@ Deno.test("Consumer reads a topic that is made anew from its start", () =>
     deepStrictEqual(c.obstacles(), []);
   }));
 
-Deno.test("Consumer asks no former leader once it can be reached again", () =>
+Deno.test("Consumer does not fetch from a former leader once that is reachable again", () =>
   scene(async ({ sim, fake, partition, consumer }) => {
     fill(partition, "a");
-    // A refusal for another topic brings news of all leaders.
+    // An error for another topic refreshes all leaders.
     fake.state.createTopic("u");
     fake.state.moveLeader("u", 0, 2);
     const rejected = rejection(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -246,7 +246,7 @@ Deno.test("Consumer asks no former leader once it can be reached again", () =>
     deepStrictEqual(fake.broker(1).seen(apiKeys.Fetch), []);
   }));
 
-Deno.test("Consumer.obstacles() tells of a partition without a leader, and since when", () =>
+Deno.test("Consumer.obstacles() reports a partition without a leader, and since when", () =>
   scene(async ({ sim, fake, partition, consumer }) => {
     fill(partition, "a");
     const c = consumer();
@@ -268,7 +268,7 @@ Deno.test("Consumer.obstacles() tells of a partition without a leader, and since
     deepStrictEqual(c.obstacles(), []);
   }));
 
-Deno.test("Consumer.obstacles() tells of a leader that does not answer", () =>
+Deno.test("Consumer.obstacles() reports a leader that does not respond", () =>
   scene(async ({ fake, consumer }) => {
     const silence = Array<ScriptedAction>(9).fill("silence");
     fake.broker(1).script(apiKeys.Fetch, ...silence);
@@ -281,7 +281,7 @@ Deno.test("Consumer.obstacles() tells of a leader that does not answer", () =>
     );
   }));
 
-Deno.test("Consumer.obstacles() tells what an open transaction holds back", () =>
+Deno.test("Consumer.obstacles() reports what an open transaction holds back", () =>
   scene(async ({ partition, consumer }) => {
     fill(partition, "a", "b", "c");
     partition.lastStableOffset = 1;

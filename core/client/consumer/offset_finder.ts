@@ -37,8 +37,8 @@ export interface OffsetFinderOptions {
 }
 
 /**
- * Finds the offsets of positions that need one. A failure that will not pass is
- * left with its position, for the next poll; others are asked again later.
+ * Finds the offsets of positions that need one. A permanent failure is stored with its
+ * position, for the next poll; others are retried later.
  *
  * @param saveStarts Receives the offsets that `auto.offset.reset=latest` has chosen,
  *   before anything is fetched from them. It must not reject.
@@ -93,7 +93,7 @@ export async function findPositions(
   });
 }
 
-/** Where no record is as late as the time asked for, the end is meant. */
+/** If no record is at or after the requested time, the end offset is used. */
 async function offsetsOrEnd(
   cluster: Cluster,
   queries: readonly OffsetQuery[],
@@ -124,8 +124,8 @@ async function offsetsOrEnd(
 }
 
 /**
- * Checks positions against what their new leaders have: where a leader's log ends
- * before one, records were lost, and the position moves back to where they part.
+ * Validates positions against their new leaders: if a leader's log ends before a
+ * position, records were lost, and the position moves back to the point of divergence.
  */
 export async function validatePositions(
   cluster: Cluster,
@@ -156,12 +156,12 @@ export async function validatePositions(
       },
     });
   } catch {
-    return; // Asked again with the next look at the partitions.
+    return; // Retried at the next check of the partitions.
   }
   results.forEach(({ error, value }, i) => {
     const position = positions[i];
     if (position.generation !== generations[i]) return;
-    // The application has gone on to records of another epoch: that is asked for next.
+    // The application has advanced to records of another epoch, which is validated next.
     if (position.offsetEpoch !== offsetEpochs[i]) return;
     if (error !== null) return fail(cluster, position, error);
     const { endOffset, leaderEpoch } = value!;
@@ -171,7 +171,8 @@ export async function validatePositions(
       if (endOffset < position.offset) {
         truncated(position, { endOffset, leaderEpoch }, options);
       } else if (endOffset < position.fetchOffset) {
-        // What is in hand beyond is of later epochs, or is gone: it is asked for again.
+        // Buffered records beyond this point are from later epochs, or were truncated, so
+        // they are fetched again.
         position.seek(position.offset, position.offsetEpoch);
       }
       position.validated(epochs[i]);

@@ -11,14 +11,14 @@ import type { FetchedData } from "./fetched_data.ts";
 import { OffsetAt } from "../list_offsets.ts";
 import type { TopicPartition } from "../metadata.ts";
 
-/** What keeps a partition from being read, for as long as it does. */
+/** What currently prevents a partition from being read. */
 export interface Hindrance {
   readonly reason: Error;
   /** On the monotonic clock. */
   readonly sinceMs: number;
 }
 
-/** An offset that is still to be found: a time, or one of `OffsetAt`. */
+/** An offset that is still to be looked up: a timestamp, or one of `OffsetAt`. */
 export interface ResetTarget {
   readonly timestampMs: number;
 }
@@ -31,25 +31,25 @@ export interface PositionObserver {
   onJump(before: number, after: number): void;
 }
 
-/** Reads ahead by so many answers beyond the one in the application's hands. */
+/** Prefetches this many responses beyond the one that the application is consuming. */
 const FETCHED_MAX = 2;
 
 export class PartitionPosition implements TopicPartition {
   isPaused = false;
-  /** Bytes that came and were not taken, oldest first. */
+  /** Fetched data that has not been consumed, oldest first. */
   readonly fetched: FetchedData[] = [];
-  /** Not to be asked for before this time, on the monotonic clock. */
+  /** No fetch is sent before this time, on the monotonic clock. */
   retryAtMs = 0;
   /** What the next poll has to throw. */
   error: Error | null = null;
   /** The error of this partition that a poll threw last. */
   thrown: Error | null = null;
   observer: PositionObserver | null = null;
-  /** How much to ask for where the next batch needs more than usual; else 0. */
+  /** The fetch size if the next batch needs more than usual; else 0. */
   neededBytes = 0;
-  /** Since when a response is waited for; `null` if nothing is asked. */
+  /** When the in-flight request was sent; `null` if there is none. */
   askedAtMs: number | null = null;
-  /** Since when all that is left belongs to open transactions; `null` if it does not. */
+  /** Since when all remaining records belong to open transactions; `null` if they do not. */
   heldSinceMs: number | null = null;
   /**
    * Since when the leader has records but returns none, as while it waits for tiered
@@ -57,7 +57,7 @@ export class PartitionPosition implements TopicPartition {
    */
   unreadable: { readonly sinceMs: number; readonly untilMs: number } | null =
     null;
-  /** As of the last response; -1 before. */
+  /** As of the last response; -1 before the first. */
   highWatermark = -1;
   lastStableOffset = -1;
   logStartOffset = -1;
@@ -71,12 +71,12 @@ export class PartitionPosition implements TopicPartition {
   #reset: ResetTarget | null = null;
   #needsReset = true;
   #hindrance: Hindrance | null = null;
-  /** All that have been seen: brokers may tell of the former one for a while. */
+  /** All ids seen so far: brokers may report the former one for a while. */
   readonly #topicIds = new Set<string>();
   #startsAtCommitted = false;
-  /** Leader epoch under which the position was last found to be good. */
+  /** The leader epoch under which the position was last validated. */
   #validEpoch = -1;
-  /** Rises with each seek, so that what was in progress is known to be stale. */
+  /** Incremented by each seek, so that work in progress is recognized as stale. */
   #generation = 0;
 
   constructor(readonly topic: string, readonly partition: number) {}
@@ -86,7 +86,7 @@ export class PartitionPosition implements TopicPartition {
     return this.#offset;
   }
 
-  /** The next offset to ask for; -1 while it is not known. */
+  /** The next offset to fetch; -1 while it is not known. */
   get fetchOffset(): number {
     return this.#fetchOffset;
   }
@@ -105,7 +105,7 @@ export class PartitionPosition implements TopicPartition {
     return this.#generation;
   }
 
-  /** Where to look for the position; `null` if it is known, or by the reset policy. */
+  /** The target of the reset; `null` if the position is known, or the reset policy applies. */
   get resetTarget(): ResetTarget | null {
     return this.#reset;
   }
@@ -115,17 +115,17 @@ export class PartitionPosition implements TopicPartition {
     return this.#needsReset;
   }
 
-  /** True if the reset begins with what the group has committed. */
+  /** True if the reset tries the group's committed offset first. */
   get startsAtCommitted(): boolean {
     return this.#startsAtCommitted;
   }
 
-  /** True if more may be asked for: the application keeps up. */
+  /** True if more may be fetched, because the application keeps up. */
   get hasRoom(): boolean {
     return this.fetched.length < FETCHED_MAX;
   }
 
-  /** What failed last, and since when nothing has succeeded. */
+  /** The last failure, and since when nothing has succeeded. */
   get hindrance(): Hindrance | null {
     return this.#hindrance;
   }
@@ -142,8 +142,8 @@ export class PartitionPosition implements TopicPartition {
   }
 
   /**
-   * Takes in the topic's id, which is another once the topic has been deleted and
-   * recreated: all there is in it is new then, and is read from the start.
+   * Records the topic's id. A new id means that the topic was deleted and recreated, so
+   * it is read from the start.
    */
   noteTopic(topicId: string): void {
     if (this.#topicIds.has(topicId)) return;
@@ -153,7 +153,7 @@ export class PartitionPosition implements TopicPartition {
     this.requestReset({ timestampMs: OffsetAt.earliest });
   }
 
-  /** Sets the position, and drops what is in hand. */
+  /** Sets the position, and drops the buffered records. */
   seek(offset: number, offsetEpoch = -1): void {
     const before = this.#needsReset ? this.#offsetBeforeReset : this.#offset;
     if (before >= 0 && before !== offset) this.observer?.onJump(before, offset);
@@ -168,13 +168,13 @@ export class PartitionPosition implements TopicPartition {
     this.#validEpoch = -1;
   }
 
-  /** Wants the position found where the group has committed it, or else by the reset policy. */
+  /** Requests a reset to the group's committed offset, or else by the reset policy. */
   requestCommitted(): void {
     this.requestReset(null);
     this.#startsAtCommitted = true;
   }
 
-  /** Wants the position found; by the reset policy where `target` is `null`. */
+  /** Requests a reset; by the reset policy if `target` is `null`. */
   requestReset(target: ResetTarget | null): void {
     if (!this.#needsReset) this.#offsetBeforeReset = this.#offset;
     this.#drop();
@@ -186,25 +186,25 @@ export class PartitionPosition implements TopicPartition {
     this.#startsAtCommitted = false;
   }
 
-  /** True if the leader has changed since the position was found to be good. */
+  /** True if the leader has changed since the position was validated. */
   needsValidation(leaderEpoch: number): boolean {
     return !this.#needsReset && this.#offsetEpoch >= 0 &&
       leaderEpoch > this.#validEpoch;
   }
 
-  /** Notes that the position is good under a leader epoch. */
+  /** Marks the position as valid under a leader epoch. */
   validated(leaderEpoch: number): void {
     this.#validEpoch = Math.max(this.#validEpoch, leaderEpoch);
   }
 
-  /** Takes a response in. */
+  /** Buffers fetched data. */
   add(data: FetchedData): void {
     this.fetched.push(data);
     this.#fetchOffset = data.endOffset;
     this.unreadable = null;
   }
 
-  /** Notes how far the application has come. */
+  /** Records how far the application has consumed. */
   advance(offset: number, offsetEpoch: number): void {
     this.#offset = offset;
     if (offsetEpoch < 0) return;

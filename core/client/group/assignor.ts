@@ -16,7 +16,7 @@ export interface AssignedMember extends Subscription {
   readonly instanceId: string | null;
 }
 
-/** What a member has at hand when it tells what it wants. */
+/** A member's state when it sends its subscription. */
 export interface OwnState {
   readonly partitions: readonly TopicPartition[];
   /** -1 before the first assignment. */
@@ -37,12 +37,12 @@ export interface AssignmentTask {
 /** Partitions by member id; every member has an entry. */
 export type Assignments = Map<string, TopicPartition[]>;
 
-/** What the leader gives out, where it says more than who gets which partitions. */
+/** The leader's assignment, if it has more than each member's partitions. */
 export interface AssignmentPlan {
   readonly partitions: Assignments;
   /** Extra data for each member, by member id. */
   readonly userData: ReadonlyMap<string, Uint8Array>;
-  /** What it has gone by, where that is not what it was given: it may make topics. */
+  /** The partition counts that it used, if they differ from those it was given: it may create topics. */
   readonly partitionCounts?: ReadonlyMap<string, number>;
 }
 
@@ -51,20 +51,17 @@ export interface GivenAssignment extends OwnState {
   readonly userData: Uint8Array | null;
 }
 
-/** How a group shares its work, where that takes more than its partitions. */
+/** An assignor whose group shares more than partitions. */
 export interface GroupAssignor {
-  /** As the members call it among each other. */
+  /** The protocol name that the members exchange. */
   readonly name: string;
   /** True if partitions may stay with their members during a rebalance. */
   readonly isCooperative: boolean;
   /** What a member adds to its subscription for the leader. */
   userData(own: OwnState): Uint8Array | null;
-  /**
-   * Called at the leader alone; a failure keeps it from joining, and is thrown by
-   * `poll`.
-   */
+  /** Called only on the group leader; a failure keeps it from joining, and is thrown by `poll`. */
   assign(task: AssignmentTask): Assignments | Promise<AssignmentPlan>;
-  /** Called within `poll`, before the partitions begin or end. */
+  /** Called within `poll`, before partitions are assigned or revoked. */
   onAssignment?(given: GivenAssignment): void;
 }
 
@@ -72,7 +69,7 @@ export interface Assignor extends GroupAssignor {
   assign(task: AssignmentTask): Assignments;
 }
 
-/** Members with a fixed name come first, so that restarts do not change the order. */
+/** Static members come first, so that restarts do not change the order. */
 export function compareMembers(a: AssignedMember, b: AssignedMember): number {
   if (a.instanceId !== null && b.instanceId !== null) {
     return compareTexts(a.instanceId, b.instanceId);
@@ -109,7 +106,7 @@ export function membersByTopic(
   );
 }
 
-/** All partitions in turn, past members that do not want the topic. */
+/** Assigns all partitions in turn, skipping members that do not subscribe to the topic. */
 export const roundRobinAssignor: Assignor = {
   name: "roundrobin",
   isCooperative: false,

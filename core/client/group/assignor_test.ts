@@ -45,7 +45,7 @@ function member(
   };
 }
 
-/** `a0 a1 b2` of a member, in order. */
+/** A member's partitions as `a0 a1 b2`, in order. */
 function shown(partitions: readonly TopicPartition[]): string {
   return partitions.map(({ topic, partition }) => `${topic}${partition}`)
     .sort().join(" ");
@@ -57,7 +57,7 @@ function all(assignments: Assignments): Record<string, string> {
   );
 }
 
-/** The members as they come to the next rebalance, with what they have. */
+/** The members as they enter the next rebalance, with their partitions. */
 function next(
   assignor: Assignor,
   members: readonly AssignedMember[],
@@ -76,7 +76,7 @@ function next(
 }
 
 // What Java's ConsumerProtocol and assignors of 3.9.1 write for the same values.
-Deno.test("subscriptions, assignments and user data are Java's to the byte", () => {
+Deno.test("subscriptions, assignments and user data match Java's byte for byte", () => {
   const owned = [
     { topic: "b", partition: 1 },
     { topic: "a", partition: 2 },
@@ -132,7 +132,7 @@ Deno.test("decodeSubscription() reads a version 1 without owned partitions", () 
   deepStrictEqual(decodeSubscription(bytes).ownedPartitions, []);
 });
 
-Deno.test("range gives neighbours, topic by topic", () => {
+Deno.test("range assigns contiguous partitions, topic by topic", () => {
   const partitionCounts = new Map([["a", 5], ["b", 3]]);
   const members = ["y", "x"].map((id) => member(id, ["a", "b", "missing"]));
   deepStrictEqual(all(rangeAssignor.assign({ partitionCounts, members })), {
@@ -146,7 +146,7 @@ Deno.test("range gives neighbours, topic by topic", () => {
   );
 });
 
-Deno.test("roundrobin gives partitions in turn, past those who do not want them", () => {
+Deno.test("roundrobin assigns partitions in turn, skipping members that do not subscribe", () => {
   const partitionCounts = new Map([["a", 1], ["b", 2], ["c", 3]]);
   const members = [
     member("x", ["a"]),
@@ -188,7 +188,7 @@ function task(
   };
 }
 
-Deno.test("every assignor gives each wanted partition to one who wants it", () => {
+Deno.test("every assignor gives each subscribed partition to one subscriber", () => {
   fc.assert(fc.property(groups, fc.constantFrom(...ALL), (group, assignor) => {
     const { partitionCounts, members } = task(group);
     const assignments = assignor.assign({ partitionCounts, members });
@@ -214,7 +214,7 @@ Deno.test("every assignor gives each wanted partition to one who wants it", () =
   }));
 });
 
-Deno.test("sticky assignors move nothing where nothing has changed", () => {
+Deno.test("sticky assignors move nothing if nothing has changed", () => {
   fc.assert(
     fc.property(groups, fc.constantFrom(...STICKY), (group, assignor) => {
       const first = task(group);
@@ -228,7 +228,7 @@ Deno.test("sticky assignors move nothing where nothing has changed", () => {
   );
 });
 
-Deno.test("sticky assignors leave what the others had where a member goes or comes", () => {
+Deno.test("sticky assignors keep the other members' partitions when a member leaves or joins", () => {
   const partitionCounts = new Map([["a", 9]]);
   for (const assignor of STICKY) {
     const members = ["x", "y", "z"].map((id) => member(id, ["a"]));
@@ -243,7 +243,7 @@ Deno.test("sticky assignors leave what the others had where a member goes or com
     const third = assignor.assign({ partitionCounts, members: come });
     strictEqual(third.get("x")!.length, 3);
     strictEqual(third.get("y")!.length, 3);
-    // What is to move is nobody's for one round, where it is given up late.
+    // With cooperative rebalancing, a partition that moves is unassigned for one round.
     strictEqual(third.get("w")!.length, assignor.isCooperative ? 0 : 3);
     const settled = next(assignor, come, third, 3);
     const fourth = assignor.assign({ partitionCounts, members: settled });
@@ -251,7 +251,7 @@ Deno.test("sticky assignors leave what the others had where a member goes or com
   }
 });
 
-Deno.test("sticky assignors believe the claim of the latest generation", () => {
+Deno.test("sticky assignors trust the claim of the latest generation", () => {
   const partitionCounts = new Map([["a", 2]]);
   const a0 = { topic: "a", partition: 0 };
   const claims = (x: number, y: number) =>
@@ -268,8 +268,8 @@ Deno.test("sticky assignors believe the claim of the latest generation", () => {
   deepStrictEqual(assign(2, 1), { x: "a0", y: "a1" });
 });
 
-// What Java's RangeAssignor of 3.9.1 gives for clusters and members with racks.
-Deno.test("range goes by racks exactly as Java's does", () => {
+// The results of Java's RangeAssignor of 3.9.1 for clusters and members with racks.
+Deno.test("range is rack-aware exactly as Java's is", () => {
   const file = new URL(
     "../../../testdata/client/java_range_racks.ndjson",
     import.meta.url,

@@ -2,9 +2,9 @@
 //
 //   out ── JoinGroup, SyncGroup ──→ joined ── heartbeats ──→ (asked to) join again
 //
-// A rebalance starts and ends in the application's polls: `needsJoin` asks for `join`,
-// whose outcome waits in `outcome` until it is taken. In between the requests continue
-// in the background, and so do heartbeats.
+// A rebalance starts and ends in the application's polls: `needsJoin` calls for `join`,
+// whose outcome waits in `outcome` until it is taken. In between the requests continue in
+// the background, and so do heartbeats.
 //
 // Source: Kafka protocol guide, "Group Membership API"; KIP-62 (heartbeats), KIP-345
 // (fixed names), KIP-394 (member ids first).
@@ -42,7 +42,7 @@ const LEAVE_LIST_VERSION_MIN = 3;
 export interface GroupMemberParts {
   readonly cluster: Cluster;
   readonly settings: GroupSettings;
-  /** What to join with, as of now. */
+  /** Returns the current parameters for a join. */
   readonly plan: () => JoinPlan;
   /** Called when `needsJoin`, `outcome`, `isLost` or `takeFailure` has changed. */
   readonly onChange: () => void;
@@ -61,10 +61,7 @@ export class ClassicMember implements Membership {
   #failure: Error | null = null;
   #joining: Promise<void> | null = null;
   #joinSinceMs = 0;
-  /**
-   * Why the join in progress has not succeeded yet; `null` while it is answered in
-   * turn.
-   */
+  /** Why the join in progress has not succeeded yet; `null` while it proceeds normally. */
   #joinFailure: Error | null = null;
   #lastPollMs = 0;
   #lastHeartbeatMs = 0;
@@ -80,7 +77,7 @@ export class ClassicMember implements Membership {
     );
   }
 
-  /** Whose commits these are. */
+  /** The identity under which offsets are committed. */
   get committer(): Committer {
     const { groupId, instanceId } = this.#parts.settings;
     return { group: groupId, instanceId, ...this.#identity };
@@ -99,7 +96,7 @@ export class ClassicMember implements Membership {
     return this.#joining !== null;
   }
 
-  /** True if others may have what this member owned. */
+  /** True if other members may own this member's partitions. */
   get isLost(): boolean {
     return this.#isLost;
   }
@@ -119,7 +116,7 @@ export class ClassicMember implements Membership {
     };
   }
 
-  /** Asks for a join with the next poll. */
+  /** Requests a join at the next poll. */
   requestJoin(): void {
     this.#isWanted = true;
     this.#parts.onChange();
@@ -133,26 +130,26 @@ export class ClassicMember implements Membership {
   /** Why this consumer is not a member; returned only once. */
   takeFailure(): Error | null {
     const failure = this.#failure;
-    // Who was fenced stays out: there is another member of the same name.
+    // A fenced member stays out: another member has the same instance id.
     const isFenced = failure instanceof KafkaError &&
       failure.errorName === "FENCED_INSTANCE_ID";
     if (!isFenced) this.#failure = null;
     return failure;
   }
 
-  /** How the last join ended, once. */
+  /** The outcome of the last join; returned only once. */
   takeOutcome(): AssignmentOutcome | null {
     const outcome = this.#outcome;
     this.#outcome = null;
     return outcome;
   }
 
-  /** What was given up is for others, who get it in another round. */
+  /** Revoked partitions go to other members in another round. */
   noteAssigned({ hasRevoked }: { readonly hasRevoked: boolean }): void {
     if (hasRevoked) this.requestJoin();
   }
 
-  /** Starts to join; what was owned has been given up as far as it has to be. */
+  /** Starts to join; the owned partitions have been revoked as far as necessary. */
   join(): void {
     this.#isWanted = false;
     this.#isLost = false;
@@ -174,7 +171,7 @@ export class ClassicMember implements Membership {
     return this.#coordinator.find(deadlineMs);
   }
 
-  /** Has the coordinator looked for again where an error says so. */
+  /** Invalidates the cached coordinator if the error calls for that. */
   noteFailure(error: unknown): void {
     this.#coordinator.noteFailure(error);
   }
@@ -183,12 +180,12 @@ export class ClassicMember implements Membership {
   noteExpulsion(error: KafkaError, as: Committer): void {
     const { memberId, generationId } = this.#identity;
     if (as.memberId !== memberId || as.generationId !== generationId) return;
-    // The generation may have begun that the response to come tells of.
+    // The pending response may announce a generation that has already begun.
     if (this.#joining !== null) return;
     this.#expelled(error);
   }
 
-  /** Leaves; a member with a fixed name stays, until its session ends. */
+  /** Leaves the group; a static member stays until its session expires. */
   async leave(reason: string, deadlineMs: number): Promise<void> {
     const { cluster, settings } = this.#parts;
     const { memberId } = this.#identity;
@@ -205,7 +202,7 @@ export class ClassicMember implements Membership {
           : [{ memberId, groupInstanceId: null, reason }],
       }), { deadlineMs });
     } catch {
-      // The session ends by itself where the word did not arrive.
+      // If the request did not arrive, the session expires by itself.
     }
   }
 
@@ -245,9 +242,9 @@ export class ClassicMember implements Membership {
         if (isCoordinatorFailure(error) && this.#nowMs() < giveUpMs) {
           await cluster.pause(attempt, Infinity);
         } else {
-          // The application hears of it, and may poll on.
+          // The application gets the error, and may keep polling.
           if (isCoordinatorFailure(error)) this.#failure = asError(error);
-          // Through a poll, as what was owned may be lost.
+          // Rejoin through a poll, since the owned partitions may be lost.
           this.#isWanted = true;
           if (this.#identity.generationId >= 0) this.#beatLater();
           return;
@@ -256,7 +253,7 @@ export class ClassicMember implements Membership {
     }
   }
 
-  /** Takes in why a join failed; @returns false if it is no use to go on. */
+  /** Handles a failed join. @returns False if a retry is pointless. */
   #mayJoinAgain(error: unknown): boolean {
     this.noteFailure(error);
     if (isCoordinatorFailure(error)) return !this.#isClosed;
@@ -359,7 +356,7 @@ export class ClassicMember implements Membership {
     }
   }
 
-  /** The application has not polled for too long: others go on with its partitions. */
+  /** The application has not polled for too long: other members take over its partitions. */
   async #leaveStuck(): Promise<void> {
     const { cluster, settings } = this.#parts;
     cluster.host.warn?.(pollTimeoutText(settings));

@@ -21,12 +21,12 @@ export const CONSUMER_PROTOCOL_TYPE = "consumer";
 
 const VERSION_MAX = 3;
 
-/** What a member wants. */
+/** A member's subscription. */
 export interface Subscription {
   readonly topics: readonly string[];
   readonly userData: Uint8Array | null;
   readonly ownedPartitions: readonly TopicPartition[];
-  /** In which `ownedPartitions` were given out; -1 if it is not known. */
+  /** The generation in which `ownedPartitions` were assigned; -1 if it is not known. */
   readonly generationId: number;
   readonly rackId: string | null;
 }
@@ -48,7 +48,7 @@ export function encodeSubscription(subscription: Subscription): Uint8Array {
 /**
  * Reads a subscription of any version; later ones as far as they are known.
  *
- * @throws {DecodeError} If the bytes are none.
+ * @throws {DecodeError} If the bytes are not a subscription.
  */
 export function decodeSubscription(bytes: Uint8Array): Subscription {
   const reader = new Reader(bytes);
@@ -62,14 +62,14 @@ export function decodeSubscription(bytes: Uint8Array): Subscription {
   try {
     decoded = decode(version);
   } catch (error) {
-    // Some clients say version 1 and leave the owned partitions out.
+    // Some clients declare version 1 but omit the owned partitions.
     if (!(error instanceof DecodeError) || version === 0) throw error;
     decoded = decode(0);
   }
   return { ...decoded, ownedPartitions: flattened(decoded.ownedPartitions) };
 }
 
-/** Writes what a member gets. */
+/** Encodes a member's assignment. */
 export function encodeAssignment(
   partitions: readonly TopicPartition[],
   userData: Uint8Array | null = null,
@@ -84,15 +84,15 @@ export function encodeAssignment(
 }
 
 /**
- * Reads what a member gets; no bytes are nothing.
+ * Decodes a member's assignment; empty bytes mean no partitions.
  *
- * @throws {DecodeError} If the bytes are no assignment.
+ * @throws {DecodeError} If the bytes are not an assignment.
  */
 export function decodeAssignment(bytes: Uint8Array): TopicPartition[] {
   return decodeWholeAssignment(bytes).partitions;
 }
 
-/** As `decodeAssignment`, with what the leader's assignor says besides. */
+/** As `decodeAssignment`, plus the user data from the leader's assignor. */
 export function decodeWholeAssignment(
   bytes: Uint8Array,
 ): { partitions: TopicPartition[]; userData: Uint8Array | null } {
@@ -106,7 +106,7 @@ export function decodeWholeAssignment(
   };
 }
 
-/** Partitions in the order of topics and numbers. */
+/** Partitions sorted by topic and number. */
 export function inOrder<P extends TopicPartition>(
   partitions: Iterable<P>,
 ): P[] {

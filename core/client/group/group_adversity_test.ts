@@ -1,9 +1,9 @@
-// Members that commit by themselves, each on a machine of its own, come, leave and
-// crash at random before a whole broker.
+// Members with auto-commit, each on its own machine, join, leave and crash at random
+// against a whole broker.
 //
-//   read      every record of the topic, by somebody
+//   read      every record of the topic, by some member
 //   repeated  only what a member that crashed had not committed, or one that left
-//             while a leader that had crashed kept the group from taking commits
+//             while a crashed leader kept the group from accepting commits
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { ClassicGroup } from "../../coordinators/groups/classic/classic_group.ts";
@@ -25,15 +25,15 @@ const TOPIC = "t";
 const PARTITIONS = 6;
 const STEPS = 25;
 const MEMBERS_MAX = 4;
-/** Longer than a session, and what members take to share again. */
+/** Longer than a session timeout plus a rebalance. */
 const SETTLE_MS = 30_000;
 
-/** What members have read, held against what the group has committed. */
+/** The records that members have read, checked against the group's commits. */
 class Readings {
-  /** Who read a record last, by partition and offset. */
+  /** The member that last read a record, by partition and offset. */
   readonly #readers = new Map<string, Member>();
   repeats = 0;
-  /** The first thing that was wrong. */
+  /** The first violation found. */
   wrong: string | null = null;
 
   constructor(readonly broker: TestBroker) {}
@@ -42,7 +42,7 @@ class Readings {
     return this.#readers.size;
   }
 
-  /** True where the group waits for a leader that has crashed. */
+  /** True if the group waits for a leader that has crashed. */
   waitsForOneOf(members: readonly Member[]): boolean {
     const group = this.broker.broker.groups.shardOf("g").state.groups.get("g");
     if (!(group instanceof ClassicGroup)) return false;
@@ -77,7 +77,7 @@ class Member {
   readonly consumer: GroupConsumer;
   #isLeaving = false;
   readonly #polling: Promise<void>;
-  /** What its application met. */
+  /** The error that its application got. */
   error: unknown = null;
   /** Left without a chance to commit. */
   wasKept = false;
@@ -97,7 +97,7 @@ class Member {
     return !this.#isLeaving && !this.machine.isCrashed;
   }
 
-  /** @param isKept Tells whether the group takes no commits for now. */
+  /** @param isKept Returns whether the group currently accepts no commits. */
   async leave(isKept: () => boolean): Promise<void> {
     this.#isLeaving = true;
     this.consumer.wakeup();
@@ -131,7 +131,7 @@ interface Stage {
   join(): Member;
 }
 
-/** Feeds and troubles the group; then checks. @returns How often a record was repeated. */
+/** Produces records and injects faults, then checks the result. @returns How often a record was repeated. */
 async function story(
   { random, driver, feeder, readings, join }: Stage,
 ): Promise<number> {
@@ -192,7 +192,7 @@ async function run(
     });
     await broker.createTopic(TOPIC, {
       partitionCount: PARTITIONS,
-      // Its records have old times.
+      // Its records have old timestamps.
       config: { "retention.ms": "-1" },
     });
     const { address } = broker.running.addresses[0];

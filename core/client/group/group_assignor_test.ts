@@ -7,7 +7,10 @@ import { RunningConsumer } from "../../testing/running_consumer.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import type { GroupAssignor } from "./assignor.ts";
 
-/** Gives partition 0 of a topic that it makes to each member, and says who asked. */
+/**
+ * An assignor that creates a topic, gives its partition 0 to the first member, and sends
+ * every member the user data of all.
+ */
 function assignorOf(sim: SimHost, fake: FakeCluster, name: string) {
   const heard: string[] = [];
   const assignor: GroupAssignor = {
@@ -34,7 +37,7 @@ function assignorOf(sim: SimHost, fake: FakeCluster, name: string) {
   return { assignor, heard };
 }
 
-Deno.test("an assignor of the application takes its time, and speaks with its like", async () => {
+Deno.test("a custom assignor may be asynchronous, and exchanges data with the other members' assignors", async () => {
   const sim = simHost(7);
   const fake = new FakeCluster(sim, 2);
   serveGroups(fake, fake.broker(2));

@@ -42,13 +42,13 @@ const SYNC_GROUP = exchange(syncGroupRequest, syncGroupResponse);
 /** How much longer than the rebalance a response may take. */
 const SLACK_MS = 5000;
 
-/** What a member joins with. */
+/** The parameters of a join. */
 export interface JoinPlan {
   readonly topics: readonly string[];
   readonly assignors: readonly GroupAssignor[];
-  /** What it does not give up for the rebalance. */
+  /** The partitions that it keeps during the rebalance. */
   readonly ownedPartitions: readonly TopicPartition[];
-  /** What it had last, whether it still has it or not. */
+  /** Its last assignment, whether or not it still owns those partitions. */
   readonly lastPartitions: readonly TopicPartition[];
   readonly lastGenerationId: number;
   readonly rack: string;
@@ -60,13 +60,13 @@ interface JoinCall {
   /** Empty for a new member. */
   readonly memberId: string;
   readonly plan: JoinPlan;
-  /** Called as soon as the member is one of the generation. */
+  /** Called as soon as the member is part of the generation. */
   readonly onJoined: (
     identity: { readonly memberId: string; readonly generationId: number },
   ) => void;
 }
 
-/** The coordinator has given an id to come back with. */
+/** The coordinator has assigned a member id to rejoin with. */
 export class MemberIdRequired extends KafkaError {
   constructor(readonly memberId: string) {
     super("MEMBER_ID_REQUIRED");
@@ -74,11 +74,11 @@ export class MemberIdRequired extends KafkaError {
 }
 
 /**
- * Joins the group, once.
+ * Joins the group, without retries.
  *
- * @throws {MemberIdRequired} If to join again under a new member id.
- * @throws {KafkaError} `REBALANCE_IN_PROGRESS` where to join again; others as the
- * coordinator says.
+ * @throws {MemberIdRequired} If the member must rejoin with a new member id.
+ * @throws {KafkaError} `REBALANCE_IN_PROGRESS` if the member must rejoin; otherwise the
+ * coordinator's error.
  */
 export async function sendJoin(
   cluster: Cluster,
@@ -205,14 +205,14 @@ function membersOf(joined: JoinGroupResponse) {
   }));
 }
 
-/** What is to be shared out. */
+/** The partitions to assign. */
 interface Partitions {
   /** By topic; 0 for those that are missing. */
   readonly partitionCounts: Map<string, number>;
   readonly replicaRacks: ReplicaRacks;
 }
 
-/** Partitions of all topics that any member wants. */
+/** The partitions of all topics that any member subscribes to. */
 async function lookAt(
   cluster: Cluster,
   joined: JoinGroupResponse,
@@ -221,7 +221,7 @@ async function lookAt(
   return await partitionsOf(cluster, [...topics]);
 }
 
-/** The numbers of partitions of topics; 0 for those that are missing. */
+/** The partition counts of topics; 0 for missing ones. */
 export async function partitionCounts(
   cluster: Cluster,
   topics: readonly string[],

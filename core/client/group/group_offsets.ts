@@ -28,10 +28,10 @@ import { partitionKey, type TopicPartition } from "../metadata.ts";
 const OFFSET_COMMIT = exchange(offsetCommitRequest, offsetCommitResponse);
 const OFFSET_FETCH = exchange(offsetFetchRequest, offsetFetchResponse);
 const NAMED_VERSION_MAX = 9;
-/** The first version that tells all offsets of a group unasked. */
+/** The first version that returns all offsets of a group without a partition list. */
 const ALL_VERSION_MIN = 2;
 const STABLE_VERSION_MIN = 7;
-/** The first version that asks for several groups. */
+/** The first version that fetches several groups. */
 const GROUPS_VERSION_MIN = 8;
 
 /** The offset at which a group resumes in a partition. */
@@ -48,7 +48,7 @@ export interface OffsetToCommit extends TopicPartition {
 export interface CommittedOffset extends TopicPartition {
   /** -1 if nothing is committed. */
   readonly offset: number;
-  /** As `OffsetToCommit` has it. */
+  /** As in `OffsetToCommit`. */
   readonly wideOffset?: bigint;
   readonly leaderEpoch: number;
   readonly metadata: string;
@@ -62,12 +62,12 @@ export function exactOffset(
   return wideOffset ?? offset;
 }
 
-/** A commit that failed, or not. */
+/** The result of one partition's commit. */
 export interface CommitResult extends TopicPartition {
   readonly error: KafkaError | null;
 }
 
-/** In whose name a commit is made; generation -1 without a member for tools. */
+/** The identity under which a commit is made; tools use generation -1 and no member. */
 export interface Committer {
   readonly group: string;
   readonly generationId: number;
@@ -83,7 +83,7 @@ interface OffsetCall {
   readonly lane?: Lane;
 }
 
-/** Commits offsets, asking once. */
+/** Commits offsets, without retries. */
 export async function sendOffsetCommit(
   cluster: Cluster,
   committer: Committer,
@@ -114,7 +114,7 @@ export async function sendOffsetCommit(
   );
 }
 
-/** What is asked of a group: some partitions, or all that it has (`null`). */
+/** The offsets to fetch for a group: some partitions, or all (`null`). */
 export interface GroupOffsetsQuery {
   readonly group: string;
   readonly partitions: readonly TopicPartition[] | null;
@@ -122,7 +122,7 @@ export interface GroupOffsetsQuery {
   readonly member?: Committer | null;
 }
 
-/** Looks up offsets of groups of one coordinator, asking once. */
+/** Fetches the offsets of groups of one coordinator, without retries. */
 export async function sendOffsetFetch(
   cluster: Cluster,
   queries: readonly GroupOffsetsQuery[],
@@ -170,7 +170,7 @@ export async function sendOffsetFetch(
   }));
 }
 
-/** Kafka 0.10.0 and 0.10.1 have to be told of which partitions. */
+/** Kafka 0.10.0 and 0.10.1 need an explicit list of partitions. */
 async function allPartitions(
   cluster: Cluster,
   { deadlineMs }: OffsetCall,
@@ -184,7 +184,7 @@ async function allPartitions(
   );
 }
 
-/** What old coordinators say of each partition, though it is about the group. */
+/** A group-level error, which old coordinators report on each partition. */
 function codeOfWhole(offsets: readonly CommittedOffset[]): number {
   const whole = offsets.find(({ error }) =>
     error !== null && OF_WHOLE_GROUP.has(error.errorName)

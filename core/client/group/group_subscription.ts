@@ -7,7 +7,7 @@ import type { Cluster } from "../cluster.ts";
 import { partitionCounts } from "./group_join.ts";
 import { decodeMetadata } from "../metadata.ts";
 
-/** Topics that are missing are looked for so often. */
+/** How often to check for missing topics. */
 const MISSING_INTERVAL_MS = 1000;
 
 const INTERNAL_TOPICS = [
@@ -21,7 +21,7 @@ export interface GroupSubscriptionParts {
   /** A pattern has to match whole names. */
   readonly wanted: readonly string[] | RegExp;
   readonly excludesInternal: boolean;
-  /** Called when the group has to share out again. */
+  /** Called when the group has to rebalance. */
   readonly onChange: () => void;
 }
 
@@ -30,7 +30,7 @@ export class GroupSubscription {
   readonly #pattern: RegExp | null;
   #topics: readonly string[];
   #isKnown: boolean;
-  /** What the assignment went by, where this member made it. */
+  /** The partition counts that the assignment used, if this member computed it. */
   #counts: ReadonlyMap<string, number> | null = null;
   #looking: Promise<void> | null = null;
   #lookAtMs = 0;
@@ -50,8 +50,8 @@ export class GroupSubscription {
   }
 
   /**
-   * The pattern as a broker may match it; `null` if there is none, or where it would
-   * match internal topics that are to be left out.
+   * The pattern in a form that a broker can match; `null` if there is none, or if it
+   * would match excluded internal topics.
    */
   get brokerPattern(): string | null {
     const { wanted, excludesInternal } = this.#parts;
@@ -61,22 +61,22 @@ export class GroupSubscription {
     return isRisky ? null : wanted.source;
   }
 
-  /** Waits until it is known which topics a pattern means. */
+  /** Waits until the topics that match a pattern are known. */
   async known(): Promise<void> {
     if (!this.#isKnown) await this.#lookOnce();
   }
 
-  /** Notes what an assignment went by; `null` if another member made it. */
+  /** Records the partition counts that an assignment used; `null` if another member computed it. */
   joined(counts: ReadonlyMap<string, number> | null): void {
     this.#counts = counts;
     this.#lookLater();
   }
 
-  /** Looks for changes in the background, once it is time. */
+  /** Checks for changes in the background, if a check is due. */
   look(): void {
     if (this.#nowMs() < this.#lookAtMs) return;
     if (this.#pattern === null && this.#counts === null) return;
-    // What fails now is retried with the next look.
+    // A failure is retried by the next check.
     this.#lookOnce().catch(() => this.#lookLater());
   }
 

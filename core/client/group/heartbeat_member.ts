@@ -2,7 +2,7 @@
 // the member's subscription and owned partitions, and returns its assignment.
 //
 //   out ── epoch 0 ──→ member ── assignment ──→ outcome (poll) ── owned ──→ member
-//        fenced, unknown: what was owned is lost, and the next poll joins again
+//        fenced, unknown: the owned partitions are lost, and the next poll rejoins
 //
 // A request carries only the fields that changed, or all fields after a failed request.
 //
@@ -44,16 +44,16 @@ const HEARTBEAT = exchange(
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 );
-/** The first version with patterns, and with ids that members make up. */
+/** The first version with patterns, and with client-generated member ids. */
 const PATTERN_VERSION_MIN = 1;
 const JOINING_EPOCH = 0;
 const LEAVING_EPOCH = -1;
-/** A member with a fixed name will be back. */
+/** The leave epoch of a static member, which will be back. */
 const STATIC_LEAVE_EPOCH = -2;
 const OUT_EPOCH = -1;
 const MEMBER_ID_BYTES = 16;
 
-/** As Kafka prints ids, and nothing that a tool would take for a flag. */
+/** In Kafka's id format, and never an id that a tool would mistake for a flag. */
 export function randomId(host: ClientHost): string {
   for (;;) {
     const id = encodeBase64Url(host.randomBytes(MEMBER_ID_BYTES));
@@ -61,10 +61,10 @@ export function randomId(host: ClientHost): string {
   }
 }
 
-/** What the member subscribes to, as of now. */
+/** The member's current subscription. */
 export interface MemberSubscription {
   readonly topics: readonly string[];
-  /** For the broker to match; `null` if `topics` says it. */
+  /** For the broker to match; `null` if `topics` lists the subscription. */
   readonly pattern: string | null;
 }
 
@@ -74,7 +74,7 @@ export interface HeartbeatMemberParts {
   /** Empty for none. */
   readonly rack: string;
   readonly wishes: () => MemberSubscription;
-  /** Called when what polls have to look at has changed. */
+  /** Called when state that `poll` must check has changed. */
   readonly onChange: () => void;
 }
 
@@ -91,16 +91,16 @@ export class HeartbeatMember implements Membership {
   #isWanted = false;
   #isLost = false;
   #failure: Error | null = null;
-  /** What the coordinator wants this member to own, while that is not so. */
+  /** The target assignment from the coordinator, until this member owns it. */
   #target: readonly OwnedTopic[] | null = null;
-  /** What waits for a poll to take it, and the same by ids. */
+  /** The assignment that waits for a poll to take it, and the same by topic id. */
   #outcome: AssignmentOutcome | null = null;
   #offered: readonly OwnedTopic[] = [];
   #hasOffered = false;
-  /** What the application has been given, and has not confirmed. */
+  /** The assignment that the application has been given, and has not confirmed. */
   #given: readonly OwnedTopic[] | null = null;
   #owned: readonly OwnedTopic[] = [];
-  /** What the coordinator has heard; `null` if it has to hear all. */
+  /** What the coordinator last received; `null` if all fields must be sent. */
   #lastSent: { wishes: string; owned: readonly OwnedTopic[] } | null = null;
   #hasSentPattern = false;
   #canMatch = true;
@@ -110,7 +110,7 @@ export class HeartbeatMember implements Membership {
   #failingSinceMs = 0;
   /** Why the last heartbeat failed; `null` if it did not. */
   #lastFailure: Error | null = null;
-  /** Counts joins and departures: a response from before one says nothing. */
+  /** Counts joins and leaves: a response from before one of them is ignored. */
   #runId = 0;
   #isBeating = false;
   #isDue = false;
@@ -163,7 +163,7 @@ export class HeartbeatMember implements Membership {
     this.#parts.onChange();
   }
 
-  /** Joins, or tells of other wishes where this is a member. */
+  /** Joins, or sends the changed subscription if this is already a member. */
   join(): void {
     this.#isWanted = false;
     this.#isLost = false;
@@ -182,7 +182,7 @@ export class HeartbeatMember implements Membership {
 
   takeFailure(): Error | null {
     const failure = this.#failure;
-    // Who was fenced stays out: there is another member of the same name.
+    // A fenced member stays out: another member has the same instance id.
     const isFenced = failure instanceof KafkaError &&
       failure.errorName === "FENCED_INSTANCE_ID";
     if (!isFenced) this.#failure = null;
@@ -197,7 +197,7 @@ export class HeartbeatMember implements Membership {
     return outcome;
   }
 
-  /** Confirms to the coordinator, which gives to others what this member has let go. */
+  /** Acknowledges the assignment to the coordinator, which gives the revoked partitions to other members. */
   noteAssigned(): void {
     if (this.#given === null) return;
     this.#owned = this.#given;
@@ -236,7 +236,7 @@ export class HeartbeatMember implements Membership {
         instanceId: settings.instanceId,
       }, { deadlineMs, lane: "group" });
     } catch {
-      // The session ends by itself where the word did not arrive.
+      // If the request did not arrive, the session expires by itself.
     }
   }
 
@@ -245,7 +245,7 @@ export class HeartbeatMember implements Membership {
     this.#cancelTimer?.();
   }
 
-  /** Ends the membership here. */
+  /** Ends the membership locally. */
   #out(): void {
     this.#runId++;
     this.#epoch = OUT_EPOCH;
@@ -277,7 +277,7 @@ export class HeartbeatMember implements Membership {
     const name = error instanceof KafkaError
       ? error.errorName
       : "UNKNOWN_SERVER_ERROR";
-    // One that could says no more than that it does not.
+    // A broker that has the protocol disabled reports only that it is unsupported.
     const isSwitchedOff = name === "UNSUPPORTED_VERSION" &&
       !(error instanceof TooOldError);
     const message = isSwitchedOff
@@ -311,7 +311,7 @@ export class HeartbeatMember implements Membership {
     );
   }
 
-  /** One heartbeat after the other, for as long as one is due. */
+  /** Sends heartbeats one after another, for as long as one is due. */
   async #beat(): Promise<void> {
     this.#isBeating = true;
     while (this.#isDue && !this.#isClosed && this.#epoch !== OUT_EPOCH) {
@@ -329,7 +329,7 @@ export class HeartbeatMember implements Membership {
     this.#isDue = false;
   }
 
-  /** @returns How long until the next one. */
+  /** @returns The time until the next heartbeat. */
   async #beatOnce(runId: number): Promise<number> {
     const { cluster } = this.#parts;
     const deadlineMs = cluster.deadline(cluster.settings.requestTimeoutMs);
@@ -352,7 +352,7 @@ export class HeartbeatMember implements Membership {
     }
   }
 
-  /** What has not been told yet. */
+  /** Builds a request with the fields that have not been sent yet. */
   #request(version: number): Request {
     const { settings, rack, wishes, cluster } = this.#parts;
     const canMatch = version >= PATTERN_VERSION_MIN && this.#canMatch;
@@ -407,10 +407,10 @@ export class HeartbeatMember implements Membership {
     }
   }
 
-  /** Has a poll take what is to be owned, as far as the topics' names are known. */
+  /** Offers the target assignment to a poll, as far as the topic names are known. */
   async #offer(target: readonly OwnedTopic[], runId: number): Promise<void> {
     const names = await this.#names.known(target);
-    // A departure since then stands instead.
+    // A leave since then takes precedence.
     if (runId !== this.#runId || target !== this.#target) return;
     const offered = target.filter(({ topicId }) => names.has(topicId));
     if (offered.length === target.length) this.#target = null;
@@ -426,16 +426,16 @@ export class HeartbeatMember implements Membership {
     this.#parts.onChange();
   }
 
-  /** @returns How long until it is retried. */
+  /** @returns The time until the retry. */
   #failed(thrown: unknown): number {
     const { cluster } = this.#parts;
     this.noteFailure(thrown);
     this.#lastFailure = asError(thrown);
-    // What has arrived of the request is not known.
+    // It is unknown whether the request arrived.
     this.#lastSent = null;
     const name = thrown instanceof KafkaError ? thrown.errorName : "";
     if (name === "INVALID_REGULAR_EXPRESSION" && this.#canMatch) {
-      // What this pattern means is found out here, then.
+      // The client then matches the pattern itself.
       this.#canMatch = false;
       this.#hasSentPattern = false;
       return 0;
@@ -446,7 +446,7 @@ export class HeartbeatMember implements Membership {
       const { retryBackoff, apiTimeoutMs } = cluster.settings;
       const isLong = nowMs - this.#failingSinceMs >= apiTimeoutMs;
       if (this.#epoch === JOINING_EPOCH && isLong) {
-        // The application hears of it, and may poll on.
+        // The application gets the error, and may keep polling.
         this.#failingSinceMs = nowMs;
         this.#failure = asError(thrown);
         this.#parts.onChange();
@@ -461,7 +461,7 @@ export class HeartbeatMember implements Membership {
     return 0;
   }
 
-  /** The application has not polled for too long: others go on with its partitions. */
+  /** The application has not polled for too long: other members take over its partitions. */
   async #leaveStuck(): Promise<void> {
     const { cluster, settings } = this.#parts;
     cluster.host.warn?.(pollTimeoutText(settings));

@@ -1,4 +1,4 @@
-// Members by the newer protocol, on a whole broker.
+// Members of the KIP-848 consumer protocol, on a whole broker.
 
 import {
   deepStrictEqual,
@@ -31,7 +31,7 @@ interface Scene {
   /** Lets time pass. */
   pass(ms: number): Promise<void>;
   committed(): Promise<string[]>;
-  /** Has the group give up all of its members. */
+  /** Makes the group remove all of its members. */
   expel(): Promise<void>;
 }
 
@@ -135,7 +135,7 @@ onBroker("what moves is committed, let go, and then another's", async (s) => {
   const b = s.running(config).start();
   await s.pass(20_000);
   deepStrictEqual([a.error, b.error], [null, null]);
-  // One is taken away from the first; the others stay with it all along.
+  // One partition is revoked from the first member, which keeps the others throughout.
   deepStrictEqual(a.events.slice(0, 2), ["+ t0 t1 t2", "- t2"]);
   deepStrictEqual(b.events.at(-1), "+ t2");
   deepStrictEqual(await s.committed(), ["t2@4"]);
@@ -313,7 +313,7 @@ onBroker("members of both protocols share a group", async (s) => {
   strictEqual(next.consumer.assignment.length, 2);
 }, { "group.consumer.migration.policy": "bidirectional" });
 
-Deno.test("keys that the protocol has no use for are refused", () => {
+Deno.test("settings that do not apply to the protocol are rejected", () => {
   const read = (more: Record<string, string>) => () =>
     readConsumerSettings({
       "bootstrap.servers": "a:1",
@@ -338,7 +338,7 @@ Deno.test("keys that the protocol has no use for are refused", () => {
   ]);
 });
 
-Deno.test("members that come, go and are given up leave nothing unread", async () => {
+Deno.test("members that join, leave and are removed leave nothing unread", async () => {
   for (let seed = 0; seed < 4; seed++) {
     let state = seed * 7919 + 1;
     const random = () => {

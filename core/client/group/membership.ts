@@ -10,50 +10,50 @@ import type { Committer } from "./group_offsets.ts";
 import type { TopicPartition } from "../metadata.ts";
 import type { Obstacle } from "../stall_reason.ts";
 
-/** What a member has been given. */
+/** A member's assignment. */
 export interface AssignmentOutcome {
   /** Generation, or member epoch. */
   readonly generationId: number;
   readonly partitions: readonly TopicPartition[];
-  /** What a leader has gone by: numbers of partitions by topic. */
+  /** The partition counts by topic that the group leader used. */
   readonly partitionCounts: ReadonlyMap<string, number> | null;
-  /** What the members' assignor says of it; left out where none of them shared out. */
+  /** The data from the members' assignor; omitted if no member computed the assignment. */
   readonly assignorSays?: AssignorWord;
 }
 
-/** What the assignor of a group's leader tells that of another member. */
+/** The data that the group leader's assignor sends to another member's assignor. */
 export interface AssignorWord {
   readonly assignorName: string;
   readonly userData: Uint8Array | null;
 }
 
 export interface Membership {
-  /** True if partitions are kept until the coordinator asks for them. */
+  /** True if partitions are kept until the coordinator revokes them. */
   readonly keepsPartitions: boolean;
-  /** Whose commits these are. */
+  /** The identity under which offsets are committed. */
   readonly committer: Committer;
-  /** Generation, or member epoch; -1 while this is no member. */
+  /** Generation, or member epoch; -1 while this is not a member. */
   readonly generationId: number;
   /** True if `join` has to be called. */
   readonly needsJoin: boolean;
-  /** True while one of the group's rounds goes on that this member takes part in. */
+  /** True while this member takes part in a rebalance round. */
   readonly isJoining: boolean;
-  /** True if others may have what this member owned. */
+  /** True if other members may own this member's partitions. */
   readonly isLost: boolean;
-  /** What keeps this from being a member; `null` if it is one, or does not want to be. */
+  /** What prevents this consumer from joining; `null` if it is a member, or is not trying to join. */
   readonly obstacle: Obstacle | null;
 
-  /** Asks for a join with the next poll. */
+  /** Requests a join at the next poll. */
   requestJoin(): void;
-  /** Starts to join; what was owned has been given up as far as it has to be. */
+  /** Starts to join; the owned partitions have been revoked as far as necessary. */
   join(): void;
   /** Notes that the application is alive. */
   notePoll(): void;
   /** Why this consumer is not a member; returned only once. */
   takeFailure(): Error | null;
-  /** What this member has been given last, once. */
+  /** This member's latest assignment; returned only once. */
   takeOutcome(): AssignmentOutcome | null;
-  /** Notes that the application has what the last outcome gave, and no more. */
+  /** Notes that the application owns exactly the partitions of the last outcome. */
   noteAssigned(change: { readonly hasRevoked: boolean }): void;
 
   /**
@@ -63,20 +63,17 @@ export interface Membership {
    * @throws {ClusterUnreachableError} If no broker responds.
    */
   coordinator(deadlineMs: number): Promise<number>;
-  /** Has the coordinator looked for again where an error says so. */
+  /** Invalidates the cached coordinator if the error calls for that. */
   noteFailure(error: unknown): void;
   /** Notes that the coordinator does not know this member any more. */
   noteExpulsion(error: KafkaError, as: Committer): void;
 
-  /** Leaves; a member with a fixed name may come back to what it has. */
+  /** Leaves the group; a static member may return to its partitions. */
   leave(reason: string, deadlineMs: number): Promise<void>;
   close(): void;
 }
 
-/**
- * True if the coordinator says that this member, or its generation, is none of the
- * group's.
- */
+/** True if the error means that this member, or its generation, no longer belongs to the group. */
 export function isExpulsion(error: KafkaError): boolean {
   return error.errorName === "UNKNOWN_MEMBER_ID" ||
     error.errorName === "ILLEGAL_GENERATION" ||

@@ -27,14 +27,15 @@ export class OffsetCommits {
   }
 
   /**
-   * Commits offsets in the name of the member.
+   * Commits offsets on behalf of the member.
    *
-   * @param options `retries`: false gives up with the first failure.
-   * `rebalanceMs`: goes on for so long while the group is sharing out; for
-   * partitions that this member keeps meanwhile.
-   * @throws {KafkaError} `REBALANCE_IN_PROGRESS` where the commit has to wait for
-   * the next poll; `UNKNOWN_MEMBER_ID`, `ILLEGAL_GENERATION`, `FENCED_INSTANCE_ID`,
-   * `FENCED_MEMBER_EPOCH` where others may have the partitions by now; what else a partition failed with.
+   * @param options `retries`: false gives up at the first failure. `rebalanceMs`: keeps
+   * retrying for this long during a rebalance; for partitions that this member keeps
+   * meanwhile.
+   * @throws {KafkaError} `REBALANCE_IN_PROGRESS` if the commit has to wait for the next
+   * poll; `UNKNOWN_MEMBER_ID`, `ILLEGAL_GENERATION`, `FENCED_INSTANCE_ID`,
+   * `FENCED_MEMBER_EPOCH` if other members may own the partitions by now; otherwise a
+   * partition's error.
    */
   async commit(
     offsets: readonly OffsetToCommit[],
@@ -75,13 +76,13 @@ export class OffsetCommits {
       if (isOver || !await this.#cluster.pause(attempt, deadlineMs)) {
         throw failure;
       }
-      // An epoch moves on while the member keeps what it has.
+      // The epoch may advance while the member keeps its partitions.
       if (isStale(failure) || isRebalance) as = this.#member.committer;
       if (isRebalance && as.generationId < 0) throw failure;
     }
   }
 
-  /** What the group has committed; offset -1 where it has nothing. */
+  /** The group's committed offsets; offset -1 if there is none. */
   async committed(
     partitions: readonly TopicPartition[],
     deadlineMs: number,
@@ -98,7 +99,7 @@ export class OffsetCommits {
     }
   }
 
-  /** Seeks positions to what the group has committed; for `Consumer`. */
+  /** Seeks positions to the group's committed offsets; for `Consumer`. */
   async findPositions(positions: readonly PartitionPosition[]): Promise<void> {
     const generations = positions.map(({ generation }) => generation);
     let found: ReadonlyMap<string, CommittedOffset>;
@@ -143,7 +144,7 @@ export class OffsetCommits {
     return { monotonicMs: () => clock.monotonicMs() };
   }
 
-  /** Asks once; throws what any of the partitions fails with. */
+  /** Fetches without retries; throws the error of any partition. */
   async #fetch(
     partitions: readonly TopicPartition[],
     deadlineMs: number,
@@ -182,7 +183,7 @@ function isPassing(error: Error): boolean {
       error.errorName === "UNKNOWN_TOPIC_OR_PARTITION");
 }
 
-/** True if the member is on its way to another epoch. */
+/** True if the member is moving to a new epoch. */
 function isStale(error: unknown): boolean {
   return error instanceof KafkaError &&
     error.errorName === "STALE_MEMBER_EPOCH";

@@ -15,7 +15,7 @@ import {
 } from "./assignor.ts";
 import { inOrder } from "./consumer_protocol.ts";
 
-/** The first members get one more where it does not come out even. */
+/** The first members get one more partition if the count does not divide evenly. */
 export const rangeAssignor: Assignor = {
   name: "range",
   isCooperative: false,
@@ -44,16 +44,16 @@ interface ShareParts {
   /** In the order in which they are served. */
   readonly members: readonly AssignedMember[];
   readonly partitionCount: number;
-  /** Of each partition's replicas; empty if they are not known. */
+  /** The racks of each partition's replicas; empty if they are not known. */
   readonly racks: readonly ReadonlySet<string>[];
   readonly assignments: Assignments;
 }
 
-/** How one topic is shared. */
+/** The assignment state of one topic. */
 class TopicShare {
   readonly #topic: string;
   readonly #parts: ShareParts;
-  /** What each member gets at least. */
+  /** The minimum number of partitions per member. */
   readonly #share: number;
   /** How many members may still get one more than that. */
   #extraCount: number;
@@ -77,7 +77,7 @@ class TopicShare {
     return this.#parts.partitionCount;
   }
 
-  /** True if it matters who gets which partition. */
+  /** True if racks affect which member should get which partition. */
   get dependsOnRacks(): boolean {
     const { racks, members } = this.#parts;
     const all = new Set(racks.flatMap((some) => [...some]));
@@ -110,7 +110,7 @@ class TopicShare {
     }
   }
 
-  /** Fills up the members with what is left, as far as they may have it. */
+  /** Assigns the remaining partitions to the members, as far as `may` allows. */
   giveRanges(
     may: (member: AssignedMember, partition: number) => boolean,
   ): void {
@@ -121,7 +121,7 @@ class TopicShare {
   }
 }
 
-/** Topics with the same members and as many partitions. */
+/** Groups the topics that have the same members and partition count. */
 function sharedAlike(shares: readonly TopicShare[]): TopicShare[][] {
   const groups = new Map<string, TopicShare[]>();
   for (const share of shares) {
@@ -134,7 +134,7 @@ function sharedAlike(shares: readonly TopicShare[]): TopicShare[][] {
   return [...groups.values()];
 }
 
-/** Gives out what has a replica near to a member that has room. */
+/** Assigns the partitions that have a replica in the rack of a member with capacity left. */
 function giveNear(alike: readonly TopicShare[]): void {
   const [first] = alike;
   if (alike.length === 1) {

@@ -1,9 +1,9 @@
 // The sticky assignors: as balanced as possible, and within that, as few partitions
 // moved as possible.
 //
-//   sticky               tells what it had in its user data, gives all up to rejoin
-//   cooperative-sticky   tells what it owns in the subscription, and keeps it; what
-//                        is to change hands is given to nobody for one round
+//   sticky               sends its last partitions as user data, revokes all to rejoin
+//   cooperative-sticky   sends its partitions in the subscription, and keeps them; a
+//                        partition that moves is unassigned for one round
 //
 // User data of sticky:              previous:[topic:string [partition:int32]] generation:int32
 //           (its first version ends before the generation)
@@ -39,7 +39,7 @@ const stickyUserData = message({
   },
 });
 
-/** What a member had before, by its own word. */
+/** A member's previous partitions, as it reports them. */
 interface Claim {
   readonly member: AssignedMember;
   readonly partitions: readonly TopicPartition[];
@@ -137,8 +137,8 @@ function assignSticky(
 }
 
 /**
- * What may stay: claims of topics that are there and wanted; of claims on the
- * same partition the one of the latest generation, and none where two are as late.
+ * The partitions that may stay: claims on topics that exist and are subscribed. Of
+ * several claims on a partition, the latest generation wins; on a tie, none does.
  */
 function keptPartitions(
   { partitionCounts }: AssignmentTask,
@@ -177,7 +177,7 @@ function keptPartitions(
   return kept;
 }
 
-/** Everybody wants everything: shares differ by one at most. */
+/** For identical subscriptions: shares differ by one at most. */
 function shareEvenly(
   task: AssignmentTask,
   wanting: ReadonlyMap<string, AssignedMember[]>,
@@ -189,7 +189,7 @@ function shareEvenly(
   /** How many members may have one more than the share. */
   let extraCount = all.length % task.members.length;
   const taken = new Set<string>();
-  // Those who had most come first, so that what is one too many may stay.
+  // The members that had the most come first, so that they may keep an extra partition.
   const members = [...task.members].sort((a, b) =>
     (kept.get(b.memberId)?.length ?? 0) - (kept.get(a.memberId)?.length ?? 0) ||
     compareMembers(a, b)
@@ -211,7 +211,7 @@ function shareEvenly(
   return assignments;
 }
 
-/** Brings all to the share, and what is left to one each of those at the share. */
+/** Fills every member up to the share, then gives the rest, one each, to members at the share. */
 function fillUp(
   assignments: Assignments,
   members: readonly AssignedMember[],
@@ -233,7 +233,10 @@ function fillUp(
   }
 }
 
-/** Wishes differ: each partition to whoever has least, then moves that even out. */
+/**
+ * For differing subscriptions: gives each partition to the least loaded member, then
+ * moves partitions to even out.
+ */
 function shareByWish(
   task: AssignmentTask,
   wanting: ReadonlyMap<string, AssignedMember[]>,
@@ -257,14 +260,14 @@ function shareByWish(
         ? member
         : best
     ).memberId;
-  // Those that fewest members want come first: they leave least choice.
+  // Partitions with the fewest subscribers come first: they leave the least choice.
   const all = allPartitions(task, wanting).sort((a, b) =>
     wanting.get(a.topic)!.length - wanting.get(b.topic)!.length
   );
   for (const place of all) {
     if (!ownerOf.has(partitionKey(place))) give(place, least(place.topic));
   }
-  // Each move makes the counts more even, so that this ends.
+  // Each move makes the counts more even, so the loop terminates.
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
     for (const place of all) {

@@ -18,7 +18,7 @@ export interface OwnedTopic {
   readonly partitions: number[];
 }
 
-/** Names by id, as far as they have been asked for. */
+/** A cache of the topic names that have been looked up, by id. */
 export class TopicNames {
   readonly #cluster: Cluster;
   #names = new Map<string, string>();

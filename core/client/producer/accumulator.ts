@@ -24,9 +24,9 @@ export interface AccumulatorOptions {
   readonly lingerMs: number;
 }
 
-/** What became of a record that was to be appended. */
+/** The outcome of appending a record. */
 export type AppendOutcome =
-  /** `startedBatch`: nothing waited there before; `filledBatch`: no more fits. */
+  /** `startedBatch`: the queue was empty before; `filledBatch`: the batch is now full. */
   | { readonly startedBatch: boolean; readonly filledBatch: boolean }
   /** There is no memory left. */
   | null;
@@ -37,7 +37,7 @@ const FILLED: AppendOutcome = { startedBatch: false, filledBatch: true };
 export class Accumulator {
   readonly #options: AccumulatorOptions;
   readonly #queues = new Map<string, PartitionQueue[]>();
-  /** Queues in which something waits, in the order in which they are served. */
+  /** Non-empty queues, in the order in which they are served. */
   readonly #busy = new Set<PartitionQueue>();
   /** Batches not done, by serial number. */
   readonly #undone = new Set<ProducerBatch>();
@@ -56,7 +56,7 @@ export class Accumulator {
     return this.#usedBytes;
   }
 
-  /** Bytes of records that wait, those in flight left out. */
+  /** Bytes of queued records, excluding those in flight. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
@@ -65,7 +65,7 @@ export class Accumulator {
     return this.#undone.size;
   }
 
-  /** Queues in which something waits. */
+  /** The non-empty queues. */
   get busy(): ReadonlySet<PartitionQueue> {
     return this.#busy;
   }
@@ -83,7 +83,7 @@ export class Accumulator {
     }
   }
 
-  /** Starts all sequence numbers again, under another id or epoch. */
+  /** Resets all sequence numbers, for a new producer id or epoch. */
   renumber(): void {
     for (const queue of this.queues()) queue.renumber();
   }
@@ -91,7 +91,7 @@ export class Accumulator {
   /**
    * Adds a record to the last batch of its queue, or to a new one.
    *
-   * @param sizeMax The most that the record may take.
+   * @param sizeMax The upper bound on the record's size.
    */
   append(
     queue: PartitionQueue,
@@ -110,7 +110,7 @@ export class Accumulator {
     }
     const { format, memoryBytes } = this.#options;
     const reservedBytes = Math.max(format.maxBytes, rest.sizeMax);
-    // A record larger than what is free waits; one alone in the memory may pass.
+    // A record larger than the free memory waits, unless the buffer is empty.
     if (
       this.#usedBytes > 0 && this.#usedBytes + reservedBytes > memoryBytes
     ) return null;
@@ -142,7 +142,7 @@ export class Accumulator {
     return isReady ? 0 : head.createdMs + this.#options.lingerMs;
   }
 
-  /** Takes the first batch of a queue out, to be sent; the queue goes to the end of the line. */
+  /** Removes the first batch of a queue for sending; the queue moves to the end of the order. */
   take(queue: PartitionQueue): ProducerBatch {
     const batch = queue.waiting[0];
     batch.close();
@@ -153,14 +153,14 @@ export class Accumulator {
     return batch;
   }
 
-  /** Puts a batch back that has to be sent again. */
+  /** Requeues a batch for a retry. */
   putBack(batch: ProducerBatch): void {
     const queue = this.queue(batch);
     this.#enter(queue, batch);
     queue.putBack(batch);
   }
 
-  /** Takes a batch that waits out of its queue, for good. */
+  /** Permanently removes a waiting batch from its queue. */
   remove(batch: ProducerBatch): void {
     const queue = this.queue(batch);
     const at = queue.waiting.indexOf(batch);
@@ -170,7 +170,7 @@ export class Accumulator {
     if (queue.waiting.length === 0) this.#busy.delete(queue);
   }
 
-  /** Puts the parts of a batch in its place. */
+  /** Replaces a batch with its parts. */
   replace(batch: ProducerBatch, parts: readonly ProducerBatch[]): void {
     const queue = this.queue(batch);
     queue.landed(batch);
@@ -183,7 +183,7 @@ export class Accumulator {
     this.done(batch);
   }
 
-  /** Gives the memory of a batch back, once its callbacks have run. */
+  /** Releases the memory of a batch, once its callbacks have run. */
   done(batch: ProducerBatch): void {
     if (!this.#undone.delete(batch)) return;
     this.#usedBytes -= batch.reservedBytes;
@@ -194,7 +194,7 @@ export class Accumulator {
     return this.#undone;
   }
 
-  /** Makes all batches that exist now ready, and gives the last one's serial number. */
+  /** Makes all existing batches ready, and returns the last one's serial number. */
   flush(): number {
     this.#flushedSerial = this.#nextSerial - 1;
     return this.#flushedSerial;
@@ -212,7 +212,7 @@ export class Accumulator {
   }
 }
 
-/** The error of a record that is larger than what may ever be sent. */
+/** The error for a record that is too large ever to be sent. */
 export function tooLarge(
   place: TopicPartition,
   sizeMax: number,

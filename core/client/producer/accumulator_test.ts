@@ -14,7 +14,7 @@ function record(value: Uint8Array, timestampMs = 0) {
   return { timestampMs, key: null, value, headers: [] };
 }
 
-Deno.test("Accumulator gives back in order what was put in, and all of its memory", () => {
+Deno.test("Accumulator returns records in order, and releases all of its memory", () => {
   const step = fc.oneof(
     fc.record({
       kind: fc.constant("append" as const),
@@ -60,7 +60,8 @@ Deno.test("Accumulator gives back in order what was put in, and all of its memor
           const queue = queueOf(each.partition);
           if (queue.waiting.length > 0) inFlight.push(accumulator.take(queue));
         } else if (inFlight.length > 0) {
-          // Answers of one partition come in order, so only its oldest ends.
+          // One partition's responses arrive in order, so only its oldest batch
+          // completes.
           const batch = inFlight[each.index % inFlight.length];
           const [oldest] = queueOf(batch.partition).inFlight;
           inFlight.splice(inFlight.indexOf(oldest), 1);
@@ -125,13 +126,13 @@ Deno.test("splitBatch() keeps records, order, callbacks and sequence numbers", (
   );
 });
 
-Deno.test("sequenceAfter() starts again at 0 after the largest int32", () => {
+Deno.test("sequenceAfter() wraps to 0 after the largest int32", () => {
   strictEqual(sequenceAfter(0, 5), 5);
   strictEqual(sequenceAfter(2 ** 31 - 1, 1), 0);
   strictEqual(sequenceAfter(2 ** 31 - 3, 5), 2);
 });
 
-Deno.test("decideOutcome() follows Kafka's rules for refused batches", () => {
+Deno.test("decideOutcome() follows Kafka's rules for rejected batches", () => {
   const usual: Omit<RejectedBatch, "error"> = {
     recordCount: 3,
     attemptCount: 1,

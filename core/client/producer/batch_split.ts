@@ -12,8 +12,8 @@ import { recordSizeMax } from "./producer_record.ts";
 const PART_SHARE = 0.5;
 
 /**
- * Cuts a batch into parts of about half its size, which keep its records in
- * order, their callbacks, and their sequence numbers.
+ * Splits a batch into parts of about half its size, which keep its records in order,
+ * their callbacks, and their sequence numbers.
  */
 export function splitBatch(
   batch: ProducerBatch,
@@ -24,7 +24,7 @@ export function splitBatch(
     ...format,
     maxBytes: Math.ceil(batch.sizeBytes * PART_SHARE),
   };
-  // How many parts there will be is not known before; halves are at most three.
+  // The number of parts is not known in advance; halving yields at most three.
   const partCountMax = records.length;
   const parts: ProducerBatch[] = [];
   records.forEach((record, i) => {

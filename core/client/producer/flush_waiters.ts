@@ -4,7 +4,7 @@
 import type { Accumulator } from "./accumulator.ts";
 
 interface Waiter {
-  /** Of the last batch that is waited for. */
+  /** The serial number of the last batch to wait for. */
   readonly serial: number;
   readonly resolve: () => void;
 }
@@ -23,7 +23,7 @@ export class FlushWaiters {
     return new Promise((resolve) => this.#waiters.push({ serial, resolve }));
   }
 
-  /** Some batches are done. */
+  /** Call when some batches are done. */
   progressed(): void {
     if (this.#waiters.length === 0) return;
     const waiters = this.#waiters;

@@ -8,9 +8,9 @@ import {
   StickyPartitioner,
 } from "./partitioner.ts";
 
-/** What the choice depends on, out of the producer's settings. */
+/** The producer settings that the choice depends on. */
 export interface ChoiceOptions {
-  /** Bytes after which records without key go on to another partition. */
+  /** The bytes after which records without a key switch to another partition. */
   readonly switchBytes: number;
   readonly ignoresKeys: boolean;
   readonly isAdaptive: boolean;
@@ -20,7 +20,7 @@ export interface ChoiceOptions {
 
 interface Unplaced {
   readonly topic: string;
-  /** -1 leaves it to this. */
+  /** -1 leaves the choice to this class. */
   readonly partition: number;
   readonly key: Uint8Array | null;
 }
@@ -48,7 +48,7 @@ export class PartitionChoice {
     return sticky.partition(partitionCount);
   }
 
-  /** Notes where a record went that was chosen for. */
+  /** Notes that a record was appended to the partition chosen for it. */
   appended(
     record: Unplaced,
     sizeBytes: number,

@@ -13,23 +13,23 @@ export { partitionForKey };
 
 /** What the choice depends on. */
 export interface PartitionLoad {
-  /** Batches that wait, by partition. */
+  /** The number of waiting batches of a partition. */
   readonly queueLength: (partition: number) => number;
   /** False if the partition has no leader, or is stuck. */
   readonly isAvailable: (partition: number) => boolean;
 }
 
 export interface StickyOptions {
-  /** Bytes after which another partition is drawn. */
+  /** The bytes after which another partition is picked. */
   readonly switchBytes: number;
-  /** Draws by queue length; else all are as likely. */
+  /** Weights the choice by queue length; otherwise all partitions are equally likely. */
   readonly isAdaptive: boolean;
   readonly load: PartitionLoad;
   /** In [0, 1). */
   readonly random: () => number;
 }
 
-/** Draws partitions of one topic for records without a key. */
+/** Picks partitions of one topic for records without a key. */
 export class StickyPartitioner {
   readonly #options: StickyOptions;
   #current = -1;
@@ -49,10 +49,10 @@ export class StickyPartitioner {
   }
 
   /**
-   * Tells that a record went to the current partition.
+   * Notes that a record went to the current partition.
    *
-   * @param place `isBatchEnd`: the batch that took it is full, or was empty
-   * before; at other times a change would only leave a small batch behind.
+   * @param place `isBatchEnd`: the record's batch is full, or was empty before; at other
+   * times a switch would only leave a small batch behind.
    */
   appended(
     sizeBytes: number,
@@ -85,7 +85,7 @@ export class StickyPartitioner {
   }
 }
 
-/** An index, drawn with a weight that falls with the length at it. */
+/** Picks a random index, with a weight that decreases with its length. */
 function drawByWeight(
   lengths: readonly number[],
   random: () => number,

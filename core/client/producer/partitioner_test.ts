@@ -34,7 +34,7 @@ function draws(options: {
   return counts;
 }
 
-Deno.test("StickyPartitioner spreads batches over all partitions alike", () => {
+Deno.test("StickyPartitioner spreads batches evenly over all partitions", () => {
   for (const count of draws({ partitionCount: 5 })) {
     ok(count > 480 && count < 720, `${count}`);
   }
@@ -50,7 +50,7 @@ Deno.test("StickyPartitioner gives less to partitions with longer queues", () =>
   ok(even[0] > 1350 && even[0] < 1650);
 });
 
-Deno.test("StickyPartitioner leaves out what is not available, unless nothing is", () => {
+Deno.test("StickyPartitioner skips unavailable partitions, unless none is available", () => {
   const counts = draws({ partitionCount: 3, isAvailable: (p) => p !== 1 });
   strictEqual(counts[1], 0);
   const none = draws({ partitionCount: 3, isAvailable: () => false });

@@ -7,7 +7,7 @@ import { tell } from "./producer_batch.ts";
 import type { DeliveryCallback } from "./producer_record.ts";
 import type { ProducerSettings } from "./producer_settings.ts";
 
-/** A record on its way into a batch. */
+/** A record that has not been appended to a batch yet. */
 export interface Draft {
   readonly topic: string;
   /** -1 leaves it to the partitioner. */
@@ -43,7 +43,7 @@ export function sizeErrorOf(
   return null;
 }
 
-/** Tells of a record that will not be sent. */
+/** Reports the failure of a record that will not be sent. */
 export function failDraft(draft: Draft, error: Error): void {
   tell(draft.callback, error, null);
 }
@@ -56,7 +56,7 @@ export function noPartition(draft: Draft, partitionCount: number): KafkaError {
   );
 }
 
-/** The error of a record that has waited for memory in vain. */
+/** The error for a record that timed out waiting for memory. */
 export function noRoom(
   draft: Draft,
   waitedMs: number,
@@ -70,7 +70,7 @@ export function noRoom(
   );
 }
 
-/** What a producer's calls fail with once it is closed. */
+/** The error of a producer's calls once it is closed. */
 export function closedError(): KafkaError {
   return new KafkaError(
     "NETWORK_EXCEPTION",

@@ -21,7 +21,7 @@ const PRODUCE = exchange(produceRequest, produceResponse);
 /** The last version that names topics rather than their ids. */
 const VERSION_MAX = 12;
 const ANY_VERSION = { min: -1, max: VERSION_MAX } as const;
-/** The first version that takes batches of magic 2. */
+/** The first version that accepts batches of magic 2. */
 const MAGIC_2_VERSION = 3;
 const ZSTD_VERSION = 7;
 
@@ -29,7 +29,7 @@ export type ProduceResponse = Infer<typeof produceResponse>;
 export type PartitionResult =
   ProduceResponse["responses"][number]["partitionResponses"][number];
 
-/** What is asked of a batch to send it. */
+/** The parts of a batch that sending needs. */
 export type SentBatch = Pick<
   ProducerBatch,
   "topic" | "partition" | "bytes" | "compression" | "hasHeaders"
@@ -47,7 +47,7 @@ export async function sendProduce(
   options: {
     readonly acks: -1 | 0 | 1;
     readonly timeoutMs: number;
-    /** The transaction that the batches are of, and the versions that carry it. */
+    /** The batches' transaction, and the versions that support it. */
     readonly transaction?: {
       readonly transactionalId: string;
       readonly produceVersions: { readonly min: number; readonly max: number };
@@ -92,7 +92,7 @@ export async function sendProduce(
   return rejected.size === 0 ? null : withRejections(null, sent, rejected);
 }
 
-/** What of batches the broker is too old for: it would lose it, or not read it. */
+/** Errors for the batches that the broker is too old for: it would lose data, or fail to read them. */
 function rejections(
   connection: KafkaConnection,
   version: number,
@@ -115,10 +115,10 @@ function rejections(
   return rejected;
 }
 
-/** A response that has the batches which were not sent, too. */
+/** Adds the batches that were not sent to a response. */
 function withRejections(
   response: ProduceResponse | null,
-  /** Batches that nobody answers for. */
+  /** Batches that get no response. */
   noResponse: readonly SentBatch[],
   rejected: ReadonlyMap<SentBatch, KafkaError>,
 ): ProduceResponse {
@@ -147,7 +147,7 @@ function withRejections(
   };
 }
 
-/** What a batch fails with that a response does not mention. */
+/** The error for a batch that a response omits. */
 export function leftOut(batch: SentBatch): KafkaError {
   return new KafkaError(
     "UNKNOWN_SERVER_ERROR",
@@ -155,7 +155,7 @@ export function leftOut(batch: SentBatch): KafkaError {
   );
 }
 
-/** The error of each record: the broker may name the ones that are to blame. */
+/** The error of each record: the broker may name the ones that caused it. */
 export function failureOf(
   error: KafkaError,
   response: PartitionResult | null,

@@ -13,19 +13,19 @@ import { backoffMs } from "../../platform/base/backoff.ts";
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { BUSY_PAUSE_MS } from "../transactions/transaction_calls.ts";
 
-/** About how long brokers differ on who leads; it doubles with each attempt. */
+/** Roughly how long brokers disagree on the leader; it doubles with each attempt. */
 const NEWS_MS = 4;
 
 export type ProduceOutcome =
   /** Written, by this or an earlier attempt. */
   | "done"
-  /** Send it again, after a pause. */
+  /** Retry after a backoff. */
   | "retry"
-  /** Send it again in smaller parts. */
+  /** Retry in smaller parts. */
   | "split"
-  /** Send it again under a new epoch of the producer. */
+  /** Retry under a new producer epoch. */
   | "renew"
-  /** Send it again under a new producer id. */
+  /** Retry under a new producer id. */
   | "reidentify"
   | "fail";
 
@@ -35,7 +35,7 @@ export interface RejectedBatch {
   readonly recordCount: number;
   /** How often it was sent. */
   readonly attemptCount: number;
-  /** `retries`: how often it may be sent again. */
+  /** `retries`: the maximum number of retries. */
   readonly retryCountMax: number;
   /** False if its time (`delivery.timeout.ms`) is up. */
   readonly isInTime: boolean;
@@ -74,9 +74,9 @@ export function decideOutcome(batch: RejectedBatch): ProduceOutcome {
 }
 
 /**
- * How long a batch waits until it is sent again.
+ * The backoff before a batch is retried.
  *
- * @param usualMs By `retry.backoff.ms`.
+ * @param usualMs From `retry.backoff.ms`.
  */
 export function decidePause(
   batch: Pick<RejectedBatch, "error" | "attemptCount" | "hasEarlier"> & {
@@ -90,7 +90,7 @@ export function decidePause(
 ): number {
   const { errorName } = batch.error;
   if (errorName === "CONCURRENT_TRANSACTIONS") return BUSY_PAUSE_MS;
-  // It waits for that one anyway.
+  // It waits for the earlier batch anyway.
   if (errorName === "OUT_OF_ORDER_SEQUENCE_NUMBER" && batch.hasEarlier) {
     return 0;
   }
@@ -99,7 +99,7 @@ export function decidePause(
     : usualMs;
 }
 
-/** True if the error says that what is known of the partition's leader is wrong. */
+/** True if the error means that the cached partition leader is stale. */
 export function isStaleLeader(error: KafkaError): boolean {
   switch (error.errorName) {
     case "NOT_LEADER_OR_FOLLOWER":

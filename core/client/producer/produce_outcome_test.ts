@@ -9,7 +9,7 @@ const REJECTED = {
   namesLeader: false,
 };
 
-Deno.test("a leader that has yet to hear of it is asked again soon, then less often", () => {
+Deno.test("a leader that does not know of its leadership yet is retried soon, then less often", () => {
   strictEqual(decidePause(REJECTED, 100), 100);
   deepStrictEqual(
     [1, 2, 3, 5].map((attemptCount) =>
@@ -19,7 +19,7 @@ Deno.test("a leader that has yet to hear of it is asked again soon, then less of
   );
 });
 
-Deno.test("a batch that has overtaken another waits for that one alone", () => {
+Deno.test("a batch that has overtaken another waits only for that one", () => {
   const error = new KafkaError("OUT_OF_ORDER_SEQUENCE_NUMBER");
   strictEqual(decidePause({ ...REJECTED, error, hasEarlier: true }, 100), 0);
   strictEqual(decidePause({ ...REJECTED, error }, 100), 100);

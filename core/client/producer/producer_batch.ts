@@ -17,7 +17,7 @@ import type { RecordInput } from "../../platform/record/record.ts";
 import type { TopicPartition } from "../metadata.ts";
 import type { DeliveryCallback, RecordMetadata } from "./producer_record.ts";
 
-/** Sequence numbers start again at 0 after this one. */
+/** Sequence numbers wrap to 0 after this one. */
 const SEQUENCE_MAX = 2 ** 31 - 1;
 
 /** The sequence number that follows after `count` records. */
@@ -35,14 +35,14 @@ export interface BatchFormat {
 export class ProducerBatch implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** Rises with each batch of the producer; the parts of a split one share its span. */
+  /** Increases with each batch of the producer; the parts of a split one share its span. */
   readonly serial: number;
   readonly serialSpan: number;
   readonly createdMs: number;
-  /** What it counts for in `buffer.memory`. */
+  /** The bytes charged to `buffer.memory`. */
   readonly reservedBytes: number;
   readonly #builder: BatchBuilder;
-  /** Those after its end have the last one: mostly all have the same. */
+  /** Records beyond the end of this list use its last callback: usually all share one. */
   readonly #callbacks: (DeliveryCallback | undefined)[] = [];
   #timestampsMs = new Float64Array(8);
   #isOpen = true;
@@ -53,13 +53,13 @@ export class ProducerBatch implements TopicPartition {
   hasHeaders = false;
   /** How often it was sent. */
   attemptCount = 0;
-  /** Of the leader that it was sent to last, as far as that was known. */
+  /** The epoch of the leader that it was last sent to, if known. */
   leaderEpoch = -1;
-  /** Its place among all that its partition was sent, repeated batches included. */
+  /** Its position among all batches sent to its partition, retries included. */
   turn = -1;
   /** Not to be sent before this time, on the monotonic clock. */
   retryAtMs = 0;
-  /** Why it was not taken last; `null` if it has not been rejected. */
+  /** The error of its last rejection; `null` if it has not been rejected. */
   failure: Error | null = null;
   /** True once its callbacks have run. */
   isDone = false;
@@ -98,7 +98,7 @@ export class ProducerBatch implements TopicPartition {
     return !this.#isOpen || this.#builder.isFull;
   }
 
-  /** Under which id and epoch it is numbered; `null` before it is. */
+  /** The producer id and epoch of its sequence numbers; `null` before it has any. */
   get producer(): BatchProducer | null {
     return this.#sequence;
   }
@@ -108,7 +108,7 @@ export class ProducerBatch implements TopicPartition {
     return this.#sequence?.baseSequence ?? -1;
   }
 
-  /** Adds a record where it fits; the first always does. */
+  /** Adds a record if it fits; the first always does. */
   tryAppend(
     record: RecordInput,
     callback: DeliveryCallback | undefined,
@@ -138,19 +138,19 @@ export class ProducerBatch implements TopicPartition {
     this.#callbacks.push(callback);
   }
 
-  /** Takes no more records. */
+  /** Closes the batch to further records. */
   close(): void {
     this.#isOpen = false;
   }
 
-  /** Gives it a place among its producer's batches, or takes that away. */
+  /** Assigns or clears the batch's sequence number. */
   setSequence(producer: BatchProducer | null): void {
     if (producer === null && this.#sequence === null) return;
     this.#sequence = producer;
     this.#bytes = null;
   }
 
-  /** The batch as it is sent: the same bytes each time, while the sequence stays. */
+  /** The batch as it is sent: the same bytes each time, while the sequence is unchanged. */
   bytes(): Uint8Array {
     this.#isOpen = false;
     this.#bytes ??= this.#builder.build(this.#sequence ?? {});
@@ -163,10 +163,10 @@ export class ProducerBatch implements TopicPartition {
   }
 
   /**
-   * Tells all callbacks that the records are written.
+   * Notifies all callbacks that the records are written.
    *
-   * @param baseOffset -1 where it is not known.
-   * @param logAppendTimeMs -1 where the records keep their own times.
+   * @param baseOffset -1 if it is not known.
+   * @param logAppendTimeMs -1 if the records keep their own timestamps.
    */
   succeed(baseOffset: number, logAppendTimeMs: number): void {
     if (this.isDone) return;
@@ -186,7 +186,7 @@ export class ProducerBatch implements TopicPartition {
     }
   }
 
-  /** Tells all callbacks that the records are not written, as far as is known. */
+  /** Notifies all callbacks that the records are not written, as far as is known. */
   fail(errorOf: (index: number) => Error): void {
     if (this.isDone) return;
     this.isDone = true;
@@ -197,7 +197,7 @@ export class ProducerBatch implements TopicPartition {
   }
 }
 
-/** An exception of a callback is its owner's: it must not stop the others. */
+/** An exception in one callback must not stop the others. */
 export function tell(
   callback: DeliveryCallback,
   error: Error | null,
@@ -219,7 +219,7 @@ export class PartitionQueue implements TopicPartition {
   readonly inFlight: ProducerBatch[] = [];
   /** The sequence number of the next record that gets one. */
   nextSequence = 0;
-  /** True once the leader has numbered records of this producer and epoch. */
+  /** True once the leader has records with sequence numbers of this producer and epoch. */
   isNumbered = false;
   /** True if the leader rejects the sequence numbers that its batches have. */
   isRejected = false;
@@ -227,18 +227,18 @@ export class PartitionQueue implements TopicPartition {
 
   constructor(readonly topic: string, readonly partition: number) {}
 
-  /** The batch that may take another record. */
+  /** The batch that may accept another record. */
   get last(): ProducerBatch | undefined {
     return this.waiting[this.waiting.length - 1];
   }
 
-  /** How many batches were sent from the oldest one on that has no response yet. */
+  /** The number of batches sent since, and including, the oldest one without a response. */
   get openSpan(): number {
     const [oldest] = this.inFlight;
     return oldest === undefined ? 0 : this.#nextTurn - oldest.turn;
   }
 
-  /** Puts a batch back in its place. */
+  /** Requeues a batch at its original position. */
   putBack(batch: ProducerBatch): void {
     this.landed(batch);
     const { waiting } = this;
@@ -247,7 +247,7 @@ export class PartitionQueue implements TopicPartition {
     waiting.splice(at, 0, batch);
   }
 
-  /** Notes that a batch left for the broker. */
+  /** Notes that a batch was sent to the broker. */
   took(batch: ProducerBatch): void {
     assert(this.waiting[0] === batch, "Batches leave in their order");
     this.waiting.shift();
@@ -262,8 +262,9 @@ export class PartitionQueue implements TopicPartition {
   }
 
   /**
-   * Starts the sequence numbers again, under another id or epoch. Batches that were
-   * sent keep theirs unless they are rejected: only by them are they known as written.
+   * Resets the sequence numbers, for a new producer id or epoch. Batches that were sent
+   * keep theirs unless they are rejected, because only these identify them as already
+   * written.
    */
   renumber(): void {
     this.nextSequence = 0;

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { ProducerBatch } from "./producer_batch.ts";
 import type { DeliveryCallback } from "./producer_record.ts";
 
-Deno.test("each record's own callback is told its offset and time", () => {
+Deno.test("each record's own callback gets its offset and timestamp", () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(2), { maxLength: 50, size: "max" }),

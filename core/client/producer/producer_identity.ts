@@ -31,32 +31,32 @@ const INIT_PRODUCER_ID = exchange(
 );
 const EPOCH_MAX = 2 ** 15 - 1;
 
-/** Under which id and epoch records are numbered, and when they may be. */
+/** The producer id and epoch for sequence numbers, and when these may be assigned. */
 export interface Numbering {
   readonly id: number;
   readonly epoch: number;
   /** True if batches are marked as parts of transactions. */
   readonly isTransactional: boolean;
-  /** Why there will be no id; `null` while there may be one. */
+  /** Why no id can be obtained; `null` while one still may be. */
   readonly failure: Error | null;
-  /** True if the brokers have no ids to give and none has to be: records go without. */
+  /** True if the brokers have no producer ids and none is required: records are sent without one. */
   readonly isLeftOut: boolean;
   /** True if batches may be numbered and sent. */
   readonly isReady: boolean;
   /** True if the epoch changes as soon as nothing is in flight. */
   readonly isRenewing: boolean;
-  /** Asks for an id, unless there is one or it is on its way. */
+  /** Requests an id, unless there is one or a request is in flight. */
   ensure(): void;
-  /** Wants a new epoch, or a new id. */
+  /** Requests a new epoch, or a new id. */
   renew(what: "epoch" | "id"): void;
-  /** Makes the change that was wanted; nothing may be in flight. */
+  /** Applies the requested change; nothing may be in flight. */
   completeRenewal(): void;
 }
 
 export interface IdentityOptions {
-  /** False if the user has asked for idempotence, rather than got it by default. */
+  /** False if the user enabled idempotence explicitly, rather than by default. */
   readonly isOptional: boolean;
-  /** Called when an id has come, or will not. */
+  /** Called when an id has arrived, or cannot be obtained. */
   readonly onChange: () => void;
 }
 

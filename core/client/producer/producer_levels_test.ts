@@ -15,7 +15,7 @@ const records = Array.from({ length: 200 }, (_, i) => ({
   ),
 }));
 
-/** What a producer with this configuration sends of the records. */
+/** The bytes that a producer with this configuration sends for the records. */
 function sent(config: Record<string, string>): Uint8Array {
   const { format } = readProducerSettings({
     "bootstrap.servers": "localhost:9092",

@@ -156,11 +156,11 @@ export function toHeaders(
     );
 }
 
-/** Varints, attributes and deltas of a record, at most. */
+/** The maximum size of a record's varints, attributes and deltas. */
 const RECORD_OVERHEAD_BYTES = 36;
 const HEADER_OVERHEAD_BYTES = 10;
 
-/** The most that a record takes in a batch, without the batch's header. */
+/** The upper bound on a record's size in a batch, without the batch header. */
 export function recordSizeMax(
   key: Uint8Array | null,
   value: Uint8Array | null,

@@ -18,7 +18,7 @@ export interface ProducerSettings {
   readonly client: ClientSettings;
   readonly sender: SenderOptions;
   readonly isIdempotent: boolean;
-  /** True if idempotence is on by default alone, and gives way to an old broker. */
+  /** True if idempotence is on only by default, and is turned off for an old broker. */
   readonly isIdempotenceOptional: boolean;
   /** `null` without a transactional id. */
   readonly transactions: TransactionSettings | null;
@@ -39,7 +39,7 @@ const IN_FLIGHT_IDEMPOTENT_MAX = 5;
 /**
  * Reads a producer's configuration.
  *
- * @throws {ConfigError} If a value is wrong, or values contradict each other.
+ * @throws {ConfigError} If a value is invalid, or values conflict.
  */
 export function readProducerSettings(texts: ConfigTexts): ProducerSettings {
   const values = readClientConfig(producerConfig, texts);
@@ -116,10 +116,7 @@ function acksOf(text: string): -1 | 0 | 1 {
   return text === "1" ? 1 : -1;
 }
 
-/**
- * Idempotence is on by default, and gives way to settings that exclude it; not
- * where transactions are built on it.
- */
+/** Idempotence is on by default, and is turned off by conflicting settings, unless transactions need it. */
 function decideIdempotence(settings: {
   readonly wanted: boolean;
   readonly isExplicit: boolean;

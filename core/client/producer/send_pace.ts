@@ -3,11 +3,11 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
-/** What waits in the accumulator before a sender of many records is slowed down. */
+/** The queued bytes in the accumulator above which a sender of many records is slowed down. */
 const PACE_BYTES = 256 * 1024;
 /** How much may be appended between two such pauses. */
 const PACE_CREDIT_BYTES = 64 * 1024;
-/** The longest of these pauses; it only has to let answers in. */
+/** The longest of these pauses; it only has to let responses be read. */
 const PACE_MAX_MS = 1;
 
 export class SendPace {
@@ -25,7 +25,7 @@ export class SendPace {
     this.#bytes += sizeBytes;
   }
 
-  /** @returns A pause, where it is time for one. */
+  /** @returns A pause, if one is due. */
   pause(waitingBytes: number): Promise<void> | undefined {
     if (this.#bytes < PACE_CREDIT_BYTES || waitingBytes < PACE_BYTES) {
       return undefined;
@@ -44,7 +44,7 @@ export class SendPace {
     return promise;
   }
 
-  /** Ends a pause where enough has left meanwhile. */
+  /** Ends a pause if enough has been sent meanwhile. */
   progressed(waitingBytes: number): void {
     if (this.#pause !== null && waitingBytes < PACE_BYTES / 2) {
       this.#pause.end();

@@ -38,7 +38,7 @@ import type { Numbering } from "./producer_identity.ts";
 import type { TopicWatch } from "../topic_watch.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 
-/** What a request takes besides its batches, roughly. */
+/** The approximate size of a request without its batches. */
 const REQUEST_OVERHEAD_BYTES = 256;
 
 export interface SenderOptions {
@@ -65,11 +65,11 @@ export interface SenderParts {
   readonly isUrgent: () => boolean;
 }
 
-/** What the sender keeps of a broker. */
+/** The sender's state for one broker. */
 interface Lane {
   inFlightCount: number;
   isConnecting: boolean;
-  /** The broker asked for a rest until then. */
+  /** The broker has throttled the producer until this time. */
   restUntilMs: number;
 }
 
@@ -86,7 +86,7 @@ export class Sender {
     this.#parts = parts;
   }
 
-  /** Looks for work once the code that runs now has ended. */
+  /** Checks for work once the currently running code has ended. */
   wake(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
@@ -96,7 +96,7 @@ export class Sender {
     });
   }
 
-  /** Looks for work at a time of the monotonic clock, or before. */
+  /** Checks for work at a time of the monotonic clock, or earlier. */
   wakeAt(atMs: number): void {
     if (atMs === Infinity || atMs >= this.#timerAtMs || this.#isClosed) return;
     const { clock } = this.#parts.cluster.host;
@@ -112,7 +112,7 @@ export class Sender {
     );
   }
 
-  /** Ends; batches that are not done fail. */
+  /** Closes the sender; incomplete batches fail. */
   close(error: Error): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -137,7 +137,7 @@ export class Sender {
     return this.#parts.cluster.host.clock.monotonicMs();
   }
 
-  /** `null` if batches are not numbered. */
+  /** `null` if batches have no sequence numbers. */
   get #identity(): Numbering | null {
     const { identity } = this.#parts;
     return identity?.isLeftOut ? null : identity;
@@ -156,7 +156,7 @@ export class Sender {
     for (const [node, queues] of ready) this.#serve(node, queues, nowMs);
   }
 
-  /** True if batches may be numbered; else sees to it that they may, later. */
+  /** True if sequence numbers may be assigned; otherwise starts the work that allows it later. */
   #hasIdentity(identity: Numbering): boolean {
     if (identity.isRenewing && this.#inFlightCount === 0) {
       identity.completeRenewal();
@@ -175,7 +175,7 @@ export class Sender {
     return false;
   }
 
-  /** Queues that may send, by the broker that leads them; plans the next look at the others. */
+  /** The ready queues, by leader; schedules the next check of the others. */
   #readyByLeader(nowMs: number): Map<ClusterNode, PartitionQueue[]> {
     const { accumulator, watch, isUrgent, transactions } = this.#parts;
     const ready = new Map<ClusterNode, PartitionQueue[]>();
@@ -203,10 +203,7 @@ export class Sender {
     return ready;
   }
 
-  /**
-   * When the first batch may be sent: one that was rejected at once, where another
-   * leads since.
-   */
+  /** When the first batch may be sent: a rejected one at once, if the leader has changed since. */
   #readyAtMs(queue: PartitionQueue, isUrgent: boolean): number {
     const { accumulator, watch } = this.#parts;
     const head = queue.waiting[0];
@@ -215,19 +212,19 @@ export class Sender {
     return isForNext ? 0 : accumulator.readyAtMs(queue, isUrgent);
   }
 
-  /** True if the first batch must not leave before those in flight are answered. */
+  /** True if the first batch must wait for the responses to those in flight. */
   #mustWait(queue: PartitionQueue): boolean {
     if (queue.inFlight.length === 0) return false;
     const { options } = this.#parts;
     const identity = this.#identity;
-    // What is sent again must not pass what it follows.
+    // A retried batch must not overtake an earlier one.
     if (options.inFlightMax === 1 || queue.waiting[0].attemptCount > 0) {
       return true;
     }
-    // A broker remembers the last five batches of a numbered producer: no more may be
-    // sent from the oldest one on whose response is missing, though a new leader may
-    // have answered the later ones. A broker that knows none takes any number: so the
-    // first batch goes alone, lest another overtake it.
+    // A broker remembers the last five batches of an idempotent producer, so no more may
+    // be sent from the oldest one without a response, even if a new leader has responded
+    // to later ones. A broker that knows no batch accepts any sequence number, so the
+    // first batch is sent by itself, and no other can overtake it.
     return identity !== null &&
       (!queue.isNumbered || queue.openSpan >= options.inFlightMax);
   }
@@ -241,7 +238,7 @@ export class Sender {
     return lane;
   }
 
-  /** Sends to one broker until it has all, or as much as it may have at once. */
+  /** Sends to one broker until the queues are drained, or its in-flight limit is reached. */
   #serve(node: ClusterNode, queues: PartitionQueue[], nowMs: number): void {
     const { cluster, options, isUrgent } = this.#parts;
     const lane = this.#lane(node.id);
@@ -381,7 +378,7 @@ export class Sender {
       producer?.producerEpoch === identity?.epoch;
   }
 
-  /** The request came to nothing, as far as is known. */
+  /** Handles a request that had no effect, as far as is known. */
   #lost(batches: readonly ProducerBatch[], thrown: Error): void {
     const error = thrown instanceof KafkaError
       ? thrown
@@ -442,7 +439,7 @@ export class Sender {
       case "done":
         return this.#finish(batch, () => batch.succeed(-1, -1));
       case "fail":
-        // Its sequence numbers are missing now: later batches get new ones.
+        // Its sequence numbers are now a gap, so later batches get new ones.
         if (batch.baseSequence >= 0) identity?.renew("epoch");
         return this.#finish(batch, () => batch.fail(errorOf));
       case "split":
@@ -457,7 +454,7 @@ export class Sender {
     }
   }
 
-  /** Ends a batch, wherever it is. */
+  /** Completes a batch, whatever its state. */
   #finish(batch: ProducerBatch, tell: () => void): void {
     const { accumulator } = this.#parts;
     accumulator.remove(batch);
@@ -466,7 +463,7 @@ export class Sender {
     tell();
   }
 
-  /** Fails what has waited for `delivery.timeout.ms`, in flight or not. */
+  /** Fails the batches that have waited for `delivery.timeout.ms`, in flight or not. */
   #expire(nowMs: number): void {
     const { accumulator, options } = this.#parts;
     const identity = this.#identity;

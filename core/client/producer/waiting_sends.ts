@@ -15,7 +15,7 @@ export interface WaitingSendsOptions {
   readonly blockMaxMs: number;
   /** Tries again: `null` if the record is in a batch or has failed. */
   readonly append: (draft: Draft) => WaitCause | null;
-  /** What a record fails with whose time is up. */
+  /** The error for a record that has timed out. */
   readonly errorOf: (draft: Draft, waitedMs: number) => Error;
 }
 
@@ -46,13 +46,13 @@ export class WaitingSends {
     return this.#byTopic.size > 0;
   }
 
-  /** What a new record of a topic has to wait for behind others; `null` for nothing. */
+  /** What a new record of a topic must wait for behind other records; `null` for nothing. */
   causeFor(topic: string): WaitCause | null {
     if (this.#byTopic.size > 0 && this.#byTopic.has(topic)) return "metadata";
     return this.#forMemory.length > 0 ? "memory" : null;
   }
 
-  /** Lets a record wait; resolves when it waits no more. */
+  /** Queues a record; resolves when it stops waiting. */
   add(draft: Draft, cause: WaitCause): Promise<void> {
     return new Promise((resolve) => {
       const waiting = { draft, sinceMs: this.#clock.monotonicMs(), resolve };
@@ -67,20 +67,20 @@ export class WaitingSends {
     });
   }
 
-  /** Tries those again for which something has changed. */
+  /** Retries the records that wait for this cause. */
   retry(cause: WaitCause): void {
     if (cause === "memory") this.#retryMemory();
     else this.#retryTopics();
     this.#tellSettled();
   }
 
-  /** Resolves when nothing waits. */
+  /** Resolves when no record is waiting. */
   settled(): Promise<void> {
     if (this.#isEmpty) return Promise.resolve();
     return new Promise((resolve) => this.#settledWaiters.push(resolve));
   }
 
-  /** Fails all that waits. */
+  /** Fails all waiting records. */
   failAll(error: Error): void {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
@@ -101,7 +101,7 @@ export class WaitingSends {
     while (count < list.length) {
       const cause = this.#options.append(list[count].draft);
       if (cause === "memory") break;
-      // A topic that was deleted meanwhile: the record fails with its time.
+      // The topic was deleted meanwhile: the record fails when it times out.
       if (cause === "metadata") break;
       list[count++].resolve();
     }
@@ -112,7 +112,7 @@ export class WaitingSends {
     for (const [topic, list] of [...this.#byTopic]) {
       let count = 0;
       while (count < list.length) {
-        // Those before it may wait for memory now: it goes behind them.
+        // Earlier records may be waiting for memory now, so it queues behind them.
         const cause = this.#forMemory.length > 0 && count > 0
           ? "memory"
           : this.#options.append(list[count].draft);
@@ -133,7 +133,7 @@ export class WaitingSends {
     for (const resolve of this.#settledWaiters.splice(0)) resolve();
   }
 
-  /** One timer, for whoever has waited longest. */
+  /** One timer, for the record that has waited longest. */
   #watchTime(): void {
     if (this.#cancelTimer !== null || this.#isEmpty) return;
     const heads = [this.#forMemory, ...this.#byTopic.values()]

@@ -5,7 +5,7 @@
 // attempt. So the limit is divided, and no part of it waits at an idle leader while another
 // leader has records.
 
-/** How long a fetch waits, and how often an idle leader is asked, while leaders take turns. */
+/** How long a fetch waits, and how often an idle leader is polled, while leaders take turns. */
 const TURN_MS = 100;
 
 /** A loop fetches the records for this much work at a time. */
@@ -20,7 +20,8 @@ export function nextPrefetch(
   count: number,
   elapsedMs: number,
 ): number {
-  // A few quick records say little, so the limit grows only with what was handled.
+  // A few quick records are a poor estimate, so the limit grows only with what was
+  // handled.
   const limit = Math.max(previous, count * PREFETCH_GROWTH);
   const fitting = Math.floor(count * PREFETCH_MS / Math.max(elapsedMs, 0.001));
   return Math.max(Math.min(fitting, limit, FAST_LOOP_RECORDS), 1);

@@ -32,7 +32,7 @@ export type { AcknowledgeType, ShareRecord };
 
 /** Acknowledgements wait this long for a fetch to carry them. */
 const LINGER_MS = 5;
-/** A waiting poll looks again this often, for backoffs and leaders that take turns. */
+/** A waiting poll checks again this often, for backoffs and leaders that take turns. */
 const RECHECK_MS = 50;
 const LEAVE_TIMEOUT_MS = 3000;
 /** Records that wait for the application this long go back to the group. */
@@ -43,7 +43,7 @@ const HELP_AFTER_MS = 300;
 /**
  * Creates a share consumer. It connects when it subscribes.
  *
- * @throws {ConfigError} If the configuration is wrong.
+ * @throws {ConfigError} If the configuration is invalid.
  */
 export function createShareConsumer(
   host: ClientHost,

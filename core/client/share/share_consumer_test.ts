@@ -33,7 +33,7 @@ interface Queue {
   produce(...values: number[]): Promise<void>;
   wait(delayMs: number): Promise<void>;
   lag(): Promise<number>;
-  /** Of the first partition. */
+  /** The counts of the first partition. */
   counts(): Promise<ShareCounts>;
   readonly warnings: readonly string[];
 }

@@ -37,7 +37,7 @@ Deno.test("only acquired offsets are delivered, and those without a record are g
   deepEqual([gaps, unread], [[2], [6]]);
 });
 
-Deno.test("the records of a corrupt batch are not taken for gaps", () => {
+Deno.test("the records of a corrupt batch are not mistaken for gaps", () => {
   const bytes = Uint8Array.of(...batchAt(0), ...batchAt(1, 2));
   bytes[bytes.length - 2] ^= 1;
   const { records, gaps, unread, error } = decodeAcquired(PLACE, bytes, [{

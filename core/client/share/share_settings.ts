@@ -41,7 +41,7 @@ export const NOT_FOR_SHARE_GROUPS: Readonly<Record<string, string>> = {
   "session.timeout.ms": "set share.session.timeout.ms on the group",
 };
 
-/** @throws {ConfigError} If a value is wrong, or a setting does not apply. */
+/** @throws {ConfigError} If a value is invalid, or a setting does not apply. */
 export function readShareSettings(config: ConfigTexts): ShareSettings {
   const texts = configMap(config);
   for (const [key, advice] of Object.entries(NOT_FOR_SHARE_GROUPS)) {

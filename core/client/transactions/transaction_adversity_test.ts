@@ -1,6 +1,6 @@
-// Transactions on brokers that lose requests and answers, are slow, refuse for a
-// moment, or go away: whatever happens, committed readers see each transaction
-// whole or not at all, and those that were committed exactly once.
+// Transactions on brokers that lose requests and responses, are slow, return transient
+// errors, or go offline. Whatever happens, read_committed consumers see each transaction
+// whole or not at all, and each committed one exactly once.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
@@ -35,14 +35,14 @@ interface Plan {
     readonly api: number;
     readonly action: ScriptedAction;
   }[];
-  /** Times at which a broker goes away for a moment, in milliseconds. */
+  /** Times at which a broker goes offline for a moment, in milliseconds. */
   readonly outages: readonly {
     readonly broker: number;
     readonly atMs: number;
   }[];
 }
 
-/** Longer than a request may take: it is sent again, and then comes all the same. */
+/** Longer than the request timeout: the request is retried, and the original still arrives. */
 const HELD_BACK: ScriptedAction = { delayMs: 1500 };
 
 const actions: readonly ScriptedAction[] = [
@@ -109,7 +109,7 @@ function wait(sim: SimHost, ms: number): Promise<void> {
   return new Promise((resolve) => sim.host.clock.after(ms, resolve));
 }
 
-/** Makes a call again that took too long. */
+/** Repeats a call that timed out. */
 async function patiently(call: () => Promise<void>): Promise<void> {
   for (let attempt = 0; attempt < 100; attempt++) {
     try {
@@ -123,15 +123,15 @@ async function patiently(call: () => Promise<void>): Promise<void> {
 }
 
 /**
- * By the older protocol, a request that was held back may be taken for one of the
- * next transaction; by the newer one, only the first question for an id may.
+ * In transactions v1, a delayed request may be mistaken for one of the next transaction;
+ * in v2, only the first request for an id may.
  */
 function isDecidable(plan: Plan, api: number, action: ScriptedAction): boolean {
   return action !== HELD_BACK ||
     (plan.version === 2 && api !== apiKeys.InitProducerId);
 }
 
-/** Runs transactions, each until it is over as was meant. */
+/** Runs transactions, each until it ends as planned. */
 async function runAll(sim: SimHost, p: Producer, plan: Plan): Promise<number> {
   let offset = 0;
   await patiently(() => p.initTransactions());
@@ -215,6 +215,6 @@ async function runPlan(plan: Plan): Promise<void> {
   fake.stop();
 }
 
-Deno.test("transactions are whole whatever brokers do", async () => {
+Deno.test("transactions are atomic whatever brokers do", async () => {
   await fc.assert(fc.asyncProperty(plans, runPlan), { numRuns: 150 });
 });

@@ -61,17 +61,17 @@ const END = exchange(endTxnRequest, endTxnResponse);
 
 /** The last version without two-phase commit. */
 const INIT_VERSION_MAX = 5;
-/** The first version in which a producer may ask for another epoch. */
+/** The first version in which a producer may request a new epoch. */
 const INIT_EPOCH_VERSION_MIN = 3;
-/** Later ones are for brokers. */
+/** Later versions are for brokers. */
 const ADD_PARTITIONS_VERSION_MAX = 3;
-/** The first version that says as which member of the group. */
+/** The first version that identifies the group member. */
 const MEMBER_VERSION_MIN = 3;
 
-/** How long a coordinator that is busy with the last transaction is left alone. */
+/** The backoff while a coordinator is still completing the previous transaction. */
 export const BUSY_PAUSE_MS = 20;
 
-/** Under which id and epoch a producer writes. */
+/** The id and epoch under which a producer writes. */
 export interface ProducerEpoch {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -94,22 +94,22 @@ export interface StepFailure {
   readonly verdict: Exclude<FailureVerdict, "retry" | "refind">;
 }
 
-/** What came of a step; `failure` is `null` where it succeeded. */
+/** The outcome of a step; `failure` is `null` if it succeeded. */
 export type StepOutcome<T> =
   | { readonly value: T; readonly failure: null }
   | { readonly value: null; readonly failure: StepFailure };
 
-/** How long a step is tried; forever by default. */
+/** How long a step is retried; forever by default. */
 export interface StepLimits {
   readonly deadlineMs?: number;
-  /** False if there is no use in asking again. */
+  /** False if a retry is pointless. */
   readonly goesOn?: () => boolean;
 }
 
 interface Step<T> extends StepLimits {
   readonly name: TransactionStep;
   readonly node: CoordinatorNode;
-  /** Asks once; throws what the response says. */
+  /** Sends one request; throws the response's error. */
   readonly ask: (nodeId: number, deadlineMs: number) => Promise<T>;
 }
 
@@ -130,16 +130,16 @@ export class TransactionCalls {
     );
   }
 
-  /** Whether the coordinator, as far as it was asked, gives each transaction an epoch. */
+  /** Whether the coordinator, as far as is known, gives each transaction its own epoch. */
   get offersEpochPerTransaction(): boolean {
     return this.#offersNewer;
   }
 
   /**
-   * Gets an id and epoch, which fences all producers before; a transaction that
-   * is open is aborted first.
+   * Gets an id and epoch, which fences all earlier producers; an open transaction is
+   * aborted first.
    *
-   * @param current What this producer has, and wants another epoch of.
+   * @param current This producer's id and epoch, if it wants a new epoch for them.
    */
   init(
     current: ProducerEpoch | null,
@@ -175,7 +175,7 @@ export class TransactionCalls {
     });
   }
 
-  /** Makes partitions part of the transaction. */
+  /** Adds partitions to the transaction. */
   addPartitions(
     producer: ProducerEpoch,
     partitions: readonly TopicPartition[],
@@ -211,7 +211,7 @@ export class TransactionCalls {
     });
   }
 
-  /** Makes a group's offsets part of the transaction. */
+  /** Adds a group's offsets to the transaction. */
   addOffsets(
     producer: ProducerEpoch,
     groupId: string,
@@ -231,7 +231,7 @@ export class TransactionCalls {
     });
   }
 
-  /** Commits offsets, which count when the transaction does. */
+  /** Commits offsets, which take effect when the transaction commits. */
   commitOffsets(
     producer: ProducerEpoch,
     commit: {
@@ -284,8 +284,7 @@ export class TransactionCalls {
   /**
    * Ends the transaction.
    *
-   * @returns The id and epoch of the next one; those of this one by the older
-   * protocol.
+   * @returns The id and epoch for the next transaction; unchanged in transactions v1.
    */
   end(
     producer: ProducerEpoch,
@@ -318,7 +317,7 @@ export class TransactionCalls {
     });
   }
 
-  /** A step that the transaction's own coordinator takes; notes what that offers. */
+  /** A step on the transaction coordinator; records which protocol that offers. */
   #untilCoordinated<T>(step: Omit<Step<T>, "node">): Promise<StepOutcome<T>> {
     return this.#until({
       ...step,
@@ -424,7 +423,7 @@ function throwCode(errorCode: number, what: string): void {
   throw new KafkaError(errorName, `${what}: ${message}`);
 }
 
-/** Throws the error that is to blame: partitions that were not tried say less. */
+/** Throws the root error: those of partitions that were not attempted are less informative. */
 function throwFirst(
   results: readonly { readonly place: string; readonly errorCode: number }[],
   what: string,

@@ -9,12 +9,12 @@
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isNetworkFailure } from "../client_error.ts";
 
-/** The transaction cannot be committed; `abortTransaction` makes way for another. */
+/** The transaction cannot be committed; call `abortTransaction` before starting another. */
 export class AbortableTransactionError extends Error {
   override readonly name = "AbortableTransactionError";
   override readonly cause: Error;
 
-  /** @param cause Why; a `KafkaError` where a broker has rejected something. */
+  /** @param cause The cause; a `KafkaError` if a broker has rejected something. */
   constructor(message: string, cause: Error) {
     super(message, { cause });
     this.cause = cause;
@@ -26,14 +26,14 @@ export class FatalTransactionError extends Error {
   override readonly name = "FatalTransactionError";
   override readonly cause: Error;
 
-  /** @param cause Why; `PRODUCER_FENCED` where another producer has the id now. */
+  /** @param cause The cause; `PRODUCER_FENCED` if another producer has the id now. */
   constructor(message: string, cause: Error) {
     super(message, { cause });
     this.cause = cause;
   }
 }
 
-/** What was asked of a broker when it failed, by the API's name. */
+/** The request that failed, by the API's name. */
 export type TransactionStep =
   | "FindCoordinator"
   | "InitProducerId"
@@ -44,7 +44,7 @@ export type TransactionStep =
   | "EndTxn";
 
 export type FailureVerdict =
-  /** Ask again, after a pause. */
+  /** Retry after a backoff. */
   | "retry"
   /** Find the coordinator again and retry. */
   | "refind"
@@ -68,7 +68,7 @@ const VERDICTS: ReadonlyMap<string, FailureVerdict> = new Map([
   ["INVALID_PRODUCER_ID_MAPPING", "renew"],
 ]);
 
-/** What an abort mends among the answers to TxnOffsetCommit: the group has moved on. */
+/** TxnOffsetCommit errors that an abort resolves: the group has rebalanced. */
 const GROUP_HAS_MOVED: ReadonlySet<string> = new Set([
   "UNKNOWN_MEMBER_ID",
   "ILLEGAL_GENERATION",
@@ -79,7 +79,7 @@ const GROUP_HAS_MOVED: ReadonlySet<string> = new Set([
   "OFFSET_METADATA_TOO_LARGE",
 ]);
 
-/** Decides what a failure means. */
+/** Classifies a failure. */
 export function decideFailure(
   step: TransactionStep,
   error: Error,
@@ -90,8 +90,8 @@ export function decideFailure(
   const verdict = VERDICTS.get(errorName);
   if (verdict !== undefined) return verdict;
   if (errorName === "INVALID_PRODUCER_EPOCH") {
-    // A leader says so too where the coordinator alone has aborted: whether
-    // there is another producer, the end of the transaction will tell.
+    // A leader also returns this if the coordinator aborted by itself; ending the
+    // transaction shows whether there is another producer.
     return step === "Produce" ? "renew" : "fatal";
   }
   if (error.retriable) return "retry";

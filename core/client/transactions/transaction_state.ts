@@ -28,14 +28,14 @@ export type TransactionPhase =
   | "aborting"
   | "fatal";
 
-/** What the coordinator knows of the transaction: `unsure` where a response was lost. */
+/** What the coordinator knows of the transaction: `unsure` if a response was lost. */
 export type CoordinatorKnows = "nothing" | "unsure" | "it";
 
-/** What an abort has to ask of the coordinator. */
+/** The requests that an abort must send to the coordinator. */
 export interface AbortSteps {
   /** EndTxn, for a transaction that it knows. */
   readonly ends: boolean;
-  /** InitProducerId afterwards, which gives another epoch and ends what is open. */
+  /** InitProducerId afterwards, which returns a new epoch and ends any open transaction. */
   readonly renews: boolean;
 }
 
@@ -56,7 +56,7 @@ export class TransactionState {
   #failure: AbortableTransactionError | FatalTransactionError | null = null;
   #coordinatorKnows: CoordinatorKnows = "nothing";
   #needsEpoch = false;
-  /** True if the coordinator has lost the id: it would refuse EndTxn. */
+  /** True if the coordinator has lost the id: it would reject EndTxn. */
   #isIdLost = false;
   #hasEpochPerTransaction = false;
 
@@ -73,12 +73,12 @@ export class TransactionState {
     return this.#failure;
   }
 
-  /** True if records may leave for brokers. */
+  /** True if records may be sent to brokers. */
   get maySend(): boolean {
     return this.#phase === "open" || this.#phase === "committing";
   }
 
-  /** True if something is open that a close had better abort. */
+  /** True if a transaction is open, which a close should abort. */
   get isOpen(): boolean {
     return this.#phase === "open" || this.#phase === "abortable";
   }
@@ -115,7 +115,7 @@ export class TransactionState {
     this.#hasEpochPerTransaction = hasEpochPerTransaction;
   }
 
-  /** Why a record, or offsets, cannot be part of a transaction now; `null` if they can. */
+  /** Why a record, or offsets, cannot be added to a transaction now; `null` if they can. */
   rejectionOf(call: string): Error | null {
     if (this.#phase === "open") return null;
     return this.#failure ?? this.#rejection(call);
@@ -132,35 +132,35 @@ export class TransactionState {
     this.#failure = null;
   }
 
-  /** A request has left that opens the transaction at the coordinator. */
+  /** A request that opens the transaction at the coordinator has been sent. */
   noteAsked(): void {
     if (this.#coordinatorKnows === "nothing") this.#coordinatorKnows = "unsure";
   }
 
-  /** The coordinator has the transaction open, or will take its end as if it had. */
+  /** The coordinator has the transaction open, or will accept its end as if it had. */
   noteKnown(): void {
     this.#coordinatorKnows = "it";
   }
 
-  /** Numbers of records are missing, or the broker has lost track of them. */
+  /** Sequence numbers are missing, or the broker has lost track of them. */
   needEpoch(options: { readonly isIdLost?: boolean } = {}): void {
     this.#needsEpoch = true;
     if (options.isIdLost) this.#isIdLost = true;
   }
 
-  /** What is left to ask once nothing of the aborted transaction is in progress. */
+  /** The requests left to send once nothing of the aborted transaction is in flight. */
   abortSteps(): AbortSteps {
     const isKnown = this.#coordinatorKnows === "it" && !this.#isIdLost;
     return {
       ends: isKnown,
-      // The end of a transaction gives an epoch by itself where each has its own.
+      // If each transaction has its own epoch, ending one already returns a new epoch.
       renews: isKnown
         ? this.#needsEpoch && !this.#hasEpochPerTransaction
         : this.#needsEpoch || this.#coordinatorKnows !== "nothing",
     };
   }
 
-  /** The id and epoch are such that a transaction may begin. */
+  /** The id and epoch now allow a transaction to begin. */
   becomeReady(): void {
     if (this.#phase === "fatal") return;
     this.#phase = "ready";
@@ -188,7 +188,7 @@ export class TransactionState {
   }
 
   /**
-   * The producer is at its end.
+   * The producer has failed fatally.
    *
    * @returns True if this failure is new.
    */

@@ -11,13 +11,13 @@ import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
 import { txnOffsetCommitRequest } from "../../platform/wire/kafka/messages/txn_offset_commit.ts";
 import type { MessageSchema } from "../../platform/wire/kafka/schema.ts";
 
-/** From these versions on, a request is of the newer protocol. */
+/** From these versions on, a request belongs to transactions v2. */
 const NEWER = { produce: 12, offsetCommit: 5, end: 5 } as const;
 const FEATURE = { name: "transaction.version", level: 2 } as const;
 /** The first version of Produce that names a transaction. */
 const PRODUCE_VERSION_MIN = 3;
 
-/** Versions that say the same, both inclusive. */
+/** A range of equivalent versions, both inclusive. */
 export interface VersionSpan {
   readonly min: number;
   readonly max: number;
@@ -48,14 +48,14 @@ export function offersNewer(connection: KafkaConnection): boolean {
     connection.versionOf(endTxnRequest) >= NEWER.end;
 }
 
-/** @throws {KafkaError} UNSUPPORTED_VERSION where the broker speaks a lower one. */
+/** @throws {KafkaError} UNSUPPORTED_VERSION if the broker supports only a lower version. */
 export function checkVersion(
   broker: AskedBroker,
   request: MessageSchema,
   need: {
     readonly version: number;
     readonly versionMin: number;
-    /** What takes it, after "cannot"; the API's own purpose if omitted. */
+    /** What needs the version, as the text after "cannot"; the API's own purpose if omitted. */
     readonly purpose?: string;
   },
 ): void {

@@ -32,22 +32,22 @@ import { CallLock } from "../call_lock.ts";
 
 export interface TransactionSettings {
   readonly transactionalId: string;
-  /** After which the coordinator aborts a transaction that is still open. */
+  /** The time after which the coordinator aborts a transaction that is still open. */
   readonly timeoutMs: number;
   /** `max.block.ms`: how long a call waits. */
   readonly blockMaxMs: number;
 }
 
-/** What transactions ask of their producer. */
+/** What transactions need from their producer. */
 export interface TransactionParts {
   readonly cluster: Cluster;
-  /** Batches may leave that might not before. */
+  /** Called when blocked batches may now be sent. */
   readonly wake: () => void;
-  /** Fails the records that have not left. */
+  /** Fails the records that have not been sent. */
   readonly drop: (error: Error) => void;
-  /** Sends what waits, and resolves when nothing is in progress. */
+  /** Sends the waiting records, and resolves when nothing is in flight. */
   readonly flush: () => Promise<void>;
-  /** Starts all sequence numbers again. */
+  /** Resets all sequence numbers. */
   readonly renumber: () => void;
 }
 
@@ -60,8 +60,8 @@ export class Transactions implements Numbering {
   #id = -1;
   #epoch = -1;
   /**
-   * Markers of the older protocol may still be on their way in this epoch. By the newer
-   * one nothing would keep records from getting ahead of them, into that transaction.
+   * Markers of transactions v1 may still be in flight in this epoch. Under v2, nothing
+   * would keep records from overtaking them and joining that transaction.
    */
   #isEpochShared = false;
   /** When the transaction began, on the monotonic clock. */
@@ -70,11 +70,11 @@ export class Transactions implements Numbering {
   readonly #added = new Set<TopicPartition>();
   readonly #toAdd = new Set<TopicPartition>();
   #adding: Promise<void> | null = null;
-  /** For records about which nobody is told. */
+  /** For records without a callback. */
   readonly #onRecord: DeliveryCallback = (error) => {
     if (error !== null) this.recordFailed(error);
   };
-  /** By the callback that each of them calls: many records may share one. */
+  /** Keyed by the callback that each one wraps: many records may share one. */
   readonly #noting = new WeakMap<DeliveryCallback, DeliveryCallback>();
   readonly #offsetSends = new Set<Promise<void>>();
   readonly #turn: CallLock;
@@ -122,22 +122,22 @@ export class Transactions implements Numbering {
     return null;
   }
 
-  /** Which versions of Produce carry the transaction. */
+  /** The versions of Produce that support the transaction. */
   get produceVersions(): VersionSpan {
     return produceVersions(this.#state.hasEpochPerTransaction);
   }
 
   ensure(): void {
-    // `initTransactions` asks for the id.
+    // `initTransactions` requests the id.
   }
 
-  /** Numbers are missing: within a transaction, they stay so until its end. */
+  /** Sequence numbers are missing: within a transaction, the gap stays until it ends. */
   renew(): void {
     this.#state.needEpoch();
   }
 
   completeRenewal(): void {
-    // The end of the transaction brings the epoch.
+    // Ending the transaction provides the new epoch.
   }
 
   init(): Promise<void> {
@@ -193,14 +193,14 @@ export class Transactions implements Numbering {
     await sending;
   }
 
-  /** Waits for the call in progress, and aborts what is open. */
+  /** Waits for the call in progress, and aborts an open transaction. */
   async close(): Promise<void> {
     await this.#turn.settled();
     if (!this.#state.isOpen) return;
     try {
       await this.abort();
     } catch {
-      // The coordinator aborts it when its time is up.
+      // The coordinator aborts it when it times out.
     }
   }
 
@@ -211,7 +211,7 @@ export class Transactions implements Numbering {
       : this.#turn.rejectionDuring("send") ?? this.#state.rejectionOf("send");
   }
 
-  /** True if batches may leave for a partition; else it is made part of the transaction. */
+  /** True if batches may be sent to a partition; otherwise it is added to the transaction. */
   admits(queue: TopicPartition): boolean {
     if (this.#added.has(queue)) return true;
     if (!this.#state.maySend) return false;
@@ -229,7 +229,7 @@ export class Transactions implements Numbering {
     return false;
   }
 
-  /** A callback that has a failure noted, since the transaction fails with a record. */
+  /** Wraps a callback to record failures, since one failed record fails the transaction. */
   noting(callback: DeliveryCallback | undefined): DeliveryCallback {
     if (callback === undefined) return this.#onRecord;
     let noting = this.#noting.get(callback);
@@ -290,7 +290,7 @@ export class Transactions implements Numbering {
     else this.#state.becomeReady();
   }
 
-  /** Gets an id, or another epoch of the one there is. */
+  /** Gets an id, or a new epoch for the current one. */
   async #identify(current: ProducerEpoch | null): Promise<void> {
     const { timeoutMs } = this.#settings;
     const { value, failure } = await this.#calls.init(current, timeoutMs);
@@ -370,7 +370,7 @@ export class Transactions implements Numbering {
       );
       if (failure !== null) throw this.#fail(failure);
     }
-    // The group's coordinator adds its partition by itself, by the newer protocol.
+    // In transactions v2, the group coordinator adds its partition itself.
     this.#state.noteKnown();
     const commit = { group, offsets, isNewer };
     const { failure } = await this.#calls.commitOffsets(
@@ -381,7 +381,7 @@ export class Transactions implements Numbering {
     if (failure !== null) throw this.#fail(failure);
   }
 
-  /** Notes a failure, and gives what the caller of the transaction is told. */
+  /** Records a failure, and returns the error for the transaction's caller. */
   #fail({ error: cause, verdict }: StepFailure): Error {
     const error = this.#explained(cause);
     if (verdict === "renew") this.#noteLostId(error);
@@ -390,12 +390,12 @@ export class Transactions implements Numbering {
       : this.#state.failAbortably(error);
     const failure = this.#state.failure ??
       new AbortableTransactionError(error.message, error);
-    // Later, since whoever notes a failure may be busy with the batches.
+    // Deferred, since the code that reports a failure may be working on the batches.
     if (isNews) queueMicrotask(() => this.#parts.drop(failure));
     return failure;
   }
 
-  /** A coordinator that has aborted a late transaction only says that its epoch is gone. */
+  /** A coordinator that has aborted a timed-out transaction reports only that its epoch is stale. */
   #explained(error: Error): Error {
     const { timeoutMs } = this.#settings;
     const { clock } = this.#parts.cluster.host;
@@ -421,7 +421,7 @@ export class Transactions implements Numbering {
 
 const TIMEOUT_KEY = "transaction.timeout.ms";
 
-/** What is answered to the producer of a transaction that was aborted for its time. */
+/** The errors that the producer of a timed-out transaction gets. */
 const OF_LATE_ONES: ReadonlySet<string> = new Set([
   "INVALID_PRODUCER_EPOCH",
   "PRODUCER_FENCED",

@@ -73,7 +73,7 @@ async function scene(
   fake.stop();
 }
 
-/** What readers of committed records see. */
+/** What read_committed consumers see. */
 function committed(partition: FakePartition): string[] {
   const endOffset = partition.lastStableOffset ?? partition.endOffset;
   const data = new FetchedData(
@@ -89,7 +89,7 @@ function committed(partition: FakePartition): string[] {
   }
 }
 
-/** One transaction of some records, which may fail as it likes. */
+/** One transaction of some records, which are allowed to fail. */
 async function transact(producer: Producer, values: readonly string[]) {
   producer.beginTransaction();
   for (const value of values) producer.sendNoWait({ topic: "t", value });
@@ -174,7 +174,8 @@ for (const version of VERSIONS) {
         deepStrictEqual(committed(partition), ["a", "b"]);
         await transact(p, ["c"]);
         deepStrictEqual(committed(partition), ["a", "b", "c"]);
-        // By the newer protocol, each transaction has an epoch, and no partition is added.
+        // In transactions v2, each transaction has its own epoch, and no partition is
+        // added.
         const isNewer = version === 2;
         const { producerEpoch } = transactions.byId.get("x")!;
         strictEqual(producerEpoch, isNewer ? 2 : 0);
@@ -194,7 +195,7 @@ for (const version of VERSIONS) {
     );
   });
 
-  Deno.test(`Producer.abortTransaction() drops what has not left, and hides what has, by version ${version}`, async () => {
+  Deno.test(`Producer.abortTransaction() drops unsent records, and hides sent ones, by version ${version}`, async () => {
     await scene({ version }, async ({ partition, producer }) => {
       const p = producer({ "linger.ms": "10000" });
       await p.initTransactions();
@@ -212,7 +213,7 @@ for (const version of VERSIONS) {
     });
   });
 
-  Deno.test(`a transaction of nothing asks nobody, by version ${version}`, async () => {
+  Deno.test(`an empty transaction sends no request, by version ${version}`, async () => {
     await scene({ version }, async ({ fake, producer }) => {
       const p = producer();
       await p.initTransactions();
@@ -258,10 +259,10 @@ for (const version of VERSIONS) {
         p.sendNoWait({ topic: "t", value: "c" });
         await p.sendOffsets(consumer.positions(), metadata);
         await p.commitTransaction();
-        // Two records and the marker behind them.
+        // Two records and the marker after them.
         strictEqual(offsets.get("t-0"), 3);
 
-        // Out of the group, the member stays known as the one it was.
+        // After its expulsion, the member keeps its former identity.
         transactions.groups.get("g")!.expel(consumer.memberId);
         const waits = sim.host.clock;
         await new Promise<void>((resolve) => waits.after(10_000, resolve));
@@ -306,7 +307,7 @@ for (const version of VERSIONS) {
     });
   });
 
-  Deno.test(`a record that is late makes the transaction abortable, by version ${version}`, async () => {
+  Deno.test(`a record that times out makes the transaction abortable, by version ${version}`, async () => {
     await scene({ version }, async ({ fake, partition, producer }) => {
       const p = producer({
         "request.timeout.ms": "1000",
@@ -350,7 +351,7 @@ for (const version of VERSIONS) {
         await rejects(p.abortTransaction(), FatalTransactionError);
         return deepStrictEqual(committed(partition), []);
       }
-      // The coordinator tells its own abort from another producer's.
+      // The coordinator distinguishes its own abort from another producer's.
       await p.abortTransaction();
       await transact(p, ["c"]);
       deepStrictEqual(committed(partition), ["c"]);
@@ -377,7 +378,7 @@ function wait(sim: SimHost, ms: number): Promise<void> {
 }
 
 for (const version of VERSIONS) {
-  Deno.test(`a record that is refused during the commit keeps it from happening, by version ${version}`, async () => {
+  Deno.test(`a record that is rejected during the commit prevents it, by version ${version}`, async () => {
     await scene({ version }, async ({ fake, partition, producer }) => {
       const p = producer({ "linger.ms": "10000" });
       await p.initTransactions();
@@ -393,7 +394,7 @@ for (const version of VERSIONS) {
     });
   });
 
-  Deno.test(`commitTransaction() waits for offsets on their way, by version ${version}`, async () => {
+  Deno.test(`commitTransaction() waits for in-flight offsets, by version ${version}`, async () => {
     await scene({ version }, async ({ fake, transactions, producer }) => {
       const p = producer();
       await p.initTransactions();
@@ -412,7 +413,7 @@ for (const version of VERSIONS) {
     });
   });
 
-  Deno.test(`an abort sends nothing again, and leaves no gap behind, by version ${version}`, async () => {
+  Deno.test(`an abort retries nothing, and leaves no sequence gap, by version ${version}`, async () => {
     await scene({ version }, async ({ sim, fake, partition, producer }) => {
       const p = producer();
       await p.initTransactions();
@@ -439,7 +440,7 @@ for (const version of VERSIONS) {
     });
   });
 
-  Deno.test(`an abort does not wait for what is refused meanwhile, by version ${version}`, async () => {
+  Deno.test(`an abort does not wait for batches that are rejected meanwhile, by version ${version}`, async () => {
     await scene({ version }, async ({ sim, fake, producer }) => {
       const p = producer();
       await p.initTransactions();
@@ -462,7 +463,7 @@ for (const version of VERSIONS) {
   });
 }
 
-Deno.test("an abort ends what the coordinator may have opened", async () => {
+Deno.test("an abort ends a transaction that the coordinator may have opened", async () => {
   await scene({ version: 0 }, async ({ fake, transactions, producer }) => {
     const p = producer();
     await p.initTransactions();
@@ -483,7 +484,7 @@ Deno.test("an abort ends what the coordinator may have opened", async () => {
   });
 });
 
-Deno.test("a transaction that outlives transaction.timeout.ms says so", async () => {
+Deno.test("a transaction that outlives transaction.timeout.ms reports that", async () => {
   await scene({}, async ({ sim, fake, producer }) => {
     const late = producer({ "transaction.timeout.ms": "2000" });
     await late.initTransactions();
@@ -500,7 +501,7 @@ Deno.test("a transaction that outlives transaction.timeout.ms says so", async ()
 
 type Expected = "commits" | "aborts" | "ends";
 
-/** Codes at each request, and what becomes of the transaction. */
+/** Error codes for each request, and the expected outcome of the transaction. */
 const FAULTS: readonly [api: keyof typeof apiKeys, codes: string, Expected][] =
   [
     ["FindCoordinator", "COORDINATOR_NOT_AVAILABLE", "commits"],
@@ -582,7 +583,7 @@ const FAULTS: readonly [api: keyof typeof apiKeys, codes: string, Expected][] =
 
 const OF_OLDER_PROTOCOL = new Set(["AddPartitionsToTxn", "AddOffsetsToTxn"]);
 
-/** A transaction with offsets, tried again after an abort. */
+/** A transaction with offsets, retried after an abort. */
 async function transactAll(p: Producer): Promise<number> {
   for (let abortCount = 0;; abortCount++) {
     try {
@@ -605,7 +606,7 @@ for (const version of VERSIONS) {
   for (const [api, codes, expected] of FAULTS) {
     if (version === 2 && OF_OLDER_PROTOCOL.has(api)) continue;
     for (const name of codes.split(" ")) {
-      Deno.test(`a transaction that meets ${name} from ${api} ${expected}, by version ${version}`, async () => {
+      Deno.test(`a transaction that gets ${name} from ${api} ${expected}, by version ${version}`, async () => {
         await scene(
           { version },
           async ({ fake, transactions, partition, producer }) => {
@@ -643,7 +644,7 @@ for (const version of VERSIONS) {
   for (const api of STEPS) {
     if (version === 2 && OF_OLDER_PROTOCOL.has(api)) continue;
     for (const loss of LOSSES) {
-      Deno.test(`a transaction outlives a lost ${api} (${loss}), by version ${version}`, async () => {
+      Deno.test(`a transaction survives a lost ${api} (${loss}), by version ${version}`, async () => {
         await scene({ version }, async ({ fake, partition, producer }) => {
           fake.broker(1).script(apiKeys[api], loss);
           const p = producer({ "request.timeout.ms": "1000" });
@@ -657,7 +658,7 @@ for (const version of VERSIONS) {
   }
 }
 
-Deno.test("the calls of transactions are refused out of their turn", async () => {
+Deno.test("transaction calls are rejected in the wrong state", async () => {
   await scene({}, async ({ partition, producer }) => {
     const p = producer();
     const wrong = { name: "KafkaError", errorName: "INVALID_TXN_STATE" };
@@ -801,14 +802,15 @@ Deno.test("a consumer waits for offsets that a transaction has not decided yet",
     const asked = broker.seen(apiKeys.OffsetFetch);
     strictEqual(asked.length, 5);
     ok(asked.every(({ body }) => body.requireStable));
-    // Past the records and the marker: what has no records moves the position too.
+    // Past the records and the marker: a batch without records also advances the
+    // position.
     deepStrictEqual(await consumer.poll(100), []);
     strictEqual(consumer.positions()[0].offset, partition.endOffset);
     await consumer.close({ timeoutMs: 0 });
   });
 });
 
-Deno.test("a producer does not change to the newer protocol within an epoch", () =>
+Deno.test("a producer does not switch to transactions v2 within an epoch", () =>
   scene({ version: 0 }, async ({ fake, partition, producer }) => {
     const p = producer();
     await p.initTransactions();

@@ -15,13 +15,13 @@ import type { ZooKeeperOptions } from "./zookeeper_client.ts";
 import { openAcl, securedAcl } from "./znode_acl.ts";
 
 /**
- * Begins a session that is followed by another when it ends.
+ * Opens a session that is replaced by a new one when it ends.
  *
  * @throws {EnsembleUnreachableError} If no server responds within
  *   `zookeeper.connection.timeout.ms`.
  * @throws {ZkError} AUTH_FAILED if the servers reject the credentials.
- * @throws {ConfigError} If `zookeeper.connect` is no list of servers, or
- *   `zookeeper.set.acl` asks for ACLs that would name no identity.
+ * @throws {ConfigError} If `zookeeper.connect` is not a list of servers, or
+ * `zookeeper.set.acl` requires ACLs that would name no identity.
  * @param login The broker's credentials for the coordinator; `null` for none.
  */
 export function brokerZnodes(

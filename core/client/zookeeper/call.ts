@@ -9,23 +9,23 @@ import {
 } from "../../platform/wire/zookeeper/errors.ts";
 import { SIZE_BYTES } from "./server_link.ts";
 
-/** What a request is, and how its response is read. */
+/** Describes a request, and how its response is decoded. */
 export interface CallPlan<T> {
   /** `OpCode`. */
   readonly opCode: number;
-  /** What an error is about: mostly a path. */
+  /** The subject of error messages: usually a path. */
   readonly subject: string;
   /** Writes what follows the request header; nothing if omitted. */
   readonly encode?: (writer: Writer) => void;
   /** Reads what follows the reply header of a success. */
   readonly decode: (reader: Reader) => T;
-  /** Reads the body of a rejection, where the operation has one. */
+  /** Reads the body of a rejection, if the operation has one. */
   readonly decodeRejection?: (reader: Reader) => ZkError | null;
-  /** The release of ZooKeeper that brought it; any has it if omitted. */
+  /** The ZooKeeper release that introduced it; all support it if omitted. */
   readonly since?: Since;
-  /** What that release brought, in words. */
+  /** A description of what that release introduced. */
   readonly brought?: string;
-  /** What does the same on older servers. */
+  /** The equivalent request for older servers. */
   readonly older?: CallPlan<T>;
   /**
    * Called with the response's code before the caller gets the response, to set
@@ -34,10 +34,10 @@ export interface CallPlan<T> {
   readonly onResponse?: (errorName: ZkErrorName) => void;
 }
 
-/** The release that brought a request. */
+/** The release that introduced a request. */
 export type Since = "3.5" | "3.6" | "3.7";
 
-/** A request that is larger than servers take it, so that each ends the connection. */
+/** A request that is larger than servers accept, so that each closes the connection. */
 export class RequestTooLargeError extends ZkError {
   constructor(subject: string, sizeBytes: number) {
     super("CONNECTION_LOSS", subject);
@@ -71,12 +71,12 @@ export class Call<T = unknown> {
     this.#frame = frameOf(plan);
   }
 
-  /** `null` if every server knows it. */
+  /** `null` if every server supports it. */
   get since(): Since | null {
     return this.#plan.since ?? null;
   }
 
-  /** Becomes what older servers know. @returns False if there is nothing like it. */
+  /** Switches to the equivalent request for older servers. @returns False if there is none. */
   beOlder(): boolean {
     const { older } = this.#plan;
     if (older === undefined) return false;
@@ -85,7 +85,7 @@ export class Call<T = unknown> {
     return true;
   }
 
-  /** The frame under a number of its own. */
+  /** The frame with the given xid. */
   frameAs(xid: number): Uint8Array {
     this.xid = xid;
     new DataView(this.#frame.buffer, this.#frame.byteOffset)
@@ -103,7 +103,7 @@ export class Call<T = unknown> {
     this.#reject(rejection ?? new ZkError(errorName, subject));
   }
 
-  /** A body may tell of a rejection, too: that of a multi does. */
+  /** A body may also report a rejection: that of a multi does. */
   #succeed(decode: () => T): void {
     let value: T;
     try {
@@ -127,7 +127,7 @@ export class Call<T = unknown> {
     );
   }
 
-  /** Fails what this server does not know. */
+  /** Fails a call that this server does not support. */
   failUnknown(): void {
     const { subject, since, brought } = this.#plan;
     const why = `this server is older than ZooKeeper ${since}, which brought ${

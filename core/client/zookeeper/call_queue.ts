@@ -14,10 +14,10 @@ import { KnownRequests } from "./known_requests.ts";
 
 const UNKNOWN = zkErrors.UNIMPLEMENTED.code;
 const XID_MAX = 2 ** 31 - 1;
-/** Before so many are gone from the front of a list, it is not worth moving the rest. */
+/** Until this many entries are removed from the front of a list, it is not worth moving the rest. */
 const GONE_MIN = 1000;
 
-/** First in, first out, at the same price for any length. */
+/** A FIFO queue whose operations cost the same at any length. */
 class Line {
   #calls: (Call | undefined)[] = [];
   #goneCount = 0;
@@ -55,14 +55,14 @@ class Line {
 /** Holds a session's queued and in-flight requests in order. */
 export class CallQueue {
   readonly #inFlightMax: number;
-  /** Writes a request to the server; only while there is one. */
+  /** Writes a request to the server; only while connected. */
   readonly #write: (call: Call, frame: Uint8Array) => void;
   readonly #known = new KnownRequests();
   readonly #held = new Line();
   readonly #inFlight = new Line();
   #lastXid = 0;
   #isConnected = false;
-  /** A question to the server, behind which nothing is sent. */
+  /** An in-flight probe of the server; nothing is sent until its response arrives. */
   #question: Call | null = null;
 
   constructor(
@@ -73,13 +73,13 @@ export class CallQueue {
     this.#write = write;
   }
 
-  /** Takes a request, and sends it where there is a server and room. */
+  /** Adds a request, and sends it if there is a connection and the in-flight limit allows. */
   add(call: Call): void {
     this.#held.push(call);
     this.#sendHeld();
   }
 
-  /** There is a server from now on. */
+  /** Call when a connection is established. */
   connected(): void {
     this.#isConnected = true;
     this.#known.connected();
@@ -87,10 +87,10 @@ export class CallQueue {
   }
 
   /**
-   * Gives a response to whom it is for.
+   * Delivers a response to its caller.
    *
-   * @returns When the request was sent, and whether the server ends the connection now.
-   * @throws {DecodeError} If it is not the response that is due.
+   * @returns When the request was sent, and whether the server closes the connection now.
+   * @throws {DecodeError} If it is not the expected response.
    */
   respond(
     xid: number,
@@ -117,12 +117,12 @@ export class CallQueue {
     for (const call of this.#inFlight.takeAll()) call.fail("CONNECTION_LOSS");
   }
 
-  /** Fails those that were not sent. */
+  /** Fails the requests that were not sent. */
   failHeld(errorName: ZkErrorName): void {
     for (const call of this.#held.takeAll()) call.fail(errorName);
   }
 
-  /** Fails all. */
+  /** Fails all requests. */
   end(errorName: ZkErrorName): void {
     this.#isConnected = false;
     for (const call of this.#inFlight.takeAll()) call.fail(errorName);
@@ -138,7 +138,7 @@ export class CallQueue {
       const { since } = call;
       const isKnown = since === null || this.#known.knows(since);
       if (isKnown === null) {
-        // What is on its way would be lost with the connection.
+        // In-flight requests would be lost with the connection.
         if (this.#inFlight.length > 0) return;
         this.#question = this.#known.question(since!);
         return this.#send(this.#question);

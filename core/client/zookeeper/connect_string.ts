@@ -11,7 +11,7 @@ import type { Address } from "../../platform/host/host.ts";
 export interface ConnectString {
   /** At least one, in the order given. */
   readonly servers: readonly Address[];
-  /** `""` for the root, else a path without a slash at its end. */
+  /** `""` for the root, else a path without a trailing slash. */
   readonly chroot: string;
 }
 
@@ -19,9 +19,9 @@ const DEFAULT_PORT = 2181;
 const PORT_MAX = 65535;
 
 /**
- * Reads a list of servers with an optional path behind the last.
+ * Parses a list of servers with an optional path after the last.
  *
- * @throws {ConfigError} If it is none.
+ * @throws {ConfigError} If the text is malformed.
  */
 export function parseConnectString(text: string): ConnectString {
   const slash = text.indexOf("/");

@@ -1,7 +1,7 @@
 import { deepEqual, throws } from "node:assert/strict";
 import { parseConnectString, serverText } from "./connect_string.ts";
 
-Deno.test("a connect string has servers, ports that may be left out, and a chroot", () => {
+Deno.test("a connect string has servers, optional ports, and a chroot", () => {
   deepEqual(parseConnectString("zk1:2182, zk2,[::1]:2183/kafka/main"), {
     servers: [
       { host: "zk1", port: 2182 },
@@ -19,7 +19,7 @@ Deno.test("a connect string has servers, ports that may be left out, and a chroo
   deepEqual(serverText({ host: "::1", port: 1 }), "[::1]:1");
 });
 
-Deno.test("what is no connect string is refused", () => {
+Deno.test("a malformed connect string is rejected", () => {
   for (
     const text of [
       "",

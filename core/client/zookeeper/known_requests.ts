@@ -1,7 +1,7 @@
 // Detects which requests a server supports. Request types were added in different
 // ZooKeeper releases, and a server closes the connection on an unknown one, which fails
 // all later in-flight requests. So the server is probed once with a harmless request,
-// sent alone.
+// while no other is in flight.
 //
 //   3.4  all that has no `since`
 //   3.5  create2, createContainer, createTTL, checkWatches, removeWatches, reconfig
@@ -19,7 +19,7 @@ import {
 import type { ZkErrorName } from "../../platform/wire/zookeeper/errors.ts";
 import { Call, type CallPlan, type Since } from "./call.ts";
 
-/** A path where nothing is ever looked for. */
+/** A path that is never otherwise used. */
 const NOWHERE = "/zookeeper/quota/none";
 const ANY_WATCHER = 3;
 /** A connection that ends without a response may have ended for any reason. */
@@ -54,14 +54,14 @@ export class KnownRequests {
     return this.#known.get(since) ?? null;
   }
 
-  /** Another server may know less; one that knows little is spared for good. */
+  /** Another server may support less, so it is probed again; an unsupported request stays unsupported. */
   connected(): void {
     for (const [since, isKnown] of this.#known) {
       if (isKnown) this.#known.delete(since);
     }
   }
 
-  /** What tells whether a server knows the requests of a release. */
+  /** The probe for whether a server supports the requests of a release. */
   question(since: Since): Call {
     const call = new Call({
       ...QUESTIONS[since],

@@ -11,8 +11,8 @@
 //
 // The servers may come back with other data: empty, or restored from a backup. So calls
 // resume only after the owner's check has passed. Such servers also reject the old
-// session without saying why, so during an outage the check is tried on new sessions.
-// A session that has seen a higher zxid than the servers have is given up.
+// session without giving a reason, so during an outage the check is tried on new
+// sessions. A session that has seen a higher zxid than the servers have is abandoned.
 
 import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
 import type {
@@ -31,15 +31,15 @@ import { isZkError, ZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 export interface LastingOptions {
   readonly clock: Clock;
-  /** Begins a session; retried for as long as it fails. */
+  /** Opens a session; retried for as long as it fails. */
   readonly open: () => Promise<ZnodeClient>;
-  /** One line for what an operator should know. */
+  /** Logs one line for each event that an operator should know of. */
   readonly logger: Logger;
 }
 
-/** Between two tries to begin a session. */
+/** The backoff between two attempts to open a session. */
 const RETRY_MS = 500;
-/** Before the same is asked again on a connection that holds. */
+/** The backoff before a request is retried on a connection that is still up. */
 const PAUSE_MS = 50;
 /** Between two runs of a check that fails. */
 const RECHECK_MS = 1000;
@@ -47,7 +47,7 @@ const RECHECK_MS = 1000;
 const PROBE_MS = 3000;
 
 /**
- * Begins the first session.
+ * Opens the first session.
  *
  * @throws What `open` throws.
  */
@@ -64,7 +64,7 @@ class LastingZnodes implements ZnodeClient {
   #stopListening = () => {};
   #isConnected = true;
   #isClosed = false;
-  /** Those who wait for a connection. */
+  /** The calls that wait for a connection. */
   #waiting: (() => void)[] = [];
   #check: ReconnectCheck | null = null;
   /** What the check reported last. */
@@ -214,7 +214,7 @@ class LastingZnodes implements ZnodeClient {
     this.#cancelProbe();
   }
 
-  /** Lets calls go on once the check has passed on the present connection. */
+  /** Resumes calls once the check has passed on the current connection. */
   async #resume(): Promise<void> {
     const changeCount = this.#changeCount;
     while (this.#check !== null) {
@@ -286,9 +286,9 @@ class LastingZnodes implements ZnodeClient {
   }
 }
 
-/** Whether another connection or another session may do better. */
+/** Whether a retry on another connection or session may succeed. */
 function isPassing(error: unknown): boolean {
-  // Each server would end its connection again.
+  // Each server would close its connection again.
   if (error instanceof RequestTooLargeError) return false;
   return isZkError(
     error,

@@ -1,4 +1,4 @@
-// The coordinator that outlives sessions, on this project's own server.
+// The coordinator client that survives session expiry, against kq's own server.
 
 import { deepEqual, equal, notEqual, rejects } from "node:assert/strict";
 import { OpCode } from "../../platform/wire/zookeeper/records.ts";
@@ -45,7 +45,7 @@ async function withZnodes(
   });
 }
 
-/** Ends a session behind its client's back. */
+/** Ends a session without its client's knowledge. */
 function expire(server: ZnodeServer, sessionId: bigint): void {
   server.replica.submit({
     sessionId,
@@ -56,7 +56,7 @@ function expire(server: ZnodeServer, sessionId: bigint): void {
   }, () => {});
 }
 
-Deno.test("the chroot is made where it is missing", () =>
+Deno.test("the chroot is created if it is missing", () =>
   withZnodes(async ({ znodes, server }) => {
     await znodes.create("/x", null, "persistent");
     equal(server.replica.tree.get("/made/on/the/way/x") !== null, true);
@@ -64,7 +64,7 @@ Deno.test("the chroot is made where it is missing", () =>
     await rejects(znodes.get("/x"), { errorName: "SESSION_EXPIRED" });
   }));
 
-Deno.test("what a broken connection left open is asked again", () =>
+Deno.test("requests left pending by a broken connection are retried", () =>
   withZnodes(async (given) => {
     const { znodes, host, states } = given;
     const { sessionId } = znodes;
@@ -80,7 +80,7 @@ Deno.test("what a broken connection left open is asked again", () =>
     await znodes.close();
   }));
 
-Deno.test("an expired session is followed by a new one, in which all is asked again", () =>
+Deno.test("an expired session is followed by a new one, in which all requests are retried", () =>
   withZnodes(async ({ znodes, host, states, server }) => {
     const { sessionId } = znodes;
     await znodes.create("/e", null, "ephemeral");
@@ -88,7 +88,7 @@ Deno.test("an expired session is followed by a new one, in which all is asked ag
     await sleep(host.clock, 100);
     equal(await znodes.exists("/e"), null);
     notEqual(znodes.sessionId, sessionId);
-    // The connection goes first; only the next server says that all is over.
+    // The connection is lost first; only the next server reports the expiry.
     deepEqual(states, ["disconnected", "connected"]);
     const { stat } = await znodes.create("/e", null, "ephemeral");
     equal(stat.ephemeralOwner, znodes.sessionId);
@@ -96,7 +96,7 @@ Deno.test("an expired session is followed by a new one, in which all is asked ag
     deepEqual(states.at(-1), "closed");
   }));
 
-Deno.test("who closes it does not wait for a coordinator that is away", () =>
+Deno.test("close does not wait for an unreachable coordinator", () =>
   withZnodes(async (given) => {
     const { znodes, host } = given;
     await given.server.stop();

@@ -19,14 +19,14 @@ import {
 import { type AclOf, openAcl, openZnodes, securedAcl } from "./znode_acl.ts";
 
 /**
- * Begins a session; the path of the connect string is made where it is missing.
+ * Opens a session; the path of the connect string is created if it is missing.
  *
- * @throws {EnsembleUnreachableError} If no server gives one in time.
- * @throws {ConfigError} If the connect string is none.
+ * @throws {EnsembleUnreachableError} If no server grants a session in time.
+ * @throws {ConfigError} If the connect string is malformed.
  */
 export async function connectZnodes(
   options: ZooKeeperOptions & {
-    /** What new znodes get; anyone may do everything if omitted. */
+    /** The ACLs of new znodes; open to all if omitted. */
     readonly aclOf?: AclOf;
   },
 ): Promise<ZnodeClient> {
@@ -46,7 +46,7 @@ export async function connectZnodes(
   return new NetworkedZnodes(client, options.aclOf ?? openAcl);
 }
 
-/** Makes the client's own root, with all above it. */
+/** Creates the client's chroot, and its ancestors. */
 async function makePath(client: ZooKeeperClient): Promise<void> {
   if (await client.exists("/") !== null) return;
   const outside = client.withoutChroot();

@@ -1,5 +1,5 @@
-// The client on servers that know less: ZooKeeper 3.4 ends the connection of whoever
-// asks for something that came later, and with it what is on its way.
+// The client on older servers: ZooKeeper 3.4 closes the connection on a request that was
+// added later, and the in-flight requests are lost with it.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -18,7 +18,7 @@ import { connectZooKeeper, type ZooKeeperClient } from "./zookeeper_client.ts";
 const SERVER = { host: "127.0.0.1", port: 2181 };
 const RELAY = { host: "127.0.0.1", port: 2182 };
 const UNIMPLEMENTED = -6;
-/** What ZooKeeper 3.4 takes. */
+/** The requests that ZooKeeper 3.4 supports. */
 const KNOWN = new Set<number>([
   ...[OpCode.create, OpCode.delete, OpCode.exists, OpCode.getData],
   ...[OpCode.setData, OpCode.getAcl, OpCode.setAcl, OpCode.getChildren],
@@ -26,7 +26,7 @@ const KNOWN = new Set<number>([
   ...[OpCode.multi, OpCode.auth, OpCode.setWatches, OpCode.closeSession],
 ]);
 
-/** Stands before a server, and refuses as an older one does. @returns Operations it was asked for. */
+/** Proxies a server, and rejects requests as an older one does. @returns The requested operations. */
 async function relay(host: Host): Promise<number[]> {
   const asked: number[] = [];
   await host.net.listen(RELAY, async (client) => {
@@ -51,7 +51,7 @@ async function relay(host: Host): Promise<number[]> {
         await server.write(out.written());
       }
     } catch {
-      // One of both has gone.
+      // One of the two sides has closed.
     }
     client.close();
     server.close();
@@ -68,7 +68,7 @@ async function pass(from: Connection, to: Connection): Promise<void> {
       await to.write(buffer.slice(0, count));
     }
   } catch {
-    // One of both has gone.
+    // One of the two sides has closed.
   }
   to.close();
 }
@@ -108,12 +108,12 @@ async function withOldServer(
   });
 }
 
-Deno.test("what a server does not know is done as older clients do it, and nothing beside it is lost", () =>
+Deno.test("unsupported requests fall back to their older forms, and no other request is lost", () =>
   withOldServer(async ({ asked, connect }) => {
     const client = await connect();
     const make = (path: string) =>
       client.create({ path, data: encodeUtf8("x"), mode: "persistent" });
-    // All at once: the first is what the server would end the connection over.
+    // All at once: the first would make the server close the connection.
     const [made, , list] = await Promise.all([
       make("/a"),
       make("/a/b"),
@@ -148,7 +148,7 @@ Deno.test("what a server does not know is done as older clients do it, and nothi
 
 const ANYONE = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
-Deno.test("watches that stay are set again where a server has none", () =>
+Deno.test("persistent watches are emulated on a server that has none", () =>
   withOldServer(async ({ host, connect }) => {
     const [client, other] = [await connect(), await connect()];
     const seen: string[] = [];
@@ -182,7 +182,7 @@ Deno.test("watches that stay are set again where a server has none", () =>
     await Promise.all([client.close(), other.close()]);
   }));
 
-Deno.test("a request that no server takes says so, and is not asked again and again", () =>
+Deno.test("a request that no server accepts fails with that error, and is not retried forever", () =>
   withOldServer(async ({ host }) => {
     const open = () =>
       connectZnodes({

@@ -59,7 +59,7 @@ const MODE_FLAGS: { readonly [M in ClientCreateMode]: number } = {
   ttlSequential: 6,
 };
 
-/** A znode to be made. */
+/** A znode to create. */
 export interface NewZnode {
   readonly path: string;
   readonly data: Uint8Array | null;
@@ -69,7 +69,7 @@ export interface NewZnode {
   readonly ttlMs?: number;
 }
 
-/** One step of a multi; a version of -1 fits any. */
+/** One step of a multi; a version of -1 matches any. */
 export type Step =
   | ({ readonly kind: "create" } & NewZnode)
   | { readonly kind: "delete"; readonly path: string; readonly version: number }
@@ -81,7 +81,7 @@ export type Step =
   }
   | { readonly kind: "check"; readonly path: string; readonly version: number };
 
-/** `path` of a create as made; `stat` of a create or a set. */
+/** The resulting `path` of a create; the `stat` of a create or a set. */
 export interface StepResult {
   readonly path: string;
   readonly stat: ZnodeStat | null;
@@ -107,14 +107,14 @@ function readText(reader: Reader): string {
   return reader.utf8(reader.int32());
 }
 
-/** Containers and times to live have requests of their own; `create` gives no `Stat`. */
+/** Container and TTL znodes have their own requests; `create` returns no `Stat`. */
 function createOpCode(mode: ClientCreateMode, isOld = false): number {
   if (mode === "container") return OpCode.createContainer;
   if (mode.startsWith("ttl")) return OpCode.createTtl;
   return isOld ? OpCode.create : OpCode.create2;
 }
 
-/** What ZooKeeper 3.4 lacks to make a znode of a kind; `null` if it can. */
+/** What ZooKeeper 3.4 lacks to create a znode of this mode; `null` if it can. */
 function lackedFor(mode: ClientCreateMode): string | null {
   if (mode === "container") return "containers";
   return mode.startsWith("ttl") ? "times to live" : null;
@@ -138,7 +138,7 @@ function decodeCreated(reader: Reader) {
   return { path, stat: toZnodeStat(stat) };
 }
 
-/** `stat` is `null` where a server does not tell: before 3.5. */
+/** `stat` is `null` on servers before 3.5, which do not return it. */
 export function create(znode: NewZnode): CallPlan<StepResult> {
   const lacked = lackedFor(znode.mode);
   const plan = {
@@ -239,7 +239,7 @@ export function getAcl(
   };
 }
 
-/** @param version Of the list itself (`aversion`). */
+/** @param version The version of the ACL itself (`aversion`). */
 export function setAcl(
   path: string,
   acl: readonly Acl[],
@@ -296,7 +296,7 @@ export function whoAmI(): CallPlan<
   };
 }
 
-/** A watch that lasts, also below `path` where it is recursive. */
+/** A persistent watch, which also covers the znodes below `path` if it is recursive. */
 export function addWatch(
   path: string,
   isRecursive: boolean,
@@ -333,17 +333,17 @@ export function removeWatches(path: string): CallPlan<void> {
   };
 }
 
-/** Members of the ensemble, as `server.N` lines by comma; `null` leaves them. */
+/** Members of the ensemble, as comma-separated `server.N` lines; `null` for no change. */
 export interface MemberChange {
   readonly joining: string | null;
   readonly leaving: string | null;
-  /** All of them at once, instead of the two. */
+  /** The complete new membership, instead of the other two fields. */
   readonly members: string | null;
-  /** -1 for whatever is now. */
+  /** -1 matches any current version. */
   readonly configVersion: bigint;
 }
 
-/** Gives the configuration as it is then. */
+/** Returns the resulting configuration. */
 export function reconfig(
   { joining, leaving, members, configVersion }: MemberChange,
 ): CallPlan<{ data: Uint8Array; stat: ZnodeStat }> {
@@ -421,7 +421,7 @@ function encodeStep(writer: Writer, step: Step, isOld: boolean): void {
   }
 }
 
-/** @throws {ZkError} The first that failed: ZooKeeper answers a failed multi with code 0. */
+/** @throws {ZkError} The error of the first failed step: ZooKeeper responds to a failed multi with code 0. */
 function decodeResults(reader: Reader, steps: readonly Step[]): StepResult[] {
   const results: StepResult[] = [];
   let rejection: ZkError | null = null;

@@ -14,7 +14,7 @@ import type {
 } from "../../platform/coordination/znode_client.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
-/** What it takes of a client. */
+/** What the emulation needs from a client. */
 interface WatchedZnodes {
   exists(path: string, watch: ZnodeWatcher): Promise<ZnodeStat | null>;
   children(
@@ -30,9 +30,9 @@ export class RepeatedWatch {
   readonly #client: WatchedZnodes;
   readonly #isRecursive: boolean;
   readonly #tell: ZnodeWatcher;
-  /** As they were last told of. */
+  /** The stats as they were last reported. */
   readonly #seen = new Map<string, ZnodeStat>();
-  /** Those that are looked at, and whether they have to be once more. */
+  /** The paths that are being checked, and whether each must be checked once more. */
   readonly #looking = new Map<string, boolean>();
   #isStopped = false;
 
@@ -46,7 +46,7 @@ export class RepeatedWatch {
     this.#tell = tell;
   }
 
-  /** Watches from when this resolves. @throws {ZkError} */
+  /** The watch is active once this resolves. @throws {ZkError} */
   static async begin(
     client: WatchedZnodes,
     path: string,
@@ -65,11 +65,11 @@ export class RepeatedWatch {
   }
 
   readonly #changed = ({ path }: ZnodeEvent): void => {
-    // Whoever watches hears of the session's end by itself.
+    // The watcher is notified of the session's end separately.
     this.#look(path, false).catch(() => this.stop());
   };
 
-  /** Sets watches at a path, and tells what has changed since it was last looked at. */
+  /** Sets watches at a path, and reports what has changed since the last check. */
   async #look(path: string, isFirst: boolean): Promise<void> {
     if (this.#looking.has(path)) {
       this.#looking.set(path, true);
@@ -82,7 +82,7 @@ export class RepeatedWatch {
         await this.#lookOnce(path, isFirst);
         isDue = this.#looking.get(path)!;
       } catch (error) {
-        // The next connection brings only those watches that had not fired.
+        // The next connection restores only the watches that had not fired.
         if (!isZkError(error, "CONNECTION_LOSS")) throw error;
       } finally {
         this.#looking.delete(path);
@@ -98,7 +98,7 @@ export class RepeatedWatch {
     else this.#seen.set(path, found.stat);
     if (!isFirst) {
       for (const type of changesOf(before, found?.stat)) {
-        // Its own watch tells what became of a child.
+        // A child's own watch reports its changes.
         if (type === "childrenChanged" && this.#isRecursive) continue;
         this.#tell({ type, path });
       }

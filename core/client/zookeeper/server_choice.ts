@@ -9,7 +9,7 @@ import type { Address } from "../../platform/host/host.ts";
 
 const DELAY_MIN_MS = 50;
 const DELAY_MAX_MS = 1000;
-/** A session that was held for shorter counts as a try in vain. */
+/** A session that was held for less than this counts as a failed attempt. */
 const HELD_MS = 1000;
 
 /** Cycles through the servers of an ensemble, with backoff after each failed round. */
@@ -24,7 +24,7 @@ export class ServerChoice {
     this.#random = random;
   }
 
-  /** How many tries there were since a session was held. */
+  /** The number of attempts since a session was last held. */
   get triedCount(): number {
     return this.#triedCount;
   }
@@ -41,7 +41,7 @@ export class ServerChoice {
     return { address, delayMs: longest * (0.5 + this.#random() / 2) };
   }
 
-  /** Takes note that a server held the session for so long. */
+  /** Records how long a server held the session. */
   held(durationMs: number): void {
     if (durationMs >= HELD_MS) this.#triedCount = 0;
   }

@@ -9,7 +9,7 @@ function choice(seed: number): ServerChoice {
   return new ServerChoice(SERVERS, () => random.next());
 }
 
-Deno.test("servers are tried in turn, the first round at once, later ones ever slower", () => {
+Deno.test("servers are tried in turn: the first round at once, later ones with growing backoff", () => {
   const servers = choice(1);
   let longestMs = 0;
   for (let round = 0; round < 12; round++) {
@@ -24,7 +24,7 @@ Deno.test("servers are tried in turn, the first round at once, later ones ever s
   ok(longestMs > 500);
 });
 
-Deno.test("a session that was held begins the rounds anew, a short one does not", () => {
+Deno.test("a session that was held resets the backoff, a short one does not", () => {
   const servers = choice(2);
   for (let count = 0; count < 9; count++) servers.next();
   servers.held(100);
@@ -33,7 +33,7 @@ Deno.test("a session that was held begins the rounds anew, a short one does not"
   equal(servers.next().delayMs, 0);
 });
 
-Deno.test("clients do not all begin with the same server", () => {
+Deno.test("clients do not all start with the same server", () => {
   const first = new Set<number>();
   for (let seed = 0; seed < 50; seed++) {
     first.add(choice(seed).next().address.port);

@@ -35,10 +35,10 @@ import {
 } from "../../platform/wire/zookeeper/records.ts";
 import { serverText } from "./connect_string.ts";
 
-/** Where a response says its error: behind its number and the last change. */
+/** The position of a response's error code: after its xid and zxid. */
 const ERROR_POSITION = 12;
 
-/** Of frames: everything that has a size in front of it. */
+/** The size prefix of a frame. */
 export const SIZE_BYTES = 4;
 
 /** What a session is resumed with; zeroes for a new one. */
@@ -53,13 +53,13 @@ export interface HandshakeRequest extends SessionTicket {
 }
 
 export interface Handshake extends SessionTicket {
-  /** What the server grants; 0 or less where the session is no more. */
+  /** The timeout that the server grants; 0 or less if the session no longer exists. */
   readonly timeoutMs: number;
 }
 
 /** A client's connection to one ZooKeeper server, from the handshake until it closes. */
 export class ServerLink {
-  /** `host:port` as it was asked for. */
+  /** `host:port` as it was given. */
   readonly server: string;
   readonly #connection: Connection;
   readonly #frames: FrameStream;
@@ -92,9 +92,9 @@ export class ServerLink {
   }
 
   /**
-   * Asks for a session.
+   * Requests a session.
    *
-   * @throws {HostError} If the server ends the connection instead.
+   * @throws {HostError} If the server closes the connection instead.
    * @throws {DecodeError} If the peer is not a ZooKeeper server.
    */
   async shakeHands(request: HandshakeRequest): Promise<Handshake> {
@@ -107,7 +107,7 @@ export class ServerLink {
       sessionId: request.sessionId,
       passwd: request.password,
     });
-    writer.bool(false); // A server that only reads is not good enough.
+    writer.bool(false); // A read-only server is not acceptable.
     writer.patchInt32(0, writer.position - SIZE_BYTES);
     this.send(writer.written());
     const frame = await this.next();
@@ -128,8 +128,8 @@ export class ServerLink {
   /**
    * Authenticates, right after the handshake.
    *
-   * @throws {ZkError} AUTH_FAILED where the server does not take it.
-   * @throws {HostError} If the server ends the connection instead.
+   * @throws {ZkError} AUTH_FAILED if the server rejects the credentials.
+   * @throws {HostError} If the server closes the connection instead.
    */
   async logIn(
     host: Pick<ClientHost, "randomBytes">,
@@ -168,12 +168,12 @@ export class ServerLink {
     }
   }
 
-  /** Takes a whole frame, its size included, which must not be modified afterwards. */
+  /** Sends a whole frame, its size included, which must not be modified afterwards. */
   send(frame: Uint8Array): void {
     if (this.#isOpen) this.#sink.write(frame);
   }
 
-  /** The next frame that is here already; `null` if there is none. */
+  /** The next frame that has already arrived; `null` if there is none. */
   take(): Uint8Array | null {
     return this.#isOpen ? this.#frames.take() : null;
   }
@@ -183,7 +183,7 @@ export class ServerLink {
     return this.#isOpen ? await this.#frames.next() : null;
   }
 
-  /** Resolves when all that was sent has left, or never will. */
+  /** Resolves when everything sent has been written, or never will be. */
   flushed(): Promise<void> {
     return this.#sink.flushed();
   }

@@ -45,9 +45,9 @@ import { FrameError } from "../../platform/rpc/frame_reader.ts";
 export interface SessionOptions {
   readonly host: ClientHost;
   readonly servers: readonly Address[];
-  /** What is asked for; the server may grant another. */
+  /** The requested timeout; the server may grant another. */
   readonly timeoutMs: number;
-  /** Requests on their way at once; others wait. */
+  /** The maximum number of requests in flight; others wait. */
   readonly inFlightMax?: number;
   /** The largest response that is accepted. */
   readonly responseMaxBytes?: number;
@@ -57,7 +57,7 @@ export interface SessionOptions {
 
 const PING_MAX_MS = 10_000;
 const CONNECT_MIN_MS = 200;
-/** How long the end of a session is waited for. */
+/** How long to wait for the session to close. */
 const CLOSE_MS = 1500;
 const RESPONSE_MAX_BYTES = 64 * 1024 * 1024;
 
@@ -85,7 +85,7 @@ export class Session {
   readonly #choice: ServerChoice;
   readonly #credentials: Credentials[] = [];
   readonly #stateListeners = new Set<(state: SessionState) => void>();
-  /** Credentials that were sent and not answered yet: those who wait for it. */
+  /** The callers whose credentials were sent and have no response yet. */
   #proving: { done: () => void; fail: (name: ZkErrorName) => void }[] = [];
   #state: SessionState | "connecting" = "connecting";
   #ticket = NO_TICKET;
@@ -103,7 +103,7 @@ export class Session {
   #stopTimer = () => {};
   #stopHolding = () => {};
   #endWait = () => {};
-  /** Why the last try failed. */
+  /** Why the last attempt failed. */
   lastFailure: Error | null = null;
 
   constructor(options: SessionOptions) {
@@ -124,12 +124,12 @@ export class Session {
     return this.#state;
   }
 
-  /** 0n until there was one. */
+  /** 0n before the first session. */
   get id(): bigint {
     return this.#ticket.sessionId;
   }
 
-  /** As granted. */
+  /** The timeout that the server granted. */
   get timeoutMs(): number {
     return this.#timeoutMs;
   }
@@ -139,20 +139,17 @@ export class Session {
     return this.#state === "connected" ? this.#link?.server ?? null : null;
   }
 
-  /** The newest change that this client may have seen. */
+  /** The newest zxid that this client may have seen. */
   get lastZxid(): bigint {
     return this.#lastZxid;
   }
 
-  /**
-   * The session lives until then for certain (monotonic), as far as can be determined
-   * here.
-   */
+  /** The session is certain to be alive until this monotonic time, as far as the client can tell. */
   get livesUntilMs(): number {
     return this.#respondedMs + this.#timeoutMs * SILENCE_SHARE;
   }
 
-  /** Begins to look for a server; once. */
+  /** Starts connecting to a server; call it once. */
   start(): void {
     this.#holdForAWhile();
     void this.#run();
@@ -163,7 +160,7 @@ export class Session {
     return () => this.#stateListeners.delete(run);
   }
 
-  /** @throws {ZkError} What the server says; CONNECTION_LOSS, SESSION_EXPIRED. */
+  /** @throws {ZkError} The server's error; CONNECTION_LOSS, SESSION_EXPIRED. */
   call<T>(plan: CallPlan<T>): Promise<T> {
     const made = new Call(plan);
     const call = made as unknown as Call;
@@ -174,7 +171,7 @@ export class Session {
     return made.promise;
   }
 
-  /** Proves an identity, now and on each server to come. Fails as `call` does. */
+  /** Authenticates an identity, now and on each later server. Fails as `call` does. */
   prove(credentials: Credentials): Promise<ZkErrorName> {
     this.#credentials.push(credentials);
     if (this.#state !== "connected") return Promise.resolve("OK");
@@ -184,7 +181,7 @@ export class Session {
     });
   }
 
-  /** Ends the session; its ephemerals go, if a server is still reachable. */
+  /** Ends the session; its ephemeral znodes are deleted, if a server is still reachable. */
   async close(): Promise<void> {
     if (this.#isOver) return;
     if (this.#state === "connected") {
@@ -219,14 +216,14 @@ export class Session {
         const isRejected = isZkError(error, "AUTH_FAILED");
         if (!isRejected && !isNetworkFailure(error)) throw error;
         this.lastFailure = error;
-        // Another server knows no other password.
+        // Another server would reject the same password.
         if (isRejected) return this.#end("closed", "AUTH_FAILED");
       }
       this.#linkLost();
     }
   }
 
-  /** Connects to a server, and reads from it until that ends. */
+  /** Connects to a server, and reads from it until the connection ends. */
   async #serve(address: Address): Promise<void> {
     const timeoutMs = Math.max(
       CONNECT_MIN_MS,
@@ -279,7 +276,7 @@ export class Session {
     this.#lookAfter(link);
   }
 
-  /** Pings a server that has nothing to do, and leaves one that does not respond. */
+  /** Pings an idle server, and disconnects from one that does not respond. */
   #lookAfter(link: ServerLink): void {
     if (!link.isOpen) return;
     const nowMs = this.#host.clock.monotonicMs();
@@ -344,7 +341,7 @@ export class Session {
     if (eventType === undefined) return;
     const event = { type: eventType, path };
     for (const run of this.watches.take(event)) {
-      // Behind those who hear of answers that came before the event.
+      // Runs after the handlers of responses that arrived before the event.
       queueMicrotask(() => run(event));
     }
   }
@@ -353,7 +350,7 @@ export class Session {
     const waiting = this.#proving.shift();
     if (errorCode === 0) return waiting?.done();
     waiting?.fail("AUTH_FAILED");
-    // Servers end the connection of whoever is not who it says.
+    // Servers close the connection of a client that fails authentication.
     this.#end("closed", "AUTH_FAILED");
   }
 

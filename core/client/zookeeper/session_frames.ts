@@ -24,7 +24,7 @@ export const OwnXid = {
   watches: -8,
 } as const;
 
-/** Who a client says it is. */
+/** A client's claimed identity. */
 export interface Credentials {
   readonly scheme: string;
   readonly auth: Uint8Array;
@@ -56,7 +56,7 @@ function framed(
   return writer.written();
 }
 
-/** Lasting watches need the newer form, which servers before 3.6 do not know. */
+/** Persistent watches need the newer form, which servers before 3.6 do not support. */
 export function watchesFrame(
   { data, exist, child, persistent, recursive }: BroughtPaths,
   relativeZxid: bigint,

@@ -1,7 +1,7 @@
 // A client's watches, used to dispatch events and to restore the watches on another
 // server.
 //
-//   kind        set by                 told of
+//   kind        set by                 notified of
 //   data        get, exists            created, dataChanged, deleted; once
 //   exist       exists of nothing      created; once
 //   child       children               childrenChanged, deleted; once
@@ -13,7 +13,7 @@
 import type { ZnodeEventType } from "../../platform/coordination/znode_client.ts";
 import { utf8Size } from "../../platform/wire/writer.ts";
 
-/** What a server tells of: `path` as the server has it. */
+/** An event from a server; `path` is the server-side path. */
 export interface WatchEvent {
   readonly type: ZnodeEventType;
   readonly path: string;
@@ -24,7 +24,7 @@ export type OneShotKind = "data" | "exist" | "child";
 export type LastingKind = "persistent" | "recursive";
 export type WatchKind = OneShotKind | LastingKind;
 
-/** Paths by kind, as one setWatches request brings them. */
+/** Paths by kind, as one setWatches request carries them. */
 export type BroughtPaths = { readonly [K in WatchKind]: readonly string[] };
 
 const KINDS: readonly WatchKind[] = [
@@ -43,7 +43,7 @@ const ENDED: { readonly [T in ZnodeEventType]: readonly OneShotKind[] } = {
   childrenChanged: ["child"],
 };
 
-/** Far below any server's limit of a request. */
+/** Far below any server's request size limit. */
 const BATCH_MAX_BYTES = 128 * 1024;
 
 /** Tracks a client's watches and finds the listeners for each event. */
@@ -57,7 +57,7 @@ export class WatchRegistry {
       recursive: new Map(),
     };
 
-  /** Adds a watch; the same function at the same place is one. */
+  /** Adds a watch; the same function at the same path counts once. */
   add(kind: WatchKind, path: string, run: WatchRun): void {
     const paths = this.#byKind[kind];
     const runs = paths.get(path);
@@ -79,7 +79,7 @@ export class WatchRegistry {
     return KINDS.some((kind) => this.#byKind[kind].has(path));
   }
 
-  /** Those who have to hear of an event, each once; one-shot watches end. */
+  /** The listeners for an event, each once; one-shot watches are removed. */
   take({ type, path }: WatchEvent): Set<WatchRun> {
     const notified = new Set<WatchRun>();
     for (const kind of ENDED[type]) {
@@ -98,7 +98,7 @@ export class WatchRegistry {
     return notified;
   }
 
-  /** Everything that is watched, in portions that a server takes as one request. */
+  /** All watches, in portions that a server accepts as one request. */
   *portions(): Iterable<BroughtPaths> {
     let portion = emptyPortion();
     let sizeBytes = 0;
@@ -117,7 +117,7 @@ export class WatchRegistry {
     if (sizeBytes > 0) yield portion;
   }
 
-  /** Forgets all: the session has ended. */
+  /** Removes all watches, because the session has ended. */
   clear(): void {
     for (const kind of KINDS) this.#byKind[kind].clear();
   }

@@ -20,14 +20,14 @@ Deno.test("an event ends the one-shot watches that it is for, and no others", ()
   equal(notified(watches, "dataChanged", "/a"), 1);
   watches.add("data", "/a", run);
   watches.add("child", "/a", run);
-  // A deletion is for both, and told once.
+  // A deletion matches both watches, and is delivered once.
   equal(notified(watches, "deleted", "/a"), 1);
   watches.add("exist", "/new", run);
   equal(notified(watches, "created", "/new"), 1);
   equal(notified(watches, "created", "/new"), 0);
 });
 
-Deno.test("lasting watches stay; recursive ones hear of all below, save of lists of children", () => {
+Deno.test("persistent watches stay; recursive ones get all events below, except child list changes", () => {
   const watches = new WatchRegistry();
   const run = () => {}, other = () => {};
   watches.add("persistent", "/a", run);
@@ -45,7 +45,7 @@ Deno.test("lasting watches stay; recursive ones hear of all below, save of lists
   equal(notified(watches, "created", "/a/b"), 1);
 });
 
-Deno.test("portions hold every path once, and no more bytes than a server takes", () => {
+Deno.test("portions hold every path once, and no more bytes than a server accepts", () => {
   const watches = new WatchRegistry();
   const run = () => {};
   const expected = new Set<string>();

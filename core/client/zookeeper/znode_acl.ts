@@ -8,20 +8,20 @@
 import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
-/** Which list a new znode gets. */
+/** Returns the ACL for a new znode. */
 export type AclOf = (path: string) => readonly Acl[];
 
 const ALL = 31;
 const READ = 1;
 
-/** Whoever makes the znode, by all of its identities. */
+/** The znode's creator, by all of its identities. */
 const CREATOR: Acl = { perms: ALL, id: { scheme: "auth", id: "" } };
 const READERS: Acl = { perms: READ, id: { scheme: "world", id: "anyone" } };
 
 /** Old consumers keep their offsets there themselves. */
 const OPEN_PATH = "/consumers";
 
-/** Passwords, what is made of them, and tokens. */
+/** Passwords, the credentials derived from them, and tokens. */
 const SECRET_PATHS = [
   "/config/users",
   "/config/brokers",

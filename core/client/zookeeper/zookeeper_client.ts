@@ -40,14 +40,14 @@ export interface ZooKeeperOptions {
   readonly host: ClientHost;
   /** `host:port,…[/chroot]`. */
   readonly connect: string | ConnectString;
-  /** The session timeout asked for, in milliseconds. */
+  /** The requested session timeout, in milliseconds. */
   readonly timeoutMs: number;
-  /** How long a first server is looked for; the session timeout if omitted. */
+  /** How long to try to reach the first server; the session timeout if omitted. */
   readonly connectTimeoutMs?: number;
   /** Called with one line if no server grants a session for several seconds. */
   readonly logger?: (line: string) => void;
   readonly inFlightMax?: number;
-  /** Proven on each server before anything else. */
+  /** Authenticated on each server before anything else. */
   readonly credentials?: readonly Credentials[];
   /** The SASL credentials for each server; `null` or omitted for no authentication. */
   readonly login?: DigestLogin | null;
@@ -58,7 +58,7 @@ export const OPEN_ACL: readonly Acl[] = [
   { perms: 31, id: { scheme: "world", id: "anyone" } },
 ];
 
-/** No server of an ensemble gave a session in time. */
+/** No server of an ensemble granted a session in time. */
 export class EnsembleUnreachableError extends HostError {
   constructor(
     /** Everything that was tried, as `host:port`. */
@@ -81,10 +81,10 @@ export class EnsembleUnreachableError extends HostError {
 const SLOW_MS = 3000;
 
 /**
- * Begins a session.
+ * Opens a session.
  *
- * @throws {EnsembleUnreachableError} If no server gives one in time.
- * @throws {ConfigError} If the connect string is none.
+ * @throws {EnsembleUnreachableError} If no server grants a session in time.
+ * @throws {ConfigError} If the connect string is malformed.
  * @throws {ZkError} AUTH_FAILED.
  */
 export async function connectZooKeeper(
@@ -146,7 +146,7 @@ function nullWhereGone(error: unknown): null {
 export class ZooKeeperClient {
   readonly #session: Session;
   readonly #chroot: string;
-  /** By the function that a caller gave: the same one twice is one watch. */
+  /** Keyed by the caller's function: passing the same one twice sets one watch. */
   readonly #runs = new WeakMap<ZnodeWatcher, WatchRun>();
 
   constructor(session: Session, chroot: string) {
@@ -172,10 +172,7 @@ export class ZooKeeperClient {
     return this.#session.server;
   }
 
-  /**
-   * The session lives until then for certain (monotonic), as far as can be determined
-   * here.
-   */
+  /** The session is certain to be alive until this monotonic time, as far as the client can tell. */
   get livesUntilMs(): number {
     return this.#session.livesUntilMs;
   }
@@ -189,7 +186,7 @@ export class ZooKeeperClient {
     return this.#chroot;
   }
 
-  /** The same session, with paths as the server has them. */
+  /** The same session, with server-side paths. */
   withoutChroot(): ZooKeeperClient {
     return new ZooKeeperClient(this.#session, "");
   }
@@ -216,7 +213,7 @@ export class ZooKeeperClient {
     return { path: this.#inner(made.path), stat };
   }
 
-  /** Of what was just made, on a server that does not tell. @throws {ZkError} NO_NODE. */
+  /** The stat of a znode just created on a server that does not return it. @throws {ZkError} NO_NODE. */
   #statOf(at: string): Promise<ZnodeStat> {
     return this.#call(operations.exists(at));
   }
@@ -250,7 +247,7 @@ export class ZooKeeperClient {
     }
   }
 
-  /** @throws {ZkError} NO_NODE, NO_AUTH; a watch is set only where the znode exists. */
+  /** @throws {ZkError} NO_NODE, NO_AUTH; a watch is set only if the znode exists. */
   get(
     path: string,
     watch?: ZnodeWatcher,
@@ -289,7 +286,7 @@ export class ZooKeeperClient {
   }
 
   /**
-   * @param version Of the list itself (`aversion`).
+   * @param version The version of the ACL itself (`aversion`).
    * @throws {ZkError} NO_NODE, BAD_VERSION, NO_AUTH, INVALID_ACL.
    */
   setAcl(
@@ -300,13 +297,13 @@ export class ZooKeeperClient {
     return this.#call(operations.setAcl(this.#outer(path), acl, version));
   }
 
-  /** Resolves when the server has what its leader had committed when asked. */
+  /** Resolves when the server has everything that its leader had committed at the time of the request. */
   sync(path: string): Promise<void> {
     return this.#call(operations.sync(this.#outer(path)));
   }
 
   /**
-   * Carries out all or nothing.
+   * Executes all steps or none.
    *
    * @throws {ZkError} The first failing step's error, with its `operationIndex`.
    */
@@ -329,12 +326,11 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Watches a znode, and all below it where asked, until it is stopped.
+   * Watches a znode, and optionally all below it, until it is stopped.
    *
-   * Servers before ZooKeeper 3.6 are looked at again and again instead, as
-   * repeated_watch.ts says.
+   * On servers before ZooKeeper 3.6 the watch is emulated; see repeated_watch.ts.
    *
-   * @returns How to stop.
+   * @returns A function that stops the watch.
    */
   async addWatch(
     path: string,
@@ -356,7 +352,7 @@ export class ZooKeeperClient {
       return () => Promise.resolve(repeated.stop());
     }
     return async () => {
-      // A server forgets all that a client watches at a path.
+      // A server removes all of a client's watches at a path at once.
       if (!watches.remove(kind, at, run) || watches.has(at)) return;
       try {
         await this.#call(operations.removeWatches(at));
@@ -366,7 +362,7 @@ export class ZooKeeperClient {
     };
   }
 
-  /** Ephemerals of this session whose paths begin so. */
+  /** This session's ephemeral znodes whose paths start with the prefix. */
   async ephemerals(prefix = "/"): Promise<string[]> {
     const paths = await this.#call(
       operations.getEphemerals(this.#outer(prefix)),
@@ -374,30 +370,30 @@ export class ZooKeeperClient {
     return paths.map((path) => this.#inner(path));
   }
 
-  /** How many znodes are below one. @throws {ZkError} NO_NODE. */
+  /** The number of a znode's descendants. @throws {ZkError} NO_NODE. */
   countDescendants(path: string): Promise<number> {
     return this.#call(operations.countDescendants(this.#outer(path)));
   }
 
-  /** Whom the server takes this client for. */
+  /** This client's identities, as the server sees them. */
   whoAmI() {
     return this.#call(operations.whoAmI());
   }
 
-  /** Changes the members of the ensemble; gives its configuration as it is then. */
+  /** Changes the members of the ensemble; returns the resulting configuration. */
   reconfig(
     change: MemberChange,
   ): Promise<{ data: Uint8Array; stat: ZnodeStat }> {
     return this.#call(operations.reconfig(change));
   }
 
-  /** Proves an identity from now on. @throws {ZkError} AUTH_FAILED: the session has ended. */
+  /** Authenticates an identity from now on. @throws {ZkError} AUTH_FAILED: the session has ended. */
   async authenticate(credentials: Credentials): Promise<void> {
     const errorName = await this.#session.prove(credentials);
     if (errorName !== "OK") throw new ZkError(errorName, credentials.scheme);
   }
 
-  /** Ends the session; its ephemerals go. */
+  /** Ends the session; its ephemeral znodes are deleted. */
   close(): Promise<void> {
     return this.#session.close();
   }
@@ -430,13 +426,13 @@ export class ZooKeeperClient {
     return run;
   }
 
-  /** The server's path of one of this client's. */
+  /** Converts a client path to the server-side path. */
   #outer(path: string): string {
     if (this.#chroot === "") return path;
     return path === "/" ? this.#chroot : this.#chroot + path;
   }
 
-  /** This client's path of one of the server's. */
+  /** Converts a server-side path to the client path. */
   #inner(path: string): string {
     if (this.#chroot === "") return path;
     if (path === this.#chroot) return "/";

@@ -53,7 +53,7 @@ async function withServer(test: (world: World) => Promise<void>) {
   });
 }
 
-Deno.test("every operation gives what ZooKeeper's gives", () =>
+Deno.test("every operation returns what ZooKeeper's returns", () =>
   withServer(async ({ connect }) => {
     const client = await connect();
     equal(client.timeoutMs, TIMEOUT_MS);
@@ -93,7 +93,7 @@ Deno.test("every operation gives what ZooKeeper's gives", () =>
     await rejects(client.get("/a"), { errorName: "SESSION_EXPIRED" });
   }));
 
-Deno.test("identities open what access control lists close to others", () =>
+Deno.test("authenticated identities get the access that ACLs deny to others", () =>
   withServer(async ({ connect }) => {
     const owner = await connect(), other = await connect();
     const credentials = { scheme: "digest", auth: encodeUtf8("ann:secret") };
@@ -152,7 +152,7 @@ Deno.test("a multi does all or nothing, and names the step that failed", () =>
     await client.close();
   }));
 
-Deno.test("a chroot is the client's root in requests, answers and events", () =>
+Deno.test("a chroot is the client's root in requests, responses and events", () =>
   withServer(async ({ connect }) => {
     const outside = await connect(), inside = await connect("/kafka/main");
     await rejects(
@@ -195,7 +195,7 @@ Deno.test("one-shot watches fire once, before the change is seen", () =>
     await Promise.all([client.close(), other.close()]);
   }));
 
-Deno.test("lasting watches fire each time, below their znode too, until they are stopped", () =>
+Deno.test("persistent watches fire each time, below their znode too, until they are stopped", () =>
   withServer(async ({ connect }) => {
     const client = await connect(), other = await connect();
     await other.create({ path: "/r", data: null, mode: "persistent" });
@@ -205,7 +205,7 @@ Deno.test("lasting watches fire each time, below their znode too, until they are
       { isRecursive: true },
       ({ type, path }) => recursive.push(`${type} ${path}`),
     );
-    // For one client, a znode is watched in one way: the later one.
+    // A client has one kind of watch per znode: the later one wins.
     await other.addWatch(
       "/r",
       { isRecursive: false },
@@ -234,7 +234,7 @@ Deno.test("lasting watches fire each time, below their znode too, until they are
     await Promise.all([client.close(), other.close()]);
   }));
 
-Deno.test("a session lasts over a restart of the server, with its watches", () =>
+Deno.test("a session survives a server restart, with its watches", () =>
   withServer(async (world) => {
     const client = await world.connect();
     const states: string[] = [];
@@ -252,7 +252,7 @@ Deno.test("a session lasts over a restart of the server, with its watches", () =
     await client.children("/d", note);
     await client.addWatch("/r", { isRecursive: true }, note);
     await world.restart(1000);
-    // Asked while there is no server: it waits.
+    // A request made while there is no server waits.
     equal((await client.get("/e")).stat.ephemeralOwner, sessionId);
     deepEqual(states, ["disconnected", "connected"]);
     equal(client.sessionId, sessionId);
@@ -271,7 +271,7 @@ Deno.test("a session lasts over a restart of the server, with its watches", () =
     await Promise.all([client.close(), other.close()]);
   }));
 
-Deno.test("many watches are set again in portions that the server takes", () =>
+Deno.test("many watches are restored in portions that the server accepts", () =>
   withServer(async (world) => {
     const client = await world.connect();
     const long = "x".repeat(400);
@@ -293,7 +293,7 @@ Deno.test("many watches are set again in portions that the server takes", () =>
     await Promise.all([client.close(), other.close()]);
   }));
 
-Deno.test("what was on its way when the connection broke fails, what follows waits", () =>
+Deno.test("requests in flight when the connection breaks fail, and later ones wait", () =>
   withServer(async (world) => {
     const client = await world.connect();
     await client.create({ path: "/p", data: null, mode: "persistent" });
@@ -311,7 +311,7 @@ Deno.test("what was on its way when the connection broke fails, what follows wai
     await client.close();
   }));
 
-Deno.test("a session that was away for too long expires, and says so", () =>
+Deno.test("a session that was disconnected for too long expires, and reports it", () =>
   withServer(async (world) => {
     const client = await world.connect();
     const states: string[] = [];
@@ -320,7 +320,7 @@ Deno.test("a session that was away for too long expires, and says so", () =>
     const { sessionId } = client;
     await world.server.stop();
     await rejects(client.get("/e"), { errorName: "CONNECTION_LOSS" });
-    // Now nothing is held any more.
+    // Requests are no longer queued now.
     await rejects(client.get("/e"), { errorName: "CONNECTION_LOSS" });
     ok(client.livesUntilMs < world.host.clock.monotonicMs());
     world.server = await startZnodeServer(world.host, {
@@ -343,7 +343,7 @@ Deno.test("a session that was away for too long expires, and says so", () =>
     await other.close();
   }));
 
-Deno.test("a quiet session is kept alive by pings, and its life is known", () =>
+Deno.test("an idle session is kept alive by pings, and its lifetime is known", () =>
   withServer(async ({ connect, host }) => {
     const client = await connect();
     const states: string[] = [];
@@ -368,7 +368,7 @@ Deno.test("a client of several servers finds the one that serves", () =>
     await client.close();
   }));
 
-Deno.test("no server in time is an error that lists all of them", () =>
+Deno.test("if no server responds in time, the error lists all of them", () =>
   withServer(async ({ host }) => {
     const startMs = host.clock.monotonicMs();
     const failing = connectZooKeeper({
@@ -385,7 +385,7 @@ Deno.test("no server in time is an error that lists all of them", () =>
     equal(Math.round(host.clock.monotonicMs() - startMs), 2000);
   }));
 
-Deno.test("only so many requests are on their way as the client wants", () =>
+Deno.test("the number of requests in flight stays within the client's limit", () =>
   withServer(async ({ host, server }) => {
     const client = await connectZooKeeper({
       host,
@@ -404,7 +404,7 @@ Deno.test("only so many requests are on their way as the client wants", () =>
     await client.close();
   }));
 
-/** A listener that sends something to whoever comes. */
+/** A listener that sends the given bytes to every client. */
 async function liar(host: Host, port: number, bytes: Uint8Array) {
   return await host.net.listen(
     { host: "127.0.0.1", port },
@@ -415,7 +415,7 @@ async function liar(host: Host, port: number, bytes: Uint8Array) {
   );
 }
 
-Deno.test("what is no ZooKeeper server is left for one that is", () =>
+Deno.test("a peer that is not a ZooKeeper server is skipped for one that is", () =>
   withServer(async ({ host, server }) => {
     const lies = [
       encodeUtf8("HTTP/1.1 400 Bad Request\r\n\r\n"),
@@ -448,10 +448,10 @@ Deno.test("what is no ZooKeeper server is left for one that is", () =>
     for (const each of listeners) each.close();
   }));
 
-Deno.test("a server that talks nonsense in between is left, and the session goes on", () =>
+Deno.test("a server that sends an invalid frame is disconnected, and the session continues", () =>
   withServer(async ({ host, server }) => {
     const proxies: { close(): void }[] = [];
-    // Hands on all bytes, and after the handshake a response to nothing.
+    // Forwards all bytes, and after the handshake sends a response to no request.
     let nonsense: Uint8Array | null = new Uint8Array([
       ...[0, 0, 0, 16],
       ...[0, 0, 0x12, 0x34],

@@ -13,7 +13,7 @@ const RECORD_BYTES = 32;
 /**
  * Appends and applies records, in order.
  *
- * @throws {KafkaError} As `Shard.append`; what was appended before stays.
+ * @throws {KafkaError} As `Shard.append`; records that were already appended stay.
  */
 export function appendInParts(
   shard: GroupShard,

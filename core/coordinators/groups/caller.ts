@@ -1,6 +1,6 @@
 // The client that sent a group request.
 
-/** Who asks. */
+/** The sender of a request. */
 export interface Caller {
   readonly clientId: string | null;
   /** As Kafka prints it: `/127.0.0.1`. */

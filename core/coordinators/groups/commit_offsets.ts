@@ -12,7 +12,7 @@ import type { ShardState } from "./shard_state.ts";
 
 const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 
-/** What was decided about groups. */
+/** A decision about groups. */
 export type GroupDecision<T> = Decision<CoordinatorRecord, T>;
 
 /** One partition of a commit. */
@@ -21,7 +21,7 @@ export interface OffsetToCommit {
   readonly offset: Int64;
   readonly leaderEpoch: number;
   readonly metadata: string | null;
-  /** -1 for now. */
+  /** -1 means the current time. */
   readonly commitTimestampMs: Int64;
 }
 
@@ -32,7 +32,7 @@ export interface CommitRequest {
     readonly name: string;
     readonly partitions: readonly OffsetToCommit[];
   }[];
-  /** -1 for the broker's own. */
+  /** -1 means the broker's retention. */
   readonly retentionMs: Int64;
   /** Longest metadata, in UTF-16 units as Kafka counts. */
   readonly metadataMax: number;
@@ -44,7 +44,7 @@ export type PartitionCodes = readonly (readonly number[])[];
 /**
  * Decides a commit.
  *
- * @throws {KafkaError} If the committer may not.
+ * @throws {KafkaError} If the group rejects the committer.
  */
 export function commitOffsets(
   state: ShardState,
@@ -62,10 +62,10 @@ interface TransactionalCommitRequest
 }
 
 /**
- * Decides a commit that counts once its transaction is committed. Who commits must
- * be of the group's generation as it is now, where the request says who that is.
+ * Decides a commit that takes effect once its transaction commits. If the request names a
+ * member, it must belong to the group's current generation.
  *
- * @throws {KafkaError} If the committer may not.
+ * @throws {KafkaError} If the group rejects the committer.
  */
 export function commitInTransaction(
   state: ShardState,
@@ -80,7 +80,7 @@ export function commitInTransaction(
     ? ErrorCode.ILLEGAL_GENERATION
     : group?.checkCommit({ ...by, isTransactional: true }, now) ?? 0;
   if (code !== ErrorCode.NONE) {
-    // What producers know of groups is from before there were member epochs.
+    // Producers know only the group errors that predate member epochs.
     throw KafkaError.ofCode(
       code === ErrorCode.STALE_MEMBER_EPOCH
         ? ErrorCode.ILLEGAL_GENERATION
@@ -91,7 +91,7 @@ export function commitInTransaction(
   return { ...decided, transaction };
 }
 
-/** The records of a commit, and what becomes of each offset. */
+/** The records of a commit, and the result for each offset. */
 function offsetsOf(
   request: CommitRequest,
   now: Now,
@@ -110,7 +110,7 @@ function offsetsOf(
         key: { group: request.groupId, topic: name, partition: each.partition },
         value: {
           offset: each.offset,
-          // The record with an end of its own has no place for it.
+          // The record version with an expiry time has no field for it.
           leaderEpoch: hasOwnEnd ? -1 : each.leaderEpoch,
           metadata,
           commitTimestamp: each.commitTimestampMs < 0
@@ -126,7 +126,7 @@ function offsetsOf(
   return { records, response: codes };
 }
 
-/** When it ends; what passes 64 bits never does. */
+/** The expiry time; one that overflows 64 bits means never. */
 function expiryOf(retentionMs: Int64, now: Now): Int64 {
   const end = addInt64(now.wallMs, retentionMs);
   return end < 0 ? 2n ** 63n - 1n : end;
@@ -140,7 +140,7 @@ function checkCommitter(
   by: Committer,
   now: Now,
 ): void {
-  // A stranger may commit for a group that is not there: it is made.
+  // A non-member may commit for a group that does not exist, which creates it.
   const code = group === undefined
     ? by.generationIdOrMemberEpoch < 0
       ? 0
@@ -176,7 +176,7 @@ export interface OffsetQuery {
 /**
  * Reads offsets, by topic.
  *
- * @throws {KafkaError} If the reader may not.
+ * @throws {KafkaError} If the group rejects the reader.
  */
 export function fetchOffsets(
   state: ShardState,

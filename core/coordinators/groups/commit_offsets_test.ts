@@ -1,5 +1,5 @@
-// Commits and reads of offsets that wait for the same log: what a response says is what
-// held when the request was decided.
+// Offset commits and fetches that wait for the same log: a response reflects the state at
+// the time the request was decided.
 
 import type { Int64 } from "../../platform/base/int64.ts";
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
@@ -51,7 +51,7 @@ async function read({ shard }: TestCoordinator): Promise<Int64 | undefined> {
   return found.get("t")?.[0].committed?.offset;
 }
 
-Deno.test("a read that waits shows what held when it was asked, not a commit that came meanwhile", async () => {
+Deno.test("a waiting fetch shows the state at the time of the request, not a later commit", async () => {
   const sim = simHost(750);
   await sim.run(async () => {
     const durable = () => sleep(sim.host.clock, 50);
@@ -73,7 +73,7 @@ Deno.test("a read that waits shows what held when it was asked, not a commit tha
   });
 });
 
-Deno.test("an append that fails refuses its commit alone, and leaves the offset as it was", async () => {
+Deno.test("a failed append rejects only its own commit, and leaves the offset unchanged", async () => {
   const sim = simHost(751);
   let isFull = false;
   await sim.run(async () => {

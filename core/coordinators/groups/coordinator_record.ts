@@ -56,7 +56,7 @@ import {
 import { Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
 
-/** `keyVersion` says what kind a record is; `valueVersion` is the one written. */
+/** `keyVersion` identifies a record's kind; `valueVersion` is the one written. */
 const kinds = {
   offsetCommit: {
     keyVersion: 1,
@@ -152,10 +152,10 @@ const kinds = {
 
 type Kinds = typeof kinds;
 
-/** What a record is about. */
+/** The kind of a record. */
 type RecordKind = keyof Kinds;
 
-/** A record of one kind; a value of `null` ends what the key names. */
+/** A record of one kind; a `null` value is the key's tombstone. */
 export interface RecordOf<K extends RecordKind> {
   readonly kind: K;
   readonly key: Infer<Kinds[K]["key"]>;
@@ -165,7 +165,7 @@ export interface RecordOf<K extends RecordKind> {
 /** A record of any kind. */
 export type CoordinatorRecord = { [K in RecordKind]: RecordOf<K> }[RecordKind];
 
-/** A record as it lies in the log. */
+/** A record as it is stored in the log. */
 interface EncodedRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
@@ -179,7 +179,7 @@ const kindByKeyVersion: ReadonlyMap<number, RecordKind> = new Map([
   ),
 ]);
 
-/** Offsets with an end of their own need the one version that can say it. */
+/** Offsets with their own expiry time need the only version that has a field for it. */
 const EXPIRING_OFFSET_VERSION = 1;
 
 /** The bytes of a record. */
@@ -187,7 +187,7 @@ export function encodeRecord(record: CoordinatorRecord): EncodedRecord {
   return encodeRecords([record])[0];
 }
 
-/** Room for most records; the buffer grows where it is too small. */
+/** Enough for most records; the buffer grows if it is too small. */
 const RECORD_BYTES = 128;
 
 /** The bytes of records, which share one buffer. */
@@ -234,9 +234,9 @@ function writeValue(writer: Writer, record: CoordinatorRecord): void {
 }
 
 /**
- * Reads a record; `null` if its kind is not known, and it means nothing here.
+ * Decodes a record; `null` if its kind is unknown, and so is ignored here.
  *
- * @throws {DecodeError} If the bytes are no such record.
+ * @throws {DecodeError} If the bytes are not such a record.
  */
 export function decodeRecord(
   key: Uint8Array,

@@ -1,5 +1,5 @@
-// The records of `__consumer_offsets`: what is written by hand is what the
-// schemas say, and everything comes back as it was.
+// The records of `__consumer_offsets`: the hand-written encoding matches the schemas, and
+// everything round-trips.
 
 import { toInt64 } from "../../platform/base/int64.ts";
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
@@ -24,7 +24,7 @@ import {
 import { writeGroupRecord } from "./group_content.ts";
 
 const text = fc.string({ unit: "grapheme", maxLength: 20 });
-/** Also what a number cannot hold. */
+/** Includes values that a number cannot hold. */
 const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(
   toInt64,
 );
@@ -44,7 +44,7 @@ const offsetRecord: fc.Arbitrary<RecordOf<"offsetCommit">> = fc.record({
   }, { noNullPrototype: true })),
 }, { noNullPrototype: true });
 
-/** Offsets with an end of their own, and what is no offset. */
+/** Offsets with their own expiry time, and records that are not offsets. */
 const otherRecord: fc.Arbitrary<CoordinatorRecord> = fc.oneof(
   fc.tuple(offsetRecord, fc.maxSafeNat()).map(([record, expireTimestamp]) => ({
     ...record,
@@ -68,7 +68,7 @@ function bySchema(record: RecordOf<"offsetCommit">) {
   return { key: key.written(), value: value.written() };
 }
 
-Deno.test("encodeRecords() writes offsets as their schemas would, and they come back", () => {
+Deno.test("encodeRecords() writes offsets as their schemas would, and they round-trip", () => {
   fc.assert(fc.property(fc.array(offsetRecord, { minLength: 1 }), (records) => {
     const encoded = encodeRecords(records);
     deepStrictEqual(
@@ -87,7 +87,7 @@ Deno.test("encodeRecords() writes offsets as their schemas would, and they come 
   }));
 });
 
-Deno.test("ShardBatch makes what encodeBatch() makes of encodeRecords()", () => {
+Deno.test("ShardBatch produces the same bytes as encodeBatch() of encodeRecords()", () => {
   const batches = new ShardBatch(writeGroupRecord);
   fc.assert(
     fc.property(
@@ -117,7 +117,7 @@ Deno.test("ShardBatch makes what encodeBatch() makes of encodeRecords()", () => 
   );
 });
 
-Deno.test("ShardBatch goes on after a record that does not fit its format", () => {
+Deno.test("ShardBatch continues after a record that does not fit its format", () => {
   const batches = new ShardBatch(writeGroupRecord);
   const record = (group: string): CoordinatorRecord => ({
     kind: "offsetCommit",
@@ -134,7 +134,7 @@ Deno.test("ShardBatch goes on after a record that does not fit its format", () =
   );
 });
 
-Deno.test("an offset with an end of its own is written in the version that has one", () => {
+Deno.test("an offset with its own expiry time is written in the version that has one", () => {
   const record: CoordinatorRecord = {
     kind: "offsetCommit",
     key: { group: "g", topic: "t", partition: 1 },
@@ -152,7 +152,7 @@ Deno.test("an offset with an end of its own is written in the version that has o
   deepStrictEqual(decodeRecord(key, value), record);
 });
 
-Deno.test("decodeRecord() reads the first form of keys, and passes over kinds it does not know", () => {
+Deno.test("decodeRecord() reads the first form of keys, and skips unknown kinds", () => {
   const key = Uint8Array.of(0, 0, 0, 1, 103, 0, 1, 116, 0, 0, 0, 7);
   deepStrictEqual(decodeRecord(key, null), {
     kind: "offsetCommit",
@@ -162,7 +162,7 @@ Deno.test("decodeRecord() reads the first form of keys, and passes over kinds it
   strictEqual(decodeRecord(Uint8Array.of(0, 99, 1), null), null);
 });
 
-Deno.test("decodeRecord() refuses bytes that are no record", () => {
+Deno.test("decodeRecord() rejects bytes that are not a record", () => {
   const damaged: [key: number[], value: number[] | null][] = [
     [[0], null],
     [[0, 1, 0, 5, 103], null],

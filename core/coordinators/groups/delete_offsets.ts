@@ -44,13 +44,13 @@ export function deleteOffsets(
   });
   const records = [...deleted.values()];
   const isLast = group!.isEmpty && records.length === countOf(state, groupId);
-  // A group without members goes with its last offset.
+  // An empty group is deleted with its last offset.
   if (isLast) records.push(...group!.tombstones());
   return { records, response: codes };
 }
 
 /**
- * Decides the end of a group, offsets and all.
+ * Decides the deletion of a group and all its offsets.
  *
  * @throws {KafkaError} GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
  */
@@ -64,7 +64,7 @@ export function deleteGroup(
   return { records: groupTombstones(state, group), response: null };
 }
 
-/** What ends a group and all its offsets. */
+/** The tombstones of a group and all its offsets. */
 function groupTombstones(
   state: ShardState,
   group: Group,
@@ -80,7 +80,7 @@ function groupTombstones(
   ];
 }
 
-/** Partitions of which a group has no offset yet but in open transactions. */
+/** Partitions in which a group has offsets only in open transactions. */
 function* pendingOnly(state: ShardState, groupId: string) {
   for (const each of state.pending.of(groupId)) {
     const kept = state.offsets.get(groupId, each.topic, each.partition);
@@ -88,13 +88,13 @@ function* pendingOnly(state: ShardState, groupId: string) {
   }
 }
 
-/** How many partitions a group has offsets of, those in open transactions included. */
+/** The number of partitions in which a group has offsets, those in open transactions included. */
 function countOf(state: ShardState, groupId: string): number {
   return state.offsets.countOf(groupId) +
     [...pendingOnly(state, groupId)].length;
 }
 
-/** The records that end those offsets of a group for which `isOver`. */
+/** The tombstones of a group's offsets for which `isOver` is true. */
 export function* offsetTombstones(
   state: ShardState,
   groupId: string,
@@ -113,7 +113,7 @@ export function* offsetTombstones(
   }
 }
 
-/** The record that ends one offset. */
+/** The tombstone of one offset. */
 export function offsetTombstone(
   group: string,
   topic: string,

@@ -19,7 +19,7 @@ const MARKER_PREFIX = "__kq_deleted_topic";
 const BEGIN = -1;
 const END = -2;
 
-/** What one shard had of one deleted topic. It does not change. */
+/** One shard's offsets of one deleted topic. Immutable. */
 export interface DeletedOffsets {
   /** The group id in its markers. */
   readonly markerId: string;

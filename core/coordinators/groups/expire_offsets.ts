@@ -16,7 +16,7 @@ import type { Group } from "./group.ts";
 import type { CommittedOffset } from "./group_offsets.ts";
 import type { ShardState } from "./shard_state.ts";
 
-/** The records that end what has expired by now. */
+/** The tombstones of everything that has expired by now. */
 export function expireOffsets(
   state: ShardState,
   now: Now,
@@ -36,7 +36,7 @@ export function expireOffsets(
   return records;
 }
 
-/** `null` if nothing of the group expires as things are. */
+/** `null` if nothing of the group can expire in its current state. */
 function expiredOffsets(
   state: ShardState,
   group: Group,

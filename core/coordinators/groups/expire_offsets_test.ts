@@ -1,4 +1,4 @@
-// Which offsets expire when, and when a group goes with them.
+// Which offsets expire when, and when a group is deleted with them.
 
 import { deepStrictEqual } from "node:assert/strict";
 import { concatBytes, encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -29,7 +29,7 @@ function offset(
   };
 }
 
-/** A group of a state since a moment, with members that read `topics`. */
+/** A group that has been in a state since a given time, with members that read `topics`. */
 function group(
   currentStateTimestamp: number,
   options: { readonly topics?: string[]; readonly protocolType?: string } = {},
@@ -107,7 +107,7 @@ Deno.test("expireOffsets() keeps what is still needed", () => {
   }
 });
 
-Deno.test("expireOffsets() leaves a group alone that a member is about to join", () => {
+Deno.test("expireOffsets() keeps a group that a member is about to join", () => {
   const state = new ShardState();
   const joined = new ClassicGroup("g");
   joined.pendingMembers.set("m", 5000);

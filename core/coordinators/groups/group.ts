@@ -4,7 +4,7 @@
 import type { Now } from "../shards/shard_content.ts";
 import type { CoordinatorRecord } from "./coordinator_record.ts";
 
-/** Who commits. */
+/** The client that commits. */
 export interface Committer {
   /** `""` for one that is not a member. */
   readonly memberId: string;
@@ -15,20 +15,20 @@ export interface Committer {
    */
   readonly generationIdOrMemberEpoch: number;
   readonly apiVersion: number;
-  /** By way of a transaction. */
+  /** Whether the commit is part of a transaction. */
   readonly isTransactional?: boolean;
 }
 
-/** Who reads offsets, where the request says it. */
+/** The client that fetches offsets, if the request identifies it. */
 export interface OffsetReader {
   readonly memberId: string | null;
   /** -1 if the reader is not a member. */
   readonly memberEpoch: number;
 }
 
-/** When offsets without an end of their own expire. */
+/** When offsets without their own expiry time expire. */
 export interface OffsetExpiry {
-  /** Since when the retention counts; `null`: since each offset's commit. */
+  /** The start of the retention period; `null`: each offset's commit time. */
   readonly sinceMs: number | null;
   /** Topics whose offsets stay. */
   readonly isKept: (topic: string) => boolean;
@@ -38,27 +38,27 @@ export interface OffsetExpiry {
 export interface Group {
   readonly groupId: string;
   readonly type: "classic" | "consumer" | "share";
-  /** As ListGroups says it: `Empty`, `Stable`, `Assigning`… */
+  /** As ListGroups reports it: `Empty`, `Stable`, `Assigning`… */
   readonly stateName: string;
-  /** `consumer`, `connect`…; `""` where only offsets were ever stored. */
+  /** `consumer`, `connect`…; `""` if only offsets were ever stored. */
   readonly protocolType: string;
   readonly members: { readonly size: number };
   /** Whether it has no members; some may be about to join. */
   readonly isEmpty: boolean;
   /**
-   * Whether the client may commit now; a member that may is alive.
+   * Whether the client may commit now; an accepted commit shows that the member is alive.
    *
    * @returns An error code, 0 for yes.
    */
   checkCommit(by: Committer, now: Now): number;
   /** Whether the client may read offsets. @returns An error code, 0 for yes. */
   checkFetch(by: OffsetReader): number;
-  /** Whether offsets may be deleted by hand at all. @returns An error code, 0 for yes. */
+  /** Whether offsets may be deleted manually at all. @returns An error code, 0 for yes. */
   checkOffsetDelete(): number;
-  /** Whether members read a topic now, and its offsets are theirs. */
+  /** Whether members currently subscribe to a topic, so that its offsets are in use. */
   isSubscribedTo(topic: string): boolean;
-  /** How its offsets expire; `null` if they do not as things are. */
+  /** How its offsets expire; `null` if they do not in its current state. */
   offsetExpiry(): OffsetExpiry | null;
-  /** Records that end the group itself, without its offsets; none if none is stored. */
+  /** The tombstones of the group itself, without its offsets; none if it is not stored. */
   tombstones(): CoordinatorRecord[];
 }

@@ -31,7 +31,7 @@ import { ShardState } from "./shard_state.ts";
 /** One partition of `__consumer_offsets`, and the groups that hash to it. */
 export type GroupShard = Shard<ShardState, CoordinatorRecord>;
 
-/** What does not depend on a configuration. */
+/** The parts that do not depend on the configuration. */
 export const groupRecords = {
   name: "groups",
   newState: () => new ShardState(),
@@ -54,7 +54,7 @@ export const groupRecords = {
   },
 };
 
-/** @param compression That of batches to come. */
+/** @param compression Returns the compression for new batches. */
 export function groupContent(
   compression: () => CompressionName,
 ): ShardContent<ShardState, CoordinatorRecord> {

@@ -3,7 +3,7 @@
 // id hashes to, and so to the broker that leads that.
 //
 //   lead(log)        this broker leads a partition now: its groups are loaded
-//   resign(n)        it does not any more: their members are sent away
+//   resign(n)        it does not any more: their members are redirected
 //   shardOf(group)   where a request about a group is decided
 //
 // Source: Kafka documentation, "Consumer Offset Tracking".
@@ -39,21 +39,21 @@ import { type ChangedTopics, TopicDeletions } from "./topic_deletions.ts";
 /** Groups whose offsets are checked for expiry in one step. */
 const GROUPS_PER_STEP = 20;
 
-/** The topic that groups are kept in. */
+/** The topic that stores groups. */
 export const OFFSETS_TOPIC = "__consumer_offsets";
 
-/** What the coordinator asks of its broker. */
+/** What the coordinator needs from its broker. */
 export interface GroupCoordinatorOptions {
   readonly host: Host;
-  /** The configuration now in force. */
+  /** The current configuration. */
   readonly config: () => BrokerConfig;
-  /** How many partitions `__consumer_offsets` has; those it would get where it is missing. */
+  /** The partition count of `__consumer_offsets`, or the count that it would get if it is missing. */
   readonly partitionCount: () => number;
-  /** The cluster's topics now. */
+  /** The cluster's current topics. */
   readonly topics: () => TopicsView;
   /** The settings that groups override now; none if omitted. */
   readonly groupOverrides?: () => Parameters<typeof groupConfigOf>[1];
-  /** Whether there is a topic of a name now, also where nothing more is known of it. */
+  /** Whether a topic with this name exists now, even if nothing more is known of it. */
   readonly hasTopic: (name: string) => boolean;
   /** Saves the offsets of deleted topics before their tombstones are written. */
   readonly saveOffsets?: SaveOffsets;
@@ -134,12 +134,12 @@ export class GroupCoordinator {
     );
   }
 
-  /** Those of the partitions that this broker leads. */
+  /** The shards of the partitions that this broker leads. */
   shards(): Iterable<GroupShard> {
     return this.#shards.all();
   }
 
-  /** The partition of `__consumer_offsets` that looks after a group. */
+  /** The partition of `__consumer_offsets` that owns a group. */
   partitionOf(groupId: string): number {
     return this.#shards.partitionOf(groupId);
   }
@@ -181,7 +181,7 @@ export class GroupCoordinator {
     return this.#deletions.unmarkedIn(shard) !== undefined;
   }
 
-  /** Looks at a partition's shard, if this broker has it, ready or not. */
+  /** Returns a partition's shard, if this broker has it, ready or not. */
   findShard(partition: number): GroupShard | undefined {
     return this.#shards.find(partition);
   }
@@ -208,8 +208,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * The transaction of a producer has ended in a partition: its marker is in the log,
-   * as durable as the topic asks for. A second call changes nothing.
+   * Call when a producer's transaction has ended in a partition: its marker is in the
+   * log, as durable as the topic requires. A second call changes nothing.
    */
   endTransaction(
     partition: number,
@@ -224,7 +224,7 @@ export class GroupCoordinator {
     return this.#cleaner.running;
   }
 
-  /** Gives up everything. */
+  /** Gives up all partitions. */
   close(): void {
     this.#isClosed = true;
     this.#cancelExpiry?.();
@@ -233,8 +233,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Members that the log knows have the time of a session to come back. Where there are
-   * more of them than there may be now, they join again, and the last are rejected.
+   * The members in the log get one session timeout to come back. If there are more than
+   * the current maximum, they rejoin, and the last ones are rejected.
    */
   #begin(shard: GroupShard): void {
     this.#deletions.loaded(shard);

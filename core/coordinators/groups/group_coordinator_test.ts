@@ -1,4 +1,4 @@
-// What a coordinator does by itself, as time goes by.
+// A coordinator's periodic background work.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -35,14 +35,14 @@ function commit(shard: GroupShard): void {
   );
 }
 
-Deno.test("offsets expire at the next look after their time, however often it has led", async () => {
+Deno.test("offsets expire at the first check after their time, however often the broker became leader", async () => {
   await withTestCoordinator(async (test, { host: { clock } }) => {
     const { coordinator, log } = test;
     for (let i = 0; i < 3; i++) {
       await sleep(clock, 30_000);
       await coordinator.lead(shardLogOf(log));
     }
-    // 90 seconds have passed: it looks after 100, 200…
+    // 90 seconds have passed: checks run at 100, 200…
     const shard = coordinator.shardOf("g");
     commit(shard);
     const hasGroup = () => shard.state.groups.has("g");

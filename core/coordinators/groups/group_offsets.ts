@@ -5,15 +5,15 @@ import type { Int64 } from "../../platform/base/int64.ts";
 /** How far a group has read a partition. */
 export interface CommittedOffset {
   readonly offset: Int64;
-  /** -1 if the committer did not say. */
+  /** -1 if the committer did not send it. */
   readonly leaderEpoch: number;
   readonly metadata: string;
   readonly commitTimestampMs: Int64;
-  /** When it expires, whatever the retention; -1 for by the retention. */
+  /** When it expires, whatever the retention; -1 if the retention applies. */
   readonly expireTimestampMs: Int64;
 }
 
-/** A million of them live long and change every second: they are changed in place. */
+/** There may be a million, long-lived and changing every second, so they are updated in place. */
 type KeptOffset = {
   -readonly [K in keyof CommittedOffset]: CommittedOffset[K];
 };
@@ -41,7 +41,7 @@ export class GroupOffsets {
     return this.#commitCounts.get(groupId) ?? 0;
   }
 
-  /** Offsets by topic and partition; empty for a group without. */
+  /** Offsets by topic and partition; empty for a group without offsets. */
   of(
     groupId: string,
   ): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
@@ -69,7 +69,7 @@ export class GroupOffsets {
     return this.#topics.get(topic)?.get(groupId)?.get(partition);
   }
 
-  /** Takes over what was committed; `offset` itself is not kept. */
+  /** Stores a copy of a committed offset; `offset` itself is not kept. */
   set(
     groupId: string,
     topic: string,

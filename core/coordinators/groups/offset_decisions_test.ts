@@ -47,7 +47,7 @@ function commit(
   return response[0][0];
 }
 
-Deno.test("a commit says when it was made, until when it holds, and in which epoch", () => {
+Deno.test("a commit stores its commit time, expiry time and leader epoch", () => {
   const state = new ShardState();
   const kept = () => {
     const { commitTimestampMs, expireTimestampMs, leaderEpoch } = state.offsets
@@ -58,21 +58,21 @@ Deno.test("a commit says when it was made, until when it holds, and in which epo
   deepStrictEqual(kept(), [5000, -1, 4]);
   commit(state, { commitTimestampMs: 0 });
   deepStrictEqual(kept(), [0, -1, 4]);
-  // The record with an end has no room for the epoch.
+  // The record version with an expiry time has no field for the epoch.
   commit(state, { retentionMs: 0 });
   deepStrictEqual(kept(), [5000, 5000, -1]);
   commit(state, { retentionMs: 10 });
   deepStrictEqual(kept(), [5000, 5010, -1]);
 });
 
-Deno.test("a commit's metadata may be as long as the broker says, and no longer", () => {
+Deno.test("commit metadata longer than the broker's limit is rejected", () => {
   const state = new ShardState();
   strictEqual(commit(state, { metadata: "abc" }), 0);
   strictEqual(commit(state, { metadata: "abcd" }), 12);
   strictEqual(state.offsets.get("g", "t", 0)!.metadata, "abc");
 });
 
-Deno.test("a member of a group that is not there is told so in the words of its version", () => {
+Deno.test("a member of an unknown group gets the error code of its request version", () => {
   const cases: [apiVersion: number, epoch: number, errorName: string][] = [
     [8, 0, "ILLEGAL_GENERATION"],
     [9, 0, "GROUP_ID_NOT_FOUND"],
@@ -88,7 +88,7 @@ Deno.test("a member of a group that is not there is told so in the words of its 
   }
 });
 
-Deno.test("deleting one topic's offsets leaves the others', and the last takes the group", () => {
+Deno.test("deleting one topic's offsets keeps the others, and deleting the last deletes the group", () => {
   const state = new ShardState();
   commit(state);
   commit(state, { topic: "u" });
@@ -107,7 +107,7 @@ Deno.test("deleting one topic's offsets leaves the others', and the last takes t
   deepStrictEqual([...state.offsets.groupIds()], []);
 });
 
-Deno.test("of transactions on one offset the one that wrote last holds, in whatever order they end", () => {
+Deno.test("of several transactions on one offset the last writer wins, in whatever order they end", () => {
   const key = { group: "g", topic: "t", partition: 0 };
   const value = (offset: number): NonNullable<
     RecordOf<"offsetCommit">["value"]

@@ -22,7 +22,7 @@ import type { Infer } from "../../platform/wire/kafka/schema.ts";
 const OFFSET_KEY_VERSION = 1;
 export const OFFSET_VALUE_VERSION = 3;
 
-/** Longest string that an int16 counts. */
+/** The longest string whose length fits an int16. */
 const STRING_BYTES_MAX = 32_767;
 const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 

@@ -8,7 +8,7 @@ import type { RecordOf } from "./coordinator_record.ts";
 
 type OffsetRecord = RecordOf<"offsetCommit">;
 
-/** An offset on its way. */
+/** An offset written by an open transaction. */
 interface PendingOffset {
   readonly key: OffsetRecord["key"];
   readonly value: NonNullable<OffsetRecord["value"]>;
@@ -16,11 +16,11 @@ interface PendingOffset {
 
 interface Entry extends PendingOffset {
   readonly producerId: number;
-  /** What holds for the partition now is later in the log. */
+  /** The partition's current offset is later in the log. */
   isSuperseded: boolean;
 }
 
-/** Those of one partition of a group, by producer id, in the order of the log. */
+/** The pending offsets of one partition of a group, by producer id, in log order. */
 type Slot = Map<number, Entry>;
 type TopicSlots = Map<string, Map<number, Slot>>;
 
@@ -91,14 +91,14 @@ export class PendingOffsets {
     return keys;
   }
 
-  /** A plain commit holds: it is later than all that are on their way. */
+  /** A plain commit wins: it is later than all pending offsets. */
   supersede({ group, topic, partition }: OffsetRecord["key"]): void {
     const slot = this.#groups.get(group)?.get(topic)?.get(partition);
     if (slot === undefined) return;
     for (const entry of slot.values()) entry.isSuperseded = true;
   }
 
-  /** Drops those of a partition: it was deleted. */
+  /** Drops the pending offsets of a deleted partition. */
   delete(groupId: string, topic: string, partition: number): void {
     const slot = this.#groups.get(groupId)?.get(topic)?.get(partition);
     for (const entry of [...slot?.values() ?? []]) {
@@ -109,7 +109,7 @@ export class PendingOffsets {
     }
   }
 
-  /** Takes out those of a producer; gives them where they are committed and nothing later holds. */
+  /** Removes a producer's pending offsets; on commit, returns those that are not superseded. */
   end(producerId: number, isCommit: boolean): readonly PendingOffset[] {
     const entries = this.#producers.get(producerId);
     if (entries === undefined) return [];
@@ -142,7 +142,7 @@ export class PendingOffsets {
     return slot;
   }
 
-  /** Takes an entry out of its slot, and what is empty then out of the index. */
+  /** Removes an entry from its slot, and prunes empty containers from the index. */
   #drop({ key, producerId }: Entry): void {
     const topics = this.#groups.get(key.group);
     const slots = topics?.get(key.topic);

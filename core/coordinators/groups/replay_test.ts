@@ -1,6 +1,6 @@
-// The log is the truth: whatever members do, replaying the records gives the
-// groups and offsets that were there. And the records are Kafka's: its own log
-// of groups is read as Kafka means it.
+// The log is the source of truth: whatever members do, replaying the records restores the
+// groups and offsets. The record format is Kafka's, so a log that Kafka wrote is read
+// correctly.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
@@ -46,7 +46,7 @@ const OUTSIDER: Committer = {
   apiVersion: 8,
 };
 
-/** What of a state has to survive: offsets, and groups where they stand still. */
+/** The state that must survive a replay: offsets, and groups that are not rebalancing. */
 function snapshot(state: ShardState, groupIds: Iterable<string>) {
   return Object.fromEntries(
     [...groupIds].sort().map((groupId) => [groupId, {
@@ -114,7 +114,7 @@ const actions: fc.Arbitrary<Action[]> = fc.array(
   { maxLength: 25 },
 );
 
-/** Members of one group, as far as a test must know them. */
+/** Simulated members of one group. */
 class Members {
   readonly groupId: string;
   readonly #test: TestCoordinator;
@@ -125,7 +125,7 @@ class Members {
     this.groupId = groupId;
   }
 
-  /** One more joins, all others again, and the leader assigns. */
+  /** A new member joins, all others rejoin, and the leader assigns. */
   async join(groupInstanceId: string | null): Promise<void> {
     const { groupId } = this;
     const joining = [
@@ -205,7 +205,7 @@ async function act(
   }
 }
 
-Deno.test("replaying the log gives the groups and offsets that were there", async () => {
+Deno.test("replaying the log restores the groups and offsets", async () => {
   await fc.assert(
     fc.asyncProperty(actions, async (script) => {
       const sim = simHost(701);
@@ -221,7 +221,7 @@ Deno.test("replaying the log gives the groups and offsets that were there", asyn
           }
           await wait(1);
         }
-        // Whoever is left goes: groups stand still then.
+        // The remaining members time out, so the groups settle.
         await wait(100_000);
         const { state } = test.shard;
         const state2 = await replayed(test, sim.host.clock);
@@ -240,7 +240,7 @@ Deno.test("replaying the log gives the groups and offsets that were there", asyn
   );
 });
 
-Deno.test("a group with members is there after a restart, and they have a session to say so", async () => {
+Deno.test("a group with members survives a restart, and they have one session timeout to heartbeat", async () => {
   const sim = simHost(702);
   let memberId = "";
   await sim.run(async () => {
@@ -311,7 +311,7 @@ Deno.test("groups that Kafka wrote are read", async () => {
   });
 });
 
-Deno.test("offsets in transactions that Kafka wrote are read, and written as they are", async () => {
+Deno.test("transactional offsets that Kafka wrote are read, and written back unchanged", async () => {
   const bytes = gunzipSync(Deno.readFileSync(
     new URL(
       "../../../testdata/log/kafka-transactional-offsets.log.gz",
@@ -348,7 +348,7 @@ Deno.test("offsets in transactions that Kafka wrote are read, and written as the
         [partition, offset, metadata] as const
       )
       .sort(([a], [b]) => a - b);
-    // Of two transactions the one that wrote later holds, though it ended first.
+    // Of two transactions the one that wrote later wins, though it ended first.
     deepStrictEqual(offsets, [[0, 13, "later"], [1, 20, ""]]);
     ok(state.pending.has(group, "t", 1), "one is still open");
     strictEqual(state.pending.has(group, "t", 0), false);

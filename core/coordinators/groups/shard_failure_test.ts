@@ -1,6 +1,6 @@
-// What a shard does when its log fails it: what may not be durable is forgotten
-// and read again, who asks meanwhile is told to come again, and nothing that was
-// acknowledged is lost.
+// How a shard handles log failures: state that may not be durable is discarded and
+// reloaded, requests get a retriable error meanwhile, and nothing that was acknowledged
+// is lost.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -89,7 +89,7 @@ Deno.test("a shard whose append does not become durable is reloaded from its log
     });
     const joined = await testJoin(test);
     await testSync(test, joined, { [joined.memberId]: "mine" });
-    // Another waits for the rest to join again.
+    // Another member waits for the rest to rejoin.
     const waiting = testJoin(test, { groupId: "g" });
     const by = { memberId: joined.memberId, generation: 1 };
     await commit(test, 1, by);
@@ -106,7 +106,7 @@ Deno.test("a shard whose append does not become durable is reloaded from its log
       "until it is loaded",
     );
     await sleep(sim.host.clock, 200);
-    // It is in the log of the leader, and so it counts, as in Kafka.
+    // It is in the leader's log, so it takes effect, as in Kafka.
     strictEqual(await committed(test), 2);
     const group = test.coordinator.shardOf("g").state.groups.get("g");
     strictEqual(group?.stateName, "Stable");
@@ -126,7 +126,7 @@ Deno.test("a shard whose append does not become durable is reloaded from its log
   });
 });
 
-Deno.test("a shard that cannot be loaded is tried again, later each time", async () => {
+Deno.test("a shard that fails to load is retried with growing backoff", async () => {
   const sim = simHost(741);
   await sim.run(async () => {
     const first = await openTestCoordinator(sim.host);
@@ -168,7 +168,7 @@ Deno.test("a shard that cannot be loaded is tried again, later each time", async
   });
 });
 
-Deno.test("what is loaded counts once all replicas have it", async () => {
+Deno.test("loaded state is served only once all replicas have it", async () => {
   const sim = simHost(742);
   await sim.run(async () => {
     const test = await openTestCoordinator(sim.host);
@@ -208,7 +208,7 @@ const CONFIG = {
   "log.flush.interval.messages": 1,
 };
 
-/** A commit of a stranger through the wire; gives its error code. */
+/** Commits as a non-member over the wire; returns the error code. */
 async function sendCommit(client: TestClient, offset: number) {
   const { topics } = await client.call(COMMIT, 7, {
     groupId: "g",
@@ -244,7 +244,7 @@ async function fetchWhenLoaded(host: Host, client: TestClient) {
   }
 }
 
-Deno.test("a full disk refuses commits, and keeps those that were taken", async () => {
+Deno.test("a full disk rejects commits, and keeps those that were accepted", async () => {
   const sim = simHost(743);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, CONFIG);
@@ -306,7 +306,7 @@ for (const callNumber of [1, 2, 3, 4, 5]) {
         [0, ErrorCode.COORDINATOR_NOT_AVAILABLE].includes(errorCode),
         `${errorCode}`,
       );
-      // Not a response from what may not be on the disk, and none that is empty.
+      // The response is neither empty nor based on data that may not be on disk.
       const result = await sendFetch(client);
       ok(
         result === -1 - ErrorCode.NOT_COORDINATOR || result === acknowledged,

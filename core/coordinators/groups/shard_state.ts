@@ -33,7 +33,7 @@ export class ShardState {
     else applyConsumerRecord(this.groups, record);
   }
 
-  /** Takes in a record of a transaction: an offset waits until that ends. */
+  /** Applies a transactional record: an offset stays pending until the transaction ends. */
   hold(producerId: number, record: CoordinatorRecord): void {
     if (record.kind !== "offsetCommit" || record.value === null) {
       return this.apply(record);
@@ -42,7 +42,7 @@ export class ShardState {
     this.#ensureGroup(record.key.group);
   }
 
-  /** Ends the transaction of a producer: what it wrote holds from now on, or never did. */
+  /** Ends a producer's transaction: its offsets take effect, or are discarded. */
   endTransaction(producerId: number, isCommit: boolean): void {
     for (const { key, value } of this.pending.end(producerId, isCommit)) {
       this.#set(key, value);
@@ -83,7 +83,7 @@ export class ShardState {
     this.#ensureGroup(key.group);
   }
 
-  /** Offsets alone make a group, without members. */
+  /** Committed offsets create a group without members. */
   #ensureGroup(groupId: string): void {
     if (this.groups.has(groupId)) return;
     this.groups.set(groupId, new ClassicGroup(groupId));

@@ -27,7 +27,7 @@ export interface ChangedTopics {
 }
 
 interface TopicDeletionsOptions {
-  /** Whether there is a topic of a name now. */
+  /** Whether a topic with this name exists now. */
   readonly hasTopic: (name: string) => boolean;
   /** Called when a shard has offsets to mark or to clean. */
   readonly onDeleted: (shard: GroupShard) => void;

@@ -1,4 +1,5 @@
-// What groups know of a topic goes with it, whenever their coordinator hears of it.
+// A topic's committed offsets are deleted with it, whenever the group coordinator learns
+// of the deletion.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
@@ -102,7 +103,7 @@ async function withLives(
   );
 }
 
-Deno.test("a deleted topic's offsets go, and a group that has no others", async () => {
+Deno.test("deleting a topic deletes its offsets, and groups that have no others", async () => {
   await withLives(780, async (start) => {
     let test = await start();
     await commit(test, { topics: ["t", "u"], groupId: "both" });
@@ -140,12 +141,12 @@ Deno.test("a transaction does not bring back offsets of a deleted topic", async 
   });
 });
 
-Deno.test("what came or went while groups were loaded or away is followed after it", async () => {
+Deno.test("topics created or deleted while groups were loading or unavailable are handled afterwards", async () => {
   await withLives(782, async (start) => {
     let test = await start();
     await commit(test, { topics: ["gone", "recreated", "deleted", "kept"] });
     await stop(test);
-    // The coordinator hears of changes while it reads its log.
+    // The coordinator is notified of changes while it reads its log.
     let loading: TestCoordinator["coordinator"] | null = null;
     const opened = start({
       hasTopic: (name) => name !== "gone",
@@ -162,10 +163,10 @@ Deno.test("what came or went while groups were loaded or away is followed after 
     strictEqual(test.coordinator, loading);
     deepStrictEqual(topicsOf(test), ["kept"]);
     await stop(test);
-    // It is in the log now, whatever topics there are.
+    // The deletion is in the log now, regardless of which topics exist.
     test = await start();
     deepStrictEqual(topicsOf(test), ["kept"]);
-    // What is committed from now on is of the new topic.
+    // Commits from now on belong to the new topic.
     await commit(test, { topics: ["recreated"] });
     await change(test, { created: ["recreated"] });
     deepStrictEqual(topicsOf(test), ["kept", "recreated"]);
@@ -173,7 +174,7 @@ Deno.test("what came or went while groups were loaded or away is followed after 
   });
 });
 
-Deno.test("more offsets than one batch can hold are forgotten, and expire", async () => {
+Deno.test("more offsets than fit one batch are deleted, and expire", async () => {
   await withLives(783, async (start, sim) => {
     const test = await start({
       config: { "offsets.retention.minutes": 1 },

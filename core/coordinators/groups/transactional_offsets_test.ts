@@ -1,5 +1,5 @@
-// Offsets in transactions: what is on its way, what becomes of it, and who may
-// commit so.
+// Transactional offset commits: pending offsets, their outcome, and which clients may
+// commit them.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
@@ -33,7 +33,7 @@ const OUTSIDER: Committer = {
   apiVersion: 4,
 };
 
-/** What a test commits: an offset of `t-0` of `g` where it does not say. */
+/** A test's commit; by default for `t-0` of group `g`. */
 interface Commit {
   readonly offset: number;
   readonly partition?: number;
@@ -81,7 +81,7 @@ async function commitPlain({ coordinator }: TestCoordinator, commit: Commit) {
   );
 }
 
-/** Ends a transaction as the broker does: the marker, and then the groups. */
+/** Ends a transaction as the broker does: writes the marker, then notifies the groups. */
 function end(
   { coordinator, log }: TestCoordinator,
   producerId: number,
@@ -133,7 +133,7 @@ async function withCoordinator(
   });
 }
 
-Deno.test("an offset in a transaction counts once that is committed, and never where it is aborted", async () => {
+Deno.test("a transactional offset takes effect on commit, and never on abort", async () => {
   await withCoordinator(760, async (test) => {
     await hold(test, 1, { offset: 5 });
     strictEqual(await read(test), null);
@@ -145,7 +145,8 @@ Deno.test("an offset in a transaction counts once that is committed, and never w
     strictEqual(await read(test), 5);
     end(test, 1, false);
     strictEqual(await read(test, stable), 5);
-    // Told twice, of nobody, and of a partition that is led elsewhere.
+    // A duplicate marker, one of an unknown producer, and one for a partition led
+    // elsewhere.
     test.coordinator.endTransaction(0, 1, true);
     test.coordinator.endTransaction(0, 2, true);
     test.coordinator.endTransaction(7, 1, true);
@@ -153,7 +154,7 @@ Deno.test("an offset in a transaction counts once that is committed, and never w
   });
 });
 
-Deno.test("of offsets in and outside of transactions the last in the log holds", async () => {
+Deno.test("of transactional and plain offset commits, the last in the log wins", async () => {
   await withCoordinator(761, async (test) => {
     await hold(test, 1, { offset: 10 });
     await commitPlain(test, { offset: 20 });
@@ -192,7 +193,7 @@ Deno.test("of offsets in and outside of transactions the last in the log holds",
   });
 });
 
-Deno.test("what is deleted does not come back with a transaction", async () => {
+Deno.test("a transaction does not restore deleted offsets", async () => {
   await withCoordinator(762, async (test) => {
     const { shard } = test;
     const remove = () =>
@@ -218,7 +219,7 @@ Deno.test("what is deleted does not come back with a transaction", async () => {
     strictEqual(shard.state.groups.has("g"), false);
     ok(shard.state.pending.isEmpty);
 
-    // The last offset takes its group along, though it is only on its way.
+    // Deleting the last offset deletes its group, even if the offset is only pending.
     await hold(test, 1, { offset: 4 });
     await remove();
     strictEqual(shard.state.groups.has("g"), false);
@@ -238,7 +239,7 @@ Deno.test("offsets and groups that a transaction may still change do not expire"
     end(test, 1, false);
     deepStrictEqual(expired(), ["offsetCommit", "groupMetadata"]);
     end(test, 2, false);
-    // Nothing of it was ever committed.
+    // None of its offsets was ever committed.
     deepStrictEqual(expired(), [
       "offsetCommit",
       "groupMetadata",
@@ -247,7 +248,7 @@ Deno.test("offsets and groups that a transaction may still change do not expire"
   });
 });
 
-/** The name of the error that a commit is refused with; "" where it is not. */
+/** The name of the error that a commit fails with; "" on success. */
 async function rejection(test: TestCoordinator, by: Partial<Committer>) {
   try {
     await hold(test, 1, { offset: 1, by });
@@ -257,7 +258,7 @@ async function rejection(test: TestCoordinator, by: Partial<Committer>) {
   }
 }
 
-Deno.test("a transaction commits for the member and generation that it says, of a classic group", async () => {
+Deno.test("a transactional commit is checked against the member and generation of a classic group", async () => {
   await withCoordinator(764, async (test) => {
     strictEqual(
       await rejection(test, { generationIdOrMemberEpoch: 1, memberId: "m" }),
@@ -270,7 +271,7 @@ Deno.test("a transaction commits for the member and generation that it says, of 
       generationIdOrMemberEpoch: 1,
       groupInstanceId: "i",
     };
-    // A member that is about to be given its part has the generation already.
+    // A member that is waiting for its assignment already has the generation.
     strictEqual(await rejection(test, joining), "");
     await testSync(test, { memberId, generationId: 1 }, { [memberId]: "x" });
     strictEqual(await rejection(test, joining), "");
@@ -289,7 +290,7 @@ Deno.test("a transaction commits for the member and generation that it says, of 
   });
 });
 
-Deno.test("commits in transactions do not show that a member lives", async () => {
+Deno.test("transactional commits do not count as heartbeats", async () => {
   await withCoordinator(765, async (test, sim) => {
     const { memberId } = await testJoin(test);
     await testSync(test, { memberId, generationId: 1 }, { [memberId]: "x" });
@@ -303,7 +304,7 @@ Deno.test("commits in transactions do not show that a member lives", async () =>
   });
 });
 
-Deno.test("a producer of an older epoch commits no offsets any more", async () => {
+Deno.test("a producer with an older epoch can no longer commit offsets", async () => {
   await withCoordinator(766, async (test) => {
     await hold(test, 1, { offset: 5 }, 3);
     await rejects(
@@ -345,7 +346,7 @@ for (const end2 of ["commit", "abort"] as const) {
   });
 }
 
-Deno.test("a marker that comes while groups are loaded is not missed", async () => {
+Deno.test("a marker that arrives while groups are loading is not missed", async () => {
   const sim = simHost(768);
   await sim.run(async () => {
     const test = await openTestCoordinator(sim.host, {
@@ -353,7 +354,7 @@ Deno.test("a marker that comes while groups are loaded is not missed", async () 
     });
     const { coordinator, log } = test;
     for (let i = 0; i < 20; i++) {
-      // All of the log has been read, but is not yet on every replica; or less.
+      // The log has been read partly, or fully but is not yet on every replica.
       await hold(test, 1, { offset: 100 + i });
       let release = () => {};
       const committed = new Promise<void>((done) => release = done);
@@ -410,7 +411,7 @@ const actions: fc.Arbitrary<Action[]> = fc.array(
   { maxLength: 40 },
 );
 
-/** Offsets as Kafka says them: by the place of their records in the log. */
+/** A model of Kafka's offsets: ordered by the position of their records in the log. */
 class Model {
   readonly offsets = new Map<string, { offset: number; at: number }>();
   readonly pending = new Map<
@@ -501,7 +502,7 @@ async function act(
   model.hold(action.by, key, offset);
 }
 
-Deno.test("whatever transactions and tools do, offsets are what the log says, reloaded or not", async () => {
+Deno.test("after any transactions and admin operations, offsets match the log, reloaded or not", async () => {
   await fc.assert(
     fc.asyncProperty(actions, async (script) => {
       await withCoordinator(769, async (test, sim) => {
@@ -526,7 +527,7 @@ Deno.test("whatever transactions and tools do, offsets are what the log says, re
           [...replayed.groups.keys()].sort(),
           [...test.shard.state.groups.keys()].sort(),
         );
-        // What is open may be ended after that as before.
+        // Open transactions can still be ended after the reload.
         for (const producerId of [0, 1, 2]) {
           replayed.endTransaction(producerId, true);
           model.end(producerId, true);

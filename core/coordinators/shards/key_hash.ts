@@ -11,7 +11,7 @@ function javaHash(text: string): number {
   return hash;
 }
 
-/** The partition of a key, as every broker of the cluster finds it. */
+/** The partition of a key; every broker of the cluster computes the same one. */
 export function partitionOfKey(key: string, partitionCount: number): number {
   const hash = javaHash(key);
   return (hash === INT32_MIN ? 0 : Math.abs(hash)) % partitionCount;

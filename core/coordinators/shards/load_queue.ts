@@ -16,7 +16,7 @@ export class LoadQueue {
     return queue;
   }
 
-  /** @returns When the caller may go on; `null` for now. It must call `leave` afterwards. */
+  /** @returns Resolves when the caller may proceed; `null` if it may at once. It must call `leave` afterwards. */
   enter(): Promise<void> | null {
     if (this.#isTaken) return new Promise((go) => this.#waiting.push(go));
     this.#isTaken = true;

@@ -28,17 +28,17 @@ interface LoadOptions {
   readonly bufferBytes: number;
   /** False once the state is no longer needed. */
   readonly isWanted: () => boolean;
-  /** Notified of records that make no sense; they are skipped. */
+  /** Notified of invalid records; they are skipped. */
   readonly report: (line: string) => void;
 }
 
 interface LoadResult {
   readonly recordCount: number;
-  /** Where the log ended when the last of it was read. */
+  /** The log end offset at the last read. */
   readonly endOffset: number;
 }
 
-/** What of a content a replay needs. */
+/** The parts of a shard's content type that a replay needs. */
 type ReplayedContent<S, R> = Pick<
   ShardContent<S, R>,
   "decode" | "apply" | "endTransaction"
@@ -46,7 +46,7 @@ type ReplayedContent<S, R> = Pick<
 
 /** Keeps a read short, because a broker may load many shards at the same time. */
 const READ_BYTES_MAX = 128 * KIB;
-/** Size field, batch length: what has to be there to know a batch's size. */
+/** The bytes needed to know a batch's size, up to and including its length field. */
 const BATCH_START_BYTES = 12;
 /** Second field of a control record's key: 1 commits, 0 aborts. */
 const CONTROL_COMMIT = 1;
@@ -81,7 +81,7 @@ export async function loadShard<S, R>(
         upToOffset: log.logEndOffset,
       });
       if (source.sizeBytes === 0) {
-        // What is left between here and the end was cleaned away.
+        // Compaction removed everything between here and the log end offset.
         offset = log.logEndOffset;
         break;
       }
@@ -108,7 +108,7 @@ export async function loadShard<S, R>(
   return { recordCount, endOffset: offset };
 }
 
-/** Applies the records of one batch; gives how many there were. */
+/** Applies the records of one batch; returns their number. */
 function replayBatch<S, R>(
   bytes: Uint8Array,
   position: number,

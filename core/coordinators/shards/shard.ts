@@ -2,10 +2,10 @@
 // built from its records: the groups, or the transactional ids, that hash to it.
 //
 //   decide    a pure function of the state, the request and the time, to records
-//             and an answer
+//             and a response
 //   append    the records, as one batch, to the partition's log
 //   apply     each record to the state
-//   answer    once the append is as durable as the topic asks for
+//   respond   once the append is as durable as the topic requires
 //
 // All steps but the last are one synchronous step, so nothing can interleave, and a
 // failed append leaves the state unchanged. Reads also respond only once everything
@@ -62,7 +62,7 @@ export class Shard<S, R> {
     this.timers = new ShardTimers(options.host.clock);
   }
 
-  /** What this broker leads the partition with. */
+  /** The leader epoch in which this broker leads the partition. */
   get leaderEpoch(): number {
     return this.#options.log.leaderEpoch;
   }
@@ -79,14 +79,14 @@ export class Shard<S, R> {
     return this.#phase === "loading";
   }
 
-  /** Reads the partition's log into the state; until it is done callers are sent away. */
+  /** Reads the partition's log into the state; requests are rejected until it is done. */
   async load(): Promise<void> {
     const { host, log, content, loadBufferBytes, logger } = this.#options;
     const startMs = host.clock.monotonicMs();
     try {
       let recordCount = 0;
       let offset = log.log.logStartOffset;
-      // Markers may come while it waits.
+      // Markers may be appended during the wait.
       while (this.#phase === "loading" && offset < log.log.logEndOffset) {
         const loaded = await loadShard(log, content, this.state, {
           clock: host.clock,
@@ -122,14 +122,14 @@ export class Shard<S, R> {
     }
   }
 
-  /** What was loaded counts once all replicas have it; nothing is answered before. */
+  /** Waits until all replicas have what was loaded; no request is served before. */
   async #untilCommitted(): Promise<void> {
     while (this.#phase === "loading") {
       try {
         await this.#options.log.committed();
         return;
       } catch (error) {
-        // It may take the others longer than a request would wait.
+        // The followers may take longer than a request would wait.
         const isLate = error instanceof KafkaError &&
           error.errorName === "REQUEST_TIMED_OUT";
         if (!isLate) throw error;
@@ -137,7 +137,7 @@ export class Shard<S, R> {
     }
   }
 
-  /** Another broker leads the partition, or none: all who wait are sent away. */
+  /** This broker no longer leads the partition: all waiting requests fail. */
   unload(): void {
     this.#phase = "unloaded";
     this.#evictMembers();
@@ -170,7 +170,7 @@ export class Shard<S, R> {
     );
   }
 
-  /** Both clocks, now. */
+  /** The current time on both clocks. */
   now(): Now {
     const { clock } = this.#options.host;
     return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
@@ -180,7 +180,7 @@ export class Shard<S, R> {
    * Decides, appends, applies, and responds when that is durable.
    *
    * @param decide Called at once; must not change the state.
-   * @returns The response itself where nothing has to be waited for.
+   * @returns The response, synchronously if there is nothing to wait for.
    * @throws {KafkaError} As `assertActive`, `decide` and `append` do.
    */
   run<T>(decide: (state: S, now: Now) => Decision<R, T>): T | Promise<T> {
@@ -193,11 +193,11 @@ export class Shard<S, R> {
   }
 
   /**
-   * Appends records as one batch and applies them; both or none.
+   * Appends records as one batch and applies them; both or neither.
    *
-   * @param transaction Where they are to count once that is committed.
-   * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE,
-   * MESSAGE_TOO_LARGE…: in the words that clients of coordinators know.
+   * @param transaction Set if the records take effect only when it commits.
+   * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, MESSAGE_TOO_LARGE…:
+   * the errors that clients expect from a coordinator.
    */
   append(
     records: readonly R[],
@@ -221,15 +221,15 @@ export class Shard<S, R> {
   }
 
   /**
-   * The marker that ends a producer's transaction is in the log, and durable. A shard
-   * that loads comes upon it there.
+   * Called when the marker that ends a producer's transaction is durable in the log. A
+   * loading shard finds it there.
    */
   endTransaction(producerId: number, isCommit: boolean): void {
     if (this.#phase !== "active") return;
     this.#options.content.endTransaction?.(this.state, producerId, isCommit);
   }
 
-  /** Calls `run` once everything appended so far is durable; at once where it is. */
+  /** Calls `run` once everything appended so far is durable; at once if it already is. */
   whenDurable(run: (error: KafkaError | null) => void): void {
     if (this.#durable === null) return run(null);
     this.#durable.then(
@@ -246,7 +246,7 @@ export class Shard<S, R> {
       () => {
         if (this.#durable === waiting) this.#durable = null;
       },
-      // What was applied may never become durable: the state is no longer the log's.
+      // What was applied may never become durable: the state no longer matches the log.
       (error) => {
         if (this.#phase !== "active") return;
         const { content, log, logger } = this.#options;
@@ -260,7 +260,7 @@ export class Shard<S, R> {
   }
 }
 
-/** An error of the log in the words of Kafka's coordinators. */
+/** Maps a log error to the error that Kafka's coordinators return. */
 export function asCoordinatorError(error: unknown): KafkaError {
   if (!(error instanceof KafkaError)) throw error;
   switch (error.errorName) {

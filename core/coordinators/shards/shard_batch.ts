@@ -24,7 +24,7 @@ const KEPT_BYTES_MAX = 64 * 1024;
 const RECORD_FIXED_BYTES = 3;
 /** A size of -1 as a varint. */
 const NULL_SIZE = 1;
-/** Coordinators do not count what they write in a transaction. */
+/** Coordinators do not use sequence numbers for their transactional writes. */
 const TRANSACTION_SEQUENCE = 0;
 
 /**
@@ -37,7 +37,7 @@ export type RecordWriter<R> = (
   offsetDelta: number,
 ) => void;
 
-/** Makes batches, one at a time. */
+/** Encodes batches, one at a time. */
 export class ShardBatch<R> {
   readonly #writeRecord: RecordWriter<R>;
   #writer = new Writer();
@@ -46,10 +46,7 @@ export class ShardBatch<R> {
     this.#writeRecord = writeRecord;
   }
 
-  /**
-   * Encodes at least one record; the bytes hold until the next call, and the
-   * caller may stamp them.
-   */
+  /** Encodes at least one record; the bytes are valid until the next call, and the caller may stamp them. */
   encode(
     records: readonly R[],
     timestampMs: number,
@@ -80,7 +77,7 @@ export class ShardBatch<R> {
   }
 }
 
-/** Writes a record whose bytes are there. */
+/** Writes a record whose key and value are already encoded. */
 export function writeRecord(
   writer: Writer,
   key: Uint8Array,
@@ -95,7 +92,7 @@ export function writeRecord(
   writeRecordEnd(writer);
 }
 
-/** Writes all before the key's size: the record's size, attributes, deltas. */
+/** Writes the fields before the key size: record size, attributes, deltas. */
 export function writeRecordStart(
   writer: Writer,
   offsetDelta: number,
@@ -112,12 +109,12 @@ export function writeRecordStart(
   writeSize(writer, offsetDelta);
 }
 
-/** Writes what follows the value: that there are no headers. */
+/** Writes what follows the value: a header count of 0. */
 export function writeRecordEnd(writer: Writer): void {
   writeSize(writer, 0);
 }
 
-/** Writes a number from 0 on, or a size that says null, as a signed varint. */
+/** Writes a non-negative number, or the size that means null, as a signed varint. */
 export function writeSize(writer: Writer, size: number | null): void {
   if (size === null) writer.int8(NULL_SIZE);
   else writer.uvarint(size * 2);

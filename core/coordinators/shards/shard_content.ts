@@ -3,11 +3,11 @@
 
 import type { VerificationGuard } from "../../log/producers/verifications.ts";
 
-/** One moment by both clocks of the host. */
+/** One moment on both clocks of the host. */
 export interface Now {
   /** For durations and deadlines. */
   readonly monotonicMs: number;
-  /** For what is stored. */
+  /** For stored timestamps. */
   readonly wallMs: number;
 }
 
@@ -16,49 +16,50 @@ export interface InTransaction {
   readonly producerId: number;
   readonly producerEpoch: number;
   /**
-   * What shows that the transaction's coordinator knows of the partition; `null` if it
-   * has records there already, left out where nothing is asked.
+   * Proof that the transaction coordinator knows of the partition; `null` if the
+   * transaction already has records there, omitted if no verification is required.
    */
   readonly verification?: VerificationGuard | null;
 }
 
-/** What was decided: what shall be stored, and what to say then. */
+/** A decision: the records to store, and the response to send afterwards. */
 export interface Decision<R, T> {
   /** Appended as one batch, all or nothing. */
   readonly records: readonly R[];
-  /** Where the records count only once a transaction is committed. */
+  /** Set if the records take effect only when a transaction commits. */
   readonly transaction?: InTransaction;
   readonly response: T;
 }
 
-/** A state `S`, which records `R` alone change. */
+/** A state `S` that only records `R` change. */
 export interface ShardContent<S, R> {
-  /** In the plural, for lines of trace: `groups`. */
+  /** A plural noun for log messages: `groups`. */
   readonly name: string;
   /** The state of an empty log. */
   newState(): S;
-  /** How many things a state holds, for lines of trace. */
+  /** The number of entries in a state, for log messages. */
   count(state: S): number;
   /**
-   * Changes a state by a record that is in the log now, or is replayed from it.
+   * Applies a record that was just appended to the log, or is replayed from it.
    *
-   * @param transaction Where the record waits for the end of one; `null` for now.
+   * @param transaction The transaction whose end the record waits for; `null` to apply it
+   * now.
    */
   apply(state: S, record: R, transaction: InTransaction | null): void;
-  /** Ends the transaction of a producer; to be left out where there are none. */
+  /** Ends a producer's transaction; omit it if the content has no transactions. */
   endTransaction?(state: S, producerId: number, isCommit: boolean): void;
-  /** At least one record as one batch; its bytes hold until the next call. */
+  /** Encodes at least one record as one batch; its bytes are valid until the next call. */
   encode(
     records: readonly R[],
     timestampMs: number,
     transaction: InTransaction | null,
   ): Uint8Array;
   /**
-   * Reads a record; `null` if it means nothing here.
+   * Decodes a record; `null` if it is to be ignored.
    *
    * @throws {DecodeError}
    */
   decode(key: Uint8Array, value: Uint8Array | null): R | null;
-  /** The state is given up: requests that wait for it fail. */
+  /** Discards the state: requests that wait for it fail. */
   abandon(state: S): void;
 }

@@ -8,18 +8,19 @@ export interface ShardLog {
   readonly partition: number;
   /** `__consumer_offsets-7`. */
   readonly name: string;
-  /** What this broker leads it with: later leaders have larger ones. */
+  /** This broker's leader epoch; later leaders have higher ones. */
   readonly leaderEpoch: number;
   readonly log: PartitionLog;
-  /** Whether another broker may lead by now without this one knowing; never if omitted. */
+  /** Whether another broker may have become leader without this one knowing; never if omitted. */
   mayBeReplaced?(): boolean;
   /**
-   * Appends one batch as the leader, with all in-sync replicas. The batch is the
-   * coordinator's own work, and is not checked again; its bytes are the caller's once
-   * more when this returns.
+   * Appends one batch as the leader, with all in-sync replicas. The coordinator built the
+   * batch, so it is not validated again; the caller may reuse its bytes when this
+   * returns.
    *
-   * @param transaction The one that it belongs to.
-   * @returns When that is as durable as the topic asks for; `null` if it is.
+   * @param transaction The transaction that the batch belongs to.
+   * @returns Resolves when the batch is as durable as the topic requires; `null` if it
+   * already is.
    * @throws {KafkaError} As `PartitionLog.append`, NOT_ENOUGH_REPLICAS.
    */
   append(
@@ -28,8 +29,8 @@ export interface ShardLog {
     transaction: InTransaction | null,
   ): Promise<void> | null;
   /**
-   * When all that the log has now is what every later leader will have; `null` if it
-   * is.
+   * Resolves when every later leader is sure to have all that the log has now; `null` if
+   * that is already so.
    *
    * @throws {KafkaError} As the promise of `append`.
    */

@@ -18,10 +18,10 @@ export class ShardTimers {
   }
 
   /**
-   * Makes sure that `run` is called at a moment of the monotonic clock, or before. The
+   * Makes sure that `run` is called at or before a time on the monotonic clock. The
    * callback checks what is due, and calls this again for what is not.
    *
-   * @param atMs `Infinity` asks for nothing.
+   * @param atMs `Infinity` schedules nothing.
    */
   ensure(name: string, atMs: number, run: () => void): void {
     const current = this.#timers.get(name);

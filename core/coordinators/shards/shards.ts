@@ -1,10 +1,9 @@
-// The shards of one broker: one for each partition of an internal topic that it
-// leads. A key belongs to the partition that it hashes to, and so to the broker
-// that leads that.
+// The shards of one broker: one for each partition of an internal topic that it leads. A
+// key belongs to the partition that it hashes to, and so to that partition's leader.
 //
 //   lead(log)        this broker leads a partition now: its state is loaded
-//   resign(n)        it does not any more: whoever waits is sent away
-//   shardOf(key)     where a request about a key is decided
+//   resign(n)        it no longer does: waiting requests fail
+//   shardOf(key)     the shard that handles requests for a key
 
 import { nextBackoffMs } from "../../platform/base/backoff.ts";
 import type { Host } from "../../platform/host/host.ts";
@@ -14,14 +13,14 @@ import { Shard } from "./shard.ts";
 import type { ShardContent } from "./shard_content.ts";
 import type { ShardLog } from "./shard_log.ts";
 
-/** When a shard that failed is loaded again; each time later, where it fails again. */
+/** The backoff before a failed shard is reloaded; it grows with each failure. */
 const RELOAD_MIN_MS = 100;
 const RELOAD_MAX_MS = 10_000;
 
 interface ShardsOptions<S, R> {
   readonly host: Host;
   readonly content: ShardContent<S, R>;
-  /** How many partitions the topic has; those it would get where it is missing. */
+  /** The topic's partition count; the configured one if the topic does not exist. */
   readonly partitionCount: () => number;
   /** Bytes read at once when a log is loaded. */
   readonly loadBufferBytes: () => number;
@@ -39,18 +38,18 @@ export class Shards<S, R> {
     this.#options = options;
   }
 
-  /** Those of the partitions that this broker leads, ready or not. */
+  /** The shards of the partitions that this broker leads, loaded or not. */
   all(): Iterable<Shard<S, R>> {
     return this.#shards.values();
   }
 
-  /** The partition that looks after a key. */
+  /** The partition that a key belongs to. */
   partitionOf(key: string): number {
     return partitionOfKey(key, this.#options.partitionCount());
   }
 
   /**
-   * The shard of a key, ready to decide.
+   * The shard of a key, ready for requests.
    *
    * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS,
    * COORDINATOR_NOT_AVAILABLE.
@@ -64,12 +63,12 @@ export class Shards<S, R> {
     return shard;
   }
 
-  /** Looks at a partition's shard, if this broker has it, ready or not. */
+  /** Returns a partition's shard if this broker has it, loaded or not. */
   find(partition: number): Shard<S, R> | undefined {
     return this.#shards.get(partition);
   }
 
-  /** Takes over a partition; resolves when its log was loaded, or could not be. */
+  /** Takes over a partition; resolves when loading its log has finished or failed. */
   lead(log: ShardLog): Promise<void> {
     if (this.#isClosed) return Promise.resolve();
     this.resign(log.partition);
@@ -92,8 +91,8 @@ export class Shards<S, R> {
   }
 
   /**
-   * What of a failed shard's state is in the log is not known: it is read again, for as
-   * long as this broker leads the partition.
+   * It is unknown how much of a failed shard's state is in the log, so it is reloaded,
+   * for as long as this broker leads the partition.
    */
   #loadAgain(failed: Shard<S, R>, log: ShardLog, retryMs: number): void {
     this.#options.host.clock.after(retryMs, () => {
@@ -111,7 +110,7 @@ export class Shards<S, R> {
     this.#shards.delete(partition);
   }
 
-  /** Gives up everything. */
+  /** Unloads all shards. */
   close(): void {
     this.#isClosed = true;
     for (const partition of [...this.#shards.keys()]) this.resign(partition);

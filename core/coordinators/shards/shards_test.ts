@@ -1,4 +1,4 @@
-// Shards of any content: here counts by name, which transactions may raise.
+// Shards with a generic content type: counters by name, which transactions may increment.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -29,7 +29,7 @@ class Counts {
   }
 }
 
-/** A record is a name, which counts once more. */
+/** A record is a name, and increments that name's counter. */
 const content: ShardContent<Counts, string> = {
   name: "counts",
   newState: () => new Counts(),
@@ -120,7 +120,7 @@ async function withShards(
 const named = (name: string) => (error: unknown) =>
   error instanceof KafkaError && error.errorName === name;
 
-Deno.test("a key is looked after where its partition is led, while it is led there", async () => {
+Deno.test("a key is served by the leader of its partition, only while it leads", async () => {
   await withShards(860, async ({ shards, logs, loaded }) => {
     throws(() => shards.shardOf("a"), named("NOT_COORDINATOR"));
     const partition = partitionOfKey("a", PARTITION_COUNT);
@@ -144,7 +144,7 @@ Deno.test("a key is looked after where its partition is led, while it is led the
   });
 });
 
-Deno.test("what is decided is in the state, and in that of whoever leads next", async () => {
+Deno.test("a decision is in the state, and in that of the next leader", async () => {
   await withShards(861, async ({ shards, logs, lines }) => {
     await shards.lead(logs[0]);
     const first = shards.find(0)!;
@@ -175,7 +175,7 @@ Deno.test("what is decided is in the state, and in that of whoever leads next", 
   });
 });
 
-Deno.test("a shard is abandoned where its append may be lost, and read anew", async () => {
+Deno.test("a shard whose append may be lost is discarded and reloaded", async () => {
   await withShards(862, async ({ host, shards, logs }) => {
     let isLost = false;
     await shards.lead({
@@ -206,8 +206,8 @@ Deno.test("a shard is abandoned where its append may be lost, and read anew", as
   });
 });
 
-Deno.test("partitionOfKey() finds what Java's brokers find", () => {
-  // Its hash is the least number, which has no absolute value.
+Deno.test("partitionOfKey() agrees with Java brokers", () => {
+  // Its hash is the minimum int32, which has no absolute value.
   strictEqual(partitionOfKey("polygenelubricants", 50), 0);
   strictEqual(partitionOfKey("golden-transactions", 50), 27);
   strictEqual(partitionOfKey("", 50), 0);

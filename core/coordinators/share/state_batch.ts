@@ -72,7 +72,7 @@ export interface SharePartitionKey {
   readonly partition: number;
 }
 
-/** The key that FindCoordinator takes, and that selects the state topic's partition. */
+/** The key that FindCoordinator accepts, and that selects the state topic's partition. */
 export function coordinatorKeyOf(key: SharePartitionKey): string {
   return `${key.groupId}:${key.topicId}:${key.partition}`;
 }

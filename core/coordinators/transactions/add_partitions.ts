@@ -40,7 +40,8 @@ export function addPartitions(
       partitions,
       startTimeMs: isOpen ? current.startTimeMs : nowMs,
       updateTimeMs: nowMs,
-      // Who begins a transaction has heard of its epoch, and asks for it no more.
+      // A producer that begins a transaction has received its epoch, and will not request
+      // it again.
       lastProducerEpoch: NO_PRODUCER_EPOCH,
       previousProducerId: NO_PRODUCER_ID,
       clientVersion: request.clientVersion,
@@ -51,7 +52,7 @@ export function addPartitions(
 
 /**
  * Whether partitions are part of the open transaction: 0 if they are,
- * TRANSACTION_ABORTABLE where they are not; one code for each, in order.
+ * TRANSACTION_ABORTABLE if not; one code for each, in order.
  *
  * @throws {KafkaError} INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
  * CONCURRENT_TRANSACTIONS.
@@ -69,8 +70,8 @@ export function verifyPartitions(
 }
 
 /**
- * What is being ended is looked at first: the producer may already have the id or
- * the epoch that it gets with the end.
+ * An ending transaction is checked first: the producer may already have the id or the
+ * epoch that it gets with the end.
  */
 function ownState(
   state: TransactionState | undefined,

@@ -1,5 +1,5 @@
-// A coordinator on a log: what producers see of it, what partitions are asked, and
-// what it does by itself.
+// A transaction coordinator on a log: its responses to producers, the markers it sends to
+// partitions, and its background work.
 
 import {
   deepStrictEqual,
@@ -79,7 +79,7 @@ function end(
 const status = (test: TestTransactions, transactionalId = "x") =>
   test.coordinator.describe(transactionalId).state;
 
-/** Runs a test on a coordinator, and then holds the log against the memory. */
+/** Runs a test on a coordinator, and then compares the log with the in-memory state. */
 async function withTransactions(
   seed: number,
   options: TestTransactionsOptions,
@@ -107,7 +107,7 @@ async function assertReplay(test: TestTransactions, host: Host) {
   );
 }
 
-Deno.test("a newer producer commits in one synchronous step, and goes on with the next epoch", () =>
+Deno.test("a KIP-890 producer commits in one synchronous step, and continues with the next epoch", () =>
   withTransactions(900, {}, async (test) => {
     const first = await init(test);
     deepStrictEqual(first, { producerId: 1000, producerEpoch: 0 });
@@ -164,7 +164,7 @@ Deno.test("an older producer keeps its epoch", () =>
     }
   }));
 
-Deno.test("a producer that begins aborts what its predecessor left open, and fences it", () =>
+Deno.test("a new producer aborts its predecessor's open transaction, and fences it", () =>
   withTransactions(902, {}, async (test) => {
     const before = await init(test);
     add(test, before, [A0]);
@@ -186,7 +186,7 @@ Deno.test("a producer that begins aborts what its predecessor left open, and fen
     });
   }));
 
-Deno.test("a predecessor's markers that take their time mean: come again", () =>
+Deno.test("a new producer must retry while its predecessor's markers are slow", () =>
   withTransactions(903, {
     respondToMarkers: () => new Promise(() => {}),
   }, async (test) => {
@@ -199,7 +199,7 @@ Deno.test("a predecessor's markers that take their time mean: come again", () =>
     strictEqual(test.markers.length, 1, "they are written once");
   }));
 
-Deno.test("a producer that runs out of epochs gets another id, and may ask for it again", () =>
+Deno.test("a producer that runs out of epochs gets a new id, and may retry that request", () =>
   withTransactions(904, {}, async (test) => {
     let producer = await init(test);
     for (let i = 0; i < 32766; i++) {
@@ -226,7 +226,7 @@ Deno.test("a producer that runs out of epochs gets another id, and may ask for i
     });
   }));
 
-Deno.test("markers are written again until each partition has its own", () => {
+Deno.test("markers are retried until every partition has one", () => {
   const responses = [
     [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NONE],
     [ErrorCode.NOT_ENOUGH_REPLICAS],
@@ -259,7 +259,7 @@ Deno.test("markers are written again until each partition has its own", () => {
   });
 });
 
-Deno.test("a marker writer that throws, or rejects, is asked again", () => {
+Deno.test("a marker writer that throws or rejects is retried", () => {
   let calls = 0;
   return withTransactions(906, {
     respondToMarkers: () => {
@@ -279,7 +279,7 @@ Deno.test("a marker writer that throws, or rejects, is asked again", () => {
   });
 });
 
-Deno.test("a partition that takes no marker is asked less and less often", () => {
+Deno.test("a partition that rejects its marker is retried with growing backoff", () => {
   const askedMs: number[] = [];
   let clock: Host["clock"] | null = null;
   return withTransactions(917, {
@@ -300,7 +300,7 @@ Deno.test("a partition that takes no marker is asked less and less often", () =>
   });
 });
 
-Deno.test("a partition that is gone needs no marker; one that is unknown for now does", () => {
+Deno.test("a deleted partition needs no marker; a temporarily unknown one does", () => {
   const gone = new Set<string>();
   return withTransactions(907, {
     respondToMarkers: (_marker, partitions) =>
@@ -342,7 +342,7 @@ for (
     }));
 }
 
-Deno.test("what was prepared is ended by whoever loads the log", async () => {
+Deno.test("a prepared transaction is completed by the coordinator that loads the log", async () => {
   const sim = simHost(909);
   await sim.run(async () => {
     const test = await openTestTransactions(sim.host, {
@@ -367,7 +367,7 @@ Deno.test("what was prepared is ended by whoever loads the log", async () => {
   });
 });
 
-Deno.test("until the log is loaded, who asks is told to come again", async () => {
+Deno.test("requests get a retriable error until the log is loaded", async () => {
   const sim = simHost(918);
   await sim.run(async () => {
     let isHanging = true;
@@ -433,7 +433,7 @@ Deno.test("a transaction that is open too long is aborted", () =>
     );
   }));
 
-Deno.test("the last epoch of an id that times out is given to nobody", async () => {
+Deno.test("a timeout never gives a producer the last epoch of its id", async () => {
   const sim = simHost(911);
   await sim.run(async () => {
     const test = await openTestTransactions(sim.host, {
@@ -456,7 +456,7 @@ Deno.test("the last epoch of an id that times out is given to nobody", async () 
   });
 });
 
-Deno.test("silent ids are forgotten, open transactions are not", async () => {
+Deno.test("inactive transactional ids expire, open transactions do not", async () => {
   const config = {
     "transactional.id.expiration.ms": 60_000,
     "transaction.remove.expired.transaction.cleanup.interval.ms": 10_000,
@@ -484,7 +484,7 @@ Deno.test("silent ids are forgotten, open transactions are not", async () => {
   });
 });
 
-Deno.test("requests that cannot be meant are refused", () =>
+Deno.test("invalid requests are rejected", () =>
   withTransactions(913, {}, async (test) => {
     await rejects(init(test, ""), named("INVALID_REQUEST"));
     await rejects(
@@ -505,7 +505,7 @@ Deno.test("requests that cannot be meant are refused", () =>
     await rejects(init(test), named("NOT_COORDINATOR"));
   }));
 
-Deno.test("nothing is answered, and no marker written, before it is durable", () => {
+Deno.test("no response is sent and no marker written before the state is durable", () => {
   let release: (() => void)[] = [];
   let isSlow = false;
   const durable = () =>
@@ -592,7 +592,7 @@ Deno.test("an append that fails leaves the transaction as it was", () => {
   });
 });
 
-Deno.test("that a transaction is complete is stored when the log takes it", () => {
+Deno.test("a transaction's completion is stored once the log accepts it", () => {
   let isFull = false;
   const beforeAppend = () => {
     if (isFull) throw new KafkaError("KAFKA_STORAGE_ERROR");
@@ -618,7 +618,7 @@ Deno.test("that a transaction is complete is stored when the log takes it", () =
   });
 });
 
-Deno.test("list() shows what its filter asks for", () =>
+Deno.test("list() returns the transactions that match its filter", () =>
   withTransactions(916, {}, async (test, host) => {
     const { coordinator } = test;
     const x = await init(test);

@@ -42,7 +42,7 @@ function stateOf(
   };
 }
 
-/** The refusal's name, or what is left of the outcome when that is picked from it. */
+/** The error's name, or the part of the outcome that `pick` selects. */
 function outcome<T>(decide: () => T, pick: (decided: T) => unknown): unknown {
   try {
     return pick(decide());
@@ -54,7 +54,7 @@ function outcome<T>(decide: () => T, pick: (decided: T) => unknown): unknown {
 
 const v2 = { clientVersion: 2 };
 
-Deno.test("initProducerId() of a producer that begins", () => {
+Deno.test("initProducerId() for a new producer", () => {
   const begin = (state: TransactionState | undefined, fresh: number | null) =>
     outcome(
       () =>
@@ -127,7 +127,7 @@ Deno.test("initProducerId() of a producer that begins", () => {
   }
 });
 
-Deno.test("initProducerId() of a producer that goes on (KIP-360)", () => {
+Deno.test("initProducerId() for a producer that bumps its own epoch (KIP-360)", () => {
   const goOn = (
     state: TransactionState | undefined,
     [producerId, producerEpoch]: [number, number],
@@ -166,11 +166,11 @@ Deno.test("initProducerId() of a producer that goes on (KIP-360)", () => {
     lastProducerEpoch: 32766,
   };
   const cases: [TransactionState | undefined, [number, number], unknown][] = [
-    // Its id was forgotten: it starts over.
+    // Its id has expired: it starts over.
     [undefined, [5, 8], [77, 0, -1]],
     [stateOf("Empty"), [5, 8], [5, 9, 8]],
     [stateOf("CompleteAbort"), [5, 8], [5, 9, 8]],
-    // The response was lost: the same again.
+    // The response was lost: a retry gets the same one.
     [stateOf("Empty", { lastProducerEpoch: 7 }), [5, 7], [5, 8, 7]],
     [stateOf("Empty", { producerEpoch: 32766, lastProducerEpoch: 32765 }), [
       5,
@@ -182,7 +182,7 @@ Deno.test("initProducerId() of a producer that goes on (KIP-360)", () => {
       0,
       32766,
     ]],
-    // Another took its place.
+    // Another producer replaced it.
     [stateOf("Empty"), [5, 7], "PRODUCER_FENCED"],
     [stateOf("Empty"), [5, 9], "PRODUCER_FENCED"],
     [stateOf("Empty"), [4, 8], "PRODUCER_FENCED"],
@@ -192,7 +192,8 @@ Deno.test("initProducerId() of a producer that goes on (KIP-360)", () => {
     ], "PRODUCER_FENCED"],
     [stateOf("Empty", rotated), [5, 32765], "PRODUCER_FENCED"],
     [stateOf("PrepareAbort"), [5, 8], "CONCURRENT_TRANSACTIONS"],
-    // An open transaction is the present producer's: nobody else aborts it so.
+    // An open transaction belongs to the current producer: no other can abort it this
+    // way.
     [stateOf("Ongoing"), [5, 8], { producerEpoch: 9, lastProducerEpoch: 8 }],
     [stateOf("Ongoing"), [5, 7], "PRODUCER_FENCED"],
     [
@@ -201,7 +202,7 @@ Deno.test("initProducerId() of a producer that goes on (KIP-360)", () => {
       "PRODUCER_FENCED",
     ],
     [stateOf("Empty", { producerEpoch: 32766 }), [5, 32766], [77, 0, 32766]],
-    // It was fenced to the last epoch for its own sake: that one is nobody's.
+    // Its own request fenced it to the last epoch, which no producer gets.
     [
       stateOf("CompleteAbort", {
         producerEpoch: 32767,
@@ -262,7 +263,7 @@ Deno.test("addPartitions() begins a transaction, or adds to it", () => {
     [add(stateOf("Ongoing"), [5, 8], [A0]), null],
     [add(stateOf("Ongoing"), [5, 7], [A0]), "PRODUCER_FENCED"],
     [add(stateOf("PrepareCommit"), [5, 8]), "CONCURRENT_TRANSACTIONS"],
-    // The id that it will have is already the producer's.
+    // The producer already has its next id.
     [
       add(stateOf("PrepareCommit", { ...v2, nextProducerId: 6 }), [6, 0]),
       "CONCURRENT_TRANSACTIONS",
@@ -273,7 +274,7 @@ Deno.test("addPartitions() begins a transaction, or adds to it", () => {
   );
 });
 
-Deno.test("verifyPartitions() knows those of the open transaction alone", () => {
+Deno.test("verifyPartitions() accepts only partitions of the open transaction", () => {
   const verify = (
     state: TransactionState | undefined,
     [producerId, producerEpoch]: [number, number],
@@ -310,7 +311,7 @@ type EndCase = [
   abort: unknown,
 ];
 
-/** [status, epoch, next id, answered id, answered epoch]; `null` for the first three where nothing is stored. */
+/** [status, epoch, next id, response id, response epoch]; `null` for the first three if nothing is stored. */
 function end(
   state: TransactionState | undefined,
   [producerId, producerEpoch]: [number, number],
@@ -342,7 +343,7 @@ function end(
   );
 }
 
-Deno.test("endTransaction() of older clients: the state says what was done", () => {
+Deno.test("endTransaction() for older clients: the state identifies a retry", () => {
   const invalid = "INVALID_TXN_STATE";
   const fenced = "PRODUCER_FENCED";
   const mapping = "INVALID_PRODUCER_ID_MAPPING";
@@ -377,7 +378,7 @@ Deno.test("endTransaction() of older clients: the state says what was done", () 
   }
 });
 
-Deno.test("endTransaction() of newer clients: the epoch says which end is meant", () => {
+Deno.test("endTransaction() for KIP-890 clients: the epoch identifies the transaction", () => {
   const invalid = "INVALID_TXN_STATE";
   const fenced = "PRODUCER_FENCED";
   const mapping = "INVALID_PRODUCER_ID_MAPPING";
@@ -390,13 +391,13 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       5,
       9,
     ]],
-    // The partitions came by an older way.
+    // The partitions were added with the older protocol.
     [stateOf("Ongoing"), [5, 8], [["PrepareCommit", 9, -1], 5, 9], [
       ["PrepareAbort", 9, -1],
       5,
       9,
     ]],
-    // Late from the transaction before: the present one is left alone.
+    // A late request from the previous transaction does not affect the current one.
     [stateOf("Ongoing", v2), [5, 7], fenced, fenced],
     [stateOf("Ongoing", v2), [5, 9], fenced, fenced],
     [stateOf("Ongoing", v2), [4, 8], mapping, mapping],
@@ -410,7 +411,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       concurrent,
       concurrent,
     ],
-    // Asked again.
+    // A retry.
     [stateOf("CompleteCommit", v2), [5, 7], [null, 5, 8], invalid],
     [stateOf("CompleteAbort", v2), [5, 7], invalid, [null, 5, 8]],
     [
@@ -420,7 +421,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       invalid,
     ],
     [stateOf("CompleteCommit", rotated), [5, 32766], mapping, mapping],
-    // Who was fenced before the id changed, and who is of no id that there was.
+    // A producer fenced before the id changed, and one with an unknown id.
     [
       stateOf("CompleteCommit", { ...rotated, previousProducerId: 5 }),
       [5, 32765],
@@ -433,7 +434,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       mapping,
       mapping,
     ],
-    // A log may name the id before for longer than it counts.
+    // A log may keep the previous id for longer than it is valid.
     [
       stateOf("CompleteCommit", {
         ...rotated,
@@ -444,7 +445,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       mapping,
       mapping,
     ],
-    // Not asked again: the state was not brought about by the producer itself.
+    // Not a retry: the producer did not cause this state itself.
     [stateOf("CompleteAbort"), [5, 7], fenced, fenced],
     [stateOf("CompleteCommit", v2), [5, 6], fenced, fenced],
     [stateOf("Empty"), [5, 7], fenced, fenced],
@@ -460,7 +461,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
       9,
     ]],
     [stateOf("Empty"), [5, 8], invalid, [["CompleteAbort", 9, -1], 5, 9]],
-    // 32766 is the last that a producer may have.
+    // 32766 is the last epoch that a producer may have.
     [stateOf("Ongoing", { ...v2, producerEpoch: 32765 }), [5, 32765], [
       ["PrepareCommit", 32766, -1],
       5,
@@ -486,7 +487,7 @@ Deno.test("endTransaction() of newer clients: the epoch says which end is meant"
   strictEqual(end(last, [5, 32766], true, 2, null), "needsProducerId");
 });
 
-Deno.test("complete() changes to the next producer id, and remembers the one before", () => {
+Deno.test("complete() switches to the next producer id, and remembers the previous one", () => {
   const prepared = stateOf("PrepareCommit", {
     ...v2,
     producerEpoch: 32767,
@@ -508,7 +509,7 @@ Deno.test("complete() changes to the next producer id, and remembers the one bef
   strictEqual(complete(stateOf("PrepareAbort"), NOW).status, "CompleteAbort");
 });
 
-Deno.test("timeOut() aborts what is open too long, and fences who would not notice", () => {
+Deno.test("timeOut() aborts a transaction that is open too long, and fences a producer that would not notice", () => {
   const late = { startTimeMs: 4_000, timeoutMs: 5_000 };
   const run = (state: TransactionState, fresh: number | null = null) => {
     const next = timeOut(state, NOW, fresh);
@@ -560,7 +561,7 @@ Deno.test("timeOut() aborts what is open too long, and fences who would not noti
   strictEqual(end(newer, [5, 8], true, 2, null), "INVALID_TXN_STATE");
 });
 
-Deno.test("a producer whose transaction another aborted is not heard again", () => {
+Deno.test("a producer whose transaction was aborted by another stays fenced", () => {
   const fence = initProducerId(
     stateOf("Ongoing", v2),
     {

@@ -1,4 +1,4 @@
-// What operators see of transactions (KIP-664).
+// Lists and describes transactions for operators (KIP-664).
 
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type {
@@ -12,7 +12,7 @@ import {
   type TransactionStates,
 } from "./transaction_state.ts";
 
-/** Those that pass the filter; as in Kafka, an id without a transaction is as old as can be. */
+/** The transactions that match the filter; as in Kafka, an id without a transaction counts as infinitely old. */
 export function listTransactions(
   states: Iterable<TransactionState>,
   filter: ListFilter,

@@ -3,7 +3,7 @@
 //
 //   prepared, durable ─► markers ─► all acknowledged ─► complete
 //                           ▲  │
-//                           └──┘ after a pause, for those that are not, for ever
+//                           └──┘ unacknowledged ones are retried with backoff, forever
 //
 // The prepared state is in the log, so the partition's next leader continues from
 // there; a marker that a partition already has is acknowledged again. If everything is
@@ -23,7 +23,7 @@ import {
 } from "./transaction_state.ts";
 import { complete } from "./transition.ts";
 
-/** Until markers that were not acknowledged are written again; each time longer. */
+/** The backoff before unacknowledged markers are retried; it grows each time. */
 const RETRY_MIN_MS = 20;
 const RETRY_MAX_MS = 1_000;
 /** How long a response waits for the markers. */
@@ -33,8 +33,8 @@ interface EndMarkingOptions {
   readonly clock: Clock;
   readonly markers: MarkerWriter;
   /**
-   * Whether the cluster has no such partition any more, so that it needs no marker;
-   * one that is only unknown here for now gets its marker later.
+   * Whether the partition was deleted from the cluster, so that it needs no marker; one
+   * that is only temporarily unknown here gets its marker later.
    */
   readonly isDeleted: (partition: TopicPartition) => boolean;
   readonly logger: (line: string) => void;
@@ -43,10 +43,10 @@ interface EndMarkingOptions {
 interface Ending {
   readonly shard: TransactionShard;
   readonly prepared: TransactionState;
-  /** Those that have not acknowledged. */
+  /** The partitions that have not acknowledged. */
   partitions: readonly TopicPartition[];
   retryMs: number;
-  /** Called when an attempt to complete the transaction has ended, however it did. */
+  /** Called when an attempt to complete the transaction has ended, whatever the result. */
   onAttempted: () => void;
 }
 
@@ -58,7 +58,7 @@ export class EndMarking {
   }
 
   /**
-   * Begins with a state that the shard has now; the markers wait for its being durable.
+   * Starts from a state that the shard has now; the markers wait until it is durable.
    *
    * @returns Resolves when the first attempt has ended, or has taken too long; `null` if
    *   it has ended already. A producer whose response waits for it finds its records
@@ -77,7 +77,7 @@ export class EndMarking {
       onAttempted: () => wasAttempted = true,
     };
     shard.whenDurable((error) => {
-      // Otherwise the shard is loaded again, and begins with what it finds.
+      // Otherwise the shard is reloaded, and resumes from its log.
       if (error === null) this.#goOn(ending);
       else ending.onAttempted();
     });
@@ -176,7 +176,7 @@ export class EndMarking {
     }
   }
 
-  /** The markers could not be tried, or what they did could not be stored. */
+  /** The markers could not be sent, or the result could not be stored. */
   #failed(ending: Ending, error: unknown): void {
     if (!isCurrent(ending)) return;
     const reason = error instanceof Error ? error.message : String(error);
@@ -214,13 +214,13 @@ export class EndMarking {
   }
 }
 
-/** Whether the shard still waits for this very end. */
+/** Whether the shard is still waiting for this transaction to complete. */
 function isCurrent({ shard, prepared }: Ending): boolean {
   return shard.isActive &&
     shard.state.get(prepared.transactionalId) === prepared;
 }
 
-/** The partition has heard of a later coordinator, or of a later epoch of the producer. */
+/** The partition has seen a later coordinator epoch or producer epoch. */
 function isFenced(code: number): boolean {
   return code === ErrorCode.TRANSACTION_COORDINATOR_FENCED ||
     code === ErrorCode.INVALID_PRODUCER_EPOCH;

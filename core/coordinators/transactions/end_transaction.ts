@@ -30,8 +30,7 @@ import {
 type Ending = Transition<ProducerIdAndEpoch>;
 
 /**
- * The next state is a prepared one, or a complete one where no partition needs a
- * marker.
+ * The next state is a prepared one, or a complete one if no partition needs a marker.
  *
  * @throws {KafkaError} INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
  * CONCURRENT_TRANSACTIONS, INVALID_TXN_STATE.
@@ -73,7 +72,7 @@ function endKeepingEpoch(
   return ending(prepareEnd(state, end));
 }
 
-/** Whether a newer client asks for the end that it has had. */
+/** Whether a KIP-890 client is retrying a request that already took effect. */
 function isRepeated(
   state: TransactionState,
   { producerId, producerEpoch }: EndTransactionOf,
@@ -89,7 +88,7 @@ function isRepeated(
   return isBeforeEpoch || isBeforeId;
 }
 
-/** @throws {KafkaError} INVALID_TXN_STATE where it was not ended that way. */
+/** @throws {KafkaError} INVALID_TXN_STATE if the transaction did not end with that outcome. */
 function repeated(state: TransactionState, request: EndTransactionOf): Ending {
   const done = request.isCommit ? "CompleteCommit" : "CompleteAbort";
   if (state.status !== done) throw invalidState(state, request);
@@ -97,7 +96,7 @@ function repeated(state: TransactionState, request: EndTransactionOf): Ending {
   return { next: null, response: { producerId, producerEpoch } };
 }
 
-/** The producer goes on with what it will have once the end is complete. */
+/** The producer continues with the id and epoch that it will have once the transaction is complete. */
 function ending(next: TransactionState | NeedsProducerId) {
   if (next === NEEDS_PRODUCER_ID) return next;
   const { producerId, producerEpoch, nextProducerId } = next;

@@ -31,7 +31,7 @@ export class Housekeeping {
     this.#options = options;
   }
 
-  /** From now on, until `stop`; does nothing where it has begun. */
+  /** Runs until `stop`; does nothing if already started. */
   start(): void {
     if (this.#cancels !== null || this.#isStopped) return;
     this.#cancels = new Map();
@@ -112,7 +112,7 @@ export class Housekeeping {
     void this.#options.marking.begin(shard, next);
   }
 
-  /** The epochs of the present producer id run out with this abort. */
+  /** This abort exhausts the epochs of the current producer id. */
   async #abortWithFreshId(
     shard: TransactionShard,
     transactionalId: string,
@@ -149,7 +149,7 @@ export class Housekeeping {
   }
 }
 
-/** Tombstones for what has been silent since before a time. */
+/** Tombstones for the transactional ids that have been inactive since before a given time. */
 function silentIds(
   states: TransactionStates,
   transactionalIds: readonly string[],

@@ -3,8 +3,8 @@
 //
 //   no state              a new producer id, epoch 0
 //   Ongoing               the open transaction is aborted first
-//   Prepare…              CONCURRENT_TRANSACTIONS: come again
-//   else                  the next epoch; a new id where the epochs run out
+//   Prepare…              CONCURRENT_TRANSACTIONS: the client retries
+//   else                  the next epoch; a new id if the epochs run out
 //
 // A producer that sends its id and epoch bumps its own epoch (KIP-360). It is rejected
 // if another producer has replaced it, and a retry gets the same response.
@@ -95,9 +95,9 @@ export function initProducerId(
 }
 
 /**
- * The epoch with which a producer goes on; -1 if one begins.
+ * The epoch from which an existing producer continues; -1 for a new producer.
  *
- * @throws {KafkaError} PRODUCER_FENCED: another took its place.
+ * @throws {KafkaError} PRODUCER_FENCED: another producer replaced it.
  */
 function knownEpoch(
   state: TransactionState,

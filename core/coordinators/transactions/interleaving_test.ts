@@ -1,14 +1,14 @@
-// Random requests of producers old and new, late ones among them, against a
-// coordinator whose log, partitions and clock misbehave. Whatever happens:
+// Random requests from older and KIP-890 producers, some of them late, against a
+// coordinator whose log, partitions and clock misbehave. Invariants:
 //
-//   - what the log says of an id follows the states' diagram, its epochs never go
-//     back, and a producer id whose epochs ran out never returns
-//   - no marker is written before what it tells is durable
+//   - an id's records follow the state diagram, its epochs never decrease, and a producer
+//     id whose epochs ran out is never reused
+//   - no marker is written before its decision is durable
 //   - a transaction is complete only when every partition has acknowledged
-//   - each partition hears of one outcome of a transaction, which is the log's
-//   - an end that was answered is in the log, and a partition whose adding was
-//     answered is in the transaction that follows
-//   - the log, read again, is the memory
+//   - each partition receives one outcome of a transaction, the one in the log
+//   - an acknowledged commit or abort is in the log, and a partition that was
+//     acknowledged as added is in the transaction that follows
+//   - replaying the log restores the in-memory state
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
@@ -30,7 +30,7 @@ import {
   type TransactionState,
 } from "./transaction_state.ts";
 
-/** Whose identity a request carries: the `back`-th before the latest that was given out. */
+/** The producer identity in a request: the `back`-th before the latest that was issued. */
 interface Who {
   readonly id: string;
   readonly back: number;
@@ -52,16 +52,16 @@ type Action =
   | { readonly do: "world"; readonly world: World }
   | { readonly do: "restart" };
 
-/** How the world behaves from now on. */
+/** How the environment behaves from now on. */
 interface World {
-  /** Appends until one is refused; 0 refuses none. */
+  /** Appends until one is rejected; 0 rejects none. */
   readonly rejectedAppend: number;
-  /** How long an append takes to be durable; 0 is no time at all. */
+  /** How long an append takes to become durable; 0 for at once. */
   readonly durableMs: number;
-  /** Whether it is found not to be, in the end. */
+  /** Whether the append finally fails to become durable. */
   readonly isLost: boolean;
   readonly markerMs: number;
-  /** What the partitions answer, by turns. */
+  /** The error codes that the partitions return, in rotation. */
   readonly codes: readonly number[];
 }
 
@@ -151,11 +151,11 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   fc.record({ do: fc.constant("restart" as const) }),
 );
 
-/** What has happened to one id, in the order in which it did. */
+/** The history of one transactional id, in order. */
 interface Seen {
-  /** What its log says, latest last. */
+  /** Its states in the log, latest last. */
   readonly states: TransactionState[];
-  /** All that were given to its producers. */
+  /** All ids and epochs issued to its producers. */
   readonly given: ProducerIdAndEpoch[];
 }
 
@@ -167,19 +167,19 @@ class Run {
   #world = FINE;
   #appendCount = 0;
   #codeIndex = 0;
-  /** Appends that are not durable yet, of this life of the log. */
+  /** Appends that are not durable yet, since the log was last loaded. */
   #pending = new Set<number>();
   #lastDurable = Promise.resolve();
   /** The number of the append that a state came with. */
   readonly #appendOf = new WeakMap<TransactionState, number>();
   #test: TestTransactions | null = null;
-  /** What was wrong where the coordinator takes it for a failure that may pass. */
+  /** Failed checks that the coordinator would treat as transient errors. */
   #wrong: unknown[] = [];
   #requests: Promise<void>[] = [];
 
   readonly #initialStates: TransactionState[] = [];
 
-  /** @param firstEpoch Of the first producer of each id; `null` where there was none. */
+  /** @param firstEpoch The epoch of each id's first producer; `null` if there was none. */
   constructor(host: Host, firstEpoch: number | null) {
     this.#host = host;
     if (firstEpoch === null) return;
@@ -242,7 +242,7 @@ class Run {
 
   #durable(): Promise<void> | null {
     const { durableMs, isLost } = this.#world;
-    // What is behind another append is not durable before that.
+    // An append is not durable before an earlier one.
     if (durableMs === 0 && this.#pending.size === 0) return null;
     const append = this.#appendCount;
     const pending = this.#pending;
@@ -258,7 +258,7 @@ class Run {
     });
   }
 
-  /** The transition is one of the diagram. */
+  /** Checks that the transition is in the state diagram. */
   #appended({ transactionalId, state }: TransactionRecord): void {
     ok(state !== null, "nothing is silent for long enough");
     const { states } = this.seen(transactionalId);
@@ -355,7 +355,7 @@ class Run {
       : sleep(this.#host.clock, markerMs).then(() => this.#noted(respond));
   }
 
-  /** Starts what an action is; requests go on by themselves. */
+  /** Starts an action; requests continue in the background. */
   act(action: Action): Promise<void> | void {
     switch (action.do) {
       case "wait":
@@ -417,7 +417,7 @@ class Run {
     }
   }
 
-  /** All is well again: everything that was decided comes to its end. */
+  /** Ends all faults, so that every decided transaction completes. */
   async settle(): Promise<void> {
     this.#world = FINE;
     await sleep(this.#host.clock, 30_000);
@@ -461,7 +461,7 @@ function isOf(
     producerEpoch === producer.producerEpoch;
 }
 
-/** The log has this very end: of the transaction that this producer meant. */
+/** Asserts that the log has this outcome for the transaction that the producer meant. */
 function assertEnded(
   states: readonly TransactionState[],
   producer: ProducerIdAndEpoch,
@@ -495,13 +495,13 @@ function assertEnded(
   );
 }
 
-Deno.test("whatever comes between, every transaction has one end, and the log is right", async () => {
+Deno.test("under any interleaving, every transaction has one outcome, and the log is consistent", async () => {
   let seed = 950;
   const reached = new Set<string>();
   await fc.assert(
     fc.asyncProperty(
       fc.array(action, { minLength: 10, maxLength: 60 }),
-      // The last so near to the end that nearly every run gets there.
+      // The last is so close to the maximum epoch that nearly every run reaches it.
       fc.constantFrom(null, 0, 32_762, 32_765),
       async (actions, firstEpoch) => {
         const sim = simHost(seed++);

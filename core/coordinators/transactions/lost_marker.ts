@@ -1,4 +1,4 @@
-// Finds out how a transaction ended when a power cut took its marker from a partition.
+// Finds out how a transaction ended when a partition lost its marker in a power failure.
 //
 // The partition and `__transaction_state` lose their ends independently, and an older
 // client runs many transactions in one producer epoch. So the coordinator's latest state

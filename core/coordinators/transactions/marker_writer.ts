@@ -6,7 +6,7 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** What is written into each partition of a transaction that ends. */
+/** The marker that is written to each partition of an ending transaction. */
 export interface MarkerToWrite {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -14,8 +14,8 @@ export interface MarkerToWrite {
   /** Leader epoch of the coordinator's partition: a marker of an older one is rejected. */
   readonly coordinatorEpoch: number;
   /**
-   * Whether the epoch is above that of the transaction's records (KIP-890): a marker
-   * that comes late then ends no later transaction. False if omitted.
+   * Whether the epoch is above that of the transaction's records (KIP-890): a late marker
+   * then cannot end a later transaction. False if omitted.
    */
   readonly isEpochRaised?: boolean;
 }

@@ -14,9 +14,9 @@ export type ClientVersion = 0 | 2;
 export interface InitProducerIdOf {
   readonly transactionalId: string;
   readonly transactionTimeoutMs: number;
-  /** -1 if the producer has none yet, or wants nothing of it. */
+  /** -1 if the producer has none yet, or does not want to keep it. */
   readonly producerId: number;
-  /** -1 if the producer has none yet, or wants nothing of it. */
+  /** -1 if the producer has none yet, or does not want to keep it. */
   readonly producerEpoch: number;
 }
 
@@ -40,13 +40,13 @@ export interface EndTransactionOf {
 }
 
 export interface ListFilter {
-  /** Names of states; none is all, and a name that is no state's matches none. */
+  /** State names; empty matches all, and an unknown name matches nothing. */
   readonly states?: readonly string[];
-  /** None is all. */
+  /** Empty matches all. */
   readonly producerIds?: readonly number[];
-  /** Those begun longer ago than this; -1 is all. */
+  /** Only transactions that started longer ago than this; -1 matches all. */
   readonly minDurationMs?: number;
-  /** Which transactional ids. */
+  /** Filters by transactional id. */
   readonly matches?: (transactionalId: string) => boolean;
 }
 
@@ -59,7 +59,7 @@ export interface TransactionListing {
 export interface TransactionDescription extends TransactionListing {
   readonly producerEpoch: number;
   readonly timeoutMs: number;
-  /** Since 1970; -1 if none was begun. */
+  /** Since 1970; -1 if no transaction was started. */
   readonly startTimeMs: number;
   readonly partitions: readonly TopicPartition[];
 }

@@ -46,6 +46,6 @@ export const transactionContent: ShardContent<
   encode: (records, timestampMs, transaction) =>
     batch.encode(records, timestampMs, transaction),
   decode: decodeRecord,
-  // Who waits, waits for the log, which tells them.
+  // Requests wait on the log, which notifies them itself.
   abandon() {},
 };

@@ -1,12 +1,12 @@
 // The transaction coordinator of one broker: a shard for each partition of
-// `__transaction_state` that it leads. A transactional id belongs to the partition
-// that it hashes to, and so to the broker that leads that.
+// `__transaction_state` that it leads. A transactional id belongs to the partition that
+// it hashes to, and so to that partition's leader.
 //
-//   begin or go on  ─► initProducerId
-//   write           ─► addPartitions, or verifyPartitions where that was done before
+//   start or resume ─► initProducerId
+//   write           ─► addPartitions, or verifyPartitions if they were added before
 //   end             ─► endTransaction ─► markers to all partitions
-//   too late        ─► aborted by the coordinator
-//   silent for days ─► forgotten
+//   timeout         ─► aborted by the coordinator
+//   idle for days   ─► expired
 //
 // No response is sent before its effect is durable. A decision based on state that is
 // not yet durable also waits for that state.
@@ -57,34 +57,32 @@ import {
 /** The topic that transactions are kept in. */
 export const TRANSACTIONS_TOPIC = "__transaction_state";
 
-/** What the coordinator asks of its broker. */
+/** What the coordinator needs from its broker. */
 interface TransactionCoordinatorOptions {
   readonly host: Host;
   /** The configuration now in force. */
   readonly config: () => BrokerConfig;
-  /** How many partitions `__transaction_state` has; those it would get where it is missing. */
+  /** The partition count of `__transaction_state`; the configured one if it does not exist. */
   readonly partitionCount: () => number;
   /** A new, unused producer id. */
   readonly nextProducerId: () => number | Promise<number>;
   readonly markers: MarkerWriter;
-  /**
-   * Whether the cluster has no such partition any more, so that it needs no marker.
-   */
+  /** Whether the partition was deleted from the cluster, so that it needs no marker. */
   readonly isDeleted: (partition: TopicPartition) => boolean;
   readonly logger: (line: string) => void;
 }
 
 /**
  * All requests throw `KafkaError`, at once or in the promise: INVALID_REQUEST,
- * NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, and
- * what is said of each.
+ * NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, and the
+ * errors listed at each method.
  */
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions;
   readonly #shards: Shards<TransactionStates, TransactionRecord>;
   readonly #marking: EndMarking;
   readonly #housekeeping: Housekeeping;
-  /** States whose requests have not been answered, since they are not durable. */
+  /** States that are not durable yet, so their requests have no response yet. */
   readonly #notDurable = new WeakSet<TransactionState>();
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -109,17 +107,17 @@ export class TransactionCoordinator {
     });
   }
 
-  /** The partition of `__transaction_state` that looks after an id. */
+  /** The partition of `__transaction_state` that an id belongs to. */
   partitionOf(transactionalId: string): number {
     return this.#shards.partitionOf(transactionalId);
   }
 
-  /** Those that this broker leads. */
+  /** The shards that this broker leads. */
   shards(): Iterable<TransactionShard> {
     return this.#shards.all();
   }
 
-  /** Takes over a partition; resolves when its log was loaded, or could not be. */
+  /** Takes over a partition; resolves when loading its log has finished or failed. */
   lead(log: ShardLog): Promise<void> {
     this.#housekeeping.start();
     return this.#shards.lead(log);
@@ -130,13 +128,13 @@ export class TransactionCoordinator {
     this.#shards.resign(partition);
   }
 
-  /** Gives up everything. */
+  /** Unloads all shards and stops the background work. */
   close(): void {
     this.#housekeeping.stop();
     this.#shards.close();
   }
 
-  /** What was prepared is ended, whichever broker prepared it. */
+  /** Completes prepared transactions, whichever broker prepared them. */
   #resume(shard: TransactionShard): void {
     for (const state of [...shard.state.values()]) {
       if (isPrepared(state)) void this.#marking.begin(shard, state);
@@ -144,8 +142,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * Begins with a transactional id, or goes on with it: earlier producers are
-   * fenced, and what they left open is aborted.
+   * Initializes a new or existing transactional id: earlier producers are fenced, and
+   * their open transaction is aborted.
    *
    * @throws {KafkaError} INVALID_TRANSACTION_TIMEOUT, CONCURRENT_TRANSACTIONS,
    * PRODUCER_FENCED.
@@ -231,10 +229,10 @@ export class TransactionCoordinator {
 
   /**
    * Whether partitions are part of the open transaction: 0 if they are,
-   * TRANSACTION_ABORTABLE where they are not; one code for each, in order.
+   * TRANSACTION_ABORTABLE if not; one code for each, in order.
    *
    * @throws {KafkaError} INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED,
-   * CONCURRENT_TRANSACTIONS, also where the state is not durable yet.
+   * CONCURRENT_TRANSACTIONS, also if the state is not durable yet.
    */
   verifyPartitions(request: PartitionsOf): readonly number[] {
     const shard = this.#shardOf(request.transactionalId);
@@ -276,7 +274,7 @@ export class TransactionCoordinator {
     );
   }
 
-  /** Stores a transition, and sets out to write markers where it takes them. */
+  /** Stores a transition, and starts writing markers if it needs them. */
   #carryOut<T>(
     shard: TransactionShard,
     { next, response }: Transition<T>,
@@ -299,8 +297,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * The transactions that this broker coordinates, if they are all loaded. For
-   * people to look at: what they see may not be durable yet.
+   * The transactions that this broker coordinates, if they are all loaded. For display
+   * only: the result may not be durable yet.
    */
   list(filter: ListFilter = {}): TransactionListing[] {
     return [...this.#shards.all()].flatMap((shard) => {
@@ -311,7 +309,7 @@ export class TransactionCoordinator {
   }
 
   /**
-   * One of them, as `list`.
+   * Describes one transaction, with the same caveats as `list`.
    *
    * @throws {KafkaError} TRANSACTIONAL_ID_NOT_FOUND.
    */

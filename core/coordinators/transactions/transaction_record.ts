@@ -26,24 +26,24 @@ import {
   transactionStatuses,
 } from "./transaction_state.ts";
 
-/** A state of `null` forgets the id. */
+/** A state of `null` deletes the id. */
 export interface TransactionRecord {
   readonly transactionalId: string;
   readonly state: TransactionState | null;
 }
 
-/** A record as it lies in the log. */
+/** A record as stored in the log. */
 interface EncodedRecord {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }
 
 const KEY_VERSION = 0;
-/** The first of a value that has room for more, and the one before. */
+/** The first value version with extra fields, and the version before it. */
 const PLAIN_VALUE_VERSION = 0;
 const TAGGED_VALUE_VERSION = 1;
 
-/** The record that makes a state the one of its id. */
+/** The record that stores a state for its transactional id. */
 export function recordOf(state: TransactionState): TransactionRecord {
   return { transactionalId: state.transactionalId, state };
 }
@@ -95,9 +95,9 @@ function toTopics(partitions: PartitionsByTopic) {
 }
 
 /**
- * Reads a record; `null` if its kind is not known, and it means nothing here.
+ * Decodes a record; `null` if its type is unknown and it is to be ignored.
  *
- * @throws {DecodeError} If the bytes are no such record.
+ * @throws {DecodeError} If the bytes are not a valid record.
  */
 export function decodeRecord(
   key: Uint8Array,

@@ -1,5 +1,5 @@
-// The records of `__transaction_state`: those that Kafka wrote come back byte for
-// byte, and everything that kq may write comes back as it was.
+// The records of `__transaction_state`: those that Kafka wrote round-trip byte for byte,
+// and everything that kq may write round-trips unchanged.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
@@ -43,7 +43,7 @@ function kafkaRecords() {
     });
 }
 
-Deno.test("records that Kafka wrote are read, and are the same bytes again", () => {
+Deno.test("records that Kafka wrote are decoded, and encode to the same bytes", () => {
   const records = kafkaRecords();
   ok(records.length >= 10, `${records.length} records`);
   const last = new Map<string, TransactionState | null>();
@@ -119,7 +119,7 @@ const record: fc.Arbitrary<TransactionRecord> = fc
     },
   }));
 
-Deno.test("every record comes back as it was, alone and in a batch", () => {
+Deno.test("every record round-trips, singly and in a batch", () => {
   fc.assert(fc.property(fc.array(record, { minLength: 1 }), (records) => {
     for (const each of records) {
       const { key, value } = encodeRecord(each);
@@ -133,7 +133,7 @@ Deno.test("every record comes back as it was, alone and in a batch", () => {
   }));
 });
 
-Deno.test("a value has room for more only where it has more to say", () => {
+Deno.test("a value uses the newer version only if it has the extra fields", () => {
   const plain: TransactionState = {
     transactionalId: "t",
     producerId: 1,
@@ -163,7 +163,7 @@ Deno.test("a value has room for more only where it has more to say", () => {
   }
 });
 
-Deno.test("decodeRecord() passes over other kinds, and refuses what is no record", () => {
+Deno.test("decodeRecord() skips unknown types, and rejects invalid records", () => {
   strictEqual(decodeRecord(Uint8Array.of(0, 1, 0, 1, 116), null), null);
   const key = Uint8Array.of(0, 0, 0, 1, 116);
   const value = encodeRecord({
@@ -189,7 +189,7 @@ Deno.test("decodeRecord() passes over other kinds, and refuses what is no record
   throws(() => decodeRecord(Uint8Array.of(0, 0, 0, 9, 116), null), DecodeError);
 });
 
-Deno.test("withPartitions() keeps each partition once, and the map where nothing is new", () => {
+Deno.test("withPartitions() keeps each partition once, and returns the same map if nothing is new", () => {
   const some = withPartitions(noPartitions, [
     { topic: "a", partition: 1 },
     { topic: "b", partition: 0 },

@@ -14,7 +14,7 @@
 
 import type { TopicPartition } from "./marker_writer.ts";
 
-/** Kafka's names; the place in this list is the number in the log. */
+/** Kafka's names; the index in this list is the number in the log. */
 export const transactionStatuses = [
   "Empty",
   "Ongoing",
@@ -28,14 +28,14 @@ export const transactionStatuses = [
 
 export type TransactionStatus = typeof transactionStatuses[number];
 
-/** Partition numbers by topic, in the order in which they came. */
+/** Partition numbers by topic, in the order in which they were added. */
 export type PartitionsByTopic = ReadonlyMap<string, readonly number[]>;
 
 export const NO_PRODUCER_ID = -1;
 export const NO_PRODUCER_EPOCH = -1;
-/** No producer is given it: it is left for the one who fences the last. */
+/** No producer gets this epoch: it is reserved for fencing the last one. */
 export const PRODUCER_EPOCH_MAX = 32767;
-/** No transaction was begun yet. */
+/** No transaction has started yet. */
 export const NO_START_TIME = -1;
 /** From this version of a client on, the epoch goes up at each end of a transaction. */
 export const EPOCH_PER_TRANSACTION = 2;
@@ -44,35 +44,35 @@ export interface TransactionState {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** The id before, where the epochs of that ran out in the last step; -1. */
+  /** The previous id, if its epochs ran out in the last transition; otherwise -1. */
   readonly previousProducerId: number;
-  /** While prepared: the id from the end of this transaction on, where the epochs ran out; -1. */
+  /** While prepared: the id to use after this transaction, if the epochs ran out; otherwise -1. */
   readonly nextProducerId: number;
   /**
-   * The epoch that the same producer had before this one, so that it may ask again for
-   * this one; -1 if it may not. Not in the log.
+   * The same producer's previous epoch, so that it can retry the request for this one; -1
+   * if it may not. Not in the log.
    */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly status: TransactionStatus;
-  /** Those that need a marker. */
+  /** The partitions that need a marker. */
   readonly partitions: PartitionsByTopic;
   /** Since 1970; `NO_START_TIME`. */
   readonly startTimeMs: number;
   /** Since 1970. */
   readonly updateTimeMs: number;
-  /** Of the client that brought the state about: 0, or `EPOCH_PER_TRANSACTION`. */
+  /** The version of the client that caused the state: 0, or `EPOCH_PER_TRANSACTION`. */
   readonly clientVersion: number;
 }
 
 export const noPartitions: PartitionsByTopic = new Map();
 
-/** Whether the end is decided, and markers are on their way. */
+/** Whether the outcome is decided, and markers are in flight. */
 export function isPrepared({ status }: TransactionState): boolean {
   return status === "PrepareCommit" || status === "PrepareAbort";
 }
 
-/** Whether nothing is open, so that the id may be forgotten one day. */
+/** Whether no transaction is open, so that the id may expire. */
 export function isIdle({ status }: TransactionState): boolean {
   return status === "Empty" || status === "CompleteCommit" ||
     status === "CompleteAbort";
@@ -90,7 +90,7 @@ export function hasPartition(
   return partitions.get(topic)?.includes(partition) ?? false;
 }
 
-/** These and more; the same map where it has them all. */
+/** Adds partitions; returns the same map if it already has them all. */
 export function withPartitions(
   partitions: PartitionsByTopic,
   added: readonly TopicPartition[],

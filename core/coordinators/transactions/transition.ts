@@ -14,31 +14,31 @@ import {
   type TransactionState,
 } from "./transaction_state.ts";
 
-/** What to store, and what to say once that is durable. */
+/** The state to store, and the response to send once that is durable. */
 export interface Transition<T> {
   /** `null` leaves the state as it is. */
   readonly next: TransactionState | null;
   readonly response: T;
 }
 
-/** The decision takes a producer id that is still unused; decide again with one. */
+/** The decision needs an unused producer id; decide again with one. */
 export const NEEDS_PRODUCER_ID = "needsProducerId";
 export type NeedsProducerId = typeof NEEDS_PRODUCER_ID;
 
-/** The steps of an ongoing transaction to its end. */
+/** How an ongoing transaction is to end. */
 interface End {
   readonly isCommit: boolean;
-  /** From `EPOCH_PER_TRANSACTION` on the producer goes on with another epoch. */
+  /** From `EPOCH_PER_TRANSACTION` on, the producer continues with a new epoch. */
   readonly clientVersion: number;
   readonly nowMs: number;
-  /** Used where the epochs of the present one run out. */
+  /** Used if the epochs of the current producer id run out. */
   readonly freshProducerId: number | null;
 }
 
 /**
- * Decides the end of a transaction. Where the producer's epoch goes up, the markers
- * have the new one already, so that nothing late from this transaction gets into
- * the next.
+ * Decides the end of a transaction. If the producer's epoch is bumped, the markers
+ * already carry the new one, so that late writes from this transaction cannot enter the
+ * next.
  */
 export function prepareEnd(
   state: TransactionState,
@@ -64,12 +64,12 @@ export function prepareEnd(
 }
 
 /**
- * Aborts the transaction of a producer that is being fenced. That it is not the
- * producer's own end is shown by the client's version, 0: an end that the producer asks
- * for late is then no repetition of this one.
+ * Aborts the transaction of a producer that is being fenced. Client version 0 shows that
+ * the producer did not request this abort, so a late request from it is not mistaken for
+ * a retry.
  *
- * @param lastProducerEpoch The epoch with which the producer itself may go on; -1 if
- *   another takes its place.
+ * @param lastProducerEpoch The epoch from which the producer itself may continue; -1 if
+ * another replaces it.
  */
 export function prepareFence(
   state: TransactionState,
@@ -112,9 +112,9 @@ export function complete(
 }
 
 /**
- * What becomes of a transaction that was open for too long; `null` where it was not.
- * Its producer may still ask for the abort, and go on, if it is one that takes a new
- * epoch from the response; otherwise it is fenced.
+ * The next state of a transaction that has timed out; `null` if it has not. A producer
+ * that takes a new epoch from the response may still request the abort and continue; any
+ * other is fenced.
  */
 export function timeOut(
   state: TransactionState,

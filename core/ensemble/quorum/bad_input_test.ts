@@ -1,5 +1,5 @@
-// What strangers, and members gone wrong, send to the ports between servers: it
-// costs them their connection and this server one line, and nothing else.
+// Invalid input on the server-to-server ports, from unknown peers or faulty members: the
+// server closes the connection and logs one line, and nothing else happens.
 
 import { deepEqual, match, strictEqual } from "node:assert/strict";
 import { type Connection, sleep } from "../../platform/host/host.ts";
@@ -48,18 +48,18 @@ function framed(size: number, bytes: Uint8Array): Uint8Array {
   return writer.written();
 }
 
-/** Whether the other side has ended the connection. */
+/** Whether the peer has closed the connection. */
 async function isEnded(io: Connection): Promise<boolean> {
   const rest = new Uint8Array(256);
   try {
     while (await io.read(rest) !== null);
   } catch {
-    // Ended, too.
+    // That counts as closed too.
   }
   return true;
 }
 
-Deno.test("bad input 42: what makes no sense on the election port ends its connection, with one line", async () => {
+Deno.test("bad input 42: invalid data on the election port closes the connection, with one log line", async () => {
   const sims = world();
   await sims[0].run(async () => {
     const lines: string[] = [];
@@ -100,7 +100,7 @@ Deno.test("bad input 42: what makes no sense on the election port ends its conne
   });
 });
 
-Deno.test("bad input 42: a vote for nobody in the configuration, of an epoch out of this world, elects nobody", async () => {
+Deno.test("bad input 42: a vote for an unknown server, with an absurd epoch, elects no leader", async () => {
   const [sim] = world();
   await sim.run(async () => {
     const { clock } = sim.host;
@@ -137,7 +137,7 @@ Deno.test("bad input 42: a vote for nobody in the configuration, of an epoch out
   });
 });
 
-Deno.test("bad input 42: what makes no sense on the quorum port ends its connection, and the leader stays", async () => {
+Deno.test("bad input 42: invalid data on the quorum port closes the connection, and the leader stays", async () => {
   const sims = world();
   await sims[0].run(async () => {
     const { host } = sims[2];

@@ -8,14 +8,14 @@ import { assert } from "../../platform/base/assert.ts";
 import type { Proposal } from "../proposal.ts";
 import type { QuorumConfig } from "./quorum_config.ts";
 
-/** A change on its way. */
+/** A change that is proposed but not committed. */
 export interface Outstanding {
   readonly proposal: Proposal;
-  /** Those that need more than half of their voters for it. */
+  /** The configurations in each of which it needs a majority of the voters. */
   readonly required: readonly QuorumConfig[];
-  /** Who has it on the disk. */
+  /** The servers that have it on disk. */
   readonly acks: Set<number>;
-  /** What waits for its commit, or for those before. */
+  /** Callbacks that wait for its commit, or for earlier ones. */
   readonly after: (() => void)[];
 }
 
@@ -46,7 +46,7 @@ export class Broadcast {
     return this.#outstanding.map(({ proposal }) => proposal);
   }
 
-  /** Proposed behind a change and not committed, oldest first. */
+  /** Uncommitted proposals after a given change, oldest first. */
   behind(zxid: bigint): Outstanding[] {
     return this.#outstanding.filter(({ proposal }) =>
       proposal.context.zxid > zxid
@@ -57,7 +57,7 @@ export class Broadcast {
     return this.#outstanding.length;
   }
 
-  /** @param required Those that have to agree to it. */
+  /** @param required The configurations that must each agree to it. */
   propose(proposal: Proposal, required: readonly QuorumConfig[]): void {
     const last = this.#outstanding.at(-1)?.proposal.context.zxid;
     const { zxid } = proposal.context;
@@ -70,10 +70,10 @@ export class Broadcast {
     });
   }
 
-  /** A server has a change on its disk; commits what has a quorum now. */
+  /** Records that a server has a change on disk, and commits what has a quorum now. */
   ack(id: number, zxid: bigint): void {
     const first = this.#outstanding.at(0)?.proposal.context.zxid;
-    // Committed without it, or none of this term's.
+    // Already committed without this ack, or not from this epoch.
     if (first === undefined || zxid < first) return;
     const entry = this.#outstanding.at(Number(zxid - first));
     if (entry === undefined) return;
@@ -81,12 +81,12 @@ export class Broadcast {
     if (zxid === first) this.#commitReady();
   }
 
-  /** A server comes again: what it had of this may be taken back, and is sent again. */
+  /** A server reconnects: its outstanding proposals may be truncated, and are sent again. */
   withdraw(id: number): void {
     for (const { acks } of this.#outstanding) acks.delete(id);
   }
 
-  /** Runs `run` once all that is proposed by now is committed; at once where nothing is. */
+  /** Runs `run` once everything proposed so far is committed; at once if nothing is outstanding. */
   afterAll(run: () => void): void {
     const last = this.#outstanding.at(-1);
     if (last === undefined) run();

@@ -35,7 +35,7 @@ Deno.test("Broadcast commits in order, whatever the order of acknowledgements", 
   deepStrictEqual(committed, [1n, 2n, 3n]);
 });
 
-Deno.test("Broadcast.withdraw() forgets what a server had before it came anew", () => {
+Deno.test("Broadcast.withdraw() drops a server's acknowledgements from before it reconnected", () => {
   const { broadcast: it, committed } = broadcast();
   it.propose(proposal(1n), [config]);
   it.ack(2, 1n);

@@ -1,6 +1,5 @@
-// What three ZooKeeper servers said to each other, byte for byte: election, first
-// epoch, DIFF, SNAP, proposals, sessions. All of it is read, and gives the same
-// bytes when it is written again.
+// Captured traffic between three ZooKeeper servers: election, first epoch, DIFF, SNAP,
+// proposals, sessions. All of it is decoded, and encodes to the same bytes again.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { bytesEqual, concatBytes } from "../../platform/base/bytes.ts";
@@ -31,7 +30,7 @@ import { QuorumConfig } from "./quorum_config.ts";
 import { receiveSnapshot } from "./snapshot_transfer.ts";
 import { decodeNotification, encodeNotification } from "./vote.ts";
 
-/** All that went one way over one connection. */
+/** All bytes sent in one direction over one connection. */
 interface Flow {
   readonly from: number;
   readonly to: number;
@@ -72,7 +71,7 @@ function isPort(port: number, of: number): boolean {
   return port > of && port <= of + 3;
 }
 
-/** A connection that gives what was captured, and keeps what is written to it. */
+/** A connection that replays a capture, and records what is written to it. */
 class Replay implements Connection {
   readonly peer = "capture";
   readonly local = "test";
@@ -107,7 +106,7 @@ class Replay implements Connection {
   close(): void {}
 }
 
-/** What a packet carries, read and written again. */
+/** Decodes and re-encodes a packet's payload. */
 function again(
   { type, zxid, data, authinfo }: QuorumPacket,
 ): Uint8Array | null {
@@ -127,7 +126,7 @@ function again(
       equal(context.zxid, zxid);
       ok(bytesEqual(bytes, data!));
       const logged = decodeTxn(data!);
-      // The same but for the digest, which who decides may leave out.
+      // The same except for the digest, which the leader may omit.
       const plain = proposalOf(context, txn).bytes;
       ok(bytesEqual(plain, data!.subarray(0, plain.length)));
       return encodePayload(logged);
@@ -170,7 +169,7 @@ async function replayQuorum(flow: Flow): Promise<Map<number, number>> {
     const position = sink.written.length;
     const bytes = concatBytes([...encodeState(tree)]);
     const captured = flow.bytes.subarray(position);
-    // Znodes go in another order; nothing else differs.
+    // Znodes are written in a different order; nothing else differs.
     deepEqual(
       (await receiveSnapshot(
         new PacketStream(
@@ -191,7 +190,7 @@ async function replayQuorum(flow: Flow): Promise<Map<number, number>> {
 
 function replayElection({ from, bytes }: Flow): number {
   const reader = new Reader(bytes);
-  // Who opened the connection says first who it is.
+  // The server that opened the connection identifies itself first.
   if (!isPort(from, ELECTION_PORT)) {
     equal(reader.bigInt64(), -65536n);
     reader.bigInt64();
@@ -212,7 +211,7 @@ function replayElection({ from, bytes }: Flow): number {
   return count;
 }
 
-Deno.test("every packet that ZooKeeper servers sent each other is read, and written as it was", async () => {
+Deno.test("every packet captured between ZooKeeper servers round-trips unchanged", async () => {
   const flows = await readCapture();
   const counts = new Map<number, number>();
   let flowCount = 0;
@@ -235,7 +234,7 @@ Deno.test("every packet that ZooKeeper servers sent each other is read, and writ
   equal(seen(PacketType.followerInfo), seen(PacketType.leaderInfo));
 });
 
-Deno.test("every vote that ZooKeeper servers sent each other is read, and written as it was", async () => {
+Deno.test("every vote captured between ZooKeeper servers round-trips unchanged", async () => {
   let count = 0;
   for (const flow of await readCapture()) {
     const isElection = isPort(flow.from, ELECTION_PORT) ||

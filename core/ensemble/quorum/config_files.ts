@@ -1,8 +1,8 @@
 // Ensemble configuration files, in the layout that ZooKeeper uses:
 //
-//   zoo.cfg                     names the file in force: dynamicConfigFile=…
+//   zoo.cfg                     names the active file: dynamicConfigFile=…
 //   zoo.cfg.dynamic.<version>   its server lines; the version is hex
-//   zoo.cfg.dynamic.next        what was proposed and is not in force, with its version
+//   zoo.cfg.dynamic.next        the proposed configuration, with its version
 //   zoo.cfg.bak                 zoo.cfg as it was before the first change
 //
 // Each is written to a temporary file, synced and renamed. A server that was started
@@ -28,14 +28,14 @@ interface ConfigFilesOptions {
   readonly disk: Disk;
   /** The `zoo.cfg`, or where it would be, as an absolute path. */
   readonly path: string;
-  /** Whether that file is there and is to point to the server lines. */
+  /** Whether that file exists and should point to the server lines. */
   readonly isThere: boolean;
   readonly selfId: number;
-  /** One line for a file that could not be written: the server goes on. */
+  /** Logs files that could not be written; the server continues. */
   readonly logger: Logger;
 }
 
-/** Keys that the file in force says instead. */
+/** Settings that move to the active dynamic file. */
 const MOVED_KEYS = /^(server\.|group|weight|dynamicConfigFile|peerType)/;
 const CLIENT_KEYS = /^clientPort(Address)?$/;
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -49,12 +49,12 @@ export class ConfigFiles implements ConfigKeeper {
     this.#options = options;
   }
 
-  /** What was proposed when the server ended; `null` if nothing was. */
+  /** The configuration that was proposed when the server stopped; `null` if none was. */
   readSeen(): QuorumConfig | null {
     return readConfigFile(this.#options.disk, this.#nextPath);
   }
 
-  /** The newest one that a server without a file has had in force, or null. */
+  /** The newest configuration that was active on a server without a configuration file, or null. */
   readActive(): QuorumConfig | null {
     const { disk, path } = this.#options;
     const slash = path.lastIndexOf("/");
@@ -113,7 +113,7 @@ export class ConfigFiles implements ConfigKeeper {
 
   async #pointTo(dynamicPath: string, config: QuorumConfig): Promise<void> {
     const { disk, path, selfId } = this.#options;
-    // Whatever its letters are, those of comments too, they stay as they are.
+    // Read as bytes, so that all characters are preserved, also in comments.
     const bytes = readBytes(disk, path);
     const text = decodeLatin1(withoutMark(bytes));
     const hasClient = config.members.get(selfId)?.client !== null;
@@ -160,7 +160,7 @@ export function versionOfName(name: string): bigint | null {
   return hex === undefined ? null : BigInt(`0x${hex}`);
 }
 
-/** @returns `null` if there is no such file, or it makes no sense. */
+/** @returns `null` if the file is missing or invalid. */
 function readConfigFile(disk: Disk, path: string): QuorumConfig | null {
   if (disk.stat(path) === null) return null;
   try {
@@ -185,7 +185,7 @@ function readBytes(disk: Disk, path: string): Uint8Array {
   }
 }
 
-/** The same text for lines that are added to it: UTF-16 would take none of UTF-8. */
+/** The same text in a form that lines can be appended to: UTF-8 cannot be appended to UTF-16. */
 function withoutMark(bytes: Uint8Array): Uint8Array {
   const mark = byteOrderMark(bytes);
   return mark === null || mark.encoding === "utf-8"

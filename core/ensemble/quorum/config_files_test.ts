@@ -1,5 +1,5 @@
-// Files of configurations: what ZooKeeper's servers would find in them, and what a
-// crash in between leaves.
+// Configuration files: their content as ZooKeeper would read it, and what a crash between
+// writes leaves.
 
 import { deepEqual, equal } from "node:assert/strict";
 import {
@@ -61,7 +61,7 @@ function filesOn(disk: Disk, isThere: boolean, lines: string[] = []) {
   });
 }
 
-Deno.test("a configuration in force is named by zoo.cfg, which keeps all else", async () => {
+Deno.test("zoo.cfg names the active configuration, and keeps all other settings", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { disk } = sim.host;
@@ -88,7 +88,7 @@ Deno.test("a configuration in force is named by zoo.cfg, which keeps all else", 
         "server.1=h1:2888:3888:participant;0.0.0.0:2181\n" +
         "server.2=h2:2888:3888:participant;0.0.0.0:2181",
     );
-    // The next one takes its place; the first zoo.cfg stays as the copy.
+    // The next configuration replaces it; the first zoo.cfg remains as the backup.
     await files.keepActive(configOf(0x200000001n, 1, 2));
     equal(
       read(disk, "/conf/zoo.cfg").trim().split("\n").at(-1),
@@ -98,7 +98,7 @@ Deno.test("a configuration in force is named by zoo.cfg, which keeps all else", 
   });
 });
 
-Deno.test("a zoo.cfg keeps the letters and line ends that it was saved with", async () => {
+Deno.test("a zoo.cfg keeps its characters and line endings", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { disk } = sim.host;
@@ -140,7 +140,7 @@ Deno.test("a server without a file finds the newest configuration beside its dat
   });
 });
 
-Deno.test("what is kept survives a power cut, and a disk that refuses is told of", async () => {
+Deno.test("stored configurations survive a power failure, and a failed write is logged", async () => {
   const sim = simHost(3);
   await sim.run(async () => {
     const files = filesOn(sim.host.disk, false);

@@ -1,8 +1,8 @@
 // The ensemble configurations that one server knows: the current one, and a proposed
 // one that may take effect at any time.
 //
-//   see(config)        proposed; from now on both have to agree to everything
-//   activate(config)   committed, or heard of from one who knows it committed
+//   see(config)        proposed; from now on everything needs a quorum of both
+//   activate(config)   committed, or learned from a server that knows it is committed
 //
 // While both exist, an election, an epoch's history and each change need a majority of
 // the voters in each of them.
@@ -12,23 +12,23 @@
 import type { Member } from "./quorum_config.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum_config.ts";
 
-/** Keeps configurations where a start finds them. */
+/** Stores configurations so that they survive a restart. */
 export interface ConfigKeeper {
-  /** Proposed, and not in force. @returns When that is durable. */
+  /** Stores a proposed configuration. @returns Resolves when it is durable. */
   keepSeen(config: QuorumConfig): Promise<void>;
-  /** In force. @returns When that is durable. */
+  /** Stores the active configuration. @returns Resolves when it is durable. */
   keepActive(config: QuorumConfig): Promise<void>;
 }
 
 export interface ConfigurationsOptions {
   readonly selfId: number;
   readonly active: QuorumConfig;
-  /** What was proposed last, as far as this server knows. */
+  /** The last proposed configuration that this server knows. */
   readonly lastSeen?: QuorumConfig | null;
-  /** Whether configurations change at all: `reconfigEnabled`. */
+  /** Whether reconfiguration is allowed: `reconfigEnabled`. */
   readonly isChangeable?: boolean;
   readonly keeper?: ConfigKeeper;
-  /** This server, while `active` does not have it. */
+  /** This server, while it is not a member of `active`. */
   readonly joiner?: Member;
 }
 
@@ -37,7 +37,7 @@ export interface ConfigurationsOptions {
  * both.
  */
 export class Configurations {
-  /** Whether configurations change at all. */
+  /** Whether reconfiguration is allowed. */
   readonly isChangeable: boolean;
   readonly #selfId: number;
   readonly #keeper: ConfigKeeper | null;
@@ -75,29 +75,29 @@ export class Configurations {
     return this.#lastSeen;
   }
 
-  /** Whether one was proposed that is not in force yet. */
+  /** Whether a proposed configuration is not active yet. */
   get isChanging(): boolean {
     return this.#lastSeen.version > this.#active.version;
   }
 
-  /** Those that have to agree to what is proposed now. */
+  /** The configurations that must each agree to a new proposal. */
   required(): readonly QuorumConfig[] {
     return this.#required;
   }
 
-  /** Whether these servers are a quorum of all that are `required`. */
+  /** Whether these servers are a quorum of every `required` configuration. */
   isQuorum(ids: Iterable<number>): boolean {
     const set = new Set(ids);
     return this.required().every((config) => config.isQuorum(set));
   }
 
-  /** Whether a server votes in any that is `required`. */
+  /** Whether a server votes in any `required` configuration. */
   isVoter(id: number): boolean {
     return this.#active.isVoter(id) ||
       (this.isChanging && this.#lastSeen.isVoter(id));
   }
 
-  /** Ids of those that vote in any that is `required`. */
+  /** The ids of the voters of all `required` configurations. */
   voters(): Set<number> {
     const ids = new Set<number>();
     for (const { members } of this.required()) {
@@ -108,7 +108,7 @@ export class Configurations {
     return ids;
   }
 
-  /** `null` for a server that none has. */
+  /** `null` for a server that is in no configuration. */
   member(id: number): Member | null {
     return this.#active.members.get(id) ?? this.#lastSeen.members.get(id) ??
       null;
@@ -125,15 +125,16 @@ export class Configurations {
     return self;
   }
 
-  /** Whether this server only listens to what others agree on. */
+  /** Whether this server is an observer. */
   get isObserver(): boolean {
     return this.#active.members.get(this.#selfId)?.type === "observer";
   }
 
   /**
-   * Takes note of a proposal: what a leader says counts, newer or not.
+   * Records a proposed configuration; the leader's proposal applies even if it is not
+   * newer.
    *
-   * @returns When it will not be forgotten: only then may it be acknowledged.
+   * @returns Resolves when it is durable: only then may it be acknowledged.
    */
   see(config: QuorumConfig): Promise<void> {
     if (!this.isChangeable || config.version === this.#lastSeen.version) {

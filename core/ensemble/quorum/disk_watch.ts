@@ -11,7 +11,7 @@ const CHECK_MS = 500;
  * Calls `onHang` once if one write takes longer than the limit. Time counts in checks, so
  * that a pause of the whole process is not blamed on the disk.
  *
- * @returns How to stop watching.
+ * @returns A function that stops watching.
  */
 export function watchDisk(
   clock: Clock,

@@ -35,9 +35,9 @@ import { type Logger, WARN } from "../../platform/base/logger.ts";
 export interface ElectionLinksOptions extends QuorumLoginOptions {
   readonly selfId: number;
   readonly configs: Configurations;
-  /** Given each message, without its size. */
+  /** Called with each message, without its size prefix. */
   readonly received: (id: number, message: Uint8Array) => void;
-  /** One line for each connection that is dropped for what came over it. */
+  /** Logs each connection that is dropped because of what it sent. */
   readonly logger: Logger;
 }
 
@@ -45,7 +45,7 @@ const HELLO_VERSION = -65536n;
 const HELLO_VERSION_MANY = -65535n;
 const HELLO_BYTES_MAX = 2048;
 const CONNECT_TIMEOUT_MS = 5000;
-/** Servers that no configuration has, but that may be about to join. */
+/** Limits the servers that are in no configuration, but may be about to join. */
 const STRANGERS_MAX = 64;
 
 /** Maintains this server's election connections to the other servers. */
@@ -55,7 +55,7 @@ export class ElectionLinks {
   /** The newest message for each server, sent again over a new connection. */
   readonly #last = new Map<number, Uint8Array>();
   readonly #connecting = new Set<number>();
-  /** Where those want to be called that no configuration has. */
+  /** The addresses of servers that are in no configuration. */
   readonly #strangers = new Map<number, Address>();
   #listener: Listener | null = null;
   #isClosed = false;
@@ -72,18 +72,18 @@ export class ElectionLinks {
     );
   }
 
-  /** Where it listens; 0 if it does not. */
+  /** The listening port; 0 if not listening. */
   get port(): number {
     return this.#listener?.address.port ?? 0;
   }
 
-  /** Takes no more connections; those that stand stay. */
+  /** Stops accepting connections; established ones stay open. */
   stopListening(): void {
     this.#listener?.close();
     this.#listener = null;
   }
 
-  /** Sends a message to a server, now or when a connection stands. */
+  /** Sends a message to a server, now or once connected. */
   send(id: number, message: Uint8Array): void {
     this.#last.set(id, message);
     const link = this.#links.get(id);
@@ -91,14 +91,14 @@ export class ElectionLinks {
     else link.send(message);
   }
 
-  /** Tries those again to whom no connection stands. */
+  /** Retries the servers to which there is no connection. */
   connectAll(): void {
     for (const id of this.#last.keys()) {
       if (!this.#links.has(id)) void this.#connect(id);
     }
   }
 
-  /** Lets go of servers that are not in the configuration any more. */
+  /** Disconnects from servers that are no longer in the configuration. */
   reconfigured(): void {
     const { configs } = this.#options;
     for (const id of [...this.#last.keys()]) {
@@ -127,11 +127,11 @@ export class ElectionLinks {
       if (this.#isClosed || this.#links.has(id)) return io.close();
       await io.write(this.#hello());
       await logInAtServer(io, this.#options);
-      // The larger one closes this connection, and connects back.
+      // The server with the larger id closes this connection, and connects back.
       if (id > selfId) await this.#waitForEnd(io);
       else this.#take(id, io);
     } catch (error) {
-      // The next message tries again; that it is not there now is no news.
+      // The next message retries; an unreachable server is not worth logging.
       if (isRejection(error)) {
         this.#options.logger(
           `Cannot communicate with server ${id}: ${error.message}`,
@@ -152,7 +152,7 @@ export class ElectionLinks {
     try {
       while (await io.read(byte) !== null);
     } catch {
-      // It has ended, which is what this waited for.
+      // The connection has closed, which is what this waited for.
     }
     cancel();
     io.close();
@@ -172,7 +172,8 @@ export class ElectionLinks {
         io.close();
       } else if (id < selfId) {
         io.close();
-        // It would not ask had it a connection: what stands here is half of one.
+        // It would not ask for a connection if it had one, so the existing one is
+        // half-open.
         this.#links.get(id)?.close();
         await this.#connect(id);
       } else this.#take(id, io);
@@ -185,7 +186,7 @@ export class ElectionLinks {
     }
   }
 
-  /** Uses a connection from now on; an older one of the pair is dead. */
+  /** Uses a connection from now on; an older one to the same server is dead. */
   #take(id: number, io: Connection): void {
     if (this.#isClosed) return io.close();
     this.#links.get(id)?.close();
@@ -206,7 +207,7 @@ export class ElectionLinks {
     if (last !== undefined) link.send(last);
   }
 
-  /** Members are; where members may change, so is who may become one. */
+  /** Accepts members, and with reconfiguration enabled also servers that may join. */
   #isWelcome(id: number, address: Address | null): boolean {
     const { selfId, configs } = this.#options;
     if (id === selfId) return false;
@@ -232,13 +233,13 @@ export class ElectionLinks {
   }
 }
 
-/** @throws {Error} If it is no hello. */
+/** @throws {Error} If the bytes are not a hello. */
 async function readHello(
   io: Connection,
 ): Promise<{ readonly id: number; readonly address: Address | null }> {
   const head = new Reader(await readExactly(io, 8));
   const first = head.bigInt64();
-  // The oldest servers say nothing but their id.
+  // The oldest servers send only their id.
   if (first >= 0n) return { id: Number(first), address: null };
   if (first !== HELLO_VERSION && first !== HELLO_VERSION_MANY) {
     throw new Error(`unknown version ${first} of the election protocol`);
@@ -264,11 +265,11 @@ function addressOf(text: string): Address | null {
 
 interface LinkOwner {
   readonly received: (message: Uint8Array) => void;
-  /** @param reason Why this side ended it; `null` if the other did. */
+  /** @param reason Why this side closed it; `null` if the peer did. */
   readonly ended: (reason: string | null) => void;
 }
 
-/** One connection, both ways. */
+/** One bidirectional connection. */
 class Link {
   readonly #io: Connection;
   readonly #owner: LinkOwner;
@@ -282,7 +283,7 @@ class Link {
     void this.#readAll();
   }
 
-  /** Sends a message; one that still waits is out of date. */
+  /** Sends a message, replacing one that is still unsent. */
   send(message: Uint8Array): void {
     if (!this.#isOpen) return;
     this.#waiting = message;

@@ -12,7 +12,7 @@ const config = QuorumConfig.parse(
 );
 const MESSAGE = new Uint8Array([0, 0, 0, 28, ...new Uint8Array(28)]);
 
-Deno.test("a server that comes back after a power cut is talked to again", async () => {
+Deno.test("a server is reconnected when it returns after a power failure", async () => {
   const loop = new SimLoop();
   const net = new SimNet(loop, new SimRandom(1));
   const hosts = [1, 2].map((id) => simHost(id, { name: `s${id}`, loop, net }));
@@ -39,7 +39,8 @@ Deno.test("a server that comes back after a power cut is talked to again", async
   received.length = 0;
   const again = links(1);
   await again.listen({ host: "s1", port: 3888 });
-  // The larger one has nothing to say, so only a question tells it.
+  // The server with the larger id has nothing to send, so only a message to it reveals
+  // the restart.
   again.send(2, MESSAGE);
   await loop.run(3000);
   strictEqual(received.includes(12), true, "the question arrives");

@@ -2,8 +2,8 @@
 // majority of the voters agree on one.
 //
 //   vote order   later epoch, then later zxid, then larger id
-//   election     counted by each server; a vote of an older one does not count, a
-//                newer one makes its receiver start over in it
+//   election     counted by each server; a vote from an older one is ignored, and a
+//                newer one makes its receiver start over in that election
 //
 // A server that joins late learns from those that already have a leader: it follows
 // once a majority, including the leader itself, report the same leader.
@@ -31,25 +31,25 @@ interface ElectorOptions {
   readonly clock: Clock;
   readonly selfId: number;
   readonly configs: Configurations;
-  /** Whether this server, where it is one that votes, knows enough to. */
+  /** Whether this server, if it is a voter, knows enough to vote. */
   readonly hasSay: () => boolean;
   /** Whether it must neither vote nor endorse, so that the others elect one of their own. */
   readonly abstains: () => boolean;
   readonly send: (id: number, notification: Notification) => void;
-  /** Tries those again to whom no connection stands. */
+  /** Retries the servers to which there is no connection. */
   readonly connectAll: () => void;
 }
 
 /** How long a quorum for one vote waits for a better one. */
 const FINAL_WAIT_MS = 60;
-/** Votes are sent again after this, then ever later. */
+/** Votes are resent after this time, then with growing backoff. */
 const RESEND_MIN_MS = 200;
 const RESEND_MAX_MS = 10_000;
 /** A single candidacy may fail only because the voters were slow. */
 const FAILED_CANDIDACIES_MAX = 2;
 const ABSTAIN_MS = 2000;
 
-/** A vote, with what the one who has it says of itself. */
+/** A vote, with the state of its sender. */
 interface Received extends Vote {
   readonly electionEpoch: bigint;
   readonly state: PeerState;
@@ -57,12 +57,12 @@ interface Received extends Vote {
 
 /** An election in progress. */
 interface Election {
-  /** What this server has to offer. */
+  /** This server's vote for itself. */
   readonly own: Vote;
   proposal: Vote;
-  /** Votes of this election, by who sent them. */
+  /** Votes of this election, by sender. */
   readonly votes: Map<number, Received>;
-  /** What those say who have a leader. */
+  /** Votes from servers that already have a leader. */
   readonly settled: Map<number, Received>;
   /** The last notification of each voter that is looking for a leader too. */
   readonly heard: Map<number, Notification>;
@@ -95,7 +95,7 @@ export class Elector {
     this.#current = { leader: options.selfId, zxid: 0n, peerEpoch: 0n };
   }
 
-  /** The leader that was found last. */
+  /** The most recently elected leader. */
   get current(): Vote {
     return this.#current;
   }
@@ -113,7 +113,7 @@ export class Elector {
     return this.#state;
   }
 
-  /** States what became of the vote: servers that still look are informed of it. */
+  /** Sets the state after an election; servers that are still looking are informed of it. */
   settle(state: PeerState, peerEpoch?: bigint): void {
     this.#state = state;
     if (peerEpoch !== undefined) {
@@ -123,9 +123,9 @@ export class Elector {
   }
 
   /**
-   * Looks for a leader; one election at a time.
+   * Runs a leader election; one at a time.
    *
-   * @param own What this server would offer as leader.
+   * @param own This server's vote for itself.
    */
   lookForLeader(own: Vote): Promise<Vote> {
     this.#state = "looking";
@@ -150,12 +150,12 @@ export class Elector {
     return promise;
   }
 
-  /** The servers that vote are others now: what was said before does not count. */
+  /** The voters have changed: earlier votes no longer count. */
   restart(): void {
     if (this.#election !== null) this.#begin(this.#election);
   }
 
-  /** Takes a leader that was agreed on without an election. */
+  /** Accepts a leader that was designated without an election. */
   assume(vote: Vote): void {
     this.#current = pick(vote);
     this.#hasEndorsed = false;
@@ -167,12 +167,12 @@ export class Elector {
     this.#tell(id);
   }
 
-  /** Gives up an election that is in progress; its promise never resolves. */
+  /** Abandons an election that is in progress; its promise never resolves. */
   stop(): void {
     if (this.#election !== null) this.#end(this.#election);
   }
 
-  /** Takes in what another server says. */
+  /** Handles a notification from another server. */
   receive(id: number, notification: Notification): void {
     const { configs } = this.#options;
     const election = this.#election;
@@ -236,7 +236,7 @@ export class Elector {
     }
   }
 
-  /** Whether a quorum follows this leader, and the leader says that it leads. */
+  /** Whether a quorum follows this leader, and the leader itself reports that it leads. */
   #isSettled(votes: ReadonlyMap<number, Received>, vote: Received): boolean {
     const { selfId, configs } = this.#options;
     const supporters = [...votes].filter(([, each]) =>
@@ -245,7 +245,7 @@ export class Elector {
         ? each.zxid === vote.zxid && each.electionEpoch === vote.electionEpoch
         : each.peerEpoch === vote.peerEpoch)
     ).map(([id]) => id);
-    // A leader of either configuration may be followed: whom it needs is its affair.
+    // A leader of either configuration may be followed: it checks its own quorum.
     const isSupported = configs.required().some((config) =>
       config.isQuorum(supporters)
     );
@@ -295,7 +295,7 @@ export class Elector {
     election.resolve(this.#current);
   }
 
-  /** One that neither votes nor observes follows, and has no voice. */
+  /** A server that is neither voter nor observer follows without a vote. */
   #roleUnder(leader: number): PeerState {
     const { selfId, configs } = this.#options;
     if (leader === selfId) return "leading";
@@ -316,13 +316,13 @@ export class Elector {
     election.cancelFinal = null;
     election.votes.clear();
     election.settled.clear();
-    // One that does not vote proposes nobody.
+    // A non-voter proposes no leader.
     election.proposal = isVoter
       ? election.endorsed ?? own
       : { leader: own.leader, zxid: -1n, peerEpoch: -1n };
     if (isVoter) this.#vote(election);
     this.#tellAll(election);
-    // Who votes alone hears from nobody.
+    // A sole voter receives no other votes.
     if (isVoter) this.#count(election);
   }
 
@@ -354,7 +354,7 @@ export class Elector {
     if (this.#election === election) this.#count(election);
   }
 
-  /** Starts over in a later election. What was heard before may be of a server's lost disk. */
+  /** Starts over in a later election. Earlier notifications may describe a disk that a server has since lost. */
   #advance(election: Election, electionEpoch: bigint): void {
     this.#electionEpoch = electionEpoch;
     election.heard.clear();
@@ -424,7 +424,7 @@ export class Elector {
     this.#tell(id);
   }
 
-  /** Answers one who asks with what this server thinks now. */
+  /** Sends this server's current vote to another server. */
   #tell(id: number): void {
     this.#send(id, this.#election?.proposal ?? this.#current);
   }

@@ -1,7 +1,7 @@
 // The two epochs that a server must not forget, each in a file of its own:
 //
 //   acceptedEpoch   the newest that it has promised a leader to follow
-//   currentEpoch    the newest whose history it has: of its leader, or as leader
+//   currentEpoch    the newest whose history it has, from its leader or as leader
 //
 // Decimal text, replaced atomically and synced before any response is sent. Invariant:
 // currentEpoch ≤ acceptedEpoch.
@@ -39,14 +39,15 @@ export class Epochs {
    * Reads both.
    *
    * @param directory The `version-2` of the data directory.
-   * @param lastZxid Of the log: a server without these files takes its epoch from it.
-   * @throws {HostError} `io` where a file makes no sense, or contradicts the log.
+   * @param lastZxid The log's last zxid: a server without these files takes its epoch
+   * from it.
+   * @throws {HostError} `io` if a file is invalid, or contradicts the log.
    */
   static open(disk: Disk, directory: string, lastZxid: bigint): Epochs {
     const logged = lastZxid >> 32n;
     const written = read(disk, directory, "currentEpoch") ?? logged;
-    // A learner logs an epoch's transactions before it may enter that epoch: what
-    // it has then is a first part of the epoch's history, as it is for all others.
+    // A learner logs an epoch's transactions before it may enter that epoch: it then has
+    // a prefix of the epoch's history, like every other server.
     const current = written < logged ? logged : written;
     const accepted = read(disk, directory, "acceptedEpoch") ?? current;
     if (accepted < current) {
@@ -66,7 +67,7 @@ export class Epochs {
     return this.#current;
   }
 
-  /** Why nothing can be written any more, or null. */
+  /** The error that stopped all writes, or null. */
   get failure(): unknown {
     return this.#failure;
   }
@@ -77,7 +78,7 @@ export class Epochs {
     this.#accepted = epoch;
   }
 
-  /** Durable when this resolves; all of the epoch's history must be so before. */
+  /** Durable when this resolves; the epoch's whole history must be durable first. */
   async enter(epoch: bigint): Promise<void> {
     await this.#write("currentEpoch", epoch);
     this.#current = epoch;

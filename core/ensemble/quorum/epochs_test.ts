@@ -4,7 +4,7 @@ import { Epochs } from "./epochs.ts";
 
 const DIRECTORY = "/data";
 
-Deno.test("epochs are there again after a power cut, once they were promised", async () => {
+Deno.test("promised epochs survive a power failure", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const epochs = Epochs.open(sim.host.disk, DIRECTORY, 0n);

@@ -2,7 +2,7 @@
 //
 //   promise     of a quorum: the epoch is one more than any of them has promised
 //   ackEpoch    of a quorum: none of them has a longer history than this server
-//   ackHistory  of a quorum of each configuration that counts: the history is theirs
+//   ackHistory  of a quorum of each required configuration: they have the history
 //
 // A configuration without a version gets the epoch's, and one that was proposed under
 // earlier leaders takes effect. Both happen in the last of the three steps.
@@ -19,19 +19,19 @@ import { epochStart, RoleEnd } from "./role.ts";
 interface FoundingOptions {
   readonly configs: Configurations;
   readonly epochs: Epochs;
-  /** The end of this server's history. */
+  /** The last zxid of this server's history. */
   readonly lastLoggedZxid: () => bigint;
-  /** It cannot succeed any more. */
+  /** Called when the epoch can no longer be established. */
   readonly fail: (reason: unknown) => void;
 }
 
-/** The zxid of a server that has lost what it knew, and has no say until it is in step. */
+/** The zxid of a server that has lost its data, and does not count until it is in sync. */
 const NO_HISTORY = -1n;
 
 /** Tracks the quorum agreements that a new leader needs before it serves. */
 export class Founding {
   readonly #options: FoundingOptions;
-  /** What each of the voters has promised, this server included. */
+  /** The epoch that each voter has promised, this server included. */
   readonly #promised = new Map<number, bigint>();
   /** The epoch once it is decided; perhaps it is not durable here yet. */
   #epoch: bigint | null = null;
@@ -42,7 +42,7 @@ export class Founding {
   readonly #epochChosen = new Gate<bigint>();
   readonly #epochAgreed = new Gate<void>();
   readonly #established = new Gate<void>();
-  /** Those that need a quorum for this server to be their leader. */
+  /** The configurations in each of which this server needs a quorum to lead. */
   #required: readonly QuorumConfig[] = [];
 
   constructor(options: FoundingOptions) {
@@ -67,19 +67,19 @@ export class Founding {
     return this.#established.isOpen;
   }
 
-  /** Who has all of the history. */
+  /** The servers that have the whole history. */
   get supporters(): ReadonlySet<number> {
     return this.#ackedHistory;
   }
 
-  /** It will not come about, or is over. */
+  /** The epoch will not be established, or has ended. */
   reject(reason: unknown): void {
     this.#epochChosen.reject(reason);
     this.#epochAgreed.reject(reason);
     this.#established.reject(reason);
   }
 
-  /** A server has promised no epoch beyond this one. */
+  /** Records the highest epoch that a server has promised. */
   promise(id: number, epoch: bigint): void {
     const { configs: { active, lastSeen }, epochs, fail } = this.#options;
     if (this.#epoch !== null) {
@@ -111,9 +111,9 @@ export class Founding {
   /**
    * A quorum's longest history must be this server's.
    *
-   * @param epoch The last one that the other server was in; -1n where it has
-   * promised this one before.
-   * @throws {RoleEnd} If the other's is longer.
+   * @param epoch The other server's current epoch; -1n if it has promised this one
+   * before.
+   * @throws {RoleEnd} If the other server's history is longer.
    */
   compare(id: number, epoch: bigint, zxid: bigint): void {
     const { configs, epochs, lastLoggedZxid, fail } = this.#options;
@@ -133,7 +133,7 @@ export class Founding {
     this.ackEpoch(id);
   }
 
-  /** A server has promised the epoch, and has no longer history. */
+  /** A server has promised the epoch, and its history is not longer than this server's. */
   ackEpoch(id: number): void {
     this.#ackedEpoch.add(id);
     if (this.#options.configs.active.isQuorum(this.#ackedEpoch)) {

@@ -12,7 +12,7 @@ export class Gate<T> {
       this.#pass = pass;
       this.#reject = reject;
     });
-    // Nobody may be waiting.
+    // There may be no waiter.
     this.passed.catch(() => {});
   }
 
@@ -25,7 +25,7 @@ export class Gate<T> {
     this.#pass(value);
   }
 
-  /** It will not happen. */
+  /** Fails all waiters. */
   reject(reason: unknown): void {
     this.#reject(reason);
   }

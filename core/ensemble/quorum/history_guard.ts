@@ -38,7 +38,7 @@ export class HistoryGuard {
   comparisonCount = 0;
   /** How many of them differed. */
   mismatchCount = 0;
-  /** Whether the last one did. */
+  /** Whether the last digest differed. */
   isDifferent = false;
   /** Whether it has conceded as leader, and must not be elected before its tree is replaced. */
   isOutvoted = false;
@@ -89,7 +89,7 @@ export class HistoryGuard {
    */
   compareLineage(leaderId: number, leader: Lineage): boolean {
     const lastZxid = this.#store.lastLoggedZxid;
-    // Half of a first synchronization would pass for an old history.
+    // A partial first synchronization would look like an old history.
     if (lastZxid <= 0n) return leader.at(-1)!.previousZxid > 0n;
     const verdict = compareHistory({
       lineage: this.#lineage,

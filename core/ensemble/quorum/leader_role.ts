@@ -3,7 +3,7 @@
 //
 //   a quorum's FOLLOWERINFO   the epoch is one more than any of them has promised
 //   a quorum's ACKEPOCH       none of them has a longer history than this server
-//   a quorum's ACK            of NEWLEADER: the history is theirs; the leader serves
+//   a quorum's ACK            of NEWLEADER: they have the history; the leader serves
 //
 // A learner that connects later goes through the same steps on its own. The leader
 // steps down when it no longer has a quorum of synchronized, recently active learners.
@@ -79,10 +79,10 @@ export class LeaderRole implements Replica {
   readonly serverId: number;
   readonly #options: RoleOptions;
   readonly #links = new Map<number, LearnerLink>();
-  /** The latest link of each server that has synchronized in this term, open or not. */
+  /** The latest link of each server that has synchronized in this epoch, open or not. */
   readonly #learners = new Map<number, LearnerLink>();
   readonly #founding: Founding;
-  /** This server serves itself: it knows what its learners' clients ask for. */
+  /** Passed once this server serves, so that it can handle its learners' client requests. */
   readonly #started = new Gate<void>();
   readonly #ended = new Gate<never>();
   readonly #broadcast: Broadcast;
@@ -91,13 +91,13 @@ export class LeaderRole implements Replica {
     isConfirmed: (round) => this.#isConfirmed(round),
   });
   readonly #dones = new Map<bigint, (outcome: Outcome) => void>();
-  /** Who leads from now on, by agreement. */
+  /** The designated next leader. */
   #successor: number | null = null;
   /** Includes this epoch, once that is chosen. */
   #lineage: Lineage | null = null;
   #order: RequestOrder | null = null;
   #listener: Listener | null = null;
-  /** Where learners connect, as they know it. */
+  /** The address that learners connect to, as they know it. */
   #address: Address | null = null;
   #stops: (() => void)[] = [];
   #isEnded = false;
@@ -121,27 +121,27 @@ export class LeaderRole implements Replica {
     return this.#options.store.tree;
   }
 
-  /** What is in progress, and who follows. */
+  /** Statistics on outstanding proposals and learners. */
   stats(): QuorumStats {
     const { configs } = this.#options;
     return countQuorum(this.#links.values(), configs, this.#broadcast.count);
   }
 
-  /** Servers that are in step, and get all changes. */
+  /** Servers that are in sync, and get all changes. */
   links(): Iterable<LearnerLink> {
     return this.#links.values();
   }
 
-  /** Every server that has synchronized in this term, also if it has disconnected since. */
+  /** Every server that has synchronized in this epoch, even if it has disconnected since. */
   learners(): Iterable<LearnerLink> {
     return this.#learners.values();
   }
 
   /**
-   * Leads until that is over.
+   * Leads until the role ends.
    *
-   * @throws {RoleEnd} If it cannot go on as leader.
-   * @throws {HostError} If the own disk or port has failed.
+   * @throws {RoleEnd} If it cannot continue as leader.
+   * @throws {HostError} If the local disk or port has failed.
    */
   async run(): Promise<never> {
     const { host, epochs, guard, timing, selfId, store } = this.#options;
@@ -189,7 +189,7 @@ export class LeaderRole implements Replica {
     }
   }
 
-  /** Ends the term. */
+  /** Ends the role. */
   stop(reason: unknown = new RoleEnd("the server is stopping")): void {
     this.#isEnded = true;
     this.#founding.reject(reason);
@@ -245,7 +245,7 @@ export class LeaderRole implements Replica {
     });
   }
 
-  /** Serves one learner for as long as it stays. */
+  /** Serves one learner until it disconnects. */
   async #attend(io: Connection): Promise<void> {
     const { logger, host, timing, configs } = this.#options;
     const stream = new PacketStream(io);
@@ -288,14 +288,14 @@ export class LeaderRole implements Replica {
       if (link !== null && this.#links.get(link.id) === link) {
         this.#links.delete(link.id);
       }
-      // All have heard who leads now.
+      // All learners have been notified of the new leader.
       if (this.#successor !== null && this.#links.size === 0) this.#handOver();
     }
   }
 
   async #hear(link: LearnerLink): Promise<QuorumPacket> {
     const packet = await link.receive();
-    // What was read ahead comes too late, once the term is over.
+    // Packets that were read ahead must not be handled after the role has ended.
     if (this.#isEnded) throw new RoleEnd("this server is no longer the leader");
     if (this.#links.get(link.id) !== link) {
       throw new RoleEnd("it has reconnected");
@@ -325,8 +325,8 @@ export class LeaderRole implements Replica {
       epochStart(epoch),
       encodeUtf8(this.#options.configs.lastSeen.toText()),
     );
-    // Not before: ZooKeeper 3.8 fails on a commit behind NEWLEADER whose proposal
-    // came ahead of it.
+    // Not earlier: ZooKeeper 3.8 fails on a commit after NEWLEADER whose proposal came
+    // before it.
     this.#forward(link);
     const inStep = await this.#hear(link);
     if (inStep.type !== PacketType.ack) throw unexpected(inStep, "ACK");
@@ -373,7 +373,7 @@ export class LeaderRole implements Replica {
     throw end;
   }
 
-  /** What is in progress and what is proposed from now on. */
+  /** Forwards the outstanding proposals and all future ones. */
   #forward(link: LearnerLink): void {
     link.isForwarded = true;
     this.#broadcast.withdraw(link.id);
@@ -383,7 +383,7 @@ export class LeaderRole implements Replica {
     }
   }
 
-  /** The agreed configuration comes into force with the term. */
+  /** The agreed configuration becomes active with the epoch. */
   #activateConfig(epoch: bigint): void {
     const { configs, store, host } = this.#options;
     configs.activate(configs.lastSeen);
@@ -395,7 +395,7 @@ export class LeaderRole implements Replica {
     if (leader !== this.serverId) this.#giveUpTo(leader);
   }
 
-  /** Who leads under the active configuration. */
+  /** Chooses the leader under the active configuration. */
   #designate(zxid: bigint, acked: ReadonlySet<number>): number {
     return designatedLeader(this.#options.configs.active, {
       self: { id: this.serverId, quorum: this.#address! },
@@ -404,7 +404,7 @@ export class LeaderRole implements Replica {
     });
   }
 
-  /** Commits no more. Its followers leave by themselves once they have heard of it. */
+  /** Stops committing. The followers disconnect by themselves once they learn of the new leader. */
   #giveUpTo(leader: number): void {
     const { logger, timing } = this.#options;
     logger(`Handing leadership over to server ${leader}`);
@@ -552,7 +552,7 @@ export class LeaderRole implements Replica {
     this.#options.store.log(proposal, logged, (error) => this.stop(error));
   }
 
-  /** @returns Whether this server leads on. */
+  /** @returns Whether this server remains the leader. */
   #commit({ proposal, acks }: Outstanding): boolean {
     const { context, txn } = proposal;
     const { zxid } = context;
@@ -573,7 +573,7 @@ export class LeaderRole implements Replica {
     return this.#successor === null;
   }
 
-  /** Puts a committed configuration in force, here and at all that follow. */
+  /** Activates a committed configuration, here and on all learners. */
   #activate(proposal: Proposal, acks: ReadonlySet<number>): void {
     const { configs } = this.#options;
     configs.activate(configs.lastSeen);

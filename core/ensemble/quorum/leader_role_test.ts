@@ -23,7 +23,7 @@ const CONFIG = QuorumConfig.parse(
   [1, 2, 3].map((id) => `server.${id}=s${id}:2888:3888`).join("\n"),
 );
 
-/** Registers as a follower that has nothing, and gives what comes up to NEWLEADER. */
+/** Registers as an empty follower, and returns what it receives up to NEWLEADER. */
 async function follow(
   stream: PacketStream,
   serverId: number,

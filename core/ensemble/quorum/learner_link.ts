@@ -24,14 +24,14 @@ interface HeldPacket {
 /** Sends a leader's packets to one learner, in order. */
 export class LearnerLink {
   readonly id: number;
-  /** It logs what is proposed; an observer only hears what is committed. */
+  /** A follower logs proposals; an observer only receives committed changes. */
   readonly isFollower: boolean;
   readonly stream: PacketStream;
-  /** When the learner was heard of last. */
+  /** When the last packet from the learner arrived. */
   heardMs: number;
-  /** It gets what is proposed and committed. */
+  /** It receives proposals and commits. */
   isForwarded = false;
-  /** It has acknowledged the term's history. */
+  /** It has acknowledged the epoch's history. */
   isSynced = false;
   /** It waits for the other voters to decide between its digest and the leader's. */
   isDisputing = false;
@@ -64,7 +64,7 @@ export class LearnerLink {
     else this.#held.push({ type, zxid, data });
   }
 
-  /** @param digest Of the tree at `zxid`, for the learner to compare with its own. */
+  /** @param digest The digest of the tree at `zxid`, for the learner to compare with its own. */
   ping(round: number, zxid: bigint, digest: bigint | null): void {
     this.#pingRounds.push(round);
     this.send(
@@ -91,7 +91,7 @@ export class LearnerLink {
     for (const { type, zxid, data } of held) this.stream.send(type, zxid, data);
   }
 
-  /** Sends what the learner lacks of what is committed; takes back what only it has. */
+  /** Sends the committed transactions that the learner lacks, and truncates those that only it has. */
   sendHistory(
     { history, tree }: ZnodeStore,
     zxid: bigint,
@@ -104,7 +104,7 @@ export class LearnerLink {
       this.sendTree(tree).catch(() => this.close());
       return;
     }
-    // No transaction has the number at which an epoch starts.
+    // No transaction has the zxid at which an epoch starts.
     if (missing.commonZxid === zxid || isEpochStart) {
       this.send(PacketType.diff, zxid);
     } else this.send(PacketType.trunc, missing.commonZxid);
@@ -116,14 +116,14 @@ export class LearnerLink {
     }
   }
 
-  /** A change that was proposed is committed now. */
+  /** Notifies the learner that a proposal is committed. */
   tellCommitted({ context: { zxid }, bytes }: Proposal): void {
     if (!this.isForwarded) return;
     if (this.isFollower) this.send(PacketType.commit, zxid);
     else this.send(PacketType.inform, zxid, bytes);
   }
 
-  /** A configuration that was proposed is in force now, with its leader. */
+  /** Notifies the learner that a proposed configuration is active, and of its leader. */
   tellActivated({ context: { zxid }, bytes }: Proposal, leader: number): void {
     if (!this.isForwarded) return;
     const leaderId = encodeLong(BigInt(leader));
@@ -149,7 +149,7 @@ export function problemOf(
 ): string | null {
   const isInfo = packetType === PacketType.followerInfo ||
     packetType === PacketType.observerInfo;
-  // One that is about to join follows first, without a voice.
+  // A server that is about to join first follows without a vote.
   const isKnown = serverId !== selfId &&
     (configs.isChangeable || configs.member(serverId) !== null);
   if (!isKnown || !isInfo) {

@@ -4,9 +4,9 @@
 //   FOLLOWERINFO → LEADERINFO → ACKEPOCH → DIFF | TRUNC | SNAP, PROPOSAL, COMMIT …
 //   → NEWLEADER → ACK → UPTODATE → serving
 //
-// Before NEWLEADER is acknowledged all of the leader's history is durable here, and
-// after it the epoch is: log, then epoch, then ACK. Nothing is applied that is not
-// durable here, whatever the leader has committed.
+// Before NEWLEADER is acknowledged, the leader's whole history is made durable here, and
+// then the epoch: log, then epoch, then ACK. Nothing is applied before it is durable
+// here, whatever the leader has committed.
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
@@ -91,7 +91,7 @@ export class LearnerRole implements Replica {
   #failure: unknown = null;
   #cancelWatch: () => void = () => {};
 
-  /** @param patienceMs How long the leader may take to listen. */
+  /** @param patienceMs How long to wait for the leader to start listening. */
   constructor(options: RoleOptions, leader: Member, patienceMs: number) {
     this.#options = options;
     this.#leader = leader;
@@ -102,7 +102,7 @@ export class LearnerRole implements Replica {
     this.#proposedZxid = options.store.lastLoggedZxid;
   }
 
-  /** The server that is followed. */
+  /** The leader's id. */
   get leaderId(): number {
     return this.#leader.id;
   }
@@ -112,11 +112,11 @@ export class LearnerRole implements Replica {
   }
 
   /**
-   * Follows until that is over.
+   * Follows until the role ends.
    *
-   * @throws {RoleEnd} If the leader, or this server, cannot go on.
+   * @throws {RoleEnd} If the leader, or this server, cannot continue.
    * @throws {HostError} If the leader is out of reach, or the own disk has failed.
-   * @throws {DecodeError} If the leader sends what makes no sense.
+   * @throws {DecodeError} If the leader sends invalid data.
    */
   async run(): Promise<void> {
     try {
@@ -147,7 +147,7 @@ export class LearnerRole implements Replica {
     }
   }
 
-  /** Ends the term. */
+  /** Ends the role. */
   stop(reason: unknown = new RoleEnd("the server is stopping")): void {
     this.#failure ??= reason;
     this.#isEnded = true;
@@ -218,7 +218,7 @@ export class LearnerRole implements Replica {
         `server ${this.#leader.id} leads in epoch ${epoch}, but epoch ${epochs.accepted} is promised to another`,
       );
     }
-    // One that was in this epoch before does not count as new to it.
+    // A server that was in this epoch before does not count as new to it.
     const current = epoch > epochs.accepted ? Number(epochs.current) : -1;
     if (epoch > epochs.accepted) await epochs.accept(epoch);
     const lineage = decodeLeaderInfo(info.data);
@@ -279,8 +279,8 @@ export class LearnerRole implements Replica {
         if (epochs.current !== epoch) throw unexpected(packet, "NEWLEADER");
         if (agreed !== null) this.#adopt(agreed);
         stream.send(PacketType.ack, epochStart(epoch));
-        // A tree that was sent while changes went on has some of them already:
-        // nobody may see it before all of them are applied.
+        // A tree that was sent during changes already has some of them: no client may see
+        // it before all of them are applied.
         this.#expectDigest(packet);
         await store.durable();
         if (this.#isEnded) throw this.#failure;
@@ -326,7 +326,7 @@ export class LearnerRole implements Replica {
     );
   }
 
-  /** From here on the leader counts on what is durable here. */
+  /** From here on the leader relies on what is durable here. */
   #acknowledge(stream: PacketStream): void {
     this.#isAcknowledging = this.role === "follower";
     if (!this.#isAcknowledging) return;
@@ -430,7 +430,7 @@ export class LearnerRole implements Replica {
     this.#applyReady();
   }
 
-  /** Commits a change of the ensemble, and puts it in force. */
+  /** Commits a reconfiguration, and activates it. */
   #activate(zxid: bigint, leaderId: bigint): void {
     const { configs } = this.#options;
     const txn = this.#proposed.at(this.#committedCount)?.proposal.txn;
@@ -449,7 +449,7 @@ export class LearnerRole implements Replica {
     );
   }
 
-  /** Takes the configuration that a quorum has agreed on with this term. */
+  /** Adopts the configuration that a quorum has agreed on with this epoch. */
   #adopt(config: QuorumConfig): void {
     const { configs } = this.#options;
     const before = configs.active.members.get(this.#leader.id)?.quorum;
@@ -497,7 +497,7 @@ export class LearnerRole implements Replica {
     done?.(outcomeOf(context, txn, applied));
   }
 
-  /** All that was committed before the leader's answer has to be applied here first. */
+  /** Everything committed before the leader's response must be applied here first. */
   #synced(): void {
     const done = this.#syncs.shift();
     if (done === undefined) return;
@@ -528,7 +528,7 @@ export class LearnerRole implements Replica {
     return packet;
   }
 
-  /** Ends the term when the leader has been silent for too long. */
+  /** Ends the role when the leader has been silent for too long. */
   #watchLeader(limitMs: number): void {
     const { clock } = this.#options.host;
     const look = () => {
@@ -543,7 +543,7 @@ export class LearnerRole implements Replica {
         );
       }
       this.#cancelWatch = clock.after(Math.max(1, limitMs - silentMs), () => {
-        // What has come meanwhile, and was not looked at yet, counts.
+        // Packets that have arrived but are not processed yet count too.
         clock.afterOthers(() => {
           if (!this.#isEnded) look();
         });

@@ -18,19 +18,19 @@ import {
 } from "./quorum_config.ts";
 
 interface NextConfigOptions {
-  /** What the request starts from. */
+  /** The configuration that the request changes. */
   readonly current: QuorumConfig;
   /** The zxid that the change will have. */
   readonly version: bigint;
-  /** Voters that there have to be at least. */
+  /** The minimum number of voters. */
   readonly voterCountMin: number;
 }
 
 /**
- * Gives the configuration that a request asks for, where it can come about.
+ * Returns the requested configuration, if it can be activated.
  *
- * @throws {ZkError} RECONFIG_DISABLED, RECONFIG_IN_PROGRESS; NEW_CONFIG_NO_QUORUM
- * where those that are in step are none of it; as `nextConfig`.
+ * @throws {ZkError} RECONFIG_DISABLED, RECONFIG_IN_PROGRESS; NEW_CONFIG_NO_QUORUM if the
+ * in-sync servers are not a quorum of it; as `nextConfig`.
  */
 export function requestedConfig(
   request: ReconfigWrite,
@@ -56,16 +56,16 @@ export function requestedConfig(
 }
 
 /**
- * Who leads under a configuration that comes into force: the leader that puts it
- * there, or else who has most of what is proposed.
+ * The leader under a newly active configuration: the leader that activates it, or else
+ * the server that has the most outstanding proposals.
  */
 export function designatedLeader(
   config: QuorumConfig,
   { self, supporters, outstanding }: {
     readonly self: Pick<Member, "id" | "quorum">;
-    /** Who has acknowledged the configuration: a quorum of it. */
+    /** The servers that have acknowledged the configuration: a quorum of it. */
     readonly supporters: ReadonlySet<number>;
-    /** Who has acknowledged each of the proposals behind it. */
+    /** The servers that have acknowledged each later proposal. */
     readonly outstanding: readonly ReadonlySet<number>[];
   },
 ): number {
@@ -82,15 +82,15 @@ export function designatedLeader(
     if (better.length === 0) break;
     candidates = better;
   }
-  // The only voter has no successor, also if its address changes.
+  // A sole voter has no successor, even if its address changes.
   return candidates[0] ?? self.id;
 }
 
 /**
- * Gives the configuration that a request asks for.
+ * Returns the requested configuration.
  *
- * @throws {ZkError} BAD_VERSION where another one than the current is to be changed;
- * BAD_ARGUMENTS where the servers make no sense.
+ * @throws {ZkError} BAD_VERSION if the request is not based on the current configuration;
+ * BAD_ARGUMENTS if the servers are invalid.
  */
 function nextConfig(
   request: ReconfigWrite,
@@ -161,7 +161,7 @@ function listOf(text: string | null): string[] {
   );
 }
 
-/** @throws {QuorumConfigError} If it is not a configuration and nothing else. */
+/** @throws {QuorumConfigError} If the text is invalid, or contains anything but a configuration. */
 function parseAll(text: string): QuorumConfig {
   const lines = text.replaceAll(",", "\n").split("\n")
     .map((line) => line.trim()).filter((line) => line !== "");
@@ -175,7 +175,7 @@ function parseAll(text: string): QuorumConfig {
   return QuorumConfig.parse(lines.join("\n"));
 }
 
-/** Of one machine or of every machine, an address says nothing. */
+/** A loopback or wildcard address does not identify a host. */
 const NOT_OF_ONE_HOST = /^(localhost|127\..*|0\.0\.0\.0|::1?|)$/;
 
 /** @throws {QuorumConfigError} */

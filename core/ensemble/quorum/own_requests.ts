@@ -24,7 +24,7 @@ export class OwnRequests {
     else waiting.push(request);
   }
 
-  /** Takes the request that a transaction completes; `null` for one of another server. */
+  /** Removes and returns the request that a transaction completes; `null` if it came from another server. */
   take(
     { sessionId, cxid }: TxnContext,
     txn: Txn,
@@ -39,7 +39,7 @@ export class OwnRequests {
   }
 }
 
-/** A session may end by itself, with the number 0, while its client asks for something. */
+/** A session may expire, with request number 0, while its client has a request in flight. */
 function isResultOf({ kind }: Txn, opCode: number): boolean {
   if (kind === "error") return true;
   return (kind === "createSession") === (opCode === OpCode.createSession) &&

@@ -12,10 +12,10 @@ import type { ClientRequest } from "../server/replica.ts";
 import { decodeLineage, encodeLineage, type Lineage } from "./lineage.ts";
 import type { QuorumPacket } from "./packet_stream.ts";
 
-/** The version of the protocol, which both sides state. */
+/** The protocol version, which both sides send. */
 export const PROTOCOL_VERSION = 0x10000;
 
-/** What a learner says of itself. */
+/** What a learner reports about itself. */
 export interface LearnerInfo {
   readonly serverId: number;
   readonly protocolVersion: number;
@@ -30,10 +30,7 @@ export function encodeLearnerInfo(info: LearnerInfo): Uint8Array {
   return writer.written();
 }
 
-/**
- * @throws {DecodeError} If the learner is older than 3.4, or the bytes are no such
- *   thing.
- */
+/** @throws {DecodeError} If the learner is older than 3.4, or the bytes are invalid. */
 export function decodeLearnerInfo(data: Uint8Array | null): LearnerInfo {
   const reader = new Reader(data ?? NO_BYTES);
   return {
@@ -108,7 +105,7 @@ export function decodeInt(data: Uint8Array | null): number {
 /** Session, number and operation, before a request's body. */
 const REQUEST_HEADER_BYTES = 16;
 
-/** A client's request on its way to the leader; its identities are the packet's. */
+/** Encodes a client's request for forwarding to the leader; its identities go in the packet. */
 export function encodeRequest(request: ClientRequest): Uint8Array {
   const sizeBytes = REQUEST_HEADER_BYTES + request.body.length;
   const writer = new Writer(new Uint8Array(sizeBytes));
@@ -129,7 +126,7 @@ export function decodeRequest({ data, authinfo }: QuorumPacket): ClientRequest {
   return { sessionId, cxid, opCode, body, identities: authinfo ?? [] };
 }
 
-/** Sessions that a learner has heard of, and their timeouts. */
+/** Encodes the sessions that were active on a learner, and their timeouts. */
 export function encodeSessions(
   sessions: Iterable<readonly [bigint, number]>,
 ): Uint8Array {
@@ -151,7 +148,7 @@ export function decodeSessions(data: Uint8Array | null): [bigint, number][] {
   return sessions;
 }
 
-/** What a leader says of a session that came to another server. */
+/** The leader's response about a session that reconnected to another server. */
 export function encodeRevalidated(
   sessionId: bigint,
   isAlive: boolean,
@@ -170,7 +167,7 @@ export function decodeRevalidated(
   return { sessionId: reader.bigInt64(), isAlive: reader.bool() };
 }
 
-/** A packet of another type than the protocol has at this place. */
+/** The error for a packet type that the protocol does not allow at this point. */
 export function unexpected(packet: QuorumPacket, wanted: string): DecodeError {
   return new DecodeError(
     `a packet of type ${packet.type} came, expected ${wanted}`,

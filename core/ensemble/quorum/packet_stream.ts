@@ -45,7 +45,7 @@ const READ_BYTES = 64 * 1024;
 /** No packet is larger: a transaction is bounded by the largest request. */
 const PACKET_BYTES_MAX = 64 * 1024 * 1024;
 const KEPT_BYTES_MAX = 1024 * 1024;
-/** Where a packet says how much data it has: behind its type and zxid. */
+/** The position of a packet's data size: after its type and zxid. */
 const DATA_SIZE_AT = 12;
 const NO_IDENTITIES: QuorumPacket["authinfo"] = [];
 
@@ -74,16 +74,16 @@ export class PacketStream {
     return this.#isOpen;
   }
 
-  /** Bytes that the other side has not taken yet. */
+  /** Bytes that are not sent yet. */
   get unsentBytes(): number {
     return this.#out.position;
   }
 
   /**
-   * Waits for the next packet; its data is the caller's own.
+   * Waits for the next packet; the caller owns its data.
    *
    * @throws {HostError} If the connection ends.
-   * @throws {DecodeError} If what comes is no packet.
+   * @throws {DecodeError} If the bytes are not a valid packet.
    */
   async receive(): Promise<QuorumPacket> {
     for (;;) {
@@ -93,17 +93,17 @@ export class PacketStream {
     }
   }
 
-  /** A packet that has come already; `null` if none is whole. */
+  /** Returns an already received packet; `null` if none is complete. */
   takeNow(): QuorumPacket | null {
     return this.#next();
   }
 
-  /** What has come and was not taken yet; holds until the next call. */
+  /** Bytes received but not consumed yet; valid until the next call. */
   get held(): Uint8Array {
     return this.#buffer.subarray(this.#start, this.#end);
   }
 
-  /** Takes away bytes of `held`. */
+  /** Consumes bytes of `held`. */
   skip(count: number): void {
     this.#start += count;
   }
@@ -113,7 +113,7 @@ export class PacketStream {
     return this.#fill();
   }
 
-  /** Sends a packet; what is sent in this turn leaves together. */
+  /** Sends a packet; packets sent in the same turn are written together. */
   send(
     type: number,
     zxid: bigint,
@@ -136,7 +136,7 @@ export class PacketStream {
     this.#flushSoon();
   }
 
-  /** Sends bytes that are no packet. @returns When there is room for more. */
+  /** Sends raw bytes. @returns Resolves when more may be sent. */
   sendBytes(bytes: Uint8Array): Promise<void> {
     if (!this.#isOpen) return Promise.resolve();
     this.#out.raw(bytes);
@@ -144,7 +144,7 @@ export class PacketStream {
     return this.drained();
   }
 
-  /** Resolves when all is sent, or nothing can be. */
+  /** Resolves when everything is sent, or sending has become impossible. */
   drained(): Promise<void> {
     if (!this.#isOpen || (this.#out.position === 0 && !this.#isWriting)) {
       return Promise.resolve();
@@ -173,7 +173,7 @@ export class PacketStream {
         new Reader(this.#buffer.slice(start, end)),
       );
     }
-    // All but requests of clients: without who asks.
+    // Every packet except client requests has no identities.
     return {
       type: view.getInt32(start),
       zxid: view.getBigInt64(start + 4),
@@ -240,8 +240,8 @@ const identityRecord = {
 } as const;
 
 /**
- * Where the packet ends that begins at `start`; `null` if the bytes up to `end` do not
- * tell.
+ * The end of the packet that begins at `start`; `null` if the bytes up to `end` are too
+ * few to tell.
  *
  * @throws {DecodeError} If it would be too large.
  */

@@ -42,11 +42,11 @@ export interface PeerOptions
     Omit<RoleOptions, "events" | "serving" | "configs" | "isMute" | "guard"> {
   /** The configuration that the server starts with. */
   readonly config: () => QuorumConfig;
-  /** How that changes; left out where it does not. */
+  /** How it is reconfigured; omitted if it is static. */
   readonly changes?: Omit<ConfigurationsOptions, "selfId" | "active">;
   /**
-   * Whether a server that knows nothing may vote beside others that have a history:
-   * one whose disk was lost might help those to a quorum that have missed most of it.
+   * Whether a server without data may vote alongside others that have a history: one that
+   * lost its disk might give a quorum to servers that have missed most of it.
    */
   readonly mayVoteUnknowing?: boolean;
   /**
@@ -55,13 +55,13 @@ export interface PeerOptions
    */
   readonly foundsWithAllVoters?: boolean;
   readonly clients: ClientService;
-  /** The own disk has failed: the server must end. */
+  /** Called when the local disk has failed: the server must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 
-/** How long a server looks for a leader at least before it serves reads alone. */
+/** The minimum time that a server looks for a leader before it enters read-only mode. */
 const READ_ALONE_MS = 2000;
-/** Between two terms, so that a server that cannot join does not spin. */
+/** The backoff between two roles, so that a server that cannot join does not spin. */
 const ROLE_BACKOFF_MS = 20;
 
 /** Runs one ensemble server's cycle of electing, then leading or following. */
@@ -74,9 +74,9 @@ export class Peer {
   readonly #elector: Elector;
   #role: LeaderRole | LearnerRole | null = null;
   #running: Promise<void> = Promise.resolve();
-  /** Who leads by agreement. */
+  /** The leader that was designated without an election. */
   #agreedLeader: number | null = null;
-  /** It knows nothing, and has heard of others that have a history. */
+  /** It has no data, and knows that other servers have a history. */
   #isMute = false;
   #isStopping = false;
 
@@ -123,7 +123,7 @@ export class Peer {
     return this.#elector.state;
   }
 
-  /** The term that the server is in; `null` while it looks for a leader. */
+  /** The server's current role; `null` while it looks for a leader. */
   get role(): LeaderRole | LearnerRole | null {
     return this.#role;
   }
@@ -167,7 +167,7 @@ export class Peer {
   }
 
   /**
-   * Takes over a newer configuration that is in force on another server. A follower gets it
+   * Adopts a newer configuration that is active on another server. A follower gets it
    * from its leader instead.
    */
   learnConfig(id: number, theirs: QuorumConfig): void {
@@ -188,7 +188,7 @@ export class Peer {
     if (configs.activate(theirs)) this.#elector.restart();
   }
 
-  /** Whoever has a history may have it from this server, before its disk was lost. */
+  /** A server with a history may have got it from this server, before this one lost its disk. */
   #listenTo(id: number, { zxid, peerEpoch }: Notification): void {
     const { epochs, store, mayVoteUnknowing, logger } = this.#options;
     if (this.#isMute || mayVoteUnknowing === true) return;
@@ -235,7 +235,7 @@ export class Peer {
     return this.#takeAgreedLeader() ?? await this.#elect();
   }
 
-  /** Lets clients read that want to, where no leader is found soon. @returns How to end it. */
+  /** Serves read-only clients if no leader is found soon. @returns A function that ends this. */
   #readAlone(): () => void {
     const { readsAlone, host, timing, store, clients, selfId, logger } =
       this.#options;
@@ -261,10 +261,11 @@ export class Peer {
     };
   }
 
-  /** @throws What the own disk has thrown. */
+  /** @throws The error of the local disk. */
   async #runRole(): Promise<void> {
     const { selfId, store, epochs, logger, clients, timing } = this.#options;
-    // One that was named, not elected, may have gone before it knew.
+    // A leader that was designated, not elected, may have stopped before it learned of
+    // that.
     const patienceMs = this.#agreedLeader === null
       ? syncLimitMs(timing)
       : 2 * timing.tickMs;
@@ -279,7 +280,7 @@ export class Peer {
       isMute: () => this.#isMute && !this.#elector.hasEndorsed,
       events: clients,
       serving: (replica, epoch) => {
-        // It has all that its leader has.
+        // It has its leader's whole history now.
         this.#isMute = false;
         this.#elector.settle(this.#elector.state, epoch);
         logger(`${describe(replica.role)} in epoch ${epoch}`);
@@ -331,7 +332,10 @@ export class Peer {
     }
   }
 
-  /** A voter that does not follow may lead the voters of an older configuration, and ask nobody. */
+  /**
+   * A voter that does not follow may be leading the voters of an older configuration, and
+   * never contact the others.
+   */
   #announce(): void {
     const role = this.#role;
     if (!(role instanceof LeaderRole) || !this.configs.isChangeable) return;
@@ -357,7 +361,7 @@ export class Peer {
     });
   }
 
-  /** The leader that a change of the ensemble named; it is tried once. */
+  /** The leader that a reconfiguration designated; it is tried once. */
   #takeAgreedLeader(): number | null {
     const leader = this.#agreedLeader;
     this.#agreedLeader = null;

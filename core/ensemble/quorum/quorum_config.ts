@@ -15,18 +15,18 @@ type MemberType = "participant" | "observer";
 
 /** One server of the ensemble. */
 export interface Member {
-  /** Its `myid`: 1 to 255, though ZooKeeper takes larger ones in a configuration. */
+  /** Its `myid`: 1 to 255, though ZooKeeper accepts larger ones in a configuration. */
   readonly id: number;
   /** Where learners connect to it while it leads. */
   readonly quorum: Address;
-  /** Where votes come to it. */
+  /** The address of its election port. */
   readonly election: Address;
   readonly type: MemberType;
   /** Where clients connect; `null` if each server has that in its own configuration. */
   readonly client: Address | null;
 }
 
-/** Text that describes no ensemble. */
+/** The text is not a valid ensemble configuration. */
 export class QuorumConfigError extends Error {
   override readonly name = "QuorumConfigError";
 }
@@ -45,7 +45,7 @@ export class QuorumConfig {
   }
 
   /**
-   * Reads the text of a configuration; lines that are about something else are left out.
+   * Parses the text of a configuration; unrelated lines are ignored.
    *
    * @throws {QuorumConfigError}
    */
@@ -65,7 +65,7 @@ export class QuorumConfig {
     return new QuorumConfig(members, version);
   }
 
-  /** Reads what a packet or a transaction carries; `null` if that is no configuration. */
+  /** Parses the data of a packet or a transaction; `null` if it is not a configuration. */
   static read(data: Uint8Array | null): QuorumConfig | null {
     // Leaders before 3.5 send none.
     if (data === null || data.length <= 1) return null;
@@ -87,7 +87,7 @@ export class QuorumConfig {
     return member !== undefined && isVoter(member);
   }
 
-  /** Whether these servers are more than half of those that vote. */
+  /** Whether these servers are a majority of the voters. */
   isQuorum(ids: Iterable<number>): boolean {
     let count = 0;
     const distinct = ids instanceof Set ? ids : new Set(ids);
@@ -125,7 +125,7 @@ function parseVersion(text: string): bigint {
 }
 
 /**
- * Reads what stands behind `server.N=`.
+ * Parses the value of `server.N=`.
  *
  * @throws {QuorumConfigError} If it is not `host:port:port[:type][;[host:]port]`.
  */

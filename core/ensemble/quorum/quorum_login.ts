@@ -1,7 +1,7 @@
 // Servers authenticate to each other with DIGEST-MD5. The connecting server starts: on
 // the leader's port before anything else, on the election port after its hello.
 //
-//   packet = magic: long, status: int (0 goes on, 1 done, -1 refused), token: buffer
+//   packet = magic: long, status: int (0 continue, 1 done, -1 rejected), token: buffer
 //
 // While an ensemble is migrating to authentication, a server accepts it but does not
 // require it. The first eight bytes show whether the peer will authenticate.
@@ -26,7 +26,7 @@ import { Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
 import { readExactly } from "./read_exactly.ts";
 
-/** How the servers of an ensemble know each other. */
+/** How the servers of an ensemble authenticate to each other. */
 export interface QuorumLogins {
   /** The passwords of the users that may authenticate here. */
   readonly users: ReadonlyMap<string, Secret>;
@@ -51,7 +51,10 @@ const Status = { goesOn: 0, done: 1, rejected: -1 } as const;
 /** RFC 2831 allows no more. */
 const TOKEN_MAX_BYTES = 4096;
 const LOGIN_MS = 10_000;
-/** Who need not log in and says nothing for so long waits for this side to speak. */
+/**
+ * If authentication is optional, a peer that sends nothing for this long is waiting for
+ * this side to send first.
+ */
 const SILENCE_MS = 2000;
 
 /**
@@ -84,9 +87,9 @@ export async function logInAtServer(
 /**
  * Authenticates a server that has connected.
  *
- * @returns The connection to go on with.
- * @throws {SaslError} If it fails, or is required and does not come; the connection is
- *   closed then.
+ * @returns The connection to continue with.
+ * @throws {SaslError} If authentication fails, or is required and not attempted; the
+ * connection is closed then.
  */
 export async function admitServer(
   io: Connection,
@@ -179,7 +182,7 @@ async function readPacket(io: Connection) {
   return { status, token: await readExactly(io, size) };
 }
 
-/** A connection that gives once more what has been looked at. */
+/** A connection that first replays the bytes that were peeked. */
 function beginningWith(start: Promise<Uint8Array>, io: Connection): Connection {
   let given = 0;
   const readStart = async (target: Uint8Array) => {

@@ -1,4 +1,4 @@
-// Servers that log in at each other, or should.
+// Authentication between the servers of an ensemble.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { Secret } from "../../platform/config/secret.ts";
@@ -28,7 +28,7 @@ const TAKES: QuorumLogins = { users, own: null, isRequired: false };
 const GIVES = { ...TAKES, own };
 const ASKS = { ...GIVES, isRequired: true };
 
-/** Who of three servers has a part after a minute, and what they have said. */
+/** Which of three servers are serving after a minute, and what they have logged. */
 async function ensembleOf(...logins: (QuorumLogins | undefined)[]) {
   const loop = new SimLoop();
   const net = new SimNet(loop, new SimRandom(1), {});
@@ -58,7 +58,7 @@ async function ensembleOf(...logins: (QuorumLogins | undefined)[]) {
   return { serving: [...serving].sort(), said: lines.join("\n") };
 }
 
-Deno.test("an ensemble is whole at each step of changing over to logins", async () => {
+Deno.test("an ensemble stays complete at each step of enabling authentication", async () => {
   const steps = [undefined, TAKES, GIVES, ASKS, ASKS];
   for (const [index, after] of steps.slice(1).entries()) {
     const before = steps[index];
@@ -67,7 +67,7 @@ Deno.test("an ensemble is whole at each step of changing over to logins", async 
   }
 });
 
-Deno.test("a server with another password has no part, and both sides say why", async () => {
+Deno.test("a server with the wrong password cannot join, and both sides log why", async () => {
   const password = new Secret("other");
   const wrong = {
     ...ASKS,
@@ -84,9 +84,9 @@ Deno.test("a server with another password has no part, and both sides say why", 
   equal(said.includes("ss, word"), false);
 });
 
-Deno.test("a server that does not log in has no part where that is required", async () => {
+Deno.test("a server that does not authenticate cannot join if authentication is required", async () => {
   deepEqual((await ensembleOf(ASKS, ASKS, undefined)).serving, [1, 2]);
-  // The others log in at it, so that it hears of the leader.
+  // The others authenticate to it, so it learns of the leader.
   const { serving, said } = await ensembleOf(TAKES, ASKS, ASKS);
   deepEqual(serving, [2, 3]);
   match(

@@ -3,18 +3,18 @@
 import type { Configurations } from "./configurations.ts";
 import type { LearnerLink } from "./learner_link.ts";
 
-/** What a leader counts. */
+/** A leader's statistics. */
 export interface QuorumStats {
-  /** All that are connected, in step or about to be. */
+  /** All connected learners, in sync or synchronizing. */
   readonly learnerCount: number;
-  /** In step and logging what is proposed, with a vote or without. */
+  /** Learners that are in sync and log proposals, with or without a vote. */
   readonly followerCount: number;
-  /** Those of them that have no vote: about to join, or removed. */
+  /** Followers without a vote: about to join, or removed. */
   readonly nonVoterCount: number;
   readonly observerCount: number;
   /** Changes that are proposed and not committed. */
   readonly proposedCount: number;
-  /** A change of the members is in progress. */
+  /** A reconfiguration is in progress. */
   readonly isChanging: boolean;
 }
 

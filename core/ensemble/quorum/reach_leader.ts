@@ -9,12 +9,12 @@ import {
   type QuorumLoginOptions,
 } from "./quorum_login.ts";
 
-/** Between two attempts. */
+/** The backoff between two attempts. */
 const PAUSE_MS = 20;
-/** After a rejection, which the next attempt will meet as well. */
+/** The backoff after a rejection, which the next attempt will get as well. */
 const REJECTED_BACKOFF_MS = 500;
 
-/** @throws {RoleEnd} If it is out of reach, or the attempt was given up. */
+/** @throws {RoleEnd} If the leader is unreachable, or the attempt was abandoned. */
 export async function reachLeader(
   { host, logins, leader, deadlineMs, isOver }: QuorumLoginOptions & {
     readonly leader: Member;

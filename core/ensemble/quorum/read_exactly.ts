@@ -2,14 +2,14 @@
 
 import { type Connection, HostError } from "../../platform/host/host.ts";
 
-/** Bytes that are waited for at once, however many are declared. */
+/** The most bytes to wait for at once, whatever size was declared. */
 const STEP_BYTES = 64 * 1024;
 
 /**
- * Reads exactly `count` bytes. Memory grows with what has come, not with what was
- * declared.
+ * Reads exactly `count` bytes. Memory grows with the bytes received, not with the
+ * declared size.
  *
- * @throws {HostError} `closed` where the stream ends before.
+ * @throws {HostError} `closed` if the stream ends early.
  */
 export async function readExactly(
   io: Connection,

@@ -18,7 +18,7 @@ import {
   type RunningCoordinator,
   startCoordinator,
 } from "../coordinator_server.ts";
-// Loaded while the first server starts, it would be waited for in real time.
+// Preloaded: an import during the first server's start would take real time.
 import "./peer.ts";
 import { QuorumConfig } from "./quorum_config.ts";
 
@@ -63,7 +63,7 @@ class Ensemble {
     return this.sims[0].run(job);
   }
 
-  /** @param members Whom its command line names. */
+  /** @param members The servers that its command line names. */
   async start(id: number, members: readonly number[]): Promise<void> {
     const { host } = this.sims[id];
     const config = readConfig(
@@ -146,7 +146,7 @@ class Ensemble {
   }
 }
 
-/** Writes one znode after the other for as long as it may. */
+/** Writes one znode after another until it is stopped. */
 class Load {
   readonly acked: string[] = [];
   #isOver = false;
@@ -168,7 +168,7 @@ class Load {
         await client.create({ path, data: null, mode: "persistent" });
         this.acked.push(path);
       } catch (error) {
-        // Not known to be there: nothing was promised.
+        // The outcome is unknown: nothing was acknowledged.
         if (isZkError(error, "SESSION_EXPIRED")) return;
         await sleep(ensemble.sims[0].host.clock, 20);
       }
@@ -181,7 +181,7 @@ async function textOf(client: ZooKeeperClient): Promise<string> {
   return new TextDecoder().decode(found.data);
 }
 
-/** Asks until it is so: a response may be lost with its server. */
+/** Retries until the change is in effect: a response may be lost with its server. */
 async function change(
   ensemble: Ensemble,
   client: ZooKeeperClient,
@@ -234,7 +234,7 @@ Deno.test("an ensemble grows from 3 to 5 servers and back while clients write", 
     equal(text.split("=").at(-1), stat.mzxid.toString(16));
     equal(stat.version, -1);
     equal(stat.mzxid, (await client.get("/zookeeper/config")).stat.mzxid);
-    // Two of five may go.
+    // Two of five may fail.
     const others = [1, 2, 3].filter((id) => id !== ensemble.leaderId);
     for (const id of others) ensemble.crash(id);
     await sleep(ensemble.sims[0].host.clock, 2000);
@@ -260,11 +260,11 @@ Deno.test("an ensemble grows from 3 to 5 servers and back while clients write", 
     await sleep(ensemble.sims[0].host.clock, 1000);
     ok(load.acked.length > 100, `${load.acked.length} were acknowledged`);
     assertSame(ensemble, load.acked);
-    // The removed server follows without a voice, and may end at any time.
+    // The removed server follows without a vote, and may stop at any time.
     const removed = ensemble.running.get(leaving)!;
     equal(removed.view.peer!.configs.active.isVoter(leaving), false);
     await ensemble.stop();
-    // It does not come back by itself.
+    // It does not rejoin by itself.
     ensemble.sims[leaving].restart();
     await rejects(
       ensemble.start(leaving, [1, 2, 3]),
@@ -273,7 +273,7 @@ Deno.test("an ensemble grows from 3 to 5 servers and back while clients write", 
   });
 });
 
-Deno.test("a server is an ensemble of its own, which others join and leave", async () => {
+Deno.test("a single server forms an ensemble that others join and leave", async () => {
   const ensemble = new Ensemble(7, { standaloneEnabled: "false" });
   await ensemble.run(async () => {
     await ensemble.start(1, [1]);
@@ -293,7 +293,7 @@ Deno.test("a server is an ensemble of its own, which others join and leave", asy
     );
     await ensemble.running.get(2)?.shutdown();
     ensemble.running.delete(2);
-    // Nobody else is left to vote for it.
+    // No other server is left to vote for it.
     ensemble.crash(1);
     await ensemble.restart(1, [1]);
     await ensemble.serving();
@@ -302,7 +302,7 @@ Deno.test("a server is an ensemble of its own, which others join and leave", asy
   });
 });
 
-Deno.test("a change of the ensemble is refused where it cannot be made", async () => {
+Deno.test("an impossible reconfiguration is rejected", async () => {
   const ensemble = new Ensemble(2);
   await ensemble.run(async () => {
     for (const id of [1, 2, 3]) await ensemble.start(id, [1, 2, 3]);
@@ -326,13 +326,13 @@ Deno.test("a change of the ensemble is refused where it cannot be made", async (
     );
     await rejected({ leaving: "1,2" }, "BAD_ARGUMENTS");
     await rejected({ members: "tickTime=5" }, "BAD_ARGUMENTS");
-    // Nobody there to follow.
+    // The new servers are not running.
     await rejected(
       { joining: `${line(4)},${line(5)}`, leaving: "1" },
       "NEW_CONFIG_NO_QUORUM",
     );
     equal(await textOf(client), `${lines([1, 2, 3])}\nversion=100000000`);
-    // An observer needs nobody.
+    // An observer needs no quorum.
     await client.reconfig({
       ...NO_CHANGE,
       joining: line(4, "observer"),
@@ -348,7 +348,7 @@ Deno.test("a change of the ensemble is refused where it cannot be made", async (
   });
 });
 
-Deno.test("a change of the ensemble needs the right to it, and to be enabled", async () => {
+Deno.test("reconfiguration needs permission, and must be enabled", async () => {
   for (
     const [keys, name] of [
       [{ skipACL: "no" }, "NO_AUTH"],
@@ -400,7 +400,7 @@ Deno.test("observers are promoted and demoted while they serve", async () => {
   });
 });
 
-Deno.test("a change of the ensemble needs more than half of those before it, too", async () => {
+Deno.test("a reconfiguration also needs a majority of the old configuration", async () => {
   const ensemble = new Ensemble(6);
   await ensemble.run(async () => {
     const { clock } = ensemble.sims[0].host;
@@ -412,7 +412,7 @@ Deno.test("a change of the ensemble needs more than half of those before it, too
     const leaving = [1, 2, 3].filter((id) => id !== leader);
     const client = await ensemble.client([leader]);
     await client.create({ path: "/a", data: null, mode: "persistent" });
-    // Those that are to leave hear of nothing, and find a leader of their own.
+    // The servers to be removed are partitioned off, and elect their own leader.
     for (const id of leaving) {
       for (const other of [leader, 4, 5]) {
         ensemble.net.partition(`s${other}`, `s${id}`);
@@ -476,7 +476,8 @@ for (let seed = 100; seed < 120; seed++) {
         text.includes(`server.${id}=`);
       const leaving: number[] = [];
       if (random.chance(0.5)) {
-        // Most of the ensemble is another at once: no quorum is one of both.
+        // Most of the ensemble is replaced at once, so the old and new quorums need not
+        // overlap.
         leaving.push(...[[1, 2], [2, 3], [1, 3]][random.below(3)]);
         await change(
           ensemble,
@@ -512,7 +513,7 @@ for (let seed = 100; seed < 120; seed++) {
   });
 }
 
-Deno.test("a server whose disk was lost does not help those that have missed something to a quorum", async () => {
+Deno.test("a server that lost its disk does not give stale servers a quorum", async () => {
   for (const mayVote of [false, true]) {
     const ensemble = new Ensemble(5);
     const three = [1, 2, 3];
@@ -522,7 +523,7 @@ Deno.test("a server whose disk was lost does not help those that have missed som
       await ensemble.serving();
       const client = await ensemble.client(three);
       await client.create({ path: "/a", data: null, mode: "persistent" });
-      // Server 3 misses what 1 and 2 agree on; then 1 is away and 2 forgets.
+      // Server 3 misses what 1 and 2 commit; then 1 goes offline and 2 loses its data.
       ensemble.crash(3);
       await ensemble.serving();
       await client.create({ path: "/b", data: null, mode: "persistent" });
@@ -544,7 +545,7 @@ Deno.test("a server whose disk was lost does not help those that have missed som
       await ensemble.serving();
       await sleep(clock, 1000);
       assertSame(ensemble, ["/a", "/b"]);
-      // It has a voice again.
+      // It votes again.
       ensemble.crash(1);
       await ensemble.serving();
       assertSame(ensemble, ["/a", "/b"]);

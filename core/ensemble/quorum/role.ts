@@ -1,4 +1,4 @@
-// A term is the period during which a server leads, or follows one leader.
+// A role lasts while a server leads, or follows one leader.
 
 import type { Clock } from "../../platform/host/host.ts";
 import type { Rules } from "../tree/rules.ts";
@@ -13,17 +13,17 @@ import { type Logger } from "../../platform/base/logger.ts";
 /** How long servers wait for each other. */
 export interface QuorumTiming {
   readonly tickMs: number;
-  /** Ticks until a learner has to be in step. */
+  /** Ticks within which a learner must be in sync. */
   readonly initLimit: number;
   /** Ticks that a learner, or the leader, may be silent. */
   readonly syncLimit: number;
 }
 
-/** What a term is given. */
+/** The options of a leader or learner role. */
 export interface RoleOptions extends QuorumLoginOptions {
   readonly selfId: number;
   readonly configs: Configurations;
-  /** Whether this server has no say in the leader's epoch: it may have lost a history. */
+  /** Whether this server does not count toward the leader's epoch: it may have lost its history. */
   readonly isMute: () => boolean;
   readonly timing: QuorumTiming;
   readonly store: ZnodeStore;
@@ -32,34 +32,34 @@ export interface RoleOptions extends QuorumLoginOptions {
   readonly events: ReplicaEvents;
   /** Whether to listen on all addresses, not only on the one that the others use. */
   readonly listensOnAll: boolean;
-  /** Whether to let clients read that ask for it while there is no leader. */
+  /** Whether to serve read-only clients while there is no leader. */
   readonly readsAlone?: boolean;
   /** ZooKeeper's defaults if omitted. */
   readonly rules?: Rules;
-  /** How often the leader looks for znodes that go by themselves. */
+  /** How often the leader checks for znodes that are deleted automatically. */
   readonly containerCheckMs: number;
-  /** The last number of an epoch's transactions, where it is not all 32 bits. */
+  /** The last zxid counter of an epoch, if it does not use all 32 bits. */
   readonly lastCounter?: bigint;
-  /** Whether one voter that is left may be an ensemble; two at least otherwise. */
+  /** Whether an ensemble may shrink to one voter; otherwise it needs at least two. */
   readonly isAloneEnough?: boolean;
-  /** The replica serves clients from now on, until the term ends. */
+  /** The replica serves clients from now on, until the role ends. */
   readonly serving: (replica: Replica, epoch: bigint) => void;
   readonly logger: Logger;
 }
 
-/** Ends a term: what is wrong with it, for the one who looks after the server. */
+/** Ends a role; the message gives the operator the reason. */
 export class RoleEnd extends Error {
   override readonly name = "RoleEnd";
 }
 
-/** Ends a term because another server leads now, by agreement: no election is needed. */
+/** Ends a role because another server was designated leader: no election is needed. */
 export class Handover extends RoleEnd {
   constructor(readonly leaderId: number, reason: string) {
     super(reason);
   }
 }
 
-/** Calls `run` again and again. @returns How to end that. */
+/** Calls `run` periodically. @returns A function that stops it. */
 export function repeatEvery(
   clock: Clock,
   intervalMs: number,
@@ -68,7 +68,7 @@ export function repeatEvery(
   let isOver = false;
   let cancel = () => {};
   const schedule = () => {
-    // What has come by then, and was not looked at yet, counts.
+    // Packets that have arrived but are not processed yet count too.
     cancel = clock.after(intervalMs, () =>
       clock.afterOthers(() => {
         if (isOver) return;
@@ -83,12 +83,12 @@ export function repeatEvery(
   };
 }
 
-/** The first transaction id of an epoch: none has it. */
+/** The first zxid of an epoch; no transaction has it. */
 export function epochStart(epoch: bigint): bigint {
   return epoch << 32n;
 }
 
-/** How long a leader or a learner has to be in step, in milliseconds. */
+/** How long a leader or a learner may take to get in sync, in milliseconds. */
 export function initLimitMs({ tickMs, initLimit }: QuorumTiming): number {
   return tickMs * initLimit;
 }

@@ -21,7 +21,7 @@ const SIGNATURE = "BenWasHere";
 /** A part of a snapshot is never larger: a znode is bounded by the largest request. */
 const PART_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Sends a tree; changes may go on meanwhile, which the learner gets afterwards. */
+/** Sends a tree; changes may continue meanwhile, and the learner gets them afterwards. */
 export async function sendSnapshot(
   stream: PacketStream,
   tree: ZnodeTree,
@@ -40,8 +40,8 @@ export async function sendSnapshot(
 /**
  * Receives a tree.
  *
- * @throws {DecodeError} If what comes is no tree.
- * @throws {HostError} If the connection ends before.
+ * @throws {DecodeError} If the bytes are not a valid tree.
+ * @throws {HostError} If the connection ends early.
  */
 export async function receiveSnapshot(
   stream: PacketStream,
@@ -55,7 +55,7 @@ export async function receiveSnapshot(
     await part(stream, (reader) => decodeAcl(reader, tree));
   }
   for (;;) {
-    // Most are here already: no waiting between them.
+    // Most nodes have already arrived: decode them without waiting.
     const hasMore = partNow(stream, (reader) => decodeNode(reader, tree)) ??
       await part(stream, (reader) => decodeNode(reader, tree));
     if (!hasMore) break;
@@ -87,7 +87,7 @@ async function part<T>(
   }
 }
 
-/** `null` if the part is not all here. */
+/** `null` if the part has not fully arrived. */
 function partNow<T>(
   stream: PacketStream,
   decode: (reader: Reader) => T,
@@ -99,7 +99,7 @@ function partNow<T>(
     stream.skip(reader.position);
     return decoded;
   } catch (error) {
-    // The bytes end early, or make no sense: time will tell which.
+    // The bytes are incomplete or invalid; more data will show which.
     if (!(error instanceof DecodeError) || held.length > PART_BYTES_MAX) {
       throw error;
     }

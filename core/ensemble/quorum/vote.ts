@@ -31,10 +31,10 @@ export interface Vote {
   readonly peerEpoch: bigint;
 }
 
-/** What servers tell each other. */
+/** The message that servers exchange in an election. */
 export interface Notification extends Vote {
   readonly state: PeerState;
-  /** The election, by the sender's count. */
+  /** The sender's election counter. */
   readonly electionEpoch: bigint;
   /** The text of the sender's configuration; empty in older versions. */
   readonly config: string;
@@ -43,7 +43,7 @@ export interface Notification extends Vote {
 const MESSAGE_VERSION = 2;
 /** Fields before the configuration, in bytes. */
 const FIXED_BYTES = 40;
-/** A vote has no more than the text of a configuration. */
+/** A notification holds little more than the text of a configuration. */
 export const NOTIFICATION_BYTES_MAX = 512 * 1024;
 
 /** Whether one vote is better: by epoch, then by zxid, then by id. */
@@ -74,7 +74,7 @@ export function encodeNotification(notification: Notification): Uint8Array {
 /**
  * Reads a frame without its size.
  *
- * @throws {DecodeError} If it is no notification.
+ * @throws {DecodeError} If it is not a valid notification.
  */
 export function decodeNotification(bytes: Uint8Array): Notification {
   const reader = new Reader(bytes);

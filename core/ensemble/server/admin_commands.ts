@@ -46,7 +46,7 @@ const NO_BUFFERS = {
   max_buffer_size: -1,
 };
 
-/** In the order of the alphabet. */
+/** In alphabetical order. */
 export const adminCommands: readonly AdminCommand[] = [
   {
     names: ["configuration", "conf", "config"],
@@ -208,7 +208,7 @@ export const adminCommands: readonly AdminCommand[] = [
   { names: ["zabstate"], run: zabState },
 ];
 
-/** A command that has nothing to say: its text is the response's `error`. */
+/** A command has no result: the message becomes the response's `error`. */
 export class AdminError extends Error {
   override readonly name = "AdminError";
 }
@@ -329,7 +329,7 @@ function fractions([name, value]: readonly [string, string | number]): [
   return [name, isFraction ? new JavaDouble(Number(value)) : value];
 }
 
-/** Keys that have a value, as texts; secrets stay hidden. */
+/** The settings that have a value, as text; secrets stay hidden. */
 function configured({ config }: ServerView): [string, string][] {
   const values = config as { readonly [key: string]: unknown };
   return coordinatorConfig.keys.flatMap((key): [string, string][] => {

@@ -1,7 +1,7 @@
 // JSON as ZooKeeper's admin server prints it: two spaces per level, a space on both
 // sides of the colon, 64-bit numbers in full, and fractions that stay fractions.
 
-/** A number that Java holds as a double: printed with a fraction always. */
+/** A number that Java holds as a double: always printed with a fraction. */
 export class JavaDouble {
   constructor(readonly value: number) {}
 }
@@ -16,7 +16,7 @@ export type AdminValue =
   | readonly AdminValue[]
   | { readonly [name: string]: AdminValue };
 
-/** A document's text, without an end of line. */
+/** Formats a document, without a trailing newline. */
 export function adminJson(value: AdminValue, indent = ""): string {
   if (value instanceof JavaDouble) {
     const rounded = Math.round(value.value * 10_000) / 10_000;

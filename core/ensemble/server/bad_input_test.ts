@@ -1,5 +1,5 @@
-// What makes no sense from a client: refused by name, or the connection ended,
-// and nobody else is the worse for it.
+// Invalid client input is rejected with a specific error or closes the connection, and no
+// other client is affected.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -19,7 +19,7 @@ interface World {
   readonly sim: SimHost;
   readonly server: ZnodeServer;
   readonly d: Dialogue;
-  /** What became of the last thing asked. */
+  /** The result of the last request. */
   last(): string;
 }
 
@@ -37,7 +37,7 @@ async function withServer(
     const d = new Dialogue(sim.host.net, [server.address]);
     const last = () => d.lines.at(-1)!.replace(/^.* -> (\+\d+ )?/, "");
     await test({ sim, server, d, last });
-    // Whatever came before, others are served.
+    // Other clients are still served afterwards.
     await d.connect("somebody else");
     await d.ask("somebody else", "exists", { path: "/" });
     match(last(), /^ok/);
@@ -70,7 +70,7 @@ function framed(...values: (number | string | Uint8Array)[]): Uint8Array {
   return bytesOf(payload.length, payload);
 }
 
-Deno.test("34. a frame of no size, or of too much, ends the connection with a line", () =>
+Deno.test("34. an empty or oversized frame closes the connection with a log line", () =>
   withServer(async ({ d, server }) => {
     for (const size of [-1, -(2 ** 31), 0, 1024 * 1024 + 1, 0x7fffffff]) {
       const name = `size ${size}`;
@@ -84,7 +84,7 @@ Deno.test("34. a frame of no size, or of too much, ends the connection with a li
     }
   }));
 
-Deno.test("35. a client that begins wrongly is refused, and no session is harmed", () =>
+Deno.test("35. an invalid handshake is rejected, and no session is affected", () =>
   withServer(async ({ d, server, last }) => {
     await d.connect("owner");
     await d.ask("owner", "create", { path: "/mine", flags: 1 });
@@ -115,7 +115,7 @@ Deno.test("35. a client that begins wrongly is refused, and no session is harmed
     for (
       const bytes of [
         framed(0, 0, 0),
-        // A password that is said to have 1 GiB.
+        // A password with a declared size of 1 GiB.
         framed(0, 0, 0, 10_000, 0, 0, 2 ** 30),
         framed("what is this?"),
       ]
@@ -127,13 +127,13 @@ Deno.test("35. a client that begins wrongly is refused, and no session is harmed
     }
   }));
 
-Deno.test("36. requests before the session, twice the beginning, operations that are none, xids used again", () =>
+Deno.test("36. requests before the handshake, a second handshake, unknown operations, reused xids", () =>
   withServer(async ({ d, last }) => {
     await d.open("early");
     await d.sendBytes("early", framed(1, 3, 1, "/", new Uint8Array(1)));
     await d.expectEnd("early");
     await d.connect("twice");
-    // To a session that has begun it is a request of operation 0.
+    // In an established session it is a request with operation 0.
     await d.sendBytes("twice", framed(0, 0, 0, 10_000, 0, 0, 0));
     await d.expectAny("twice");
     match(d.lines.at(-1)!, /UNIMPLEMENTED$/);
@@ -148,7 +148,7 @@ Deno.test("36. requests before the session, twice the beginning, operations that
     }
   }));
 
-Deno.test("37. paths that are none, and znodes that are the server's own", () =>
+Deno.test("37. invalid paths, and znodes reserved for the server", () =>
   withServer(async ({ d, last }) => {
     await d.connect("a");
     await d.ask("a", "create", { path: "/a" });
@@ -157,7 +157,7 @@ Deno.test("37. paths that are none, and znodes that are the server's own", () =>
     ];
     for (const path of paths) {
       await d.ask("a", "create", { path });
-      // Half of a pair cannot be written as UTF-8: it comes as another character.
+      // A lone surrogate cannot be encoded as UTF-8: it arrives as another character.
       const rejected = path === "/a\ud800"
         ? /BAD_ARGUMENTS|NODE_EXISTS/
         : /^BAD_ARGUMENTS/;
@@ -180,11 +180,12 @@ Deno.test("37. paths that are none, and znodes that are the server's own", () =>
     equal(last(), "NO_AUTH");
   }));
 
-Deno.test("38. counts and sizes that cannot be are answered as malformed, then the connection ends", () =>
+Deno.test("38. impossible counts and sizes get a malformed-request error, then the connection closes", () =>
   withServer(async ({ d, server }) => {
     let malformed = 0;
     const tails = [
-      // A list of 2^31 - 1 entries, of -2; data of -5 bytes, of more than there is.
+      // Lists of 2^31 - 1 and of -2 entries; data of -5 bytes, and of more than the frame
+      // has.
       bytesOf(2, "/x", 1, "d", 0x7fffffff, 0),
       bytesOf(2, "/x", 1, "d", -2, 0),
       bytesOf(2, "/x", -5, 0, 0),
@@ -200,7 +201,7 @@ Deno.test("38. counts and sizes that cannot be are answered as malformed, then t
         await d.expectAny(name);
         const said = d.lines.at(-1)!;
         if (!said.endsWith("MARSHALLING_ERROR")) {
-          // What lies behind a whole request is not looked at.
+          // Bytes after a complete request are ignored.
           match(said, /NO_NODE|OK/);
           continue;
         }
@@ -215,7 +216,7 @@ Deno.test("38. counts and sizes that cannot be are answered as malformed, then t
     equal(lines.length, malformed);
   }));
 
-Deno.test("39. a multi does all or nothing, whatever it is made of", () =>
+Deno.test("39. a multi is atomic, whatever operations it contains", () =>
   withServer(async ({ d, last, server }) => {
     await d.connect("a");
     await d.ask("a", "create", { path: "/m" });
@@ -252,7 +253,8 @@ Deno.test("39. a multi does all or nothing, whatever it is made of", () =>
     ok(last().startsWith("ok 1 0 /m/n0;"));
     await d.ask("a", "getAllChildrenNumber", { path: "/m" });
     equal(last(), "ok 10000");
-    // Lists of `auth` grow by who asks: what no server would read is not logged.
+    // `auth` ACLs expand to the client's identities: a transaction too large for any
+    // server to read is not logged.
     for (let index = 0; index < 200; index++) {
       await d.askAll("a", [["auth", {
         scheme: "digest",
@@ -271,7 +273,7 @@ Deno.test("39. a multi does all or nothing, whatever it is made of", () =>
     equal(last(), "NO_NODE");
   }));
 
-Deno.test("40. create modes, times to live, lists and counters at their ends", () =>
+Deno.test("40. create modes, TTLs, ACLs and counters at their limits", () =>
   withServer(async ({ d, last, server }) => {
     await d.connect("a");
     for (const flags of [99, -1, 7]) {
@@ -301,7 +303,7 @@ Deno.test("40. create modes, times to live, lists and counters at their ends", (
     });
     await d.ask("a", "getAcl", { path: "/s2" });
     match(last(), /^ok digest:bob:x:31 world:anyone:1/);
-    // A counter that has run over stays where it is.
+    // A counter that has overflowed stays at its value.
     await d.ask("a", "create", { path: "/c" });
     const parent = server.replica.tree.get("/c")! as { creations: number };
     parent.creations = 2 ** 31 - 1;
@@ -311,7 +313,7 @@ Deno.test("40. create modes, times to live, lists and counters at their ends", (
     equal(last(), "NODE_EXISTS");
   }));
 
-Deno.test("41. who watches everything hears of nothing that it may not read", () =>
+Deno.test("41. a client that watches everything gets no events for znodes it may not read", () =>
   withServer(async ({ d }) => {
     await d.connect("spy");
     await d.connect("bob");
@@ -327,7 +329,7 @@ Deno.test("41. who watches everything hears of nothing that it may not read", ()
     ]);
   }));
 
-Deno.test("schemes that there is no provider for are refused by name", () =>
+Deno.test("schemes without a provider are rejected with a specific error", () =>
   withServer(async ({ d }) => {
     for (const scheme of ["x509", "sasl", "kerberos"]) {
       await d.connect(scheme);
@@ -339,7 +341,7 @@ Deno.test("schemes that there is no provider for are refused by name", () =>
     match(d.lines.at(-2)!, /AUTH_FAILED$/);
   }));
 
-Deno.test("the super user may do everything, others only where lists are not looked at", async () => {
+Deno.test("the super user may do everything, others only if ACL checks are skipped", async () => {
   const superDigest = digestOf(encodeUtf8("super:admin"));
   await withServer(async ({ d, last }) => {
     await d.connect("root");
@@ -364,7 +366,7 @@ Deno.test("the super user may do everything, others only where lists are not loo
   }, { rules: { ...DEFAULT_RULES, skipsAcl: true } });
 });
 
-Deno.test("a hard quota refuses what goes over it, where quotas are enforced", async () => {
+Deno.test("a hard quota rejects writes that exceed it, if quotas are enforced", async () => {
   const quota = "/zookeeper/quota/q";
   const limits = "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=3";
   for (const enforcesQuota of [true, false]) {
@@ -394,7 +396,7 @@ Deno.test("a hard quota refuses what goes over it, where quotas are enforced", a
   }
 });
 
-Deno.test("a client that takes nothing is not read from, and keeps nobody else from being served", () =>
+Deno.test("a client that reads no responses is not read from, and does not block other clients", () =>
   withServer(async ({ d, sim, server, last }) => {
     await d.connect("a");
     const data = new Uint8Array(500_000).fill(0x61);

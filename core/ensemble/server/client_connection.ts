@@ -1,8 +1,8 @@
 // One client's connection: frames in, responses and events out.
 //
-//   word     four letters before anything else: answered as text, then closed
-//   connect  ConnectRequest, answered by ConnectResponse; begins or resumes a session
-//   serve    RequestHeader and body, answered by ReplyHeader and body
+//   word     four letters before anything else: gets a text response, then closed
+//   connect  ConnectRequest, then ConnectResponse; begins or resumes a session
+//   serve    RequestHeader and body, then ReplyHeader and body
 //
 // Responses go out in request order. A read behind the client's own unfinished writes
 // waits for them; otherwise it is served at once. Watch events go out as changes are
@@ -50,13 +50,13 @@ import { PASSWORD_BYTES, sessionPassword } from "./session_password.ts";
 import type { WatchTable } from "../tree/watch_table.ts";
 import type { WriterPool } from "./writer_pool.ts";
 
-/** What a connection needs of the server that has it. */
+/** What a connection needs from its server. */
 export interface ConnectionOwner {
   readonly pool: BufferPool;
   readonly writers: WriterPool;
   readonly watches: WatchTable<ClientConnection>;
   readonly frameMaxBytes: number;
-  /** Requests of one connection that may be unanswered before reading pauses. */
+  /** The most outstanding requests of one connection before reading pauses. */
   readonly inFlightMax: number;
   /** Whether ACL checks are skipped. */
   readonly skipsAcl: boolean;
@@ -64,26 +64,26 @@ export interface ConnectionOwner {
   newTurn(): Turn;
   /** `null` while the server does not serve. */
   replica(): Replica | null;
-  /** Begins the session that a client asks for, or takes over one. */
+  /** Creates or resumes the session that a client requests. */
   connect(connection: ClientConnection, request: ConnectRequest): void;
-  /** @returns Whom a verified certificate proves the client to be. */
+  /** @returns The identities that a verified certificate proves. */
   certified(certificate: Uint8Array): readonly Identity[];
   /** @returns The identities that the bytes prove; `null` if authentication fails. */
   authenticate(scheme: string, auth: Uint8Array): readonly Identity[] | null;
-  /** Whether a client has proved enough to be served. */
+  /** Whether a client is sufficiently authenticated to be served. */
   isProved(identities: readonly Identity[]): boolean;
   /** Begins SASL authentication; `null` if no users are known. */
   beginSasl(): SaslServer | null;
   /** @returns The identities that a SASL authentication proves. */
   identitiesOf(login: SaslLogin): readonly Identity[];
-  /** @returns The response to a word of four letters; `null` if it is none. */
+  /** @returns The response to a four-letter command; `null` if it is not one. */
   runFourLetterWord(word: string, peerHost: string): Promise<string> | null;
   onResponse(latencyMs: number): void;
   received(): void;
   gone(connection: ClientConnection): void;
 }
 
-/** A read that waits for the client's writes before it. */
+/** A read that waits for the client's earlier writes. */
 interface WaitingRead {
   readonly xid: number;
   readonly opCode: number;
@@ -91,11 +91,11 @@ interface WaitingRead {
   readonly sinceMs: number;
 }
 
-/** Answers up to this are kept together before the socket gets them. */
+/** Responses are buffered up to this size before they are written to the socket. */
 const UNSENT_MAX_BYTES = 1024 * 1024;
-/** What the requests of a busy connection are read into, unless they are larger. */
+/** The size of a busy connection's read buffer, unless a request is larger. */
 const BUSY_BYTES = 64 * 1024;
-/** With more than this lent, connections that wait for a request hold little. */
+/** With more than this many bytes lent out, idle connections keep only small buffers. */
 const SCARCE_BYTES = 8 * 1024 * 1024;
 const EVENT_XID = -1;
 const PING_XID = -2;
@@ -122,9 +122,9 @@ export class ClientConnection {
   readonly #io: Connection;
   readonly #owner: ConnectionOwner;
   readonly #reader: FrameReader;
-  /** Writes in order (`null`), and the reads that stand behind them. */
+  /** Writes in order (`null`), and the reads that wait behind them. */
   readonly #queue: (WaitingRead | null)[] = [];
-  /** What is to be sent next; `null` while that is nothing. */
+  /** The bytes to send next; `null` if there are none. */
   #unsent: Writer | null = null;
   #isWriting = false;
   #isFlushing = false;
@@ -156,7 +156,7 @@ export class ClientConnection {
     return this.#isOpen;
   }
 
-  /** Why this side ended it; `null` if the client did. */
+  /** Why this side closed it; `null` if the client did. */
   get closeReason(): string | null {
     return this.#closeReason;
   }
@@ -166,7 +166,7 @@ export class ClientConnection {
     return this.#queue.length;
   }
 
-  /** Counts from zero again. */
+  /** Resets the counters. */
   resetCounts(): void {
     this.receivedCount = 0;
     this.sentCount = 0;
@@ -190,7 +190,7 @@ export class ClientConnection {
     }
   }
 
-  /** Says that the session has begun, or (with a timeout of 0) that there is none. */
+  /** Sends the connect response; a timeout of 0 means that there is no session. */
   connected(
     sessionId: bigint,
     timeoutMs: number,
@@ -220,7 +220,7 @@ export class ClientConnection {
     this.#wake?.();
   }
 
-  /** Tells the client of a change that it watches. */
+  /** Sends a watch event to the client. */
   event(type: number, path: string): void {
     if (!this.#isOpen) return;
     const out = this.#out;
@@ -231,7 +231,7 @@ export class ClientConnection {
     this.#endFrame(start);
   }
 
-  /** Sends what is written, then ends the connection. */
+  /** Sends the buffered output, then closes the connection. */
   finish(reason: string): void {
     this.#closeReason ??= reason;
     this.#isEnding = true;
@@ -239,7 +239,7 @@ export class ClientConnection {
     if (!this.#isWriting) this.close();
   }
 
-  /** Ends the connection now. */
+  /** Closes the connection now. */
   close(reason?: string): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -251,7 +251,7 @@ export class ClientConnection {
     this.#owner.gone(this);
   }
 
-  /** Looks at the first bytes before anything is taken for a frame's size. */
+  /** Checks the first bytes for a four-letter command before they are read as a frame size. */
   async #isWord(): Promise<boolean> {
     const room = this.#reader.room();
     let count = 0;
@@ -261,7 +261,7 @@ export class ClientConnection {
       count += more;
     }
     const word = String.fromCharCode(...room.subarray(0, 4));
-    // It counts itself, as it may tell of itself.
+    // The command counts itself, because its output may include this connection.
     this.receivedCount = 1;
     const reply = this.#owner.runFourLetterWord(word, this.peerHost);
     if (reply === null) {
@@ -376,7 +376,7 @@ export class ClientConnection {
     else replica.submit(request, done);
   }
 
-  /** Those that stood behind the write that was just answered. */
+  /** Responds to the reads that waited behind the write that just completed. */
   #replyToWaiting(): void {
     const replica = this.#owner.replica();
     while (this.#queue.length > 0 && this.#queue[0] !== null) {
@@ -392,7 +392,7 @@ export class ClientConnection {
     const { tree } = replica;
     const out = this.#out;
     const zxid = tree.lastZxid;
-    // Events that the request itself brings about come before its response.
+    // Events that the request itself causes come before its response.
     const reply = replyBody;
     reply.position = 0;
     let errorCode = 0;
@@ -430,20 +430,20 @@ export class ClientConnection {
     }
   }
 
-  /** What no server of this kind answers ends the connection. */
+  /** An unsupported operation closes the connection. */
   #reject(xid: number, opCode: number): void {
     this.#endFrame(this.#beginReply(xid, -1n, zkErrors.UNIMPLEMENTED.code));
     this.finish(`there is no operation ${opCode}`);
   }
 
-  /** Takes a token of a login by SASL; a refusal ends the connection. */
+  /** Handles a SASL token; a failed authentication closes the connection. */
   #logIn(xid: number, reader: Reader): void {
     const { token } = juteCodec(getSaslRequest).decode(reader);
     this.#sasl ??= this.#owner.beginSasl();
     try {
       if (this.#sasl === null) throw new SaslError("no users are configured");
       const reply = this.#sasl.respond(token ?? new Uint8Array(0));
-      // All that ZooKeeper speaks is decided at once.
+      // All mechanisms that ZooKeeper supports complete synchronously.
       if (reply instanceof Promise) throw new SaslError("it takes time");
       if (reply.login !== null) {
         this.#prove(this.#owner.identitiesOf(reply.login));
@@ -517,7 +517,7 @@ export class ClientConnection {
     this.#out.patchInt32(start, this.#out.position - start - 4);
     this.sentCount++;
     if (this.#isFlushing || this.#isWriting) return;
-    // Once for all that is answered in this turn.
+    // One flush for all responses of this turn.
     this.#isFlushing = true;
     queueMicrotask(() => {
       this.#isFlushing = false;

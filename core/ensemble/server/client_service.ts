@@ -40,15 +40,15 @@ import { sessionPassword } from "./session_password.ts";
 import { WatchTable } from "../tree/watch_table.ts";
 import { WriterPool } from "./writer_pool.ts";
 
-/** Bounds of what clients may ask for; those that may change are read each time. */
+/** Limits on clients; those that may change are read each time. */
 export interface ServiceLimits {
   readonly sessionTimeoutMinMs: number;
   readonly sessionTimeoutMaxMs: number;
   /** `jute.maxbuffer`. */
   readonly frameMaxBytes: number;
-  /** Connections of one address; 0 for any number. */
+  /** Connections per address; 0 for no limit. */
   readonly connectionsPerHostMax: number;
-  /** Connections in all; 0 for any number. */
+  /** Total connections; 0 for no limit. */
   readonly connectionsMax: number;
   readonly inFlightMax: number;
 }
@@ -62,7 +62,7 @@ export interface ServiceOptions {
   readonly superSubject?: string | null;
   /** The users that may authenticate with SASL; none if omitted. */
   readonly logins?: SaslUsers;
-  /** Clients have to prove who they are by one of these, unless there are none. */
+  /** Clients must authenticate with one of these schemes, unless the list is empty. */
   readonly requiredSchemes?: readonly string[];
   /** Whether ACL checks are skipped. */
   readonly skipsAcl?: boolean;
@@ -70,14 +70,14 @@ export interface ServiceOptions {
   readonly runFourLetterWord: ConnectionOwner["runFourLetterWord"];
   /** One line for each connection that is rejected or closed by this side. */
   readonly logger: Logger;
-  /** Notified of what must not happen. */
+  /** Notified of fatal errors. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Users that authenticate with DIGEST-MD5. */
 export interface SaslUsers {
   readonly users: ReadonlyMap<string, Secret>;
-  /** Those of them that may do everything. */
+  /** The users that may do everything. */
   readonly superUsers: ReadonlySet<string>;
 }
 
@@ -113,7 +113,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     return this.#options.limits.inFlightMax;
   }
 
-  /** All that are open, with a session or before it. */
+  /** All open connections, with or without a session. */
   connections(): Iterable<ClientConnection> {
     return this.#connections;
   }
@@ -141,7 +141,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     return listener.address;
   }
 
-  /** Serves with a replica from now on, or, with `null`, sends all clients away. */
+  /** Serves from a replica from now on, or, with `null`, disconnects all clients. */
   serve(replica: Replica | null): void {
     this.#replica = replica;
     if (replica !== null) return;
@@ -255,7 +255,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     }
   }
 
-  /** Fires watches, and lets go of a session that has ended. */
+  /** Fires watches, and releases a session that has ended. */
   applied(context: TxnContext, txn: Txn, applied: Applied): void {
     const tree = this.#replica?.tree;
     for (const event of applied.events) {
@@ -263,7 +263,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
       if (watchers.size === 0) continue;
       const acl = tree?.acls.listOf(event.aclNumber) ?? null;
       for (const watcher of watchers) {
-        // Who may not read a znode does not hear of it either.
+        // A client that may not read a znode gets no events for it either.
         const mayRead = this.skipsAcl ||
           isPermitted(acl, Permission.read, watcher.identities);
         if (!mayRead) continue;
@@ -273,14 +273,14 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     if (txn.kind === "closeSession") this.#ended(context.sessionId);
   }
 
-  /** Lets go of a session whose time is up. */
+  /** Releases an expired session. */
   end(sessionId: bigint): void {
     this.#ended(sessionId);
   }
 
   #ended(sessionId: bigint): void {
     const connection = this.#bySession.get(sessionId);
-    // One that asked for it gets its response first.
+    // A client that requested the close gets its response first.
     if (connection === undefined || connection.outstandingCount > 0) return;
     connection.close("its session has expired");
   }
@@ -332,7 +332,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     timeoutMs: number,
   ): void {
     if (!connection.isOpen) return;
-    // The client has given up its other connection, whether that knows or not.
+    // The client has abandoned its other connection, even if that still looks open.
     this.#bySession.get(sessionId)?.close("its client has reconnected");
     this.#bySession.set(sessionId, connection);
     connection.connected(sessionId, timeoutMs, request);
@@ -361,7 +361,7 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
     connection.run().catch((error) => this.#options.onFatal(error));
   }
 
-  /** The server's number in the high byte, then the time of the first, then a count. */
+  /** The server id in the high byte, then the time of the first session, then a counter. */
   #nextSessionId({ serverId, tree }: Replica): bigint {
     if (this.#lastSessionId === 0n) {
       const { clock, random } = this.#options.host;

@@ -26,7 +26,7 @@ export function environmentLines(view: ServerView): string[] {
   ];
 }
 
-/** As other servers call it; of one that is alone, its clients' address. */
+/** The name by which other servers know this one; for a standalone server, its client address. */
 function hostName({ members, selfId, clientAddress }: ServerView): string {
   const own = members()?.members.get(selfId)?.quorum.host;
   return own ?? (clientAddress?.host || "localhost");

@@ -26,12 +26,12 @@ import {
 } from "./server_view.ts";
 import { formatAverage } from "./format_average.ts";
 
-/** ZooKeeper's own mask of what it traces; kq has none to set. */
+/** ZooKeeper's trace mask; kq has none to set. */
 const TRACE_MASK = "306";
 
 type WordHandler = (view: ServerView) => string;
 
-/** Those that answer even while the server does not serve clients. */
+/** The commands that work even while the server does not serve clients. */
 const ALWAYS: { readonly [word: string]: WordHandler } = {
   ruok: () => "imok",
   envi: (view) => environmentLines(view).join(""),
@@ -73,7 +73,7 @@ const WHILE_SERVING: { readonly [word: string]: WordHandler } = {
   lsnr: () => "\n",
 };
 
-/** The response to one of the words. */
+/** The response to a four-letter command. */
 export function runFourLetterWord(view: ServerView, word: string): string {
   const always = ALWAYS[word];
   if (always !== undefined) return always(view);

@@ -12,16 +12,16 @@ import { connectRequest } from "../../platform/wire/zookeeper/records.ts";
 
 export interface ConnectRequest {
   readonly lastZxidSeen: bigint;
-  /** What the client would like, in milliseconds. */
+  /** The requested session timeout, in milliseconds. */
   readonly timeoutMs: number;
   /** 0n for a new session. */
   readonly sessionId: bigint;
   readonly password: Uint8Array;
-  /** Whether a server that only reads is good enough; `null` if the client did not say. */
+  /** Whether the client accepts a read-only server; `null` if the field is absent. */
   readonly readOnly: boolean | null;
 }
 
-/** @throws {DecodeError} If the bytes are no such request. */
+/** @throws {DecodeError} If the bytes are not a valid connect request. */
 export function decodeConnect(frame: Uint8Array): ConnectRequest {
   const reader = new Reader(frame);
   const request = juteCodec(connectRequest).decode(reader);

@@ -15,7 +15,7 @@ import {
   versionLine,
 } from "./server_view.ts";
 
-/** A number, or a text; fractions are Java's. */
+/** A name with a number or a string; fractions are formatted as in Java. */
 type Fact = readonly [string, number | string];
 
 /** Names and values, in ZooKeeper's order. */
@@ -71,7 +71,7 @@ function gauges(view: ServerView): Fact[] {
   ];
 }
 
-/** Where the system tells of a process's open files as files. */
+/** Only on systems that expose a process's file descriptors as files. */
 function fileDescriptors({ host: { disk } }: ServerView): Fact[] {
   try {
     return [["open_file_descriptor_count", disk.list("/proc/self/fd").length]];
@@ -115,7 +115,7 @@ function counters({ service: { counts }, store }: ServerView): Fact[] {
 function comparisons({ peer, store }: ServerView): Fact[] {
   return peer === null ? [] : [
     ["digest_mismatches_count", peer.guard.mismatchCount],
-    // kq's own.
+    // Specific to kq.
     ["set_aside_histories", store.setAsideHistories().length],
   ];
 }

@@ -21,7 +21,7 @@ export async function startJmx(
   return await startJmxServer({ ...options, host, config, table: () => table });
 }
 
-/** Metrics are not worth a server that does not start. */
+/** The server starts even if the metrics port cannot. */
 export async function startMetricsProvider(
   view: ServerView,
   logger: Logger,

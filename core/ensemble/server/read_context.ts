@@ -4,7 +4,7 @@ import type { Identity } from "../tree/acl.ts";
 import type { WatchTable } from "../tree/watch_table.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 
-/** Who asks, and what of. */
+/** The client of a read, and the state that it reads. */
 export interface ReadContext<W> {
   readonly tree: ZnodeTree;
   readonly watches: WatchTable<W>;

@@ -19,7 +19,7 @@ interface ReadOnlyOptions {
   readonly tree: ZnodeTree;
   readonly serverId: number;
   readonly tickMs: number;
-  /** A session's time is up. */
+  /** Called when a session expires. */
   readonly expired: (sessionId: bigint) => void;
 }
 
@@ -69,7 +69,7 @@ export class ReadOnlyReplica implements Replica {
     if (this.#sessions.renew(sessionId, timeoutMs)) {
       return Promise.resolve(true);
     }
-    // Not known is not expired: the ensemble may well have it.
+    // An unknown session is not expired: the ensemble may still have it.
     return Promise.reject(new Error("the session is not this server's"));
   }
 

@@ -5,7 +5,7 @@ import { startZnodeServer } from "../../testing/fakes/znode_server.ts";
 import { Dialogue } from "../../testing/zookeeper/dialogue.ts";
 import { ReadOnlyReplica } from "./read_only_replica.ts";
 
-Deno.test("a server alone lets those read who asked for it, and writes nothing", async () => {
+Deno.test("a server without a quorum serves read-only clients, and accepts no writes", async () => {
   const sim = simHost(5);
   await sim.run(async () => {
     const { host } = sim;
@@ -39,12 +39,12 @@ Deno.test("a server alone lets those read who asked for it, and writes nothing",
       await d.ask("reader", operation, { path: "/a" });
       match(d.lines.at(-1)!, /NOT_READ_ONLY$/);
     }
-    // A session of the ensemble is for the ensemble.
+    // A session of the ensemble cannot be resumed here.
     await d.connect("stranger", { resumes: "before", readOnly: true });
     match(d.lines.at(-1)!, /-> closed$/);
     await rejects(replica.revalidate(7n, 1000), /not this server's/);
     equal(server.replica.tree.lastZxid, lastZxid);
-    // One that is not heard of ends here, too.
+    // An inactive session expires here too.
     await sleep(host.clock, 12_000);
     await d.expectEnd("reader");
     replica.stop();

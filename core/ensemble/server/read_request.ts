@@ -50,17 +50,17 @@ const READS: ReadonlySet<number> = new Set([
   OpCode.whoAmI,
 ]);
 
-/** Whether a request is one of these. */
+/** Whether a request is a read. */
 export function isRead(opCode: number): boolean {
   return READS.has(opCode);
 }
 
 /**
- * Writes the response's body; what was written before a rejection is to be taken back.
+ * Writes the response's body; on an error the caller must discard what was written.
  *
  * @throws {DecodeError} If the bytes are not such a request.
- * @throws {ZkError} NO_NODE, NO_AUTH, NO_WATCHER, BAD_ARGUMENTS; UNIMPLEMENTED for
- * an operation that is none of these.
+ * @throws {ZkError} NO_NODE, NO_AUTH, NO_WATCHER, BAD_ARGUMENTS; UNIMPLEMENTED for an
+ * operation that is not a read.
  */
 export function handleRead<
   W extends { event(type: number, path: string): void },
@@ -76,7 +76,7 @@ export function handleRead<
       const path = readPath(reader);
       const isWatched = reader.bool();
       if (path.includes("\0")) throw new ZkError("BAD_ARGUMENTS", path);
-      // Who may not read a znode does not learn that it is there.
+      // A client that may not read a znode does not learn that it exists.
       const node = tree.get(inTree(path));
       if (node !== null) permit(context, node, Permission.read, path);
       if (isWatched) watch("data", path, context);
@@ -130,7 +130,7 @@ function nodeAt(tree: ZnodeTree, path: string): Readonly<Znode> {
   return node;
 }
 
-/** The root has no name, so nothing means it, too. */
+/** The root has no name, so an empty path means the root too. */
 function inTree(path: string): string {
   return path === "" ? ROOT : path;
 }
@@ -198,7 +198,7 @@ function getAcl<W>(
   });
 }
 
-/** Reads of data and children together; each fails for itself. */
+/** Several reads of data and children; each fails independently. */
 function multiRead<W>(
   reader: Reader,
   context: ReadContext<W>,
@@ -208,7 +208,7 @@ function multiRead<W>(
     const { type, done } = juteCodec(multiHeader).decode(reader);
     if (done) break;
     const path = readPath(reader);
-    // A watch that is asked for in here is not set.
+    // A watch requested in a multi read is not set.
     reader.bool();
     const before = writer.position;
     try {
@@ -302,7 +302,7 @@ function watchesOf<W>(
   if (!isThere) throw new ZkError("NO_WATCHER", path);
 }
 
-/** Every identity, without what proves it. */
+/** Lists every identity, without its credentials. */
 function whoAmI<W>({ identities }: ReadContext<W>, writer: Writer): void {
   writer.int32(identities.length);
   for (const { scheme, id } of identities) {

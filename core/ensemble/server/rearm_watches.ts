@@ -7,7 +7,7 @@
 import { EventType } from "./event_type.ts";
 import type { ReadContext } from "./read_context.ts";
 
-/** Paths by what the client wants to hear of them. */
+/** The watched paths, by watch type. */
 interface BroughtWatches {
   readonly relativeZxid: bigint;
   readonly dataWatches: readonly string[];
@@ -17,7 +17,7 @@ interface BroughtWatches {
   readonly persistentRecursiveWatches?: readonly string[];
 }
 
-/** Sets watches again; events of what was missed go out before the response. */
+/** Sets watches again; events for missed changes are sent before the response. */
 export function rearmWatches<
   W extends { event(type: number, path: string): void },
 >(

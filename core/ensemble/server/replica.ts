@@ -26,12 +26,12 @@ export interface ClientRequest {
   readonly identities: readonly Identity[];
 }
 
-/** What became of an ordered request. */
+/** The result of an ordered request. */
 export interface Outcome {
   readonly zxid: bigint;
   /** 0, or the code of a `ZkError`. */
   readonly errorCode: number;
-  /** What was applied; `null` if nothing was to be (a sync). */
+  /** The applied transaction; `null` if there was none (a sync). */
   readonly txn: Txn | null;
   readonly applied: Applied | null;
 }
@@ -54,24 +54,27 @@ export function nothingApplied(zxid: bigint): Outcome {
 /** The tree that a server's clients read, and the way their changes are submitted. */
 export interface Replica {
   readonly role: ReplicaRole;
-  /** The high byte of session ids that are made here. */
+  /** The high byte of session ids that are created here. */
   readonly serverId: number;
   /** Everything that has been applied here. */
   readonly tree: ZnodeTree;
   /**
-   * Has a change ordered.
+   * Submits a change for ordering.
    *
-   * @param done Called in the order of zxids, once the change was applied here and
-   * `ReplicaEvents.applied` has returned. Never called where the replica goes first.
+   * @param done Called in zxid order, once the change was applied here and
+   * `ReplicaEvents.applied` has returned. Never called if the replica stops first.
    */
   submit(request: ClientRequest, done: (outcome: Outcome) => void): void;
-  /** @param done Called once all is applied here that the leader had committed when asked. */
+  /**
+   * @param done Called once everything that the leader had committed at the time of the
+   * request is applied here.
+   */
   sync(request: ClientRequest, done: (outcome: Outcome) => void): void;
-  /** A client of this server was heard of. */
+  /** Records activity of a client of this server. */
   touch(sessionId: bigint, timeoutMs: number): void;
-  /** Whether a session that comes from elsewhere lives; it belongs to this server then. */
+  /** Whether a session that moves here from another server is alive; it then belongs to this server. */
   revalidate(sessionId: bigint, timeoutMs: number): Promise<boolean>;
-  /** When sessions end on the monotonic clock, where that is decided here. */
+  /** When sessions expire, on the monotonic clock, if this server decides that. */
   sessionDeadlines?(): Iterable<[bigint, number]>;
 }
 

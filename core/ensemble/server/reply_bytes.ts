@@ -23,7 +23,7 @@ export function writeStatOf(writer: Writer, node: Readonly<Znode>): void {
   writer.int64(node.ctimeMs);
   writer.int64(node.mtimeMs);
   writer.int32(node.version);
-  // Creations and deletions: deletions are creations less what is left.
+  // Creations plus deletions; deletions are creations minus the remaining children.
   writer.int32(node.creations * 2 - childCount);
   writer.int32(node.aversion);
   writer.bigInt64(shownOwner(node.ephemeralOwner));
@@ -71,7 +71,7 @@ export function writeMultiHeader(
   writer.int32(errorCode);
 }
 
-/** Writes what follows the header of the response to a change that was carried out. */
+/** Writes the body of the response to a successful change. */
 export function writeOutcome(writer: Writer, outcome: Outcome): void {
   const { txn, applied } = outcome;
   if (txn === null || applied === null) return;
@@ -115,7 +115,7 @@ function writeStep(writer: Writer, step: StepResult): void {
   }
 }
 
-/** Creations that give a stat all answer as create2. */
+/** All creations that return a stat respond as create2. */
 function stepOpCode({ kind }: StepResult): number {
   switch (kind) {
     case "create":

@@ -1,4 +1,5 @@
-// Clients' requests against what Apache ZooKeeper 3.8.4 answered to the same.
+// Compares responses with those that Apache ZooKeeper 3.8.4 returned for the same
+// requests.
 
 import { deepEqual, ok } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
@@ -26,7 +27,7 @@ function recorded(): Map<string, string[]> {
   );
 }
 
-Deno.test("requests are answered as ZooKeeper answers them", async (t) => {
+Deno.test("requests get the same responses as from ZooKeeper", async (t) => {
   const replies = recorded();
   const sim = simHost(1);
   await sim.run(async () => {

@@ -18,16 +18,16 @@ import type { ReplicaRole } from "./replica.ts";
 export interface ServerView {
   readonly host: Host;
   readonly config: CoordinatorConfig;
-  /** kq's own. */
+  /** kq's release. */
   readonly release: string;
   /** On the monotonic clock. */
   readonly startedMs: number;
   readonly clientAddress: Address | null;
   readonly service: ClientService;
   readonly store: ZnodeStore;
-  /** `null` for a server that is alone. */
+  /** `null` for a standalone server. */
   readonly peer: Peer | null;
-  /** 0 for a server that is alone. */
+  /** 0 for a standalone server. */
   readonly selfId: number;
   readonly members: () => QuorumConfig | null;
   readonly residentBytes: () => number;
@@ -35,9 +35,9 @@ export interface ServerView {
   readonly program: Program | null;
 }
 
-/** The release of ZooKeeper whose protocol this is: clients decide by it what they may ask. */
+/** The ZooKeeper release whose protocol kq implements: clients use it to decide which requests they may send. */
 export const PROTOCOL_RELEASE = "3.8.4";
-/** When that was released: programs that parse the line want a date in this form. */
+/** Its release date: programs that parse the line expect a date in this format. */
 const PROTOCOL_BUILT = "02/12/2024 22:16 UTC";
 
 /** `3.8.4-kq0.1.0, built on MM/DD/YYYY HH:MM TZ`. */
@@ -48,24 +48,24 @@ export function versionLine({ release }: ServerView): string {
   }, built on ${PROTOCOL_BUILT}`;
 }
 
-/** What a server serves as; `null` while it does not. */
+/** The role in which a server serves; `null` while it does not. */
 export function roleOf({ service }: ServerView): ReplicaRole | null {
   return service.replica()?.role ?? null;
 }
 
-/** ZooKeeper's word for a role: `read-only` of `readOnly`. */
+/** ZooKeeper's name for a role: `read-only` for `readOnly`. */
 export function modeOf(view: ServerView): string | null {
   const role = roleOf(view);
   return role === "readOnly" ? "read-only" : role;
 }
 
-/** The leader's term of a server that leads now. */
+/** The leader role of a server that currently leads. */
 export function leaderRoleOf({ peer }: ServerView): LeaderRole | null {
   const role = peer?.role ?? null;
   return role?.role === "leader" ? role : null;
 }
 
-/** Who leads, as far as this server knows; `null` while there is no leader. */
+/** The leader's id, as far as this server knows; `null` while there is no leader. */
 export function leaderIdOf({ peer }: ServerView): number | null {
   const role = peer?.role ?? null;
   if (role === null) return null;
@@ -81,7 +81,7 @@ export function outstandingCount({ service }: ServerView): number {
   return count;
 }
 
-/** Counting all znodes takes a while where there are many: not more often than this. */
+/** The minimum interval between counts of all znodes, which are slow on a large tree. */
 const SIZE_EVERY_MS = 10_000;
 const measuredSizes = new WeakMap<
   ZnodeStore,
@@ -105,7 +105,7 @@ export function approximateDataBytes({ store, host }: ServerView): number {
   return bytes;
 }
 
-/** What `conf` and the admin server's `configuration` tell. */
+/** What `conf` and the admin server's `configuration` report. */
 export function configurationFacts(view: ServerView) {
   return {
     clientPort: view.clientAddress?.port ?? -1,
@@ -116,7 +116,7 @@ export function configurationFacts(view: ServerView) {
   };
 }
 
-/** Bytes of the folder of the snapshots, and of that of the logs, which may be the same. */
+/** The sizes in bytes of the snapshot folder and the log folder, which may be the same. */
 export function directorySizes(
   { host, store }: ServerView,
 ): { readonly snapshots: number; readonly logs: number } {
@@ -129,7 +129,7 @@ export function directorySizes(
   return { snapshots: sizeOf(store.files), logs: sizeOf(store.logs) };
 }
 
-/** Connections with a session or before it, the oldest first. */
+/** Connections with or without a session, oldest first. */
 export function connectionsOf({ service }: ServerView): ClientConnection[] {
   return [...service.connections()];
 }

@@ -2,7 +2,7 @@ import { strictEqual } from "node:assert/strict";
 import { encodeHex } from "../../platform/base/bytes.ts";
 import { sessionPassword } from "./session_password.ts";
 
-Deno.test("a session's password is the one that ZooKeeper gave it", () => {
+Deno.test("a session's password matches ZooKeeper's", () => {
   // From the traffic of a ZooKeeper 3.8.4 server.
   strictEqual(
     encodeHex(sessionPassword(0x0100007249c90000n)),

@@ -39,17 +39,17 @@ const OPERATION_WORDS: { readonly [opCode: number]: string } = {
   [OpCode.closeSession]: "CLOS",
 };
 
-/** The short word of the last operation; `NA` before the first. */
+/** The abbreviation of the last operation; `NA` before the first. */
 export function operationWord(opCode: number): string {
   return OPERATION_WORDS[opCode] ?? "NA";
 }
 
-/** One client in a few words: ` /127.0.0.1:5[1](queued=0,recved=6,sent=6)`. */
+/** A short summary of one client: ` /127.0.0.1:5[1](queued=0,recved=6,sent=6)`. */
 export function connectionSummary(connection: ClientConnection): string {
   return ` /${connection.peer}${countsOf(connection)})`;
 }
 
-/** One client with its session and how fast it was served. */
+/** One client with its session and latencies. */
 export function connectionLine(
   connection: ClientConnection,
   host: Host,
@@ -77,7 +77,7 @@ export function establishedMs(
   return Math.round(clock.wallMs() - ageMs);
 }
 
-/** 1 where something may come from the client, as Java's selectors have it. */
+/** 1 if the connection is being read, as in the interest set of Java's selectors. */
 export function interestOf({ sessionId }: ClientConnection): number {
   return sessionId === 0n ? 0 : 1;
 }
@@ -93,7 +93,7 @@ function hex32(value: number): string {
   return `0x${(value >>> 0).toString(16)}`;
 }
 
-/** Sessions, their ephemerals, and connections by when they end. */
+/** Sessions, their ephemerals, and connections by expiry time. */
 export function sessionDump(view: ServerView): string {
   const { store: { tree } } = view;
   let text = `SessionTracker dump:\n${sessionLines(view)}`;
@@ -117,7 +117,7 @@ export function sessionDump(view: ServerView): string {
   return text;
 }
 
-/** Who does not decide which sessions live knows their timeouts only. */
+/** A server that does not expire sessions knows only their timeouts. */
 function sessionLines(view: ServerView): string {
   const ends = sessionEnds(view);
   const { sessions } = view.store.tree;
@@ -139,10 +139,10 @@ function sessionLines(view: ServerView): string {
 }
 
 /**
- * Sessions by the tick at which they end unless they are heard of, in milliseconds
- * since 1970 UTC.
+ * Sessions by the tick at which they expire unless renewed, in milliseconds since 1970
+ * UTC.
  *
- * @returns `null` on a server that does not decide that.
+ * @returns `null` on a server that does not expire sessions.
  */
 export function sessionEnds(view: ServerView): Map<number, bigint[]> | null {
   const replica = view.service.replica();
@@ -162,7 +162,7 @@ export function sessionEnds(view: ServerView): Map<number, bigint[]> | null {
   return ends;
 }
 
-/** A connection ends with its session's timeout after it was last heard of. */
+/** A connection expires one session timeout after its last activity. */
 function connectionsByEnd(
   { host: { clock }, config }: ServerView,
   connections: readonly ClientConnection[],

@@ -27,7 +27,7 @@ interface StandaloneOptions {
   readonly store: ZnodeStore;
   readonly serverId: number;
   readonly tickMs: number;
-  /** How often containers and znodes with a time to live are looked through. */
+  /** How often containers and TTL znodes are checked. */
   readonly containerCheckMs: number;
   /** ZooKeeper's defaults if omitted. */
   readonly rules?: Rules;
@@ -101,7 +101,7 @@ export class StandaloneReplica implements Replica {
     return this.#order.sessionDeadlines();
   }
 
-  /** Decides nothing any more; what is in progress still ends. */
+  /** Stops deciding requests; those in progress still complete. */
   stop(): void {
     this.#stopChecking();
     this.#order.close();

@@ -12,7 +12,7 @@ const WORDS: ReadonlySet<string> = new Set([
   ...["dump", "wchs", "wchc", "wchp", "dirs", "isro", "gtmk", "stmk", "hash"],
   "lsnr",
 ]);
-/** What others than this machine may ask where nothing is configured. */
+/** The command that other hosts may use if nothing is configured. */
 const OPEN_TO_ALL = "srvr";
 
 export const NOT_SERVING =
@@ -21,8 +21,8 @@ export const NOT_SERVING =
 /**
  * Returns the handler of four-letter commands.
  *
- * @param view What to tell of; `null` while the server starts.
- * @returns The response, or `null` where the four letters are none of the words.
+ * @param view The state to report; `null` while the server starts.
+ * @returns The response, or `null` if the four letters are not a command.
  */
 export function wordGate(
   view: () => ServerView | null,
@@ -59,7 +59,7 @@ function isAllowed(
   return word === OPEN_TO_ALL || isLoopback(peerHost);
 }
 
-/** Whether an address is this machine's own. */
+/** Whether an address is a loopback address. */
 function isLoopback(host: string): boolean {
   return host === "::1" || /^(::ffff:)?127\./.test(host);
 }

@@ -1,23 +1,23 @@
-// Output buffers that connections share: one holds a buffer only while it has
-// something to send, and thousands of them are silent at any time.
+// Output buffers that connections share: a connection holds a buffer only while it has
+// something to send, and thousands of them are idle at any time.
 
 import { Writer } from "../../platform/wire/writer.ts";
 
-/** How many are kept for later. */
+/** How many idle buffers are kept. */
 const KEPT_COUNT = 64;
-/** One that held more than this is not kept. */
+/** A buffer that grew beyond this is not kept. */
 const KEPT_BYTES_MAX = 64 * 1024;
 
 /** A pool of output buffers shared by all client connections. */
 export class WriterPool {
   readonly #idle: Writer[] = [];
 
-  /** An empty buffer; the caller's own until it gives it back. */
+  /** Returns an empty buffer, which the caller owns until it gives it back. */
   take(): Writer {
     return this.#idle.pop() ?? new Writer();
   }
 
-  /** Takes back what `take` gave; it must not be used afterwards. */
+  /** Returns a buffer from `take` to the pool; it must not be used afterwards. */
   give(writer: Writer): void {
     const isKept = this.#idle.length < KEPT_COUNT &&
       writer.position <= KEPT_BYTES_MAX;

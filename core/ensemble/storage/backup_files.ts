@@ -1,8 +1,8 @@
 // Backs up a coordinator's state from its files while it runs, and restores a backup
 // into a data directory.
 //
-//   backup.json                       what the copy holds
-//   version-2/snapshot.Z              the newest intact one, as it is packed
+//   backup.json                       what the backup holds
+//   version-2/snapshot.Z              the newest intact one, compressed as it was
 //   version-2/log.…                   every log from there on, as far as written
 //   version-2/currentEpoch, acceptedEpoch
 //
@@ -21,10 +21,10 @@ import { logEndAfter, readLog } from "./txn_log.ts";
 const MANIFEST = "backup.json";
 const FILES = "version-2";
 const EPOCHS = ["currentEpoch", "acceptedEpoch"];
-/** A purge may take a file away while it is copied; the next try begins later. */
+/** A purge may delete a file while it is copied; the next attempt starts from later files. */
 const TRIES_MAX = 5;
 
-/** What a copy holds, as `backup.json` says it. */
+/** The contents of a backup, as `backup.json` describes them. */
 interface BackupFacts {
   readonly format: 1;
   /** Milliseconds since 1970 UTC. */
@@ -38,13 +38,12 @@ interface BackupFacts {
 }
 
 /**
- * Copies a data directory; a server may run on it.
+ * Copies a data directory; a server may be running on it.
  *
  * @param from The `version-2` of a data directory.
- * @param to A folder that is not there yet, or empty.
+ * @param to A folder that does not exist yet, or is empty.
  * @param logFrom Where the logs are, if elsewhere.
- * @throws {HostError} `exists` where something is in `to`; `io` where the files are
- *   corrupt.
+ * @throws {HostError} `exists` if `to` is not empty; `io` if the files are corrupt.
  */
 export async function backUp(
   host: Host,
@@ -95,13 +94,13 @@ async function copyState(
   }
   const { name, zxid } = snapshot;
   await write(disk, `${to}/${name}`, readFile(disk, `${from}/${name}`));
-  // Listed after the snapshot was read: all that it was made of is in these.
+  // Listed after the snapshot was read, so these logs have all of its transactions.
   const logs = logFiles(disk.list(logFrom));
   const first = logs.findLastIndex((log) => log.zxid <= zxid + 1n);
   for (const { name } of logs.slice(Math.max(0, first))) {
     const bytes = readFile(disk, `${logFrom}/${name}`);
     const last = readLog(bytes).entries.at(-1)?.context.zxid;
-    // What was being written just then is left out, and the room ahead of it.
+    // A partly written entry and the preallocated space are left out.
     const end = last === undefined ? 0 : logEndAfter(bytes, last);
     if (end > 0) await write(disk, `${to}/${name}`, bytes.subarray(0, end));
   }
@@ -141,9 +140,10 @@ function factsOf(disk: Disk, files: string, takenMs: number): BackupFacts {
 }
 
 /**
- * Reads what a backup says of itself, and replays it.
+ * Reads a backup's description, and replays the backup.
  *
- * @throws {HostError} `notFound` where there is none; `io` where it holds anything else than it says.
+ * @throws {HostError} `notFound` if there is none; `io` if its contents do not match its
+ * description.
  */
 export function readBackup(disk: Disk, directory: string): BackupFacts {
   const path = `${directory}/${MANIFEST}`;
@@ -179,16 +179,16 @@ function parseFacts(path: string, bytes: Uint8Array): BackupFacts {
 interface RestoreTarget {
   /** As ZooKeeper's `dataDir`. */
   readonly directory: string;
-  /** As its `dataLogDir`, where that is another. */
+  /** As its `dataLogDir`, if that is different. */
   readonly logDirectory?: string;
-  /** Where what is there goes, beside it; `null` refuses that. */
+  /** The sibling folder that existing data is moved to; `null` rejects existing data. */
   readonly replacedName: string | null;
 }
 
 /**
- * Puts a backup into a data directory on which no server runs.
+ * Restores a backup into a data directory on which no server runs.
  *
- * @throws {HostError} `locked` where a server runs; `exists` where there is data already.
+ * @throws {HostError} `locked` if a server is running; `exists` if there is data already.
  */
 export async function restore(
   disk: Disk,
@@ -200,7 +200,7 @@ export async function restore(
   disk.makeDirectory(directory);
   const lock = disk.lock(`${directory}/.lock`);
   try {
-    // The logs first: a start that finds them alone refuses to go on.
+    // The logs first: a server that finds only logs does not start.
     for (const folder of new Set([logDirectory, directory])) {
       setAside(disk, folder, target.replacedName);
     }
@@ -225,7 +225,7 @@ function setAside(disk: Disk, folder: string, name: string | null): void {
   disk.rename(files, `${folder}/${name}`);
 }
 
-/** Under another name first: a start must not find half of them. */
+/** Under a temporary name first: a starting server must not find half of the files. */
 async function putFiles(
   disk: Disk,
   from: string,

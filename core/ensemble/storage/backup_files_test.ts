@@ -1,4 +1,4 @@
-// Copies of a coordinator's files: taken while it runs, verified, put back.
+// Backups of a coordinator's files: taken while it runs, verified, and restored.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { type Disk, HostError } from "../../platform/host/host.ts";
@@ -9,7 +9,7 @@ import { verifyFiles } from "./verify_files.ts";
 
 const FILES = "/data/zk/version-2";
 
-/** Writes so many znodes, with a snapshot every ten, and ends as a crash would or in order. */
+/** Writes a number of znodes, with a snapshot every ten, then crashes or shuts down cleanly. */
 async function withZnodes(
   count: number,
   use: (sim: ReturnType<typeof simHost>) => Promise<void>,
@@ -57,7 +57,7 @@ Deno.test("verifyFiles() finds nothing wrong with what a server wrote", () =>
     return Promise.resolve();
   }));
 
-Deno.test("verifyFiles() finds any byte of a snapshot or a log that is not as it was", () =>
+Deno.test("verifyFiles() detects any changed byte of a snapshot or a log", () =>
   withZnodes(35, ({ host: { disk } }) => {
     for (const prefix of ["snapshot.", "log."]) {
       for (const name of namesOf(disk, prefix)) {
@@ -80,9 +80,9 @@ Deno.test("verifyFiles() finds any byte of a snapshot or a log that is not as it
     return Promise.resolve();
   }));
 
-Deno.test("verifyFiles() misses a log that is gone, and an epoch that makes no sense", () =>
+Deno.test("verifyFiles() reports a missing log, and an invalid epoch", () =>
   withZnodes(35, ({ host: { disk } }) => {
-    // What a snapshot holds nobody misses in a log.
+    // A log is not needed if a snapshot covers it.
     disk.rename(`${FILES}/log.15`, "/data/aside");
     deepEqual(verifyFiles(disk, FILES).faults, []);
     for (const name of ["snapshot.14", "snapshot.1e"]) {
@@ -101,7 +101,7 @@ Deno.test("verifyFiles() misses a log that is gone, and an epoch that makes no s
     return Promise.resolve();
   }));
 
-Deno.test("backUp() takes the state of one moment while the server writes on", async () => {
+Deno.test("backUp() captures a consistent state while the server keeps writing", async () => {
   const sim = simHost(12);
   await sim.run(async () => {
     const { host } = sim;
@@ -129,7 +129,7 @@ Deno.test("backUp() takes the state of one moment while the server writes on", a
   });
 });
 
-Deno.test("restore() puts a backup where no server runs, and keeps what was there", () =>
+Deno.test("restore() restores only where no server runs, and keeps the old data", () =>
   withZnodes(12, async (sim) => {
     const { host } = sim;
     const { disk } = host;
@@ -154,7 +154,7 @@ Deno.test("restore() puts a backup where no server runs, and keeps what was ther
     equal(state?.digest.toString(), facts.digest);
   }));
 
-Deno.test("restore() puts the logs where dataLogDir says", () =>
+Deno.test("restore() puts the logs in dataLogDir", () =>
   withZnodes(12, async ({ host }) => {
     const { disk } = host;
     const facts = await backUp(host, FILES, "/backup");
@@ -179,7 +179,7 @@ Deno.test("restore() puts the logs where dataLogDir says", () =>
     equal(again.digest, facts.digest);
   }));
 
-Deno.test("restore() refuses a backup that is not what it says", () =>
+Deno.test("restore() rejects a backup that does not match its description", () =>
   withZnodes(12, async ({ host }) => {
     const { disk } = host;
     const into = { directory: "/data/other", replacedName: null };

@@ -1,5 +1,5 @@
-// Crashes and failures at every call of the disk: what was acknowledged is there
-// afterwards, and the state is one that there was, to the last znode.
+// Crashes and failures at every disk call: acknowledged changes survive, and the
+// recovered state equals an earlier state exactly.
 
 import { equal, ok } from "node:assert/strict";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -22,7 +22,7 @@ function machine(): SimHost {
   return simHost(1, { disk: { syncDelayMs: 0.5 } });
 }
 
-/** Changes of every kind, some refused, several in progress at once. */
+/** Changes of every kind, some rejected, several in progress at once. */
 async function work(
   sim: SimHost,
   acknowledged: (zxid: bigint) => void,
@@ -73,7 +73,7 @@ function changes(
   ];
 }
 
-/** What a tree holds; times, and session ids made of them, depend on how fast the disk was. */
+/** A tree's contents; times, and the session ids derived from them, depend on the disk's speed. */
 function contentsOf(tree: ZnodeTree): string {
   const rows: string[] = [`${tree.sessions.size} sessions`];
   const walk = (path: string) => {
@@ -100,7 +100,7 @@ function contentsOf(tree: ZnodeTree): string {
   return rows.join("\n");
 }
 
-/** The contents after each transaction of a run that nothing disturbs. */
+/** The contents after each transaction of a run without faults. */
 async function history(): Promise<Map<bigint, string>> {
   const sim = machine();
   await sim.run(() => work(sim, () => {}, { snapshotTxnCount: 10_000 }));
@@ -115,7 +115,7 @@ async function history(): Promise<Map<bigint, string>> {
   return states;
 }
 
-/** Runs the work until a fault ends it; gives the last acknowledged transaction. */
+/** Runs the workload until a fault stops it; returns the last acknowledged transaction. */
 async function workUntilFault(sim: SimHost): Promise<bigint> {
   let last = 0n;
   try {
@@ -129,7 +129,7 @@ async function workUntilFault(sim: SimHost): Promise<bigint> {
   return last;
 }
 
-/** Checks what a fault has left, then goes on with it and checks that as well. */
+/** Checks the state after a fault, then continues from it and checks again. */
 async function checkAfter(
   sim: SimHost,
   states: ReadonlyMap<bigint, string>,
@@ -170,7 +170,7 @@ async function checkAfter(
   });
 }
 
-Deno.test("a crash at any call of the disk keeps what was acknowledged, and a state that there was", async () => {
+Deno.test("a crash at any disk call keeps acknowledged changes and a consistent state", async () => {
   const states = await history();
   let crashes = 0;
   for (let n = 1;; n++) {
@@ -184,7 +184,7 @@ Deno.test("a crash at any call of the disk keeps what was acknowledged, and a st
   ok(crashes > 100, `${crashes} crashes`);
 });
 
-Deno.test("a failure at any call of the disk keeps what was acknowledged, and a state that there was", async () => {
+Deno.test("a failure at any disk call keeps acknowledged changes and a consistent state", async () => {
   const states = await history();
   let failures = 0;
   for (const kind of ["io", "noSpace"] as const) {
@@ -200,7 +200,7 @@ Deno.test("a failure at any call of the disk keeps what was acknowledged, and a 
   ok(failures > 200, `${failures} failures`);
 });
 
-Deno.test("a power cut at any fsync keeps what was acknowledged, however long fsyncs take", async () => {
+Deno.test("a power failure at any fsync keeps acknowledged changes, however long fsyncs take", async () => {
   const states = await history();
   let crashes = 0;
   for (let n = 1;; n++) {

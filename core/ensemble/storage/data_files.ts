@@ -10,11 +10,11 @@
 /** A snapshot or a log. */
 export interface DataFile {
   readonly name: string;
-  /** Of a snapshot the last transaction before it began, of a log its first. */
+  /** For a snapshot, the last transaction before it began; for a log, its first. */
   readonly zxid: bigint;
 }
 
-/** How the bytes of a snapshot are packed. */
+/** The compression of a snapshot. */
 export type SnapshotPacking = "none" | "gzip" | "snappy";
 
 type Kind = "snapshot" | "log";
@@ -42,7 +42,7 @@ function filesOf(names: readonly string[], kind: Kind): DataFile[] {
   );
 }
 
-/** Names that begin as those of snapshots and logs do, but say no zxid. */
+/** Names that begin like those of snapshots and logs, but contain no zxid. */
 export function namesWithoutZxid(names: readonly string[]): string[] {
   return names.filter((name) =>
     /^(snapshot|log)\./.test(name) && !isUnfinished(name) &&
@@ -50,7 +50,7 @@ export function namesWithoutZxid(names: readonly string[]): string[] {
   );
 }
 
-/** The zxid in a file's name, or null where the name is another kind's. */
+/** The zxid in a file's name, or null if the file is of another kind. */
 export function zxidOfName(name: string, kind: Kind): bigint | null {
   const match = /^([a-z]+)\.([0-9a-fA-F]{1,16})(\.|$)/.exec(name);
   if (match === null || match[1] !== kind || isUnfinished(name)) return null;
@@ -67,19 +67,19 @@ export function nameOfZxid(
   return `${kind}.${hex}${SUFFIXES[packing]}`;
 }
 
-/** Whether a name is the very one that a log of its zxid is given. */
+/** Whether a name is the canonical name of a log with its zxid. */
 export function isOwnName({ name, zxid }: DataFile): boolean {
   return name === nameOfZxid("log", zxid);
 }
 
-/** How a snapshot of this name is packed. */
+/** The compression that a snapshot's name indicates. */
 export function packingOf(name: string): SnapshotPacking {
   const last = name.slice(name.lastIndexOf(".")).toLowerCase();
   if (last === SUFFIXES.gzip) return "gzip";
   return last === SUFFIXES.snappy ? "snappy" : "none";
 }
 
-/** Written by ZooKeeper and kq alike, and renamed once it is whole. */
+/** A temporary file, written by ZooKeeper and kq alike, and renamed once it is complete. */
 function isUnfinished(name: string): boolean {
   return name.endsWith(".tmp");
 }

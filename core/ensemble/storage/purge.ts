@@ -5,7 +5,7 @@ import type { Disk } from "../../platform/host/host.ts";
 import { logFiles, snapshotFiles } from "./data_files.ts";
 import type { Folders } from "./recovery.ts";
 
-/** Keeps the newest `snapshotsKept` snapshots and every log needed to go on from them. */
+/** Keeps the newest `snapshotsKept` snapshots and every log needed to recover from them. */
 export function purgeFiles(
   disk: Disk,
   folders: Folders,

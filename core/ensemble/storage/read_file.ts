@@ -34,11 +34,10 @@ export class UnknownFormError extends HostError {
 }
 
 /**
- * Rejects a file that does not begin as all of its kind do.
+ * Rejects a file that does not begin with the header of its kind.
  *
- * A crash leaves zeroes in place of what was not written yet, all of a beginning or
- * some of its bytes, or less than a beginning: those are corrupt, which is another
- * matter.
+ * A crash can leave a header that is short, or has zeroes in place of some or all of its
+ * bytes: such a file is corrupt, which is handled elsewhere.
  *
  * @throws {UnknownFormError}
  */

@@ -3,7 +3,7 @@ import { rejectUnknownForm, UnknownFormError } from "./read_file.ts";
 
 const BEGINNING = [0x5a, 0x4b, 0x4c, 0x47];
 
-Deno.test("refuseUnknownForm() knows a torn beginning from another one", () => {
+Deno.test("rejectUnknownForm() tells a torn header from an unknown one", () => {
   for (let kept = 0; kept < 2 ** BEGINNING.length; kept++) {
     const torn = BEGINNING.map((byte, at) => kept >> at & 1 ? byte : 0);
     for (let size = 0; size <= torn.length; size++) {

@@ -23,10 +23,10 @@ import type { LoggedTxn } from "../tree/txn.ts";
 import { type LogContents, readLogFile } from "./txn_log.ts";
 import { ZnodeTree } from "../tree/znode_tree.ts";
 
-/** What group commits write at once at most; beyond that, no single crash tears. */
+/** The most bytes that one group commit writes; a single crash cannot tear more. */
 export const GROUP_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Where the files are: the same folder, where `dataLogDir` does not say otherwise. */
+/** Where the files are: in the same folder, unless `dataLogDir` is set. */
 export interface Folders {
   /** Snapshots and epochs. */
   readonly snapshots: string;
@@ -36,32 +36,32 @@ export interface Folders {
 /** The data directory as it was found. */
 export interface Recovered {
   readonly tree: ZnodeTree;
-  /** Whether there is one to begin from the next time. */
+  /** Whether there is a snapshot for the next recovery to start from. */
   readonly hasSnapshot: boolean;
-  /** The log file to go on with, or null where a new one has to be made. */
+  /** The log file to continue, or null if a new one must be created. */
   readonly log: {
     readonly path: string;
     readonly endPosition: number;
-    /** Something that was never acknowledged follows the end. */
+    /** Unacknowledged bytes follow the end. */
     readonly isTorn: boolean;
   } | null;
   /** How many transactions were replayed. */
   readonly replayedCount: number;
-  /** The last of them, of one log file at least. */
+  /** The last replayed transactions: at least those of one log file. */
   readonly replayed: readonly LoggedTxn[];
 }
 
 interface RecoveryOptions {
   /** Where the logs are, if elsewhere. */
   readonly logDirectory?: string;
-  /** Begins with the first log where there is no snapshot: ZooKeeper 3.4 writes one late. */
+  /** Starts from the first log if there is no snapshot: ZooKeeper 3.4 writes its first one late. */
   readonly trustsLogsAlone?: boolean;
 }
 
 /**
  * Reads a data directory; changes nothing but leftovers of unfinished snapshots.
  *
- * @throws {HostError} `io` where acknowledged changes are corrupt or missing.
+ * @throws {HostError} `io` if acknowledged changes are corrupt or missing.
  */
 export function recover(
   disk: Disk,
@@ -115,7 +115,7 @@ export function readState(
   return { tree, hasSnapshot: false, ...nothing };
 }
 
-/** A snapshot in a form that is not known, which may be the only one to hold something. */
+/** A snapshot in an unknown format, which may hold data that no other file has. */
 interface Unknown {
   readonly zxid: bigint;
   readonly error: UnknownFormError;
@@ -152,7 +152,7 @@ function loadNewestSnapshot(
   );
 }
 
-/** @throws {UnknownFormError} Of a snapshot that is newer than all that was read. */
+/** @throws {UnknownFormError} For a snapshot that is newer than everything that was read. */
 function rejectLeftOut(unknown: readonly Unknown[], lastZxid: bigint): void {
   const [newest] = unknown;
   if (newest !== undefined && newest.zxid > lastZxid) throw newest.error;
@@ -171,7 +171,7 @@ function firstWithEntries(
   return null;
 }
 
-/** @throws {HostError} Unless the logs alone are all that there ever was, and are trusted. */
+/** @throws {HostError} Unless the logs hold the whole history, and are trusted without a snapshot. */
 function rejectOrphanLogs(
   directory: string,
   { path, zxid }: { path: string; zxid: bigint },
@@ -208,7 +208,7 @@ function replay(
   let replayed: readonly LoggedTxn[] = [];
   for (let index = first; index < logs.length; index++) {
     const next = logs[index + 1]?.zxid ?? null;
-    // A copy that somebody has made of the next one.
+    // A manually made copy of the next log.
     if (next === logs[index].zxid) continue;
     const path = `${directory}/${logs[index].name}`;
     const contents = readLogFile(disk, path);
@@ -224,7 +224,7 @@ function replay(
   return { tree, hasSnapshot: true, log, replayedCount, replayed };
 }
 
-/** @throws {HostError} `io` where the damage cannot be one torn write. */
+/** @throws {HostError} `io` if the corruption cannot be a single torn write. */
 function rejectLoss(
   path: string,
   contents: LogContents,
@@ -235,7 +235,7 @@ function rejectLoss(
   const isFarBehind = resumesAt !== null &&
     resumesAt - endPosition > GROUP_BYTES_MAX;
   const last = contents.entries.at(-1)?.context.zxid;
-  // A server that crashed goes on in a new file, from the torn transaction on.
+  // A server that crashed continues in a new file, starting at the torn transaction.
   const isContinued = nextLog !== null &&
     (last === undefined || nextLog === last + 1n || isNewEpoch(nextLog, last));
   if (!isFarBehind && (nextLog === null || isContinued)) return;

@@ -25,7 +25,7 @@ function golden(server: number): Map<string, Uint8Array> {
   );
 }
 
-/** A machine that has the files of a server, but those that `without` names. */
+/** A machine with a server's files, except those that `without` names. */
 function machineWith(
   files: ReadonlyMap<string, Uint8Array>,
   without: (name: string) => boolean = () => false,
@@ -101,7 +101,7 @@ Deno.test("every transaction that ZooKeeper logged encodes to the same bytes", (
   }
 });
 
-Deno.test("a snapshot gives back the state that it was made of", () => {
+Deno.test("a snapshot restores the state that it was taken from", () => {
   for (const [name, bytes] of golden(3)) {
     if (!name.startsWith("snapshot.")) continue;
     const zxid = BigInt(`0x${name.slice("snapshot.".length)}`);
@@ -118,7 +118,7 @@ Deno.test("a snapshot gives back the state that it was made of", () => {
   }
 });
 
-Deno.test("recover() falls back to an older snapshot where the newest is damaged", () => {
+Deno.test("recover() falls back to an older snapshot if the newest is corrupt", () => {
   const files = golden(3);
   const sim = machineWith(files);
   const newest = [...files.keys()].filter((name) => name.startsWith("snap"))
@@ -129,7 +129,7 @@ Deno.test("recover() falls back to an older snapshot where the newest is damaged
   deepEqual(contentsOf(found.tree), contentsOf(wanted.tree));
 });
 
-Deno.test("recover() refuses what would lose acknowledged changes", () => {
+Deno.test("recover() fails if it would lose acknowledged changes", () => {
   const files = golden(3);
   const logs = [...files.keys()].filter((name) => name.startsWith("log."))
     .sort();
@@ -178,7 +178,7 @@ function removeLateSnapshots(
   }
 }
 
-Deno.test("recover() cuts an entry that was torn at the end of the last log", () => {
+Deno.test("recover() truncates a torn entry at the end of the last log", () => {
   const files = golden(3);
   const last = [...files.keys()].filter((name) => name.startsWith("log."))
     .sort().at(-1)!;

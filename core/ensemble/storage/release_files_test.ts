@@ -1,5 +1,5 @@
-// Directories that ZooKeeper 3.4.14 to 3.9.4 wrote, under options that change what
-// files are called and look like; and files of which nobody here knows the form.
+// Directories that ZooKeeper 3.4.14 to 3.9.4 wrote, with options that change file names
+// and formats; and files in unknown formats.
 
 import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -66,7 +66,7 @@ function comparable(rows: Seen[]): string[] {
   return rows.filter(([path]) => !path.startsWith("/zookeeper"))
     .map(([path, data, acl, stat]) => {
       const fields = Object.entries(stat).sort(([a], [b]) => a < b ? -1 : 1);
-      // Hashes are nobody else's business: clients see them as x.
+      // Hashes are hidden: clients see them as x.
       const shown = acl.replace(/(digest:\w+):[^:]+/g, "$1:x");
       return `${path} ${data} ${shown} ${fields.join(" ")}`;
     }).sort();
@@ -85,7 +85,7 @@ for (const [directory, files] of directories) {
   });
 }
 
-Deno.test("logs without a snapshot are taken for all there is only where that is said", async () => {
+Deno.test("logs without a snapshot are trusted only if that is configured", async () => {
   const sim = machineWith(
     filesOf("3.4.14 no snapshot yet, snapshot.trust.empty"),
   );
@@ -104,7 +104,7 @@ Deno.test("logs without a snapshot are taken for all there is only where that is
 });
 
 for (const packing of ["gzip", "snappy"] as const) {
-  Deno.test(`snapshots packed by ${packing} are written, read, backed up and purged`, async () => {
+  Deno.test(`snapshots compressed with ${packing} are written, read, backed up and purged`, async () => {
     const sim = machineWith(filesOf("3.9.4 as it comes"));
     await sim.run(async () => {
       const { disk } = sim.host;
@@ -134,14 +134,14 @@ for (const packing of ["gzip", "snappy"] as const) {
   });
 }
 
-Deno.test("a snapshot or a log in a form that is not known stops the start by its name", () => {
+Deno.test("a snapshot or a log in an unknown format stops the start, and the error names it", () => {
   const files = filesOf("3.9.4 as it comes");
   const packed = zstdCompressSync(files.get("snapshot.25")!);
   const cases: [name: string, files: [string, Uint8Array][]][] = [
     ["snapshot.25.zst", [["snapshot.25.zst", packed]]],
     ["snapshot.latest", [["snapshot.latest", files.get("snapshot.25")!]]],
     ["log.1.zst", [["log.1.zst", packed]]],
-    // There is an older snapshot, but nothing leads on from it.
+    // There is an older snapshot, but no log continues from it.
     ["snapshot.25.zst", [
       ["snapshot.0", files.get("snapshot.0")!],
       ["snapshot.25.zst", packed],
@@ -167,7 +167,7 @@ Deno.test("a snapshot or a log in a form that is not known stops the start by it
   equal(fault, "is in a form that kq does not know");
 });
 
-/** A log with one change, whole and of a type that there is not. */
+/** A log with one intact transaction of an unknown type. */
 function logWithUnknownChange(log: Uint8Array): Uint8Array {
   const payload = new Writer();
   for (const value of [0n, 0n, 1n, 0n]) payload.bigInt64(value);
@@ -178,7 +178,7 @@ function logWithUnknownChange(log: Uint8Array): Uint8Array {
   return concatBytes([log.subarray(0, 16), entry.written()]);
 }
 
-Deno.test("files beside their folder are not passed over", async () => {
+Deno.test("files next to their folder instead of in it are not ignored", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     sim.host.disk.makeDirectory("/data");
@@ -191,8 +191,8 @@ Deno.test("files beside their folder are not passed over", async () => {
   });
 });
 
-Deno.test("an access control list that came during a snapshot comes from the log, and nobody is let in before", () => {
-  // As ZooKeeper writes it: the znode has the number of a list that is not there.
+Deno.test("an ACL created during a snapshot is restored from the log, and denies all access until then", () => {
+  // As ZooKeeper writes it: the znode has the number of an ACL that is missing.
   const fuzzy = ZnodeTree.initial();
   const own = emptyZnode();
   own.aclNumber = 7n;
@@ -220,7 +220,8 @@ Deno.test("an access control list that came during a snapshot comes from the log
   });
   deepEqual(listOf("/own"), ["10.0.0.1:1"]);
   deepEqual(tree.withoutAcl(), ["/left"]);
-  // What is still missing is missing in the next snapshot, too, and not open to all.
+  // An ACL that is still missing is missing in the next snapshot too, and not open to
+  // all.
   const again = decodeSnapshot(concatBytes([...encodeSnapshot(tree)]), 1n).tree;
   deepEqual(again.withoutAcl(), ["/left"]);
 });

@@ -2,7 +2,7 @@ import { deepEqual } from "node:assert/strict";
 import { denoHost } from "../../platform/host/deno_host.ts";
 import { ZnodeStore } from "./znode_store.ts";
 
-Deno.test("a coordinator takes the read permission of others from existing files", async () => {
+Deno.test("a coordinator removes other users' read permission from existing files", async () => {
   const directory = Deno.makeTempDirSync();
   const snapshot = `${directory}/version-2/snapshot.0`;
   try {

@@ -4,14 +4,14 @@
 //   int count, sessions: long id, int timeout
 //   int count, access control lists: long number, vector<ACL>
 //   znodes, parents first: ustring path ("" is the root), buffer data,
-//     long number of its list, StatPersisted; the path "/" ends them
+//     long number of its ACL, StatPersisted; the path "/" ends them
 //   seal: long Adler-32 of all before, ustring "/"
 //   from 3.6 on, unless digest.enabled=false: long zxid, int version, long digest;
 //     a seal again
 //   from 3.9 on: long zxid, the last one when it was finished; a seal again
 //
-// A snapshot is fuzzy: it is written while transactions go on, so a znode may be
-// newer than the name says, and the log from that zxid on is replayed over it.
+// A snapshot is fuzzy: it is written while transactions continue, so a znode may be newer
+// than the zxid in the name, and the log from that zxid on is replayed over it.
 //
 // Source: ZooKeeper 3.4 to 3.9; checked against testdata/quorum/.
 
@@ -37,9 +37,9 @@ const MAGIC = 0x5a4b534e;
 const VERSION = 2;
 const DIGEST_BYTES = 20;
 const SEAL_BYTES = 13;
-/** Of a znode without its path and data. */
+/** The size of a znode without its path and data. */
 const NODE_BYTES = 76;
-/** How many znodes are written before others get their turn. */
+/** How many znodes are written before yielding. */
 const NODES_PER_TURN = 500;
 
 const aclList = record("AclList", { number: "long", list: { vector: acl } });
@@ -56,7 +56,7 @@ const nodeRow = record("NodeRow", {
   stat: statPersisted,
 });
 
-/** What a snapshot gives back. */
+/** The contents of a decoded snapshot. */
 export interface SnapshotContents {
   readonly tree: ZnodeTree;
   /** The digest when the snapshot was finished, after `zxid`; null in older files. */
@@ -64,11 +64,11 @@ export interface SnapshotContents {
 }
 
 /**
- * Encodes the state in parts, so that the caller may let others go on between
- * them; each part is the receiver's own.
+ * Encodes the state in parts, so that the caller can yield between them; the receiver
+ * owns each part.
  *
- * @param isExact Whether the tree is that of its zxid, so that its digest says
- * something. One that came from another server has later changes in it already.
+ * @param isExact Whether the tree is exactly that of its zxid, so that its digest is
+ * meaningful. A tree from another server already has later changes.
  */
 export function* encodeSnapshot(
   tree: ZnodeTree,
@@ -122,7 +122,7 @@ export function* encodeState(tree: ZnodeTree): Generator<Uint8Array> {
   const known = new Set([...tree.acls.entries()].map(([number]) => number));
   let count = 0;
   for (const [path, node] of nodesUntil(tree, startZxid)) {
-    // A list that came while this is written is set again by its transaction.
+    // An ACL created while this is written is set again by its transaction.
     const isKnown = known.has(node.aclNumber) ||
       tree.acls.isLost(node.aclNumber);
     encodeNode(writer, path, node, isKnown ? node.aclNumber : OPEN_ACL_NUMBER);
@@ -148,7 +148,7 @@ function encodeEnd(writer: Writer): void {
   writer.int8(0x2f);
 }
 
-/** Znodes made no later than a transaction, parents first; newer ones the log brings back. */
+/** Znodes created no later than a transaction, parents first; the log restores newer ones. */
 function* nodesUntil(
   tree: ZnodeTree,
   zxid: bigint,
@@ -156,14 +156,14 @@ function* nodesUntil(
   const waiting = [ROOT];
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
     const node = tree.get(path);
-    // It may have been deleted, or deleted and made again, since it was listed.
+    // It may have been deleted, or deleted and recreated, since it was listed.
     if (node === null || node.czxid > zxid) continue;
     yield [path, node];
     for (const name of node.children ?? []) waiting.push(childPath(path, name));
   }
 }
 
-/** As `nodeRow` has it, in a fifth less time: there may be hundreds of thousands. */
+/** The same format as `nodeRow`, in a fifth less time: there may be hundreds of thousands. */
 function encodeNode(
   writer: Writer,
   path: string,
@@ -193,7 +193,7 @@ function encodeNode(
  * Decodes a snapshot.
  *
  * @param zxid From the file's name.
- * @throws {DecodeError} If the file is cut short or does not match its checksums.
+ * @throws {DecodeError} If the file is truncated or does not match its checksums.
  */
 export function decodeSnapshot(
   bytes: Uint8Array,
@@ -210,7 +210,7 @@ export function decodeSnapshot(
   while (decodeNode(reader, tree));
   checkSeal(reader, bytes);
   let digest: SnapshotContents["digest"] = null;
-  // Which of the parts that may follow do is for the size to tell.
+  // The remaining size shows which optional parts follow.
   if (reader.remaining >= DIGEST_BYTES + SEAL_BYTES) {
     const row = juteCodec(zxidDigest).decode(reader);
     checkSeal(reader, bytes);
@@ -244,7 +244,7 @@ export function decodeAcl(reader: Reader, tree: ZnodeTree): void {
  * Reads a znode of a snapshot into a tree.
  *
  * @returns False if the znodes end here.
- * @throws {DecodeError} If the bytes end early, or make no tree.
+ * @throws {DecodeError} If the bytes end early, or do not form a tree.
  */
 export function decodeNode(reader: Reader, tree: ZnodeTree): boolean {
   const position = reader.position;

@@ -59,15 +59,15 @@ const PACKINGS: { readonly [P in SnapshotPacking]: Packing } = {
     unpack: decompressSnappy,
   },
 };
-/** No packing makes more of a byte. */
+/** No compression format has a higher expansion ratio. */
 const UNPACKED_SHARE_MAX = 1100;
-/** The runtime holds no larger array. */
+/** The runtime's largest array size. */
 const UNPACKED_BYTES_MAX = 4096 * MIB - 1;
 /** Parts below this size are not worth a turn of their own. */
 const TURN_BYTES = 4 * KIB;
-/** Packed in one go; more packs no better. */
+/** Compressed in one call; larger chunks compress no better. */
 const CHUNK_BYTES = 256 * KIB;
-/** Each chunk of snappy comes with a header, of which a file has one. */
+/** Each snappy chunk comes with a header, but a file has only one. */
 const SNAPPY_HEADER_BYTES = 16;
 
 /** How a snapshot is written. */
@@ -81,7 +81,7 @@ interface SnapshotOptions {
  * Reads a snapshot.
  *
  * @throws {DecodeError} If it is truncated or corrupt.
- * @throws {HostError} `io` where it is something else, or cannot be read.
+ * @throws {HostError} `io` if it has another format, or cannot be read.
  */
 export function readSnapshot(
   disk: Disk,

@@ -10,7 +10,7 @@ import { ZnodeTree } from "../tree/znode_tree.ts";
 
 const SESSION = 7n;
 
-/** A tree with the log of how it came to be. */
+/** A tree with the log of its transactions. */
 class Recorded {
   readonly tree = ZnodeTree.initial();
   readonly log: { context: TxnContext; txn: Txn }[] = [];
@@ -53,7 +53,7 @@ const secret = (user: string): Acl[] => [
   { perms: 31, id: { scheme: "digest", id: `${user}:xyz` } },
 ];
 
-Deno.test("a snapshot written while transactions go on is made whole by their replay", () => {
+Deno.test("a snapshot written during transactions is made consistent by replaying them", () => {
   const recorded = new Recorded();
   recorded.do({ kind: "createSession", timeoutMs: 5 });
   for (let parent = 0; parent < 3; parent++) {
@@ -105,7 +105,7 @@ Deno.test("a snapshot written while transactions go on is made whole by their re
   deepEqual(contentsOf(tree), contentsOf(recorded.tree));
 });
 
-Deno.test("decodeSnapshot() refuses a file with any byte changed or cut off", () => {
+Deno.test("decodeSnapshot() rejects a file that is truncated or has any byte changed", () => {
   const recorded = new Recorded();
   recorded.do({ kind: "createSession", timeoutMs: 5 });
   recorded.do(create("/a", secret("x")));
@@ -186,7 +186,7 @@ const request: fc.Arbitrary<WriteRequest> = fc.oneof(
   },
 );
 
-Deno.test("decisions do not depend on how many transactions are still on their way", () => {
+Deno.test("decisions do not depend on how many transactions are still in flight", () => {
   fc.assert(
     fc.property(
       fc.array(request, { maxLength: 40 }),

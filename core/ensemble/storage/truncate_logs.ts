@@ -10,7 +10,7 @@ import type { Folders } from "./recovery.ts";
 import { logEndAfter } from "./txn_log.ts";
 import { assert } from "../../platform/base/assert.ts";
 
-/** Whether there is a snapshot to go on from that has nothing after a transaction. */
+/** Whether there is a snapshot to recover from that has nothing after a given transaction. */
 export function reachesBackTo(
   disk: Disk,
   directory: string,
@@ -33,7 +33,7 @@ export async function cutLogs(
     const path = `${logs}/${each.name}`;
     if (each.zxid > zxid) disk.remove(path);
     else {
-      // Else newer logs could come back behind one that is shorter already.
+      // Otherwise newer logs could reappear after one that is already truncated.
       await disk.syncDirectory(logs);
       await cutLog(disk, path, zxid);
       break;
@@ -56,7 +56,7 @@ async function cutLog(disk: Disk, path: string, zxid: bigint): Promise<void> {
   }
 }
 
-/** Drops all logs, and all snapshots but the one of a name; durable when this resolves. */
+/** Deletes all logs, and all snapshots but the named one; durable when this resolves. */
 export async function removeAllBut(
   disk: Disk,
   { snapshots, logs }: Folders,

@@ -26,17 +26,14 @@ const HEADER_BYTES = 16;
 /** Checksum and size before a payload, the mark after it. */
 const ENTRY_FRAME_BYTES = 13;
 const ENTRY_END = 0x42;
-/** How far a file is grown ahead, sparse; ZooKeeper takes 64 MiB. */
+/** How far a file is preallocated, sparse; ZooKeeper uses 64 MiB. */
 const GROWTH_BYTES = 256 * KIB;
-/**
- * The largest payload accepted: ZooKeeper's request limit with room for a multi's
- * frame.
- */
+/** The largest payload accepted: ZooKeeper's request limit plus space for a multi's frame. */
 const ENTRY_BYTES_MAX = 64 * MIB;
 
 /** The bytes of a transaction: what an entry frames, and what servers send each other. */
 export function encodePayload(logged: LoggedTxn): Uint8Array {
-  // Put together where there is room: what is kept is no larger than it must be.
+  // Assembled in a shared buffer, so that the copy that is kept has the exact size.
   payload.position = 0;
   encodeTxn(payload, logged);
   return payload.written().slice();
@@ -45,7 +42,7 @@ export function encodePayload(logged: LoggedTxn): Uint8Array {
 /** Shared by all: a payload is copied out before the next is made. */
 const payload = new Writer();
 
-/** Adds an entry as the file has it. */
+/** Appends an entry in the file's format. */
 export function encodeEntry(writer: Writer, bytes: Uint8Array): void {
   writer.reserve(bytes.length + ENTRY_FRAME_BYTES);
   writer.int64(adler32(bytes));
@@ -71,7 +68,7 @@ export interface LogContents {
 /**
  * Reads a log of a directory.
  *
- * @throws {HostError} `io` where it is something else, or cannot be read.
+ * @throws {HostError} `io` if it has another format, or cannot be read.
  */
 export function readLogFile(disk: Disk, path: string): LogContents {
   const bytes = readFile(disk, path);
@@ -92,8 +89,8 @@ export function readLogFile(disk: Disk, path: string): LogContents {
  *
  * A file shorter than its header is empty with a corrupt tail.
  *
- * @throws {DecodeError} If an entry is whole, and nothing that is known: what comes
- *   after a torn one was never acknowledged, but this was.
+ * @throws {DecodeError} If an entry is intact but of an unknown type: unlike what follows
+ * a torn entry, it was acknowledged.
  */
 export function readLog(bytes: Uint8Array): LogContents {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -159,7 +156,7 @@ function frameAt(
   return { payload, endPosition };
 }
 
-/** @throws {DecodeError} If it is whole, and nothing that is known. */
+/** @throws {DecodeError} If it is intact but of an unknown type. */
 function entryAt(
   bytes: Uint8Array,
   view: DataView,
@@ -187,7 +184,7 @@ function findEntry(
   return null;
 }
 
-/** A log file that is written to. */
+/** A log file that is open for writing. */
 export class TxnLogFile {
   readonly #file: File;
   #position: number;
@@ -199,7 +196,7 @@ export class TxnLogFile {
     this.#sizeBytes = file.size();
   }
 
-  /** Makes a file for entries from a zxid on; its name is durable when this resolves. */
+  /** Creates a file for entries from a zxid on; its name is durable when this resolves. */
   static async create(
     disk: Disk,
     directory: string,
@@ -218,9 +215,8 @@ export class TxnLogFile {
   }
 
   /**
-   * Goes on with a file where its last good entry ends; a torn tail is cut off.
-   * What a killed process has left is in the page cache only: it is durable when
-   * this resolves.
+   * Continues a file after its last good entry; a torn tail is truncated. What a killed
+   * process has left is in the page cache only: it is durable when this resolves.
    */
   static async resume(
     disk: Disk,
@@ -232,7 +228,7 @@ export class TxnLogFile {
       log.#file.truncate(endPosition);
       log.#sizeBytes = endPosition;
     }
-    // What was cut must not come back behind what is written next, either.
+    // Truncated bytes must not reappear after what is written next, either.
     await log.#file.sync();
     return log;
   }

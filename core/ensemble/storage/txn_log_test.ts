@@ -74,7 +74,7 @@ Deno.test("every kind of transaction encodes and decodes, with and without a dig
   }
 });
 
-Deno.test("decodeTxn() refuses unknown types, rests and cut ends", () => {
+Deno.test("decodeTxn() rejects unknown types, trailing bytes and truncated input", () => {
   const writer = new Writer();
   encodeTxn(writer, { context: context(1n), txn: TXNS[0], digest: null });
   const bytes = writer.written().slice();
@@ -100,7 +100,7 @@ function logOf(...zxids: bigint[]): Uint8Array {
   return writer.written().slice();
 }
 
-Deno.test("readLog() stops at the padding, at the end and at the first damage", () => {
+Deno.test("readLog() stops at the padding, at the end and at the first corruption", () => {
   const whole = logOf(1n, 2n, 3n);
   const two = logOf(1n, 2n).length;
   const padded = new Uint8Array(whole.length + 500);

@@ -26,23 +26,23 @@ export interface CheckedFile {
   readonly name: string;
   readonly kind: "snapshot" | "log";
   readonly sizeBytes: number;
-  /** Of a snapshot its own; of a log the first and the last entry's; null where there is none. */
+  /** For a snapshot its own zxid; for a log the first and the last entry's; null if there is none. */
   readonly firstZxid: bigint | null;
   readonly lastZxid: bigint | null;
   /** Znodes of a snapshot, entries of a log. */
   readonly count: number;
-  /** `torn`: ends in what was never acknowledged; the next start cuts that off. */
+  /** `torn`: ends in unacknowledged bytes, which the next start truncates. */
   readonly state: "good" | "torn" | "damaged";
-  /** What is wrong with it; `""` where nothing is. */
+  /** What is wrong with it; `""` if nothing is. */
   readonly fault: string;
 }
 
-/** A directory as it was found. */
+/** The result of checking a directory. */
 export interface CheckedFiles {
   readonly files: readonly CheckedFile[];
-  /** What would keep a start from going on, or stands against what the files say. */
+  /** Problems that would stop a start, or contradict what the files record. */
   readonly faults: readonly string[];
-  /** What a start would serve; null where none is possible. */
+  /** The state that a start would serve; null if no start is possible. */
   readonly state:
     | {
       readonly lastZxid: bigint;
@@ -54,7 +54,7 @@ export interface CheckedFiles {
 
 /**
  * @param files The `version-2` of a data directory.
- * @param logFolder That of `dataLogDir`, where it is another.
+ * @param logFolder That of `dataLogDir`, if it is different.
  * @throws {HostError} If it cannot be read.
  */
 export function verifyFiles(
@@ -138,7 +138,7 @@ function sizeOf(disk: Disk, path: string): number {
   return disk.stat(path)?.sizeBytes ?? 0;
 }
 
-/** What an error says about a file's contents. @throws It, where it says something else. */
+/** The message of an error about a file's contents. @throws The error, if it is about something else. */
 function faultOf(error: unknown): string {
   if (error instanceof DecodeError) return error.message;
   if (error instanceof UnknownFormError) return error.reason;
@@ -217,7 +217,7 @@ function compareAlongLogs(
     for (const entry of readLogFile(disk, `${files}/${name}`).entries) {
       const { context: { zxid }, txn, digest } = entry;
       if (zxid <= tree.lastZxid) continue;
-      // A whole tree that came from another server leaves the log before it behind.
+      // A whole tree from another server supersedes the log before it.
       const jump = newer.findLast(({ tree: { lastZxid } }) =>
         lastZxid > tree.lastZxid && lastZxid < zxid
       );

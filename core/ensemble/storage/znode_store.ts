@@ -1,7 +1,7 @@
 // A coordinator's tree and its files: the state recovered at startup, the transaction
 // log, and the snapshots.
 //
-//   log(proposal)    written and synced, with others in one go
+//   log(proposal)    written and synced, in a group with others
 //   apply(proposal)  into the tree, once the ensemble has agreed
 //
 // A standalone server applies a transaction when it is durable; an ensemble server,
@@ -37,13 +37,13 @@ export interface StoreOptions {
   readonly logDirectory?: string;
   /** Transactions between two snapshots. */
   readonly snapshotTxnCount?: number;
-  /** Size of a log file that brings about a snapshot as well. */
+  /** The log file size that also triggers a snapshot. */
   readonly snapshotLogBytes?: number;
   /** How many snapshots are kept, with the logs from the oldest on. */
   readonly snapshotsKept?: number;
-  /** How they are packed. */
+  /** How snapshots are compressed. */
   readonly snapshotPacking?: SnapshotPacking;
-  /** Whether they say the tree's digest; older and stricter readers may want none. */
+  /** Whether snapshots include the tree's digest; older and stricter readers may not accept one. */
   readonly hasDigests?: boolean;
   /** As `recover`. */
   readonly trustsLogsAlone?: boolean;
@@ -58,7 +58,7 @@ const SNAPSHOT_LOG_BYTES = 4 * MIB;
 const SNAPSHOTS_KEPT = 3;
 const HISTORY_BYTES_MAX = 16 * MIB;
 
-/** Notified of what becomes of what was logged. */
+/** Notified of the outcome of logged transactions. */
 interface StoreEvents {
   /** A group is durable, and the `durable` of each has run. */
   afterGroup(): void;
@@ -82,7 +82,7 @@ export class ZnodeStore {
   readonly files: string;
   /** Where the logs are. */
   readonly logs: string;
-  /** What was committed last, for servers that lack it. */
+  /** The most recent commits, for servers that lack them. */
   readonly history: History;
   /** How long snapshots took. */
   readonly snapshots = new Durations();
@@ -101,11 +101,11 @@ export class ZnodeStore {
   readonly #proposalSizes: [number, number, number] = [-1, -1, -1];
 
   /**
-   * Opens a data directory, or makes a new one in it.
+   * Opens a data directory, or creates a new one in it.
    *
    * @param directory As ZooKeeper's `dataDir`: the files are in its `version-2`.
-   * @throws {HostError} `locked` where another process has it open; `io` where
-   *   acknowledged changes are corrupt or missing.
+   * @throws {HostError} `locked` if another process has it open; `io` if acknowledged
+   * changes are corrupt or missing.
    */
   static async open(
     host: Host,
@@ -136,7 +136,7 @@ export class ZnodeStore {
       });
       restrictDataFiles(disk, files, logs);
       if (!recovered.hasSnapshot) {
-        // The names above first: a snapshot says that all this has been done.
+        // Sync the parent directories first: a snapshot implies that all this is done.
         const parents = [directory, logDirectory, ...made].flatMap((path) => [
           path,
           parentDirectory(path),
@@ -149,7 +149,7 @@ export class ZnodeStore {
           isExact: options.hasDigests,
         });
       }
-      // Names that a killed process has made may be in the page cache only.
+      // Directory entries that a killed process created may be in the page cache only.
       await disk.syncDirectory(files);
       if (logs !== files) await disk.syncDirectory(logs);
       const log = recovered.log === null ? null : await TxnLogFile.resume(
@@ -190,17 +190,17 @@ export class ZnodeStore {
     });
   }
 
-  /** Whom to tell; one at a time. */
+  /** Sets the listener; there is one at a time. */
   tell(events: StoreEvents): void {
     this.#events = events;
   }
 
-  /** Why nothing can be written any more, or null. */
+  /** The error that stopped all writes, or null. */
   get failure(): unknown {
     return this.#failure ?? this.#queue.failure;
   }
 
-  /** What is to be taken back cannot be: only another server's whole tree helps. */
+  /** A required truncation is impossible: only another server's whole tree helps. */
   get needsTree(): boolean {
     return this.#needsTree;
   }
@@ -215,7 +215,7 @@ export class ZnodeStore {
     return this.#queue.writing;
   }
 
-  /** Bytes of the last transaction that was logged, of the smallest and of the largest; -1 before the first. */
+  /** The sizes of the last, the smallest and the largest logged transaction; -1 before the first. */
   get proposalSizes(): readonly [number, number, number] {
     return this.#proposalSizes;
   }
@@ -225,7 +225,7 @@ export class ZnodeStore {
     return this.#tree;
   }
 
-  /** The last transaction that was given to `log`. */
+  /** The last transaction that was passed to `log`. */
   get lastLoggedZxid(): bigint {
     return this.#lastLoggedZxid;
   }
@@ -242,7 +242,7 @@ export class ZnodeStore {
     this.#queue.submit({ zxid, bytes: proposal.bytes }, durable, fail);
   }
 
-  /** Runs `run` behind all that was logged before. */
+  /** Runs `run` after everything that was logged before. */
   follow(run: () => void, fail: (error: unknown) => void): void {
     this.#queue.follow(run, fail);
   }
@@ -254,7 +254,7 @@ export class ZnodeStore {
     if (sizeBytes > sizes[2]) sizes[2] = sizeBytes;
   }
 
-  /** Puts a transaction into the tree. */
+  /** Applies a transaction to the tree. */
   apply(proposal: Proposal): Applied {
     this.appliedCount++;
     this.#txnsSinceSnapshot++;
@@ -262,13 +262,13 @@ export class ZnodeStore {
     return this.#tree.apply(proposal.context, proposal.txn);
   }
 
-  /** Waits until all that was logged is durable. @throws What writing has thrown. */
+  /** Waits until all that was logged is durable. @throws The error of a failed write. */
   async durable(): Promise<void> {
     await this.#queue.idle();
     if (this.failure !== null) throw this.failure;
   }
 
-  /** The same, and for a snapshot that is being taken. @throws What writing has thrown. */
+  /** As `durable`, and also waits for a snapshot in progress. @throws The error of a failed write. */
   async settled(): Promise<void> {
     await this.#queue.idle();
     await this.#snapshotting;
@@ -276,12 +276,12 @@ export class ZnodeStore {
   }
 
   /**
-   * Drops what was logged after a transaction, and goes back to the tree of that time;
+   * Truncates what was logged after a transaction, and restores the tree of that time;
    * nothing may be in progress.
    *
    * @param zxid A transaction, or the start of an epoch: then the last one before.
-   * @throws {HostError} `notFound` where the files do not reach back so far:
-   * nothing is changed then, and `needsTree` is true from now on.
+   * @throws {HostError} `notFound` if the files do not reach back that far: nothing is
+   * changed then, and `needsTree` is true from now on.
    */
   async truncateTo(zxid: bigint): Promise<void> {
     await this.settled();
@@ -385,7 +385,7 @@ export class ZnodeStore {
     return { snapshots: this.files, logs: this.logs };
   }
 
-  /** A change of the files that has failed half-way is the last one. */
+  /** After a file operation has failed halfway, no further one is attempted. */
   async #once<T>(change: () => Promise<T>): Promise<T> {
     try {
       return await change();
@@ -425,7 +425,7 @@ export class ZnodeStore {
     }
   }
 
-  /** Waits for what is in progress, and lets go of the directory. */
+  /** Waits for work in progress, and releases the directory. */
   async close(): Promise<void> {
     await this.#queue.close();
     await this.#snapshotting;
@@ -468,7 +468,7 @@ export class ZnodeStore {
   }
 }
 
-/** Both folders are this process's, or neither. */
+/** This process locks both folders, or neither. */
 function lockBoth(
   disk: Disk,
   directory: string,
@@ -506,7 +506,7 @@ function rejectMisplaced(disk: Disk, directories: Iterable<string>): void {
   }
 }
 
-/** Logs that were left where they are not looked for would be lost. */
+/** Logs that were left in the wrong folder would be lost. */
 function rejectMixed(disk: Disk, files: string, logs: string): void {
   if (files === logs) return;
   const isMixed = logFiles(disk.list(files)).length > 0 ||
@@ -519,7 +519,7 @@ function rejectMixed(disk: Disk, files: string, logs: string): void {
   );
 }
 
-/** Those of a directory and the ones above it that are not there, the lowest first. */
+/** The missing directories among a directory and its ancestors, deepest first. */
 function missingDirectories(disk: Disk, directory: string): string[] {
   const missing: string[] = [];
   for (

@@ -13,7 +13,7 @@ function create(path: string): WriteRequest {
   return { kind: "create", path, data, acl: OPEN_ACL, mode: "persistent" };
 }
 
-/** Decides and applies requests; gives what a log of them holds. */
+/** Decides and applies requests; returns their proposals. */
 function proposals(
   tree: ZnodeTree,
   requests: readonly WriteRequest[],
@@ -41,7 +41,7 @@ Deno.test("a store opens again after it took over a tree that has later changes 
       { kind: "delete", path: "/b", version: -1 },
     ]);
     const wanted = leaders.digest;
-    // Written while changes went on: it claims to be older than it is.
+    // Written during changes: its zxid is older than its contents.
     leaders.restoreZxid(sentZxid);
 
     const store = await ZnodeStore.open(sim.host, DIRECTORY);
@@ -61,7 +61,7 @@ Deno.test("a store opens again after it took over a tree that has later changes 
   });
 });
 
-/** A store with so many transactions in it; the first is 1. */
+/** A store with a number of transactions; the first is 1. */
 async function storeWith(
   sim: ReturnType<typeof simHost>,
   count: number,
@@ -105,7 +105,7 @@ Deno.test("what a killed process has left is durable once a store is open", asyn
   equal(again.lastLoggedZxid, 2n);
 });
 
-Deno.test("a store goes back to a transaction, whenever a power cut comes between", async () => {
+Deno.test("a store truncates to a transaction, with a power failure at any point", async () => {
   for (let seed = 0, call = 1;; seed++, call = 1 + Math.floor(seed / 8)) {
     const sim = simHost(seed);
     const store = await sim.run(() => storeWith(sim, 30, 7));
@@ -130,7 +130,7 @@ Deno.test("a store goes back to a transaction, whenever a power cut comes betwee
   }
 });
 
-Deno.test("a store that cannot go back leaves all as it is, and says that it needs a tree", async () => {
+Deno.test("a store that cannot truncate changes nothing, and reports that it needs a tree", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const store = await storeWith(sim, 3, 1000);
@@ -151,7 +151,7 @@ Deno.test("a store that cannot go back leaves all as it is, and says that it nee
   });
 });
 
-Deno.test("newer logs are gone for good before an older one is cut", async () => {
+Deno.test("newer logs are durably deleted before an older one is truncated", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const store = await storeWith(sim, 30, 7);

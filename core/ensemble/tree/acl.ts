@@ -1,12 +1,12 @@
 // Authorization for znodes: authenticated identities, ACLs, and their schemes.
 //
-//   scheme   what a client is called        what a list may name
+//   scheme   a client's identity            what an ACL may name
 //   world    –                              anyone
-//   auth     –                              whoever makes the list, by all of its identities
+//   auth     –                              all identities of the client that sets the ACL
 //   digest   user:base64(sha1(user:pass))   the same
 //   ip       its address                    an address, or address/bits
 //   x509     the subject of its certificate the same
-//   sasl     the name it logged in by       a name, where logins are provided for
+//   sasl     its authenticated name         a name, if SASL users are configured
 //   super    ""                             –: may do everything
 //
 // Digests are SHA-1 without salt: they keep mistakes out, not attackers.
@@ -30,16 +30,16 @@ import {
   parseNetwork,
 } from "../../platform/base/ip_network.ts";
 
-/** Whom a client has proven to be. */
+/** An authenticated identity of a client. */
 export type Identity = RecordOf<typeof aclId>;
 
 /** May do everything to everything. */
 export const SUPER: Identity = { scheme: "super", id: "" };
 
 /**
- * Whether one of the identities may do it.
+ * Whether one of the identities has the permission.
  *
- * @param acl `null` or empty permits all, as znodes that were there from the beginning do.
+ * @param acl `null` or empty permits everything, as for the initial znodes.
  * @param permission One of `Permission`, or several added up: any will do.
  */
 export function isPermitted(
@@ -56,9 +56,10 @@ export function isPermitted(
 }
 
 /**
- * The list as it is stored: without repeats, then `auth` replaced by who the client is.
+ * The ACL as it is stored: without duplicates, then with `auth` replaced by the client's
+ * identities.
  *
- * @throws {ZkError} INVALID_ACL where it is empty, or names no identity.
+ * @throws {ZkError} INVALID_ACL if it is empty, or names no identity.
  */
 export function resolveAcl(
   path: string,
@@ -90,7 +91,7 @@ function withoutRepeats(acl: readonly Acl[]): readonly Acl[] {
   );
 }
 
-/** Whether a client may see the hashes in a list: else they show as `x`. */
+/** Shows the hashes in an ACL as `x`, unless the client may see them. */
 export function maskDigests(
   acl: readonly Acl[],
   identities: readonly Identity[],
@@ -104,11 +105,11 @@ export function maskDigests(
 }
 
 /**
- * Whom the bytes of an auth packet prove a client to be.
+ * The identities that the bytes of an auth packet prove.
  *
  * @param superDigest `user:base64` of the super user; `null` for none.
- * @returns `null` if the scheme is not known: x509 and sasl, for which there are no
- *   providers, among them. No new identity for `ip`, which a client has anyway.
+ * @returns `null` if the scheme is unknown, including x509 and sasl, which have no
+ * providers. No new identity for `ip`, which a client has anyway.
  */
 export function authenticate(
   scheme: string,
@@ -131,7 +132,7 @@ export function digestOf(userAndPassword: Uint8Array): string {
 }
 
 /**
- * Whom a certificate that was verified proves a client to be.
+ * The identities that a verified certificate proves.
  *
  * @param superSubject The subject of the super user; `null` for none.
  */
@@ -144,7 +145,7 @@ export function certifiedIdentities(
   return id === superSubject ? [SUPER, identity] : [identity];
 }
 
-/** The identity that every client has from where it comes. */
+/** The identity that every client gets from its address. */
 export function addressIdentity(host: string): Identity {
   return { scheme: "ip", id: host };
 }
@@ -157,7 +158,7 @@ function isSame(a: Identity, b: Identity): boolean {
   return a.scheme === b.scheme && a.id === b.id;
 }
 
-/** An address is not proof enough to own something by. */
+/** An address is too weak an identity to own a znode. */
 function isProven({ scheme }: Identity): boolean {
   return scheme !== "ip" && scheme !== "world";
 }
@@ -165,7 +166,7 @@ function isProven({ scheme }: Identity): boolean {
 function matches(identity: Identity, named: Identity): boolean {
   if (identity.scheme !== named.scheme) return false;
   if (identity.id === named.id) return true;
-  // Whoever logs in by this name, as ZooKeeper has it.
+  // The user who authenticates with this name, as in ZooKeeper.
   if (named.scheme === "sasl") return identity.id === "super";
   if (named.scheme !== "ip") return false;
   const network = parseNetwork(named.id);

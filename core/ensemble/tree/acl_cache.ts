@@ -4,7 +4,7 @@
 
 import type { Acl } from "../../platform/wire/zookeeper/records.ts";
 
-/** What an `Acl` may permit, added up. */
+/** The permission bits of an `Acl`. */
 export const Permission = {
   read: 1,
   write: 2,
@@ -25,7 +25,7 @@ export const READ_ONLY_ACL: readonly Acl[] = [
   { perms: Permission.read, id: { scheme: "world", id: "anyone" } },
 ];
 
-/** Nobody may do anything, but who may do everything. */
+/** Denies everything to all but the super user. */
 const NOBODY_ACL: readonly Acl[] = [
   { perms: 0, id: { scheme: "world", id: "anyone" } },
 ];
@@ -37,22 +37,22 @@ function keyOf(list: readonly Acl[]): string {
   return JSON.stringify(list.map((a) => [a.perms, a.id.scheme, a.id.id]));
 }
 
-/** Nearly every list is, so this comes before the key is made. */
+/** Nearly every ACL is open, so this is checked before the key is built. */
 function isOpen(list: readonly Acl[]): boolean {
   if (list.length !== 1) return false;
   const { perms, id } = list[0];
   return perms === ALL && id.scheme === "world" && id.id === "anyone";
 }
 
-/** All lists in use; numbers rise and are never given twice. */
+/** All ACLs in use; numbers increase and are never reused. */
 export class AclCache {
   readonly #lists = new Map<bigint, readonly Acl[]>();
   readonly #numbers = new Map<string, bigint>();
-  /** Numbers that znodes have, of lists that are not here. */
+  /** ACL numbers that znodes refer to, but whose lists are missing. */
   readonly #lost = new Set<bigint>();
   #last = 0n;
 
-  /** The number of a list; a new one where the list is new. */
+  /** The number of an ACL; a new one if the ACL is new. */
   numberOf(list: readonly Acl[]): bigint {
     if (isOpen(list)) return OPEN_ACL_NUMBER;
     const key = keyOf(list);
@@ -61,24 +61,24 @@ export class AclCache {
     return number;
   }
 
-  /** The list behind a number, or null where there is none. */
+  /** The ACL with a number, or null if there is none. */
   listOf(number: bigint): readonly Acl[] | null {
     if (number === OPEN_ACL_NUMBER) return OPEN_ACL;
     return this.#lists.get(number) ?? (this.isLost(number) ? NOBODY_ACL : null);
   }
 
   /**
-   * Notes that a znode came with a number whose list did not.
+   * Records that a znode refers to an ACL number whose list is missing.
    *
-   * ZooKeeper writes the lists of a snapshot first, so that those are missing which
-   * came while it wrote the znodes. Their transactions are in the log.
+   * ZooKeeper writes a snapshot's ACLs first, so those created while it wrote the znodes
+   * are missing. Their transactions are in the log.
    */
   noteLost(number: bigint): void {
     this.#lost.add(number);
     if (number > this.#last) this.#last = number;
   }
 
-  /** Whether the list behind a number is yet to come. */
+  /** Whether the ACL with a number is still missing. */
   isLost(number: bigint): boolean {
     return this.#lost.size > 0 && this.#lost.has(number);
   }
@@ -87,14 +87,14 @@ export class AclCache {
     return this.#lost.size > 0;
   }
 
-  /** Puts back what a snapshot says. */
+  /** Restores an ACL from a snapshot. */
   restore(number: bigint, list: readonly Acl[]): void {
     this.#lists.set(number, list);
     this.#numbers.set(keyOf(list), number);
     if (number > this.#last) this.#last = number;
   }
 
-  /** Numbers and lists, in the order in which they came. */
+  /** Numbers and ACLs, in insertion order. */
   entries(): Iterable<[bigint, readonly Acl[]]> {
     return this.#lists;
   }

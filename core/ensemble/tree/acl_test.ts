@@ -19,11 +19,11 @@ const BOB: Identity = {
 };
 const ANYONE: Identity = { scheme: "world", id: "anyone" };
 
-Deno.test("digests are ZooKeeper's", () => {
+Deno.test("digests match ZooKeeper's", () => {
   equal(BOB.id, "bob:fyVmFCwVbTJYrznoSu1koqYEYF0=");
 });
 
-Deno.test("a list permits whom it names, and what it says", () => {
+Deno.test("an ACL grants the listed permissions to the listed identities", () => {
   const { read, write } = Permission;
   const acl = [{ perms: read, id: ANYONE }, { perms: write, id: BOB }];
   equal(isPermitted(acl, read, [HERE]), true);
@@ -38,7 +38,7 @@ Deno.test("a list permits whom it names, and what it says", () => {
   equal(isPermitted(network, read, [addressIdentity("10.0.0.1")]), false);
 });
 
-Deno.test("auth stands for who the client is, as often as it is there in other words", () => {
+Deno.test("auth expands to the client's identities, once for each distinct entry", () => {
   const auth = (id: string) => ({ perms: 1, id: { scheme: "auth", id } });
   deepEqual(resolveAcl("/a", [auth("")], [HERE, BOB]), [
     { perms: 1, id: BOB },
@@ -50,7 +50,7 @@ Deno.test("auth stands for who the client is, as often as it is there in other w
   });
 });
 
-Deno.test("lists that name nobody that there could be are refused", () => {
+Deno.test("ACLs that name no possible identity are rejected", () => {
   for (
     const [scheme, id] of [
       ["digest", "bob"],
@@ -73,13 +73,13 @@ Deno.test("lists that name nobody that there could be are refused", () => {
   throws(() => resolveAcl("/a", null, []), { errorName: "INVALID_ACL" });
 });
 
-Deno.test("hashes show only to who may change them", () => {
+Deno.test("hashes are shown only to clients that may change them", () => {
   const acl = [{ perms: 31, id: BOB }, { perms: 1, id: ANYONE }];
   deepEqual(maskDigests(acl, [HERE])[0].id, { scheme: "digest", id: "bob:x" });
   deepEqual(maskDigests(acl, [BOB]), acl);
 });
 
-Deno.test("authenticate() knows who a client is, and the super user by digest", () => {
+Deno.test("authenticate() identifies a client, and the super user by digest", () => {
   const root = digestOf(encodeUtf8("super:admin"));
   const bytes = encodeUtf8("super:admin");
   deepEqual(authenticate("digest", bytes, root)?.[0], SUPER);

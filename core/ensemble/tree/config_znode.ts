@@ -9,7 +9,7 @@ import type { QuorumConfig } from "../quorum/quorum_config.ts";
 import { emptyZnode } from "./znode.ts";
 import { CONFIG_PATH, type ZnodeTree } from "./znode_tree.ts";
 
-/** Makes the znode say what a configuration says. */
+/** Writes a configuration to the znode. */
 export function putConfigZnode(
   tree: ZnodeTree,
   config: QuorumConfig,

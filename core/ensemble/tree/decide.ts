@@ -34,10 +34,10 @@ import {
 } from "./write_limits.ts";
 import { CONFIG_PATH, type ZnodeTree } from "./znode_tree.ts";
 
-/** How long a znode stays, and whether a counter is added to its name. */
+/** A znode's lifetime, and whether a counter is added to its name. */
 export type ZnodeMode = CreateMode | "container" | "ttl" | "ttlSequential";
 
-/** One change that a client asks for; a version of -1 fits any. */
+/** One change that a client requests; a version of -1 matches any. */
 export type ChangeRequest =
   | {
     readonly kind: "create";
@@ -47,7 +47,7 @@ export type ChangeRequest =
     readonly mode: ZnodeMode;
     /** How long a znode of a `ttl` mode stays without children and changes. */
     readonly ttlMs?: bigint;
-    /** The znode is to be a container, whatever the mode says of how it stays. */
+    /** The znode is to be a container, regardless of the mode's lifetime. */
     readonly isContainer?: boolean;
     /** The client wants the new znode's stat. */
     readonly wantsStat?: boolean;
@@ -68,20 +68,20 @@ export type ChangeRequest =
   }
   | { readonly kind: "check"; readonly path: string; readonly version: number };
 
-/** What a client wants of the ensemble's members; `null` for what it leaves out. */
+/** A client's reconfig request; `null` for omitted fields. */
 export interface ReconfigWrite {
   readonly kind: "reconfig";
   /** Lines `server.N=…`, separated by commas. */
   readonly joining: string | null;
   /** Ids, separated by commas. */
   readonly leaving: string | null;
-  /** All servers; `joining` and `leaving` do not count then. */
+  /** All servers; `joining` and `leaving` are then ignored. */
   readonly newMembers: string | null;
   /** The version that is to be changed; -1n for any. */
   readonly curConfigId: bigint;
 }
 
-/** What a client, or the coordinator about a client, asks for. */
+/** A write request from a client, or from the coordinator about a client. */
 export type WriteRequest =
   | ChangeRequest
   | ReconfigWrite
@@ -92,11 +92,11 @@ export type WriteRequest =
 type CreateRequest = Extract<ChangeRequest, { kind: "create" }>;
 type CreationTxn = Extract<SingleTxn, { parentCVersion: number }>;
 
-/** Who asks, and the place that the transaction will have. */
+/** The requesting session, and the zxid that the transaction will have. */
 interface DecideContext {
   readonly sessionId: bigint;
   readonly zxid: bigint;
-  /** Whom a client has proven to be; the coordinator itself, which may do all, leaves it out. */
+  /** The client's authenticated identities; omitted by the coordinator itself, which may do everything. */
   readonly identities?: readonly Identity[];
 }
 
@@ -123,10 +123,10 @@ export class Decider {
   }
 
   /**
-   * Gives the transaction that carries out a request.
+   * Returns the transaction that carries out a request.
    *
-   * @param context The session that asks, and the zxid that the transaction will have.
-   * @throws {ZkError} As the request's rules say; nothing is outstanding from it then.
+   * @param context The requesting session, and the zxid that the transaction will have.
+   * @throws {ZkError} If the request is invalid; it then leaves nothing outstanding.
    */
   decide(request: WriteRequest, context: DecideContext): Txn {
     switch (request.kind) {
@@ -147,7 +147,7 @@ export class Decider {
     }
   }
 
-  /** Takes back what is too large for the log. */
+  /** Rolls back a transaction that is too large for the log. */
   #bounded(decide: () => Txn): Txn {
     const before = this.#changes.length;
     const txn = decide();
@@ -161,9 +161,9 @@ export class Decider {
   }
 
   /**
-   * Gives the transaction that changes the ensemble's members.
+   * Returns the transaction that changes the ensemble's members.
    *
-   * @param next Gives the new configuration's text, or rejects the change.
+   * @param next Returns the new configuration's text, or rejects the change.
    * @throws {ZkError} SESSION_EXPIRED, NO_AUTH, and what `next` throws.
    */
   reconfigure(next: () => string, context: DecideContext): Txn {
@@ -176,10 +176,7 @@ export class Decider {
     return { kind: "reconfig", path, data, version: -1 };
   }
 
-  /**
-   * The same, where a rejection takes its place among the transactions as well: an
-   * `error`, or a multi of nothing else.
-   */
+  /** As `decide`, but a rejection becomes a transaction too: an `error`, or a multi of only errors. */
   order(request: WriteRequest, context: DecideContext): Txn {
     try {
       return this.decide(request, context);
@@ -344,7 +341,7 @@ export class Decider {
     return txn;
   }
 
-  /** The operation says how the znode stays, the mode whether it is a session's. */
+  /** The operation determines the znode's lifetime, the mode whether it is ephemeral. */
   #creation(
     { mode, ttlMs, isContainer, wantsStat }: CreateRequest,
     created: { path: string; data: Uint8Array | null; acl: readonly Acl[] },
@@ -378,7 +375,7 @@ export class Decider {
     return { kind: "delete", path };
   }
 
-  /** Only what was made to go by itself goes so. */
+  /** Only container and TTL znodes are deleted this way. */
   #deleteContainer(path: string, { zxid }: DecideContext): SingleTxn {
     if (path === ROOT) throw new ZkError("BAD_ARGUMENTS", path);
     const node = this.#existing(path);
@@ -418,13 +415,13 @@ export class Decider {
     throw new ZkError("QUOTA_EXCEEDED", `${limited}: ${broken}`);
   }
 
-  /** Clients' changes need a session that lives; the coordinator's own do not. */
+  /** Clients' changes need a live session; the coordinator's own do not. */
   #checkSession({ identities, sessionId }: DecideContext): void {
     if (identities === undefined || this.#isAlive(sessionId)) return;
     throw new ZkError("SESSION_EXPIRED", `0x${sessionId.toString(16)}`);
   }
 
-  /** Everything that the session owns, or will own by then, goes with it. */
+  /** Every znode that the session owns, or will own by then, is deleted with it. */
   #closeSession(
     { sessionId, zxid }: { readonly sessionId: bigint; readonly zxid: bigint },
   ): Txn {
@@ -481,7 +478,7 @@ export class Decider {
   }
 }
 
-/** The mark of a znode that goes by itself; 0 for one that stays. */
+/** The marker of a container or TTL znode; 0 for a persistent one. */
 function markOf(txn: CreationTxn): bigint {
   if (txn.kind === "createContainer") return CONTAINER_OWNER;
   return txn.kind === "createTtl" ? ttlOwner(txn.ttl) : 0n;

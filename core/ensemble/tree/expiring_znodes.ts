@@ -10,10 +10,10 @@ import type { Clock } from "../../platform/host/host.ts";
 import { CONTAINER_OWNER, ttlOf, type Znode } from "./znode.ts";
 import type { ZnodeTree } from "./znode_tree.ts";
 
-/** How many are asked for at once: the rest waits for the next time. */
+/** The most deletions requested per check; the rest wait for the next one. */
 const REMOVALS_MAX = 1000;
 
-/** Paths whose time has come. */
+/** The paths of expired znodes. */
 export function passedZnodes(tree: ZnodeTree, wallMs: number): string[] {
   const paths: string[] = [];
   for (const path of tree.passing()) {
@@ -32,9 +32,9 @@ function hasPassed(node: Readonly<Znode>, wallMs: number): boolean {
 }
 
 /**
- * Looks through them again and again.
+ * Checks for expired znodes periodically.
  *
- * @returns How to stop.
+ * @returns A function that stops the checks.
  */
 export function goneByThemselves(options: {
   readonly clock: Clock;

@@ -27,7 +27,7 @@ class World {
   }
 }
 
-Deno.test("a container goes once its last child has gone; one that had none stays", () => {
+Deno.test("a container is deleted after its last child; one that never had a child stays", () => {
   const world = new World();
   world.container("/empty");
   world.container("/used");
@@ -50,7 +50,7 @@ Deno.test("a time to live runs from the last change, and only without children",
   deepEqual(passedZnodes(world.tree, 99_000), ["/t"]);
 });
 
-Deno.test("it is looked again and again, until it is stopped", async () => {
+Deno.test("the check repeats until it is stopped", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const world = new World();

@@ -17,7 +17,7 @@ export interface FutureZnode {
   readonly sizeBytes: number;
 }
 
-/** One that is not there. */
+/** A znode that does not exist. */
 export const ABSENT: FutureZnode = {
   exists: false,
   version: 0,
@@ -29,7 +29,7 @@ export const ABSENT: FutureZnode = {
   sizeBytes: 0,
 };
 
-/** One that is there already. */
+/** A znode that already exists. */
 export function presentOf(node: Readonly<Znode>): FutureZnode {
   return {
     exists: true,
@@ -43,7 +43,7 @@ export function presentOf(node: Readonly<Znode>): FutureZnode {
   };
 }
 
-/** @throws {ZkError} BAD_VERSION where the request asks for another version. */
+/** @throws {ZkError} BAD_VERSION if the request expects another version. */
 export function nextVersion(
   request: { readonly path: string; readonly version: number },
   version: number,
@@ -54,7 +54,7 @@ export function nextVersion(
       `${request.path} has version ${version}, not ${request.version}`,
     );
   }
-  // -1 fits any version, so the counter steps over it.
+  // -1 matches any version, so the counter skips it.
   const next = (version + 1) | 0;
   return next === -1 ? 0 : next;
 }

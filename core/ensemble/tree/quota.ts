@@ -1,7 +1,7 @@
 // Quotas: how many znodes and bytes there may be at a znode and below it.
 //
-//   /zookeeper/quota/PATH/zookeeper_limits   what may be, as an administrator wrote it
-//   /zookeeper/quota/PATH/zookeeper_stats    what is, kept by the tree itself
+//   /zookeeper/quota/PATH/zookeeper_limits   the limits, as an administrator wrote them
+//   /zookeeper/quota/PATH/zookeeper_stats    the usage, kept by the tree itself
 //
 // Both read `count=3,bytes=70`, followed by `=;byteHardLimit=100;countHardLimit=5` for
 // hard limits, which are enforced; soft limits are informational. -1 is no limit. What
@@ -30,12 +30,12 @@ export function statsPath(path: string): string {
   return `${QUOTA_PATH}${path}/${STATS_NAME}`;
 }
 
-/** Whose limits these are; `null` if the path holds none. */
+/** The path that these limits apply to; `null` if this is not a limits znode. */
 export function limitedBy(path: string): string | null {
   return ownerOf(path, LIMITS_NAME);
 }
 
-/** Whose counts these are; `null` if the path holds none. */
+/** The path that these counts apply to; `null` if this is not a stats znode. */
 export function countedBy(path: string): string | null {
   return ownerOf(path, STATS_NAME);
 }
@@ -48,7 +48,7 @@ function ownerOf(path: string, name: string): string | null {
   return owner === "" ? null : owner;
 }
 
-/** Reads what a znode holds; what makes no sense in it is left out. */
+/** Parses a znode's data; invalid parts are ignored. */
 export function parseQuota(data: Uint8Array | null): QuotaNumbers {
   const numbers = new Map<string, number>();
   if (data === null) return numbers;
@@ -64,7 +64,7 @@ function quotaNumber(numbers: QuotaNumbers, name: string): number {
   return numbers.get(name) ?? -1;
 }
 
-/** Writes numbers: count and bytes first, for readers who know no more. */
+/** Formats numbers: count and bytes first, for readers that know only those. */
 export function formatQuota(numbers: QuotaNumbers): Uint8Array {
   const more = [...numbers.keys()]
     .filter((name) => name !== "count" && name !== "bytes").sort()
@@ -76,7 +76,7 @@ export function formatQuota(numbers: QuotaNumbers): Uint8Array {
   );
 }
 
-/** Counts with more, or less, of both. */
+/** Adds to, or subtracts from, both counts. */
 export function addedTo(
   data: Uint8Array | null,
   countDiff: number,
@@ -88,7 +88,7 @@ export function addedTo(
   return formatQuota(numbers);
 }
 
-/** Which hard limit that much more would break; `null` for none. */
+/** The hard limit that an increase would exceed; `null` for none. */
 export function brokenLimit(
   limits: Uint8Array | null,
   stats: Uint8Array | null,
@@ -126,7 +126,7 @@ export class QuotaPaths {
     this.#paths.delete(path);
   }
 
-  /** The nearest one at a path or above it; `null` for none. */
+  /** The nearest path with a quota, at or above a path; `null` for none. */
   above(path: string): string | null {
     if (this.#paths.size === 0) return null;
     for (let at = path; at !== ROOT; at = parentOf(at)) {

@@ -11,7 +11,7 @@ import {
   statsPath,
 } from "./quota.ts";
 
-Deno.test("limits and counts say whose they are", () => {
+Deno.test("limits and stats paths map back to their znode", () => {
   equal(limitsPath("/a/b"), "/zookeeper/quota/a/b/zookeeper_limits");
   equal(limitedBy(limitsPath("/a/b")), "/a/b");
   equal(countedBy(statsPath("/a")), "/a");
@@ -20,7 +20,7 @@ Deno.test("limits and counts say whose they are", () => {
   equal(limitedBy("/a/zookeeper_limits"), null);
 });
 
-Deno.test("counts are kept in ZooKeeper's words", () => {
+Deno.test("counts are stored in ZooKeeper's format", () => {
   const text = (data: string | null, count: number, bytes: number) =>
     decodeUtf8(
       addedTo(data === null ? null : encodeUtf8(data), count, bytes),
@@ -34,7 +34,7 @@ Deno.test("counts are kept in ZooKeeper's words", () => {
   equal(text("nonsense", 1, 1), "count=0,bytes=0");
 });
 
-Deno.test("only hard limits refuse, and only what adds", () => {
+Deno.test("only hard limits reject, and only increases", () => {
   const limits = encodeUtf8(
     "count=1,bytes=1=;byteHardLimit=10;countHardLimit=3",
   );
@@ -54,7 +54,7 @@ Deno.test("only hard limits refuse, and only what adds", () => {
   equal(parseQuota(soft).get("count"), 1);
 });
 
-Deno.test("the nearest quota above a path counts", () => {
+Deno.test("the nearest quota above a path applies", () => {
   const paths = new QuotaPaths();
   equal(paths.above("/a"), null);
   paths.add("/a");

@@ -2,22 +2,22 @@
 // ensemble should have the same values.
 
 export interface Rules {
-  /** `extendedTypesEnabled`: znodes with a time to live can be made. */
+  /** `extendedTypesEnabled`: TTL znodes can be created. */
   readonly extendedTypes: boolean;
-  /** `enforce.quota`: what breaks a hard limit is rejected. */
+  /** `enforce.quota`: a write that exceeds a hard limit is rejected. */
   readonly enforcesQuota: boolean;
   /** `skipACL`: ACL checks are skipped. */
   readonly skipsAcl: boolean;
   /**
-   * Schemes whose ids lists may name, besides those of every server: `x509`, where
-   * clients come with certificates, and `sasl`, where they authenticate with SASL.
+   * Schemes that ACLs may use besides the built-in ones: `x509` if clients present
+   * certificates, and `sasl` if they authenticate with SASL.
    */
   readonly furtherSchemes: readonly string[];
-  /** What a transaction may be at most: servers would not read a larger one. */
+  /** The maximum transaction size: servers would not read a larger one. */
   readonly txnMaxBytes: number;
 }
 
-/** As ZooKeeper has them. */
+/** ZooKeeper's defaults. */
 export const DEFAULT_RULES: Rules = {
   extendedTypes: false,
   enforcesQuota: false,

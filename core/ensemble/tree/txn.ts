@@ -1,6 +1,6 @@
-// Transactions: the only way in which the coordinator's state changes. They
-// carry results (versions, names, times), not commands, so that replaying one
-// gives the same state everywhere, twice included.
+// Transactions: the only way in which the coordinator's state changes. They carry results
+// (versions, names, times), not commands, so that replaying one gives the same state
+// everywhere, even if it is replayed twice.
 //
 // In a log, and in a proposal of the quorum: TxnHeader, the record of the type,
 // and, in newer logs, a TxnDigest.
@@ -64,14 +64,14 @@ export type Txn =
   | SingleTxn
   | { readonly kind: "multi"; readonly txns: readonly SingleTxn[] };
 
-/** What is known of every transaction. */
+/** The header fields of every transaction. */
 export interface TxnContext {
   readonly sessionId: bigint;
   /** The client's number for its request. */
   readonly cxid: number;
   /** Epoch in the high 32 bits, counter in the low. */
   readonly zxid: bigint;
-  /** Milliseconds since 1970 UTC, as the one who decided saw it. */
+  /** Milliseconds since 1970 UTC, on the clock of the server that decided it. */
   readonly timeMs: number;
 }
 
@@ -132,12 +132,12 @@ export function decodeTxn(bytes: Uint8Array): LoggedTxn {
   return { context, txn, digest };
 }
 
-/** Type, zxid and the like, before a transaction's record. */
+/** The size of the header (type, zxid and so on) before a transaction's record. */
 const HEADER_BYTES = 32;
 
 /**
- * The data of a znode that is made or set, as a view of the transaction's bytes:
- * in each of these records it follows the path.
+ * The data of a znode that is created or set, as a view of the transaction's bytes: in
+ * each of these records it follows the path.
  */
 export function dataInPayload(bytes: Uint8Array): Uint8Array | null {
   const reader = new Reader(bytes, { position: HEADER_BYTES });
@@ -157,7 +157,7 @@ function step(each: { type: number; data: Uint8Array | null }): SingleTxn {
 }
 
 function encodeBody(writer: Writer, txn: SingleTxn): void {
-  // The record's fields stand in the value beside `kind`, which no codec reads.
+  // The record's fields are in the value next to `kind`, which no codec reads.
   const schema: JuteRecord = kinds[txn.kind].schema;
   juteCodec(schema).encode(writer, txn as unknown as RecordOf<JuteRecord>);
 }
@@ -175,13 +175,13 @@ function decodeBody(reader: Reader, type: number): SingleTxn {
 }
 
 /**
- * Before ZooKeeper 3.6 the end of a session had no record, and later none with
+ * A session close had no record before ZooKeeper 3.6, and has none with
  * `closeSessionTxn.enabled=false`; a digest may follow at once.
  */
 function hasNoRecord(reader: Reader): boolean {
   if (reader.remaining === 0) return true;
   if (reader.remaining !== DIGEST_BYTES) return false;
-  // Two paths, if it were a record, of nothing each: there is no such path.
+  // Read as a record, this would be two empty paths, which cannot exist.
   const version = reader.int32();
   reader.position -= 4;
   return version === DIGEST_VERSION;

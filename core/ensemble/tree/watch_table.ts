@@ -1,9 +1,9 @@
 // Maps each change to the clients that watch it.
 //
-//   standard     once, of the znode itself: data watches and child watches
-//   persistent   each time, of the znode itself
-//   recursive    each time, of the znode and of all below it, save that children
-//                changed: each child says so itself
+//   standard     fires once, for the znode itself: data watches and child watches
+//   persistent   fires each time, for the znode itself
+//   recursive    fires each time, for the znode and all below it, except when children
+//                change: each child has its own event
 //
 // A client with two kinds of watch on a znode is notified of its deletion once.
 //
@@ -12,23 +12,23 @@
 import type { ZnodeEvent } from "../../platform/coordination/znode_client.ts";
 import { parentOf, ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 
-/** How long a watch stays, and how far it sees. */
+/** A watch's lifetime and scope. */
 export type WatchMode = "standard" | "persistent" | "recursive";
 
-/** What of a znode a watch is about: its data and being, or its children. */
+/** What a watch is on: a znode's data and existence, or its children. */
 export type WatchSubject = "data" | "child";
 
 /** Which watches are meant: type 1, 2 or 3 of the wire. */
 export type WatcherType = "child" | "data" | "any";
 
-/** Watches of `W`, the clients. */
+/** The watches of clients of type `W`. */
 export class WatchTable<W> {
   readonly #tables = {
     data: new SubjectTable<W>(),
     child: new SubjectTable<W>(),
   };
 
-  /** Adds a watch; the same client at the same place hears of each event once. */
+  /** Adds a watch; a client is notified of each event on a path only once. */
   add(
     subject: WatchSubject,
     path: string,
@@ -38,7 +38,7 @@ export class WatchTable<W> {
     this.#tables[subject].add(path, watcher, mode);
   }
 
-  /** Adds a watch that stays. */
+  /** Adds a persistent or recursive watch. */
   addLasting(
     path: string,
     watcher: W,
@@ -48,7 +48,7 @@ export class WatchTable<W> {
     this.add("child", path, watcher, mode);
   }
 
-  /** Takes those who must hear of an event, in the order in which they came. */
+  /** Returns the watchers to notify of an event, in registration order, and removes one-time watches. */
   take({ type, path }: ZnodeEvent): ReadonlySet<W> {
     switch (type) {
       case "created":
@@ -86,7 +86,7 @@ export class WatchTable<W> {
     this.#tables.child.forget(watcher);
   }
 
-  /** Forgets all watches of those whom `gone` names. */
+  /** Removes all watches of the clients that `gone` matches. */
   forgetWhere(gone: (watcher: W) => boolean): void {
     for (const table of [this.#tables.data, this.#tables.child]) {
       for (const watcher of [...table.watchers()]) {
@@ -100,12 +100,12 @@ export class WatchTable<W> {
     return this.#tables.data.count + this.#tables.child.count;
   }
 
-  /** Paths that are watched, how many clients watch. */
+  /** The number of watched paths, however many clients watch them. */
   get pathCount(): number {
     return this.#tables.data.pathCount + this.#tables.child.pathCount;
   }
 
-  /** Who watches the one or the other of which path, for those who look for a cause. */
+  /** The watchers of each path's data or children, for diagnostics. */
   entries(subject: WatchSubject): ReadonlyMap<string, ReadonlySet<W>> {
     const watchers = new Map<string, Set<W>>();
     for (const [path, watcher] of this.#tables[subject].pairs()) {
@@ -117,7 +117,7 @@ export class WatchTable<W> {
   }
 }
 
-/** 1 for one that sees what is below its znode. */
+/** 1 for a recursive watch. */
 function recursion(watching: number): number {
   return (watching & Watching.recursive) === 0 ? 0 : 1;
 }
@@ -128,13 +128,13 @@ function subjectsOf(type: WatcherType): readonly WatchSubject[] {
 
 const NOBODY: ReadonlySet<never> = new Set<never>();
 
-/** What one client watches at one path, added up. */
+/** Bit flags for the watches of one client on one path. */
 const Watching = { standard: 1, persistent: 2, recursive: 4 } as const;
 
 class SubjectTable<W> {
   readonly #byPath = new Map<string, Map<W, number>>();
   readonly #byWatcher = new Map<W, Set<string>>();
-  /** Without any, the paths above an event need not be looked at. */
+  /** Without any, the ancestors of an event's path need not be checked. */
   #recursiveCount = 0;
 
   get count(): number {
@@ -163,7 +163,8 @@ class SubjectTable<W> {
       this.#byPath.set(path, watchers = new Map());
     }
     const before = watchers.get(watcher) ?? 0;
-    // The newest of those that stay counts; one that hears once is there besides.
+    // The newest persistent or recursive watch wins; a one-time watch can exist alongside
+    // it.
     const kept = mode === "standard" ? before : before & Watching.standard;
     const after = kept | Watching[mode];
     this.#recursiveCount += recursion(after) - recursion(before);
@@ -175,7 +176,7 @@ class SubjectTable<W> {
     paths.add(path);
   }
 
-  /** @param reachesRecursive Whether the event is one that recursive watches hear of. */
+  /** @param reachesRecursive Whether the event fires recursive watches. */
   take(path: string, reachesRecursive: boolean): ReadonlySet<W> {
     const exact = this.#byPath.get(path);
     const above = reachesRecursive && this.#recursiveCount > 0

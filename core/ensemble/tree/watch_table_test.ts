@@ -14,7 +14,7 @@ function notified(
   return [...table.take(event(type, path))].sort();
 }
 
-Deno.test("a watch fires once, for what it is about", () => {
+Deno.test("a watch fires once, for its own event types", () => {
   const table = new WatchTable<string>();
   table.add("data", "/a", "d");
   table.add("child", "/a", "c");
@@ -26,7 +26,7 @@ Deno.test("a watch fires once, for what it is about", () => {
   equal(table.pathCount, 0);
 });
 
-Deno.test("a client that watches a znode in two ways hears of its end once", () => {
+Deno.test("a client with two kinds of watch on a znode is notified of its deletion once", () => {
   const table = new WatchTable<string>();
   table.add("data", "/a", "both");
   table.add("child", "/a", "both");
@@ -35,7 +35,7 @@ Deno.test("a client that watches a znode in two ways hears of its end once", () 
   equal(table.count, 0);
 });
 
-Deno.test("a persistent watch stays, a recursive one sees all that is below", () => {
+Deno.test("a persistent watch stays, and a recursive one covers all descendants", () => {
   const table = new WatchTable<string>();
   table.addLasting("/a", "p", "persistent");
   table.addLasting("/a", "r", "recursive");
@@ -55,11 +55,11 @@ Deno.test("a recursive watch on the root sees everything", () => {
   deepEqual(notified(table, "dataChanged", "/"), ["r"]);
 });
 
-Deno.test("a watch that fires once takes nothing from one that stays", () => {
+Deno.test("a one-time watch that fires does not remove a persistent one", () => {
   const table = new WatchTable<string>();
   table.addLasting("/a", "w", "recursive");
   table.add("child", "/a", "w");
-  // Of changed children only the one that fires once hears.
+  // Only the one-time watch fires for changed children.
   deepEqual(notified(table, "childrenChanged", "/a"), ["w"]);
   deepEqual(notified(table, "childrenChanged", "/a"), []);
   deepEqual(notified(table, "created", "/a/b"), ["w"]);
@@ -69,7 +69,7 @@ Deno.test("a watch that fires once takes nothing from one that stays", () => {
   deepEqual(notified(table, "dataChanged", "/p"), ["w"]);
 });
 
-Deno.test("of two that stay at one path the newest counts", () => {
+Deno.test("of two persistent watches on one path, the newest wins", () => {
   const table = new WatchTable<string>();
   table.addLasting("/a", "w", "recursive");
   table.addLasting("/a", "w", "persistent");
@@ -80,7 +80,7 @@ Deno.test("of two that stay at one path the newest counts", () => {
   deepEqual(notified(table, "childrenChanged", "/a"), []);
 });
 
-Deno.test("watches are found and removed by what they are about", () => {
+Deno.test("watches are found and removed by type", () => {
   const table = new WatchTable<string>();
   table.addLasting("/a", "w", "persistent");
   equal(table.has("child", "/a", "w"), true);
@@ -93,7 +93,7 @@ Deno.test("watches are found and removed by what they are about", () => {
   equal(table.has("any", "/a", "w"), false);
 });
 
-Deno.test("a client that is gone is forgotten, its recursive watches too", () => {
+Deno.test("a disconnected client's watches are removed, including recursive ones", () => {
   const table = new WatchTable<string>();
   table.add("data", "/a", "w");
   table.addLasting("/b", "w", "recursive");
@@ -104,7 +104,7 @@ Deno.test("a client that is gone is forgotten, its recursive watches too", () =>
   equal(table.count, 0);
 });
 
-Deno.test("WatchTable.take() gives each watcher once, in order, and forgets it", () => {
+Deno.test("WatchTable.take() returns each watcher once, in order, and removes it", () => {
   const watches = new WatchTable<string>();
   watches.add("data", "/a", "x");
   watches.add("data", "/a", "y");
@@ -118,7 +118,7 @@ Deno.test("WatchTable.take() gives each watcher once, in order, and forgets it",
   equal(watches.count, 0);
 });
 
-Deno.test("WatchTable.take() tells of a deletion once to who watches both ways", () => {
+Deno.test("WatchTable.take() reports a deletion once to a client that watches data and children", () => {
   const watches = new WatchTable<string>();
   watches.add("child", "/a", "y");
   watches.add("data", "/a", "x");
@@ -127,7 +127,7 @@ Deno.test("WatchTable.take() tells of a deletion once to who watches both ways",
   equal(watches.count, 0);
 });
 
-Deno.test("WatchTable.forgetWhere() forgets whom it is told to", () => {
+Deno.test("WatchTable.forgetWhere() removes the matching watchers", () => {
   const watches = new WatchTable<string>();
   watches.add("data", "/a", "x");
   watches.add("child", "/b", "x");

@@ -17,23 +17,23 @@ export const OWN_PATHS: ReadonlySet<string> = new Set([
   CONFIG_PATH,
 ]);
 
-/** @throws {ZkError} BAD_ARGUMENTS where it is no path. */
+/** @throws {ZkError} BAD_ARGUMENTS if it is not a valid path. */
 export function checkPath(path: string): void {
   const problem = pathProblem(path);
   if (problem === null) return;
   throw new ZkError("BAD_ARGUMENTS", `path "${path}": ${problem}`);
 }
 
-/** As much of it as comes before anything else. @throws {ZkError} BAD_ARGUMENTS. */
+/** The part of the path check that precedes all other checks. @throws {ZkError} BAD_ARGUMENTS. */
 export function checkParented(path: string): void {
   if (path.includes("/") && !path.includes("\0")) return;
   throw new ZkError("BAD_ARGUMENTS", `path "${path}": it must start with /`);
 }
 
 /**
- * Whether a time to live goes with the mode.
+ * Checks that the TTL matches the mode.
  *
- * @throws {ZkError} UNIMPLEMENTED where there is no such thing here; BAD_ARGUMENTS.
+ * @throws {ZkError} UNIMPLEMENTED if TTL znodes are disabled; BAD_ARGUMENTS.
  */
 export function checkTimeToLive(
   { mode, path, ttlMs }: {
@@ -54,18 +54,18 @@ export function checkTimeToLive(
   throw new ZkError("BAD_ARGUMENTS", `${path}: time to live ${ttlMs} ms`);
 }
 
-/** What a counter adds to a name: ten digits, or a sign and more once it has run over. */
+/** The suffix of a sequential name: ten digits, or a sign and more once the counter has overflowed. */
 export function sequentialEnd(counter: number): string {
   const digits = String(Math.abs(counter));
   return counter < 0 ? `-${digits.padStart(9, "0")}` : digits.padStart(10, "0");
 }
 
-/** What a transaction has besides names and data, and an entry of a list. */
+/** The size of a transaction without names and data, and of an ACL entry. */
 const FIXED_BYTES = 40;
 const ACL_BYTES = 12;
 
 /**
- * Rejects what other servers would not read again.
+ * Rejects a transaction that is too large for other servers to read.
  *
  * @throws {ZkError} BAD_ARGUMENTS.
  */
@@ -80,7 +80,7 @@ export function checkTxnSize(txn: Txn, maxBytes: number): void {
   );
 }
 
-/** About how many bytes a transaction has in the log. */
+/** The approximate size of a transaction in the log, in bytes. */
 function sizeOf(txn: SingleTxn): number {
   let sizeBytes = FIXED_BYTES;
   if ("path" in txn) sizeBytes += txn.path.length;

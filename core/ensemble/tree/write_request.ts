@@ -1,7 +1,6 @@
-// Decodes a client's write request into the form that the `Decider` takes.
+// Decodes a client's write request into the form that the `Decider` accepts.
 //
-// A multi is a sequence of MultiHeader and request, closed by a header that says
-// `done`.
+// A multi is a sequence of MultiHeader and request, closed by a header with `done` set.
 //
 // Source: ZooKeeper's published jute files (3.8); ZooKeeper documentation,
 // "Transactions".
@@ -58,7 +57,7 @@ export function isClientWrite(opCode: number): boolean {
  *
  * @param body What follows the request header; data is a view of it.
  * @throws {DecodeError} If the bytes are not such a request.
- * @throws {ZkError} BAD_ARGUMENTS where what it asks for does not exist.
+ * @throws {ZkError} BAD_ARGUMENTS if it requests something that does not exist.
  */
 export function decodeWrite(opCode: number, body: Uint8Array): WriteRequest {
   const reader = new Reader(body);
@@ -129,7 +128,7 @@ function decodeChange(opCode: number, reader: Reader): ChangeRequest {
       return { kind: "delete", path, version };
     }
     case OpCode.deleteContainer:
-      // Only the server itself asks for it.
+      // Only the server itself may request it.
       throw new ZkError(
         "BAD_ARGUMENTS",
         "a container znode is deleted automatically",

@@ -17,7 +17,7 @@ function decode<O extends Operation>(operation: O, asked: Asked[O]) {
 
 const OPEN = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
-Deno.test("the operation says how a znode stays, the flags how it is named and whose it is", () => {
+Deno.test("the operation determines a znode's lifetime, the flags its naming and owner", () => {
   const created = { kind: "create", path: "/a", data: new Uint8Array(0) };
   deepEqual(decode("create", { path: "/a", flags: 3 }), {
     ...created,
@@ -71,7 +71,7 @@ Deno.test("a multi is read step by step up to its end", () => {
   });
 });
 
-Deno.test("containers go, and sessions begin, only by the server itself", () => {
+Deno.test("only the server itself deletes containers and creates sessions", () => {
   throws(() => decode("deleteContainer", { path: "/a" }), {
     errorName: "BAD_ARGUMENTS",
   });

@@ -1,7 +1,7 @@
-// One znode: data, bookkeeping, names of children, and its share of the digest.
+// One znode: data, metadata, names of children, and its share of the digest.
 //
-// The digest of a tree is the sum of the CRC-32s of its znodes, each over path, data
-// and bookkeeping; znodes below /zookeeper are excluded.
+// The digest of a tree is the sum of the CRC-32s of its znodes, each over path, data and
+// metadata; znodes below /zookeeper are excluded.
 //
 // Source: ZooKeeper's DigestCalculator, version 2; checked against the digests
 // in testdata/quorum/.
@@ -11,7 +11,7 @@ import { NO_BYTES } from "../../platform/base/bytes.ts";
 import type { ZnodeStat } from "../../platform/coordination/znode_client.ts";
 import { ROOT } from "../../platform/wire/zookeeper/znode_path.ts";
 
-/** Which way of computing digests this is. */
+/** The version of the digest algorithm. */
 export const DIGEST_VERSION = 2;
 
 /** Where ZooKeeper keeps its own znodes. */
@@ -27,12 +27,12 @@ const OLD_TTL_BITS = 48n;
 /** The longest time to live, in milliseconds. */
 export const TTL_MAX_MS = TTL_MASK;
 
-/** The owner that stands for a time to live. */
+/** The owner value that encodes a TTL. */
 export function ttlOwner(ttlMs: bigint): bigint {
   return BigInt.asIntN(64, TTL_MARK | (ttlMs & TTL_MASK));
 }
 
-/** The time to live that an owner stands for, in milliseconds; `null` for none. */
+/** The TTL that an owner value encodes, in milliseconds; `null` for none. */
 export function ttlOf(owner: bigint): number | null {
   if (owner >= 0n || owner === CONTAINER_OWNER) return null;
   if (isOldTtl(owner)) return Number(owner - CONTAINER_OWNER);
@@ -46,12 +46,12 @@ function isOldTtl(owner: bigint): boolean {
 
 /** Whether an owner is a session, not a mark. */
 export function isSession(owner: bigint): boolean {
-  // Nearly all servers have a number below 128.
+  // Nearly all servers have an id below 128.
   if (owner >= 0n) return owner !== 0n;
   return owner !== CONTAINER_OWNER && ttlOf(owner) === null;
 }
 
-/** The owner that clients see: marks are the server's own business. */
+/** The owner that clients see: marks are internal to the server. */
 export function shownOwner(owner: bigint): bigint {
   return isSession(owner) ? owner : 0n;
 }
@@ -66,20 +66,20 @@ export interface Znode {
   ctimeMs: number;
   mtimeMs: number;
   version: number;
-  /** How many children were ever created: what sequential names count by. */
+  /** How many children were ever created: the counter for sequential names. */
   creations: number;
   aversion: number;
   ephemeralOwner: bigint;
-  /** Names; null while there was none yet. */
+  /** Names; null until it has had a child. */
   children: Set<string> | null;
   /** What it adds to the tree's digest; -1 while that is not computed. */
   digest: number;
 }
 
-/** Stands for a digest that has to be computed. */
+/** Marks a digest that is not computed yet. */
 export const NO_DIGEST = -1;
 
-/** A znode with nothing in it, made at zxid 0. */
+/** An empty znode, created at zxid 0. */
 export function emptyZnode(): Znode {
   return {
     data: NO_BYTES,
@@ -98,7 +98,7 @@ export function emptyZnode(): Znode {
   };
 }
 
-/** The bookkeeping that clients see. */
+/** The stat that clients see. */
 export function statOf(node: Znode): ZnodeStat {
   const numChildren = node.children?.size ?? 0;
   return {
@@ -108,7 +108,7 @@ export function statOf(node: Znode): ZnodeStat {
     ctimeMs: node.ctimeMs,
     mtimeMs: node.mtimeMs,
     version: node.version,
-    // Creations and deletions: deletions are creations less what is left.
+    // Creations plus deletions; deletions are creations minus the remaining children.
     cversion: node.creations * 2 - numChildren,
     aversion: node.aversion,
     ephemeralOwner: shownOwner(node.ephemeralOwner),
@@ -135,7 +135,7 @@ export function digestOf(path: string, node: Znode): number {
   view.setInt32(48, node.aversion);
   view.setBigInt64(52, node.ephemeralOwner);
   let crc = crc32OfText(path === ROOT ? "" : path);
-  // In steps, for which no library is loaded.
+  // Computed incrementally, so that no library is loaded.
   const { data } = node;
   for (let at = 0; data !== null && at < data.length; at += DATA_STEP_BYTES) {
     crc = crc32(data.subarray(at, at + DATA_STEP_BYTES), crc);

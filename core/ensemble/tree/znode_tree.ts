@@ -1,7 +1,7 @@
 // The coordinator's whole state: znodes, sessions and their ephemerals.
 //
 // It changes only by `apply`ing a transaction, and the result depends only on the state
-// and the transaction. A snapshot may have been taken while transactions went on (it is
+// and the transaction. A snapshot may have been taken during transactions (it is
 // "fuzzy"), so a transaction whose effect is there already, or whose znode is gone, is
 // not an error: the tree reports what it found and continues.
 //
@@ -47,7 +47,7 @@ import {
   ROOT,
 } from "../../platform/wire/zookeeper/znode_path.ts";
 
-/** What one step came to. */
+/** The result of one step. */
 export interface StepResult {
   readonly kind: SingleTxn["kind"];
   readonly error: ZkErrorName | null;
@@ -55,21 +55,21 @@ export interface StepResult {
   readonly stat: ZnodeStat | null;
 }
 
-/** What watches hear of, and the list of those who may read the znode. */
+/** A watch event, with the ACL of its znode. */
 export interface TreeEvent extends ZnodeEvent {
   readonly aclNumber: bigint;
 }
 
-/** What a transaction came to: its steps, and what watches hear of it, in order. */
+/** The result of a transaction: its steps, and its watch events in order. */
 export interface Applied {
   readonly steps: readonly StepResult[];
   readonly events: readonly TreeEvent[];
 }
 
-/** The members of the ensemble; there before the first transaction. */
+/** Holds the ensemble's members; it exists before the first transaction. */
 export const CONFIG_PATH = `${SYSTEM_PATH}/config`;
 
-/** Sums of digests below it are exact, with one more. */
+/** A sum below this stays exact when one more digest is added. */
 const SUM_MAX = 2 ** 52;
 
 /**
@@ -89,11 +89,11 @@ export class ZnodeTree {
   #lastZxid = 0n;
   /** Sum over the znodes whose digest is computed. */
   #digest = 0n;
-  /** All others: few ask for a digest, so it is computed then. */
+  /** All other znodes: the digest is rarely needed, so it is computed on demand. */
   readonly #undigested = new Map<string, Znode>();
   #events: TreeEvent[] = [];
 
-  /** The tree of a coordinator that has just been born. */
+  /** The tree of a new coordinator. */
   static initial(): ZnodeTree {
     const tree = new ZnodeTree();
     tree.restore(ROOT, emptyZnode());
@@ -126,7 +126,7 @@ export class ZnodeTree {
     return BigInt.asIntN(64, this.#digest);
   }
 
-  /** Every path and its znode, parents before children or after, in no order. */
+  /** Every path and its znode, in no particular order. */
   nodes(): Iterable<[string, Readonly<Znode>]> {
     return this.#nodes;
   }
@@ -148,18 +148,18 @@ export class ZnodeTree {
     );
   }
 
-  /** What clients see of a znode's bookkeeping, or null. */
+  /** A znode's stat as clients see it, or null. */
   stat(path: string): ZnodeStat | null {
     const node = this.#nodes.get(path);
     return node === undefined ? null : statOf(node);
   }
 
-  /** Whose ephemerals there are, and their paths. */
+  /** The paths of all ephemerals, by session. */
   allEphemerals(): ReadonlyMap<bigint, ReadonlySet<string>> {
     return this.#ephemerals;
   }
 
-  /** Paths of those that go by themselves. */
+  /** The paths of container and TTL znodes. */
   passing(): Iterable<string> {
     return this.#passing;
   }
@@ -169,7 +169,7 @@ export class ZnodeTree {
     return [...this.#ephemerals.get(sessionId) ?? []];
   }
 
-  /** Puts a znode where a snapshot has it; parents come before children. */
+  /** Restores a znode from a snapshot; parents come before children. */
   restore(path: string, node: Znode): void {
     if (path !== ROOT) {
       const parent = this.#nodes.get(parentOf(path));
@@ -182,7 +182,7 @@ export class ZnodeTree {
     this.#insert(path, node);
   }
 
-  /** States which transaction a restored tree, now complete, begins after. */
+  /** Sets the last zxid of a fully restored tree. */
   restoreZxid(zxid: bigint): void {
     this.#lastZxid = zxid;
     // A snapshot may have caught counts between two changes.
@@ -199,7 +199,7 @@ export class ZnodeTree {
     return { steps, events: this.#events };
   }
 
-  /** All steps, or none where one of them is an error. */
+  /** Applies all steps, or none if one of them is an error. */
   #applyAll(context: TxnContext, txns: readonly SingleTxn[]): StepResult[] {
     const failedIndex = txns.findIndex((txn) =>
       txn.kind === "error" && txn.err !== 0
@@ -301,7 +301,7 @@ export class ZnodeTree {
     return { kind: txn.kind, error: null, path, stat: statOf(node) };
   }
 
-  /** A snapshot may have a znode, and not the list that it was made with. */
+  /** A snapshot may have a znode but not the ACL that it was created with. */
   #restoreAcl(path: string, acl: readonly Acl[]): void {
     const node = this.#nodes.get(path)!;
     if (this.acls.isLost(node.aclNumber)) {
@@ -357,7 +357,7 @@ export class ZnodeTree {
   #closeSession(context: TxnContext, paths: readonly string[]): void {
     const { sessionId } = context;
     this.sessions.delete(sessionId);
-    // What the transaction names first, in its order; then what the tree knows.
+    // First the paths in the transaction, in its order; then those that the tree knows.
     for (const path of new Set([...paths, ...this.ephemerals(sessionId)])) {
       this.#delete(context, "delete", path);
     }
@@ -402,7 +402,7 @@ export class ZnodeTree {
     stats.data = addedTo(stats.data, countDiff, bytesDiff);
   }
 
-  /** Counts what there is at a path and below it. */
+  /** Recounts the znodes and bytes at a path and below it. */
   #recount(path: string): void {
     const stats = this.#nodes.get(statsPath(path));
     if (stats === undefined) return;
@@ -424,7 +424,7 @@ export class ZnodeTree {
     return this.#quotas.above(path);
   }
 
-  /** Must come before a change of what a znode's digest is made of. */
+  /** Must be called before any field in a znode's digest changes. */
   #undigest(path: string, node: Znode): void {
     if (node.digest === NO_DIGEST) return;
     this.#digest -= BigInt(node.digest);

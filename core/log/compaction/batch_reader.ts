@@ -10,7 +10,7 @@ import type { Segment } from "../segment/segment.ts";
 /** Work in steps. A step that yields a promise has to wait for it. */
 export type Steps<Result = void> = Generator<Promise<void> | null, Result>;
 
-/** A walk over whole batches; `bytes` from `start` to `end` is the batch that `next` went to. */
+/** An iterator over whole batches; `bytes` from `start` to `end` is the batch that `next` advanced to. */
 export class BatchReader {
   /** The buffer: valid until the next call of `next`. */
   bytes: Uint8Array;
@@ -20,7 +20,7 @@ export class BatchReader {
   readBytes = 0;
   readonly #usualBuffer: Uint8Array;
   #segment: Segment | null = null;
-  /** Of the batch at `start`, in the file. */
+  /** The file position of the batch at `start`. */
   #position = 0;
   /** Bytes of the file that are in the buffer, from its first byte on. */
   #filledBytes = 0;
@@ -34,7 +34,7 @@ export class BatchReader {
     );
   }
 
-  /** Goes before the batch at a position of a segment. */
+  /** Positions the reader before the batch at a position of a segment. */
   open(segment: Segment, position: number): void {
     this.#segment = segment;
     this.#position = position;
@@ -45,10 +45,10 @@ export class BatchReader {
   }
 
   /**
-   * Goes to the next batch.
+   * Advances to the next batch.
    *
    * @returns False at the end of the segment.
-   * @throws {CorruptFileError} If the bytes are no batch.
+   * @throws {CorruptFileError} If the bytes are not a valid batch.
    */
   next(): boolean {
     const segment = this.#segment!;
@@ -78,7 +78,7 @@ export class BatchReader {
     return log.prefetch(from, bufferBytes, aheadBytes);
   }
 
-  /** An error that names the present batch. */
+  /** An error that names the current batch. */
   fault(reason: string): CorruptFileError {
     return faultIn(this.#segment!, this.#position, reason);
   }
@@ -110,7 +110,7 @@ export class BatchReader {
   }
 }
 
-/** An error that names a place in a segment. */
+/** An error that names a position in a segment. */
 export function faultIn(
   segment: Segment,
   position: number,

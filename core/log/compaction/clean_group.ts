@@ -15,29 +15,29 @@ import type { BatchFilter } from "./filter_batch.ts";
 export interface CleaningTarget {
   readonly config: TopicConfig;
   readonly segments: SegmentList;
-  /** What must be left of each producer. */
+  /** The last record of each producer, which must be preserved. */
   lastRecords(): ReadonlyMap<number, LastRecord>;
   modifiedMs(segment: Segment): number;
-  /** Makes the segment that will take the place of a group. */
+  /** Creates the segment that will replace a group. */
   createCleaned(first: Segment): Segment;
-  /** Keeps the modification time, which old formats go by. */
+  /** Preserves the modification time, which old message formats depend on. */
   setModified(segment: Segment, modifiedMs: number): void;
 }
 
-/** What serves for all groups of a run. */
+/** Shared by all groups of a run. */
 export interface GroupTools {
   readonly reader: BatchReader;
   readonly filter: BatchFilter;
   readonly transactions: CleanedTransactions;
   readonly writeBuffer: Uint8Array;
-  /** Tombstones of old formats go where the segment is not younger. */
+  /** Tombstones in old formats are removed from segments that are not newer than this. */
   readonly oldHorizonMs: number;
   /** Notified of bytes as they are written. */
   readonly onWritten: (sizeBytes: number) => void;
 }
 
 /**
- * Fills a segment with what stays of a group. Yields after each batch.
+ * Fills a segment with a group's retained records. Yields after each batch.
  *
  * @param cleaned Empty, not in the log.
  */

@@ -1,4 +1,4 @@
-// What else happens to a log while it is cleaned, and around it.
+// Other operations on a log during and around a cleaner run.
 
 import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -83,7 +83,7 @@ const DISTURBANCES: {
 };
 
 for (const [name, disturb] of Object.entries(DISTURBANCES)) {
-  Deno.test(`${name} at any time ends a run and finds the log as it was`, async () => {
+  Deno.test(`${name} at any time aborts a run and finds the log unchanged`, async () => {
     let wasReached = true;
     for (let turn = 1; wasReached; turn++) {
       await inWorld(async (world) => {
@@ -134,7 +134,7 @@ Deno.test("one run at a time", () =>
     ok((await first)?.isDone);
   }));
 
-Deno.test("a fetch under way reads the old segments, whatever runs follow", () =>
+Deno.test("a fetch in progress reads the old segments, whatever runs follow", () =>
   inWorld(async (world) => {
     const { sim, log, model } = world;
     fill(world);
@@ -155,7 +155,7 @@ Deno.test("a fetch under way reads the old segments, whatever runs follow", () =
     deepEqual(namesLike(sim, /deleted/), []);
   }));
 
-Deno.test("the result tells what was read and kept", () =>
+Deno.test("the result reports what was read and retained", () =>
   inWorld(async (world) => {
     const { sim, log, model } = world;
     fill(world);
@@ -176,14 +176,14 @@ Deno.test("the result tells what was read and kept", () =>
     strictEqual(result.invalidRecords, 1);
     strictEqual(result.endOffset, log.logEndOffset);
     for (const segment of log.segments.all()) ok(segment.sizeBytes <= 600);
-    // Neighbours that fit become one.
+    // Adjacent segments that fit are merged.
     log.updateConfig(config({ "segment.bytes": 100_000 }));
     await cleanNow(sim.host, log);
     strictEqual(log.segments.count, 2);
     model.check(log);
   }));
 
-Deno.test("the checkpoint tells how far a log is clean, and follows its cuts and its end", () =>
+Deno.test("the checkpoint records how far a log is clean, and follows its truncation and deletion", () =>
   inWorld(async (world) => {
     const { sim, dirs, log, model } = world;
     const text = () => new TextDecoder().decode(sim.disk.readFile(CHECKPOINT));
@@ -205,7 +205,7 @@ Deno.test("the checkpoint tells how far a log is clean, and follows its cuts and
     again.abandon();
   }));
 
-Deno.test("a damaged batch stops the run and stays as it is", () =>
+Deno.test("a corrupt batch stops the run and is left unchanged", () =>
   inWorld(async (world) => {
     const { sim, log } = world;
     fill(world);
@@ -219,7 +219,7 @@ Deno.test("a damaged batch stops the run and stays as it is", () =>
     strictEqual(log.cleanedOffset, null);
   }));
 
-Deno.test("tombstones of old formats go by the age of the last clean segment", () =>
+Deno.test("tombstones in old formats expire by the age of the last clean segment", () =>
   inWorld(async ({ sim, log, model }) => {
     for (const magic of [0, 1] as const) {
       for (const compression of ["none", "gzip"] as const) {
@@ -248,7 +248,7 @@ Deno.test("tombstones of old formats go by the age of the last clean segment", (
     strictEqual(tombstoneCount(), 0);
   }, config({ "delete.retention.ms": 5000, "segment.bytes": 160 })));
 
-Deno.test("something stays of the log's last batch, so that a reader comes to the end", () =>
+Deno.test("part of the log's last batch is retained, so that a reader reaches the end", () =>
   inWorld(async ({ sim, log, model }) => {
     model.append(log, [{ key: "a", value: "x" }]);
     model.append(log, [{ key: "a", value: null }]);
@@ -268,7 +268,7 @@ Deno.test("something stays of the log's last batch, so that a reader comes to th
     deepEqual(await keptAfter(0), [2]);
   }, config({ "delete.retention.ms": 5000 })));
 
-Deno.test("what is dirty, and since when", () =>
+Deno.test("the dirty range of a log, and how long it has been dirty", () =>
   inWorld(async (world) => {
     const { sim, log, model } = world;
     const now = () => sim.host.clock.wallMs();
@@ -292,7 +292,7 @@ Deno.test("what is dirty, and since when", () =>
       isTransactional: true,
     });
     log.roll();
-    // What is undecided is left alone.
+    // Open transactions are not cleaned.
     strictEqual(log.compaction.dirtyRange(now()).dirtyBytes, 0);
     model.end(log, 3, "commit");
     ok(log.compaction.dirtyRange(now()).dirtyBytes > 0);
@@ -309,7 +309,7 @@ Deno.test("what is dirty, and since when", () =>
     strictEqual(log.compaction.dirtyRange(now()).firstDirtyOffset, 0);
   }));
 
-/** A cleaned log with an aborted transaction, of which the marker and the index's entry have to stay. */
+/** A cleaned log with an aborted transaction whose marker and index entry must be retained. */
 async function cleanedWithAborted({ log, model }: World): Promise<void> {
   model.append(log, [{ key: "a", value: "1" }, { key: "b", value: "2" }]);
   const inside = { producerId: 3, isTransactional: true };
@@ -323,7 +323,7 @@ async function cleanedWithAborted({ log, model }: World): Promise<void> {
   strictEqual(log.segments.first.transactions.entries.length, 1);
 }
 
-Deno.test("the files of a new segment stay when those of the old one go", () =>
+Deno.test("a new segment's files remain when those of the old one are deleted", () =>
   inWorld(async (world) => {
     const { sim, log, model } = world;
     model.append(log, [{ key: "a", value: "1" }]);
@@ -359,7 +359,7 @@ Deno.test("a cleaned segment that becomes the active one again writes its own fi
     model.check(log);
   }));
 
-/** How far a crash may let a swap come: which files still have the suffix. */
+/** The stages at which a crash may interrupt a swap: which files still have the suffix. */
 const LEFT_IN_SWAP: { readonly [name: string]: readonly string[] } = {
   "nothing was renamed": [".log", ".index", ".timeindex", ".txnindex"],
   "one index was renamed": [".log", ".timeindex", ".txnindex"],
@@ -389,7 +389,7 @@ for (const [name, suffixes] of Object.entries(LEFT_IN_SWAP)) {
     }));
 }
 
-Deno.test("a start leaves no aborted transactions of a segment that was replaced by one without", () =>
+Deno.test("startup drops the aborted transactions of a segment that was replaced by one without any", () =>
   inWorld(async (world) => {
     const { sim, dirs, log } = world;
     fill(world);

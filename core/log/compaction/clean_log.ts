@@ -4,7 +4,7 @@
 //      (map_keys.ts); if the map fills up, the run ends there
 //   2. all segments up to there are read from the first on, in groups, and records with
 //      an older offset than the map's are dropped (filter_batch.ts)
-//   3. each group's new segment is synced and takes the place of the old ones
+//   3. each group's new segment is synced and replaces the old ones
 //
 // It works in time slices of a few milliseconds and yields in between. The log is
 // served from its old segments throughout. Truncating, deleting or stopping the log
@@ -32,7 +32,7 @@ import type { MaintenanceRun } from "./maintenance.ts";
 import { mapKeys } from "./map_keys.ts";
 import { MAP_ENTRY_BYTES, OffsetMap } from "./offset_map.ts";
 
-/** How a run works. */
+/** The options of a run. */
 export interface CleanOptions {
   readonly firstDirtyOffset: number;
   /** Exclusive; the base offset of a segment, the active one at most. */
@@ -43,25 +43,25 @@ export interface CleanOptions {
   readonly loadFactor: number;
   /** Memory for reading and writing: `log.cleaner.io.buffer.size`, divided by `log.cleaner.threads`. */
   readonly ioBytes: number;
-  /** How long the next turn takes, about; 4 if omitted. */
+  /** The approximate length of the next time slice; 4 if omitted. */
   readonly turnMs?: number;
-  /**
-   * Bytes written between two syncs, so that a last one has little left to do; 32 MiB
-   * if omitted.
-   */
+  /** Bytes written between two syncs, so that the final sync has little left to do; 32 MiB if omitted. */
   readonly syncBytes?: number;
-  /** Called after each turn, the last one too; the run goes on when it resolves, later than at once. */
+  /**
+   * Called after each time slice, including the last; the run continues when it resolves,
+   * which must not be immediately.
+   */
   readonly pause: (progress: CleanProgress) => Promise<void>;
 }
 
-/** How far a run has come. */
+/** The progress of a run. */
 export interface CleanProgress {
   readonly phase: "map" | "clean" | "sync";
-  /** Bytes read and written in this turn, for a throttle. */
+  /** Bytes read and written in this time slice, for a throttle. */
   readonly turnBytes: number;
   readonly readBytes: number;
   readonly writtenBytes: number;
-  /** Of `readBytes`, what the whole run will read at most. */
+  /** The most that `readBytes` will reach in the whole run. */
   readonly totalBytes: number;
 }
 
@@ -70,7 +70,7 @@ export interface CleanResult {
   /** False if the run was aborted; groups that were done stay done. */
   readonly isDone: boolean;
   readonly firstDirtyOffset: number;
-  /** The log is clean below; `firstDirtyOffset` where aborted. */
+  /** The log is clean below this offset; `firstDirtyOffset` if aborted. */
   readonly endOffset: number;
   /** Bytes and records of the segments that were cleaned, before and after. */
   readonly bytesBefore: number;
@@ -83,24 +83,24 @@ export interface CleanResult {
   readonly segmentsAfter: number;
   /** Bytes read for the map. */
   readonly mapBytes: number;
-  /** Part of the map that was used. */
+  /** The fraction of the map that was used. */
   readonly mapUtilization: number;
   readonly elapsedMs: number;
   readonly mapElapsedMs: number;
 }
 
-/** The log of a run, and what it may ask of it. */
+/** The log of a run, with the operations that the run needs. */
 export interface CleanableLog extends CleaningTarget {
   readonly logEndOffset: number;
   readonly name: string;
   readonly directory: LogDirectoryState;
   readonly clock: Clock;
   randomBytes(count: number): Uint8Array;
-  /** Makes what is in the log survive a crash, and notes that it does. */
+  /** Makes the log's content durable, and records that it is. */
   settle(): Promise<void>;
-  /** Puts a synced segment in the place of others, at once. */
+  /** Replaces segments with a synced one, in one step. */
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void;
-  /** Unlinks a segment that did not make it. */
+  /** Unlinks a segment that was not swapped in. */
   discard(cleaned: Segment): void;
   /** Notes how far the log is clean. */
   noteCleaned(endOffset: number): Promise<void>;
@@ -109,10 +109,10 @@ export interface CleanableLog extends CleaningTarget {
 /**
  * Cleans a log.
  *
- * @param run Aborted from outside where the log must be left alone.
+ * @param run Aborted from outside if the log must not be changed.
  * @throws {CorruptFileError} If a batch is corrupt: the log cannot be cleaned.
- * @throws {KafkaError} CORRUPT_MESSAGE likewise; KAFKA_STORAGE_ERROR where the
- * disk failed, or is full.
+ * @throws {KafkaError} CORRUPT_MESSAGE likewise; KAFKA_STORAGE_ERROR if the disk failed,
+ * or is full.
  */
 export function cleanLog(
   log: CleanableLog,
@@ -230,7 +230,7 @@ class Cleaning {
           "log.cleaner.dedupe.buffer.size",
       );
     }
-    // Where nothing is dirty, what was clean may still be rid of old tombstones.
+    // Even if nothing is dirty, old tombstones may still be removed from the clean part.
     map.latestOffset = Math.min(firstDirtyOffset, firstUncleanableOffset) - 1;
     return map;
   }
@@ -266,7 +266,7 @@ class Cleaning {
     this.#result.mapElapsedMs = this.#log.clock.monotonicMs() - this.#startMs;
   }
 
-  /** What is corrupt is stepped over by readers; a new segment would hide it. */
+  /** Readers skip corrupt ranges; a new segment would hide them. */
   #rejectCorrupt(segments: readonly Segment[]): void {
     for (const segment of segments) {
       const [range] = segment.corruptRanges;
@@ -324,8 +324,8 @@ class Cleaning {
   }
 
   /**
-   * Has the device write what gathers in the page cache: where too much gathers, the
-   * system makes the next write wait, and with it the whole broker.
+   * Flushes the page cache early: if too much accumulates, the kernel blocks the next
+   * write, and with it the whole broker.
    */
   async #syncEarly(cleaned: Segment): Promise<void> {
     const unsynced = this.#writtenBytes - this.#earlySyncedBytes;
@@ -403,6 +403,6 @@ class Cleaning {
   }
 }
 
-/** How long a turn takes. */
+/** The length of a time slice. */
 const TURN_MS = 4;
 const SYNC_BYTES = 32 * MIB;

@@ -105,7 +105,7 @@ const step = fc.oneof(
 
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-Deno.test("a log holds what the model says after any number of runs", async () => {
+Deno.test("a log matches the model after any number of runs", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(step, { minLength: 5, maxLength: 60 }),
@@ -118,7 +118,7 @@ Deno.test("a log holds what the model says after any number of runs", async () =
   );
 });
 
-Deno.test("of old messages without keys at a log's end, the last one stays", async () => {
+Deno.test("of old-format messages without keys at a log's end, the last one is retained", async () => {
   const keyless = { key: null, value: "" };
   const sim = simHost(1);
   await sim.run(() =>
@@ -177,7 +177,7 @@ class Life {
         logAppendTimeMs: each.stamped,
       });
     } else if (each.kind === "producer") {
-      // A producer with an open transaction writes inside of it only.
+      // A producer with an open transaction writes only inside it.
       const isOpen = model.openProducers.includes(each.id);
       model.append(log, each.records, {
         compression: each.compression,
@@ -190,7 +190,7 @@ class Life {
         model.end(log, id, each.isCommit ? "commit" : "abort");
       }
     } else if (each.kind === "old") {
-      // What tombstones of old formats do is told in another test.
+      // Tombstones in old formats are covered by another test.
       const values = each.records.map((input) => ({
         ...input,
         value: input.value ?? "",
@@ -214,7 +214,7 @@ class Life {
     await this.#log.flush();
     if (isClean) await this.#dirs.close();
     else this.#dirs.abandon();
-    // What the snapshots say must be in the batches as well.
+    // The state in the snapshots must be recoverable from the batches too.
     for (const path of this.#sim.disk.paths()) {
       if (path.endsWith(".snapshot")) host.disk.remove(path);
     }

@@ -7,7 +7,7 @@ import { type BatchSummary, summarize } from "../segment/batch_summary.ts";
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import type { Segment, SegmentConfig } from "../segment/segment.ts";
 
-/** The end of a segment that is being made. */
+/** Appends to a segment that is being built. */
 export class CleanedSegment {
   readonly segment: Segment;
   readonly #config: SegmentConfig;
@@ -19,7 +19,7 @@ export class CleanedSegment {
   /** @param buffer Used until `flush`. */
   constructor(segment: Segment, config: SegmentConfig, buffer: Uint8Array) {
     this.segment = segment;
-    // Its index files are not preallocated: they are whole when it is in the log.
+    // Its index files are not preallocated: they are complete when it joins the log.
     this.#config = {
       "index.interval.bytes": config["index.interval.bytes"],
       "segment.index.bytes": 0,
@@ -39,7 +39,7 @@ export class CleanedSegment {
     this.#note(at);
   }
 
-  /** Adds a batch of magic 2 of which `fill` writes what follows the header. */
+  /** Adds a magic 2 batch; `fill` writes what follows the header. */
   build(
     sizeBytes: number,
     fields: BatchHeaderFields,
@@ -52,7 +52,7 @@ export class CleanedSegment {
     this.#note(at);
   }
 
-  /** Writes what has gathered. */
+  /** Writes the buffered batches. */
   flush(): void {
     if (this.#usedBytes === 0) return;
     this.segment.append(
@@ -75,7 +75,7 @@ export class CleanedSegment {
     this.#batches.push(batch);
   }
 
-  /** Room for a batch in the buffer; @returns where. */
+  /** Reserves space for a batch in the buffer. @returns Its position. */
   #reserve(sizeBytes: number): number {
     if (this.#usedBytes + sizeBytes > this.#buffer.length) {
       this.flush();
@@ -85,7 +85,7 @@ export class CleanedSegment {
     }
     const at = this.#usedBytes;
     const end = this.segment.sizeBytes + at + sizeBytes;
-    // Tombstones get a little longer with their date of removal.
+    // Tombstones grow a little when they get a delete horizon.
     if (end > RELATIVE_OFFSET_MAX) {
       throw new RangeError(
         `"${this.segment.log.path}" would be longer than ${RELATIVE_OFFSET_MAX} bytes; lower "segment.bytes" of the topic`,

@@ -10,7 +10,7 @@
 import type { ControlRecordType } from "../../platform/record/control_record.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 
-/** What must be known of a batch of records. */
+/** The fields of a record batch that are needed here. */
 interface TransactionBatch {
   readonly lastOffset: number;
   readonly producerId: number;
@@ -22,9 +22,9 @@ interface OpenAborted {
   hasBatches: boolean;
 }
 
-/** The state of one walk, from lower offsets to higher. */
+/** The state of one pass, in ascending offset order. */
 export class CleanedTransactions {
-  /** Ascending by first offset; those before `#next` are open, or over. */
+  /** Ascending by first offset; those before `#next` are open or ended. */
   #waiting: AbortedTransaction[] = [];
   #next = 0;
   readonly #aborted = new Map<number, OpenAborted>();
@@ -32,14 +32,14 @@ export class CleanedTransactions {
   readonly #committed = new Set<number>();
   readonly #onRetained: (transaction: AbortedTransaction) => void;
 
-  /** @param onRetained Called with aborted transactions of which the marker stays. */
+  /** @param onRetained Called with aborted transactions whose marker is retained. */
   constructor(
     onRetained: (transaction: AbortedTransaction) => void = () => {},
   ) {
     this.#onRetained = onRetained;
   }
 
-  /** Adds aborted transactions that the walk will meet; those known already do no harm. */
+  /** Adds aborted transactions that the pass will reach; duplicates are harmless. */
   add(transactions: readonly AbortedTransaction[]): void {
     if (transactions.length === 0) return;
     this.#waiting = [...this.#waiting.slice(this.#next), ...transactions]
@@ -47,7 +47,7 @@ export class CleanedTransactions {
     this.#next = 0;
   }
 
-  /** Takes in a batch of records; @returns whether its transaction was aborted. */
+  /** Processes a record batch. @returns Whether its transaction was aborted. */
   meetsAborted(batch: TransactionBatch): boolean {
     this.#openUpTo(batch.lastOffset);
     if (!batch.isTransactional) return false;
@@ -61,7 +61,7 @@ export class CleanedTransactions {
   }
 
   /**
-   * Takes in a control batch.
+   * Processes a control batch.
    *
    * @param type `null` for one that was emptied before.
    * @returns Whether nothing of its transaction is left.

@@ -4,7 +4,7 @@
 
 import { type Clock, giveWay, sleep } from "../../platform/host/host.ts";
 
-/** The turns of one run. */
+/** Paces the time slices of one run. */
 export class CleanerPace {
   readonly #clock: Clock;
   readonly #activity: () => number;
@@ -17,12 +17,12 @@ export class CleanerPace {
     this.#activity = activity;
   }
 
-  /** How long the next turn may take. */
+  /** The maximum length of the next time slice. */
   get turnMs(): number {
     return this.#isBusy() ? BUSY_TURN_MS : IDLE_TURN_MS;
   }
 
-  /** Lets the others have their turn. */
+  /** Yields to other work. */
   async rest(): Promise<void> {
     const before = this.#activity();
     if (this.#isBusy()) await sleep(this.#clock, BUSY_REST_MS);
@@ -37,7 +37,7 @@ export class CleanerPace {
   }
 }
 
-/** One who sends something soon sends more. */
+/** A client that has just sent a request is likely to send more. */
 const BUSY_MS = 100;
 const IDLE_TURN_MS = 7;
 const BUSY_TURN_MS = 2;

@@ -11,24 +11,24 @@ import type { PartitionLog } from "../partition_log.ts";
 import type { DirtyRange } from "./dirty_range.ts";
 import { JobTurn } from "../../platform/host/job_turns.ts";
 
-/** A log that is to be cleaned, and what of it. */
+/** A log that is due for cleaning, and its dirty range. */
 interface DueLog {
   readonly log: PartitionLog;
   readonly range: DirtyRange;
 }
 
-/** What a look at all logs has found. */
+/** The result of a scan of all logs. */
 interface Look {
   /** The most urgent first. */
   readonly due: readonly DueLog[];
-  /** The largest dirty part of any log, due or not. */
+  /** The highest dirty ratio of any log, due or not. */
   readonly maxDirtyRatio: number;
 }
 
-/** How logs are looked at. */
+/** The options of a scan. */
 interface LookOptions {
   readonly clock: Clock;
-  /** False for those that are left alone for now. */
+  /** False for logs to skip for now. */
   readonly isWanted: (log: PartitionLog) => boolean;
   /** Called with a log whose files are corrupt. */
   readonly onCorrupt: (log: PartitionLog, error: Error) => void;
@@ -39,7 +39,7 @@ export function isCompacted(log: PartitionLog): boolean {
   return log.config["cleanup.policy"].includes("compact");
 }
 
-/** Looks at all logs, a few milliseconds at a time. */
+/** Scans all logs, a few milliseconds at a time. */
 export async function lookForDirt(
   logs: Iterable<PartitionLog>,
   { clock, isWanted, onCorrupt }: LookOptions,
@@ -48,7 +48,7 @@ export async function lookForDirt(
   let maxDirtyRatio = 0;
   const turn = new JobTurn(clock);
   for (const log of logs) {
-    // The active segment is never cleaned: where it is the only one, nothing is.
+    // The active segment is never cleaned, so a log with one segment is skipped.
     if (!isCompacted(log) || log.segments.count < 2 || !isWanted(log)) continue;
     // It would drop tombstones too early.
     if (log.isClockAhead(clock.wallMs())) continue;
@@ -64,7 +64,7 @@ export async function lookForDirt(
   return { due: due.sort(byUrgency), maxDirtyRatio };
 }
 
-/** Whether a disk failed or is full, or the log has gone: no fault of what is in it. */
+/** Whether a disk failed or is full, or the log was deleted: its content is not at fault. */
 export function isStorageError(error: unknown): boolean {
   return error instanceof KafkaError &&
     (error.errorName === "KAFKA_STORAGE_ERROR" ||

@@ -7,30 +7,30 @@ interface CompactionRun {
   /** Milliseconds since 1970 UTC. */
   readonly endedMs: number;
   readonly elapsedMs: number;
-  /** Of the segments that were cleaned. */
+  /** The size of the segments that were cleaned. */
   readonly bytesBefore: number;
   readonly bytesAfter: number;
   readonly recordsBefore: number;
   readonly recordsAfter: number;
 }
 
-/** How the compaction of a log stands. */
+/** The compaction status of a log. */
 export interface CompactionState {
   readonly isRunning: boolean;
-  /** Of the run in progress; `null` before its first turn is over. */
+  /** The progress of the current run; `null` before its first time slice has ended. */
   readonly progress: CleanProgress | null;
   readonly lastRun: CompactionRun | null;
-  /** Why it is set aside; `null` if it is not. */
+  /** Why the log is uncleanable; `null` if it is not. */
   readonly uncleanableReason: string | null;
-  /** A request that waits, or is served; 0 for none. */
+  /** A request that is queued or in progress; 0 for none. */
   readonly openRequestId: number;
   /** The last request that has ended; 0 for none. */
   readonly endedRequestId: number;
-  /** Why that did not do what it should; `null` if it did. */
+  /** Why that request failed; `null` if it succeeded. */
   readonly requestError: Error | null;
 }
 
-/** The same, for whom it belongs to. */
+/** The mutable status, for the cleaner that owns it. */
 export class LogCompaction implements CompactionState {
   isRunning = false;
   progress: CleanProgress | null = null;
@@ -38,11 +38,11 @@ export class LogCompaction implements CompactionState {
   uncleanableReason: string | null = null;
   endedRequestId = 0;
   requestError: Error | null = null;
-  /** A request that waits; 0 for none. */
+  /** A queued request; 0 for none. */
   queuedRequestId = 0;
-  /** A request that is served; 0 for none. */
+  /** A request in progress; 0 for none. */
   servedRequestId = 0;
-  /** On the monotonic clock: no run by itself before. */
+  /** No automatic run starts before this time, on the monotonic clock. */
   restsUntilMs = -Infinity;
 
   get openRequestId(): number {
@@ -50,7 +50,7 @@ export class LogCompaction implements CompactionState {
   }
 }
 
-/** What several runs over one log did together, the last of which saw all of it. */
+/** Combines the results of several runs over one log, the last of which covered all of it. */
 export function runOf(
   results: readonly CleanResult[],
   endedMs: number,

@@ -13,7 +13,7 @@ import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 
-/** What is asked of a log. */
+/** The properties of a log that are needed here. */
 export interface CompactedLog {
   readonly name: string;
   readonly config: TopicConfig;
@@ -28,7 +28,7 @@ export interface CompactedLog {
   modifiedMs(segment: Segment): number;
 }
 
-/** What may be cleaned of a log. */
+/** The cleanable range of a log. */
 export interface DirtyRange {
   readonly firstDirtyOffset: number;
   /** Exclusive; the base offset of a segment. */
@@ -37,17 +37,17 @@ export interface DirtyRange {
   readonly cleanBytes: number;
   /** Bytes of the segments that the dirty part touches and that may be cleaned. */
   readonly dirtyBytes: number;
-  /** `dirtyBytes` of both; 0 for an empty log. */
+  /** The share of `dirtyBytes` in the sum of both; 0 for an empty log. */
   readonly dirtyRatio: number;
-  /** How long ago `max.compaction.lag.ms` has passed; 0 if it has not. */
+  /** How far `max.compaction.lag.ms` is exceeded; 0 if it is not. */
   readonly overdueMs: number;
   /** Whether the log is dirty enough, or overdue. */
   readonly isDue: boolean;
-  /** Why the place where the last run ended is not trusted; `null` if it is. */
+  /** Why the offset at which the last run ended is not trusted; `null` if it is. */
   readonly resetReason: string | null;
 }
 
-/** Finds what may be cleaned of a log. */
+/** Finds the cleanable range of a log. */
 export function dirtyRange(log: CompactedLog, nowMs: number): DirtyRange {
   const { config } = log;
   const { firstDirtyOffset, resetReason } = firstDirty(log);
@@ -59,7 +59,7 @@ export function dirtyRange(log: CompactedLog, nowMs: number): DirtyRange {
       firstYoungOffset(log, firstDirtyOffset, nowMs),
     ),
   );
-  // The segment that holds the limit is left alone as a whole.
+  // The segment that holds the limit is excluded as a whole.
   const firstUncleanableOffset =
     nonActiveFrom(log.segments, limit)[0]?.baseOffset ??
       log.segments.active.baseOffset;
@@ -89,7 +89,7 @@ export function dirtyRange(log: CompactedLog, nowMs: number): DirtyRange {
   };
 }
 
-/** The segments that hold offsets of a range, in order; of an empty range none. */
+/** The segments that hold offsets of a range, in order; none for an empty range. */
 export function segmentsBetween(
   segments: SegmentList,
   from: number,
@@ -110,7 +110,7 @@ function firstDirty(log: CompactedLog) {
     return { firstDirtyOffset: logStartOffset, resetReason: null };
   }
   if (cleanedOffset < logStartOffset) {
-    // With retention the start moves on by itself.
+    // Retention advances the log start offset by itself.
     const isExpected = config["cleanup.policy"].includes("delete");
     return {
       firstDirtyOffset: logStartOffset,

@@ -4,10 +4,10 @@
 //   all records stay        the bytes as they are
 //   some stay               a batch of the same offsets, producer, sequence and
 //                           compression, with fewer records
-//   none, but it is the     a header without records: it says how far the
-//   last of its producer    producer's sequence numbers have come
+//   none, but it is the     a header without records: it preserves the
+//   last of its producer    producer's last sequence number
 //   none, but it is the     the bytes as they are: without them, readers would
-//   last of the log         never come to the end
+//   last of the log         never reach the end
 //   none                    nothing
 //
 // A batch with a retained tombstone (a record without a value) gets a delete horizon
@@ -50,10 +50,10 @@ import { KeptRecords } from "./kept_records.ts";
 import { controlTypeOf } from "./map_keys.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
-/** What a filter decides by. */
+/** The inputs of a filter. */
 interface BatchFilterOptions {
   readonly map: OffsetMap;
-  /** Offsets that the map was made of: their checksums were verified just before. */
+  /** The offsets that the map was built from: their checksums were just verified. */
   readonly mappedFrom: number;
   readonly transactions: CleanedTransactions;
   /** When the run began, milliseconds since 1970 UTC. */
@@ -64,7 +64,7 @@ interface BatchFilterOptions {
   readonly lastOffset: number;
 }
 
-/** A header whose times are to be written again. */
+/** A header whose timestamps are to be rewritten. */
 type WideHeader =
   & Omit<BatchHeader, "baseTimestampMs" | "maxTimestampMs">
   & WideTimes;
@@ -84,9 +84,9 @@ export class BatchFilter {
     recordsKept: 0,
     recordsInvalid: 0,
   };
-  /** What must be left of each producer. */
+  /** The last record of each producer, which must be preserved. */
   lastRecords: ReadonlyMap<number, LastRecord> = new Map();
-  /** Whether tombstones in old formats stay, in the present segment. */
+  /** Whether tombstones in old formats are retained in the current segment. */
   keepsOldTombstones = true;
   readonly #options: BatchFilterOptions;
   readonly #kept = new KeptRecords();
@@ -96,10 +96,10 @@ export class BatchFilter {
   }
 
   /**
-   * Writes what stays of the reader's batch.
+   * Writes the retained part of the reader's batch.
    *
    * @throws {CorruptFileError} If it is corrupt.
-   * @throws {KafkaError} If its compressed records are.
+   * @throws {KafkaError} If its compressed records are corrupt.
    */
   filter(reader: BatchReader, target: CleanedSegment): void {
     const { bytes, start } = reader;
@@ -143,7 +143,7 @@ export class BatchFilter {
     this.#rewrite({ ...header, ...times }, target, getsHorizon);
   }
 
-  /** Writes what there must be of a batch of which no record stays. */
+  /** Writes what must be preserved of a batch with no retained records. */
   #drop(
     { bytes, start, end }: BatchReader,
     header: BatchHeader,
@@ -157,7 +157,7 @@ export class BatchFilter {
     }
   }
 
-  /** Finds the records that stay. */
+  /** Finds the records to retain. */
   #find(
     reader: BatchReader,
     header: BatchHeader,
@@ -179,7 +179,7 @@ export class BatchFilter {
     this.counts.recordsInvalid += this.#kept.invalidCount;
   }
 
-  /** A batch with the records that stay. */
+  /** Writes a batch with the retained records. */
   #rewrite(
     header: WideHeader,
     target: CleanedSegment,
@@ -264,7 +264,7 @@ export class BatchFilter {
   }
 }
 
-/** A header without records, which keeps all that is known of the batch. */
+/** Adds a header without records, which preserves the batch's metadata. */
 function addEmpty(header: WideHeader, target: CleanedSegment): void {
   const attributes = header.attributes &
     ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
@@ -276,7 +276,7 @@ function addEmpty(header: WideHeader, target: CleanedSegment): void {
   }, () => {});
 }
 
-/** The wrapper around those messages of a compressed set that stay. */
+/** The wrapper around the retained messages of a compressed set. */
 function encodeKept(message: Message, records: readonly Record[]): Uint8Array {
   const isStamped = message.magic === 1 &&
     (message.attributes & LOG_APPEND_TIME_FLAG) !== 0;

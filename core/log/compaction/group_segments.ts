@@ -8,7 +8,7 @@ import {
 import type { Segment } from "../segment/segment.ts";
 import { TIME_ENTRY_BYTES } from "../index/time_index.ts";
 
-/** What one segment may hold. */
+/** The limits of one segment. */
 interface GroupLimits {
   readonly "segment.bytes": number;
   readonly "segment.index.bytes": number;
@@ -38,7 +38,7 @@ export function groupSegments(
     timeIndexBytes += segment.timeIndex.count * TIME_ENTRY_BYTES;
     const fits = group.length > 0 && sizeBytes <= limits["segment.bytes"] &&
       offsetIndexBytes <= indexMax && timeIndexBytes <= indexMax &&
-      // An empty one never counts beyond what the others do.
+      // An empty segment always fits the group.
       (segment.sizeBytes === 0 ||
         lastOffset - group[0].baseOffset <= RELATIVE_OFFSET_MAX);
     if (fits) {

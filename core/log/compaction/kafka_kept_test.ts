@@ -1,6 +1,6 @@
-// What Apache Kafka's cleaner kept: logs of all formats, codecs and kinds of
-// producer, some drawn from a seed and one written by Kafka's own producers,
-// cleaned in stages. scripts/conformance/run --record makes the file.
+// What Apache Kafka's cleaner retained: logs of all formats, codecs and kinds of
+// producer, some generated from a seed and one written by Kafka's own producers, cleaned
+// in stages. scripts/conformance/run --record creates the file.
 
 import { ok, strictEqual } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
@@ -26,7 +26,7 @@ interface RecordedLog {
     readonly bytes: string;
     readonly modifiedMs: number;
   }[];
-  /** Numbers of segments that are there in each stage; the last one is active. */
+  /** The number of segments in each stage; the last one is active. */
   readonly stages: readonly number[];
   readonly kept: readonly (CompactionFacts & {
     readonly cleanedOffset: number;
@@ -79,7 +79,7 @@ async function cleanStage(
   await dirs.close();
 }
 
-/** Puts the segments of a stage in place, without what is made of them. */
+/** Puts the segments of a stage in place, without the files derived from them. */
 function place({ host }: SimHost, log: RecordedLog, stage: number): void {
   const { disk } = host;
   const folder = `${DIRECTORY}/${log.topic}-0`;

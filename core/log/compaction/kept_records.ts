@@ -10,34 +10,34 @@ import {
 } from "../../platform/base/varint.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
-/** What a walk depends on. */
+/** The inputs of a scan. */
 interface KeptWalk {
-  /** The records, inflated. */
+  /** The records, decompressed. */
   readonly content: Uint8Array;
   readonly recordCount: number;
   readonly baseOffset: number;
   /** Keys' last offsets; `null` keeps all records. */
   readonly map: OffsetMap | null;
-  /** Whether records without a value stay. */
+  /** Whether tombstones are retained. */
   readonly keepsTombstones: boolean;
 }
 
-/** The records of one batch that stay. */
+/** The retained records of one batch. */
 export class KeptRecords {
   count = 0;
-  /** Bytes of them. */
+  /** Their size. */
   sizeBytes = 0;
   hasTombstones = false;
   maxTimestampDelta: Int64 = -Infinity;
   /** Records without a key, which no map can tell apart. */
   invalidCount = 0;
   #content: Uint8Array = EMPTY;
-  /** Start and end of each run of neighbours. */
+  /** Start and end of each run of adjacent records. */
   #runs = new Int32Array(64);
   #runCount = 0;
 
   /**
-   * Walks over the records of a batch.
+   * Scans the records of a batch.
    *
    * @returns False if they are corrupt.
    */
@@ -84,14 +84,14 @@ export class KeptRecords {
     return cursor.position === cursor.end;
   }
 
-  /** The records that stay. */
+  /** A copy of the retained records. */
   copy(): Uint8Array {
     const target = new Uint8Array(this.sizeBytes);
     this.copyInto(target, 0);
     return target;
   }
 
-  /** Copies the records that stay to a position. */
+  /** Copies the retained records to a position. */
   copyInto(target: Uint8Array, position: number): void {
     for (let i = 0; i < this.#runCount; i++) {
       const start = this.#runs[2 * i];
@@ -102,9 +102,9 @@ export class KeptRecords {
   }
 
   /**
-   * The records that stay, with other timestamps.
+   * The retained records, with new timestamp deltas.
    *
-   * @param timestampDelta The new delta of an old one.
+   * @param timestampDelta Maps an old delta to the new one.
    */
   withTimestamps(timestampDelta: (old: Int64) => Int64): Uint8Array {
     const content = this.#content;

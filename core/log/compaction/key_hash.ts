@@ -23,14 +23,14 @@ export class KeyHash {
   readonly words = new Int32Array(4);
   readonly #rounds: number;
   readonly #key: Int32Array;
-  /** Go into the last block: where it is whole, and where it is padded. */
+  /** The subkeys for the last block: one if it is full, one if it is padded. */
   readonly #wholeKey: Int32Array;
   readonly #paddedKey: Int32Array;
   readonly #padded = new Uint8Array(BLOCK_BYTES);
 
   /**
    * @param key `HASH_KEY_BYTES` unpredictable bytes.
-   * @param rounds Fewer than the standard's for its authors' test vectors only.
+   * @param rounds Fewer than the standard's only for its authors' test vectors.
    */
   constructor(key: Uint8Array, rounds = ROUNDS) {
     this.#rounds = rounds;

@@ -2,7 +2,7 @@
 // cleans the most urgent log, and sleeps for `log.cleaner.backoff.ms` if none is dirty
 // enough. A client can also request the immediate compaction of a log.
 //
-//   rest ──► request? ──► look ──► most urgent ──► run ──┐
+//   wait ──► request? ──► scan ──► most urgent ──► run ──┐
 //    ▲           ▲                     │ none            │
 //    └───────────┴─────────────────────┴─────────────────┘
 //
@@ -36,7 +36,7 @@ import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 interface LogCleanerOptions {
   readonly host: Host;
-  /** The broker's configuration as it is now. */
+  /** The broker's current configuration. */
   readonly config: () => BrokerConfig;
   /** All logs that are online. */
   readonly logs: () => Iterable<PartitionLog>;
@@ -48,15 +48,15 @@ interface LogCleanerOptions {
 
 /** Totals since the broker started. */
 interface CleanerMetrics {
-  /** Runs that went to their end. */
+  /** Completed runs. */
   readonly runs: number;
   readonly uncleanablePartitions: number;
-  /** The largest dirty part of any log, when they were looked at last. */
+  /** The highest dirty ratio of any log, at the last scan. */
   readonly maxDirtyRatio: number;
-  /** The fullest map of keys so far, as a part of it. */
+  /** The highest utilization of a key map so far, as a fraction. */
   readonly maxMapUtilization: number;
   readonly maxRunMs: number;
-  /** Since the tasks last looked for dirty logs; `null` before they did. */
+  /** The time since the last scan for dirty logs; `null` before the first. */
   readonly sinceLookMs: number | null;
 }
 
@@ -85,7 +85,7 @@ export class LogCleaner {
     this.#rests = new Rests(clock);
   }
 
-  /** Begins to look for dirty logs. */
+  /** Starts scanning for dirty logs. */
   start(): void {
     this.#addTasks();
   }
@@ -97,7 +97,7 @@ export class LogCleaner {
     this.#rests.endAll();
   }
 
-  /** Ends all runs, which leave their logs as they are; resolves when they have. */
+  /** Aborts all runs, which leave their logs as they are; resolves when they have ended. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const log of this.#running) log.maintenance.abort();
@@ -106,8 +106,8 @@ export class LogCleaner {
   }
 
   /**
-   * Asks for a log to be compacted as soon as a task is free, however clean it
-   * is; its active segment is closed first, so that all of it takes part.
+   * Requests the compaction of a log as soon as a task is free, however clean it is; its
+   * active segment is rolled first, so that all of it is included.
    *
    * @returns The request: it is done when `state(log).endedRequestId` reaches it.
    */
@@ -121,7 +121,7 @@ export class LogCleaner {
     return state.queuedRequestId;
   }
 
-  /** How the compaction of a log stands. */
+  /** The compaction status of a log. */
   state(log: PartitionLog): CompactionState {
     return this.#states.get(log) ?? UNTOUCHED;
   }
@@ -139,7 +139,7 @@ export class LogCleaner {
     };
   }
 
-  /** One task stays to serve requests, even where there are to be none. */
+  /** One task stays to serve requests, even if none are configured. */
   #taskCount(): number {
     return Math.max(1, this.#options.config()["log.cleaner.threads"]);
   }
@@ -153,7 +153,7 @@ export class LogCleaner {
   }
 
   async #work(number: number): Promise<void> {
-    // A start has better things to do.
+    // Do not compete with startup.
     await this.#rests.rest(Math.min(FIRST_LOOK_MS, this.#backoffMs()));
     while (!this.#isStopped && number < this.#taskCount()) {
       const requested = this.#takeRequest();
@@ -233,7 +233,7 @@ export class LogCleaner {
     state.servedRequestId = 0;
   }
 
-  /** Runs until all is clean that can be: a map may be too small for one run. */
+  /** Runs until everything cleanable is clean: a map may be too small for one run. */
   async #compactWhole(log: PartitionLog, state: LogCompaction): Promise<void> {
     const { clock } = this.#options.host;
     const results: CleanResult[] = [];
@@ -292,7 +292,7 @@ export class LogCleaner {
     } finally {
       state.isRunning = false;
       this.#running.delete(log);
-      // A request for this very log may wait.
+      // A request for this same log may be queued.
       if (state.queuedRequestId !== 0) this.#rests.endAll();
     }
   }
@@ -381,5 +381,5 @@ const UNTOUCHED: CompactionState = new LogCompaction();
 const FIRST_LOOK_MS = 1000;
 const FOREVER_MS = 2 ** 31 - 1;
 const THROTTLE_STEP_MS = 200;
-/** Runs that are begun again where others change the log meanwhile. */
+/** How often a run is restarted if the log is changed meanwhile. */
 const ATTEMPTS_MAX = 20;

@@ -24,11 +24,11 @@ const COMPACTED = {
   "file.delete.delay.ms": 50,
 };
 
-/** A cleaner over logs, beside the one that they have themselves, which is off. */
+/** A separate cleaner over logs whose own cleaner is disabled. */
 class World {
   readonly sim = simHost(1);
   readonly reports: string[] = [];
-  /** Changed at will. */
+  /** Tests may change these at any time. */
   keys: Keys = {};
   dirs!: LogDirs;
   cleaner!: LogCleaner;
@@ -75,7 +75,7 @@ class World {
     return log;
   }
 
-  /** Appends updates of ten keys, one a batch. */
+  /** Appends updates of ten keys, one per batch. */
   fill(log: PartitionLog, count: number, timestampMs = this.clock.wallMs()) {
     for (let i = 0; i < count; i++) {
       const records = [{
@@ -97,7 +97,7 @@ function keyCount(log: PartitionLog): number {
   return readAll(log).length;
 }
 
-Deno.test("cleans by itself what is dirty enough, and then rests", () =>
+Deno.test("cleans logs that are dirty enough automatically, and then sleeps", () =>
   World.run(async (world) => {
     const log = world.log("t");
     const plain = world.log("p", { "cleanup.policy": "delete" });
@@ -120,7 +120,7 @@ Deno.test("cleans by itself what is dirty enough, and then rests", () =>
     equal(world.cleaner.metrics.runs, 2);
   }));
 
-Deno.test("takes the dirtiest log first, and those before it that waited too long", () =>
+Deno.test("cleans overdue logs first, then the dirtiest", () =>
   World.run(async (world) => {
     const tidy = world.log("tidy", { "min.cleanable.dirty.ratio": 0.1 });
     const overdue = world.log("overdue", {
@@ -142,7 +142,7 @@ Deno.test("takes the dirtiest log first, and those before it that waited too lon
     deepEqual(world.cleaned, ["overdue", "dirty", "tidy"]);
   }));
 
-Deno.test("sets a damaged log aside, says so once, and cleans the others", () =>
+Deno.test("marks a corrupt log uncleanable, reports it once, and cleans the others", () =>
   World.run(async (world) => {
     const bad = world.log("bad");
     const good = world.log("good");
@@ -162,7 +162,7 @@ Deno.test("sets a damaged log aside, says so once, and cleans the others", () =>
     ok(world.cleaner.state(bad).uncleanableReason !== null);
     equal(world.cleaner.metrics.uncleanablePartitions, 1);
     equal(world.cleaner.state(good).uncleanableReason, null);
-    // Asked for, it is tried again; healed, it is set free.
+    // A request retries it; once repaired, it is cleanable again.
     const first = world.cleaner.request(bad);
     await sleep(world.clock, 1000);
     const state = world.cleaner.state(bad);
@@ -178,7 +178,7 @@ Deno.test("sets a damaged log aside, says so once, and cleans the others", () =>
     equal(keyCount(bad), 10);
   }));
 
-Deno.test("holds to its rate, and to one that changes meanwhile", () =>
+Deno.test("keeps to its rate limit, also when that changes during a run", () =>
   World.run(async (world) => {
     world.keys = { "log.cleaner.io.max.bytes.per.second": "1000" };
     const log = world.log("t");
@@ -196,7 +196,7 @@ Deno.test("holds to its rate, and to one that changes meanwhile", () =>
     ok(tookMs > 5000 && tookMs < 7000, `${tookMs} ms`);
   }));
 
-Deno.test("compacts what is asked for, however clean, and even where it is off", () =>
+Deno.test("compacts a log on request, however clean, even if the cleaner is disabled", () =>
   World.run(async (world) => {
     world.keys = { "log.cleaner.enable": "false" };
     const log = world.log("t", { "segment.bytes": 100_000 });
@@ -224,7 +224,7 @@ Deno.test("compacts what is asked for, however clean, and even where it is off",
       98,
       99,
     ]);
-    // Nothing is dirty any more, and the same is said again.
+    // Nothing is dirty any more, and the result is the same again.
     const again = world.cleaner.request(log);
     await sleep(world.clock, 1000);
     equal(world.cleaner.state(log).endedRequestId, again);
@@ -247,7 +247,7 @@ Deno.test("a map that is too small for all keys takes several runs", () =>
     ok(world.cleaner.metrics.runs > 5);
   }));
 
-Deno.test("several tasks clean several logs at once, and new numbers count at once", () =>
+Deno.test("several tasks clean several logs at once, and a new task count applies immediately", () =>
   World.run(async (world) => {
     const rate = { "log.cleaner.io.max.bytes.per.second": "2000" };
     world.keys = rate;
@@ -268,7 +268,7 @@ Deno.test("several tasks clean several logs at once, and new numbers count at on
     for (const log of logs) ok(keyCount(log) < 40);
   }));
 
-Deno.test("a stop ends runs within a turn, and leaves whole logs", () =>
+Deno.test("a stop ends runs within a time slice, and leaves the logs intact", () =>
   World.run(async (world) => {
     world.keys = { "log.cleaner.io.max.bytes.per.second": "100" };
     const log = world.log("t");
@@ -285,7 +285,7 @@ Deno.test("a stop ends runs within a turn, and leaves whole logs", () =>
     equal(Math.min(...values.values()), 90);
   }));
 
-Deno.test("a full disk puts a log off, and says so once", () =>
+Deno.test("a full disk postpones a log, and is reported once", () =>
   World.run(async (world) => {
     const log = world.log("t");
     world.fill(log, 100);

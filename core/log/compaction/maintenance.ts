@@ -4,7 +4,7 @@
 // An immediate change to the log (a truncation, a deletion, a stop) aborts the run in
 // progress, which then makes no more changes and ends soon.
 
-/** A maintenance in progress; asks after each of its turns whether it may go on. */
+/** A maintenance operation in progress; it checks after each time slice whether it may continue. */
 export class MaintenanceRun {
   #isAborted = false;
 
@@ -17,7 +17,7 @@ export class MaintenanceRun {
   }
 }
 
-/** Who may maintain a log. */
+/** Grants exclusive maintenance access to a log. */
 export class LogMaintenance {
   #run: MaintenanceRun | null = null;
   #pauseCount = 0;
@@ -31,10 +31,7 @@ export class LogMaintenance {
     return this.#pauseCount > 0;
   }
 
-  /**
-   * Begins a run, which the caller ends; `null` while another is in progress, or none
-   * is wanted.
-   */
+  /** Starts a run, which the caller ends; `null` while another is in progress, or maintenance is paused. */
   start(): MaintenanceRun | null {
     if (this.#run !== null || this.isPaused) return null;
     return this.#run = new MaintenanceRun();
@@ -45,12 +42,12 @@ export class LogMaintenance {
     if (this.#run === run) this.#run = null;
   }
 
-  /** Has the run in progress, if any, change nothing more. */
+  /** Aborts the run in progress, if any, so that it changes nothing more. */
   abort(): void {
     this.#run?.abort();
   }
 
-  /** Aborts the run in progress and lets none begin until as many `resume`s. */
+  /** Aborts the run in progress, and blocks new ones until each pause has had its `resume`. */
   pause(): void {
     this.#pauseCount++;
     this.abort();

@@ -30,7 +30,7 @@ import type { BatchReader, Steps } from "./batch_reader.ts";
 import type { CleanedTransactions } from "./cleaned_transactions.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
-/** What is read, and with what. */
+/** The range to read, and the tools to read it with. */
 interface KeyMapping {
   /** The segments that hold the range, in order. */
   readonly segments: readonly Segment[];
@@ -43,11 +43,11 @@ interface KeyMapping {
 }
 
 /**
- * Fills the map, up to its capacity or the end: `map.latestOffset` tells how far
- * it came. Yields after each batch.
+ * Fills the map, up to its capacity or the end: `map.latestOffset` shows how far it got.
+ * Yields after each batch.
  *
  * @throws {CorruptFileError} If a batch is corrupt.
- * @throws {KafkaError} If compressed records are.
+ * @throws {KafkaError} If compressed records are corrupt.
  */
 export function* mapKeys(mapping: KeyMapping): Steps {
   const { segments, map } = mapping;
@@ -82,7 +82,7 @@ function* mapSegment(
   return false;
 }
 
-/** @returns False if the map took not all of it. */
+/** @returns False if not all of it fit into the map. */
 function mapBatch(
   reader: BatchReader,
   batch: BatchSummary,
@@ -150,7 +150,7 @@ function mapMessage(
   return true;
 }
 
-/** What a control batch says; `null` for one that was emptied. */
+/** The type of a control batch; `null` for one that was emptied. */
 export function controlTypeOf(bytes: Uint8Array, start: number) {
   if (batchRecordCount(bytes, start) === 0) return null;
   const [record] = decodeBatch(bytes, start, { checkCrc: false });

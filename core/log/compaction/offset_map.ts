@@ -19,19 +19,19 @@ export const MAP_ENTRY_BYTES = 24;
 interface OffsetMapOptions {
   /** `log.cleaner.dedupe.buffer.size`, divided by `log.cleaner.threads`. */
   readonly memoryBytes: number;
-  /** `log.cleaner.io.buffer.load.factor`: how much of the slots may be used. */
+  /** `log.cleaner.io.buffer.load.factor`: the fraction of the slots that may be used. */
   readonly loadFactor: number;
-  /** No key comes with an offset below. */
+  /** No key has a lower offset. */
   readonly firstOffset: number;
-  /** Exclusive; so no more keys come than there are offsets up to here, which saves memory for small logs. */
+  /** Exclusive. There are no more keys than offsets up to here, which saves memory for small logs. */
   readonly endOffset: number;
-  /** Draws the hash's secret key. */
+  /** Generates the hash's secret key. */
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** Keys, by their hash, and offsets. */
+/** A map from key hashes to offsets. */
 export class OffsetMap {
-  /** Most keys that it takes. */
+  /** The maximum number of keys. */
   readonly capacity: number;
   readonly #slotCount: number;
   readonly #entries: Int32Array;
@@ -39,11 +39,11 @@ export class OffsetMap {
   readonly #firstOffset: number;
   /** Empty if the dirty part has too many offsets. */
   readonly #superseded: Uint8Array;
-  /** Keys on their way into the map, by their hashes; each takes the time of a memory access, several at once little more. */
+  /** The hashes of keys waiting to be inserted; each costs a memory access, and several at once little more. */
   readonly #waitingHashes = new Int32Array(4 * WAITING_MAX);
   readonly #waitingOffsets = new Float64Array(WAITING_MAX);
   #waitingCount = 0;
-  /** Of no use; keeps the accesses from being optimized away. */
+  /** Unused; keeps the accesses from being optimized away. */
   #fetched = 0;
   #size = 0;
   #latestOffset = -1;
@@ -77,12 +77,12 @@ export class OffsetMap {
     return this.#size >= this.capacity;
   }
 
-  /** Part of the slots that is used. */
+  /** The fraction of the slots that is used. */
   get utilization(): number {
     return this.size / this.#slotCount;
   }
 
-  /** The map says nothing of records after it; -1 if it knows of none. */
+  /** The map covers no records after this offset; -1 if it covers none. */
   get latestOffset(): number {
     return this.#latestOffset;
   }
@@ -114,7 +114,7 @@ export class OffsetMap {
     return offsetAt(this.#entries, this.#find(a, b, c, d));
   }
 
-  /** Whether the key in `bytes` has come with a later offset than this one. */
+  /** Whether the key in `bytes` was seen at a later offset than this one. */
   supersedes(
     bytes: Uint8Array,
     start: number,
@@ -132,11 +132,11 @@ export class OffsetMap {
   #supersede(offset: number): void {
     const bit = offset - this.#firstOffset;
     const index = Math.floor(bit / 8);
-    // What lies outside of the array is left out by it.
+    // The array ignores out-of-range writes.
     this.#superseded[index] |= 1 << (bit & 7);
   }
 
-  /** Puts what waits, after all its places were fetched into the processor's cache at once. */
+  /** Inserts the waiting keys, after prefetching all their slots into the CPU cache. */
   #putWaiting(): void {
     const count = this.#waitingCount;
     if (count === 0) return;
@@ -166,7 +166,7 @@ export class OffsetMap {
     }
   }
 
-  /** Where the entry of a key with this hash is, or the empty one where it would go. */
+  /** The slot of the key with this hash, or the empty slot where it would go. */
   #find(a: number, b: number, c: number, d: number): number {
     const count = this.#slotCount;
     const entries = this.#entries;
@@ -188,11 +188,11 @@ function offsetAt(entries: Int32Array, at: number): number {
 }
 
 const WAITING_MAX = 32;
-/** The bits take at most this part of the map's memory, beside it. */
+/** The bits use at most this fraction of the map's memory, in addition to it. */
 const BITS_PART = 8;
 const ENTRY_WORDS = MAP_ENTRY_BYTES / 4;
 const TWO_32 = 2 ** 32;
-/** More is left unused, as by Kafka. */
+/** Memory beyond this is left unused, as in Kafka. */
 const MEMORY_BYTES_MAX = 2 ** 31 - 1;
 
 /** The first prime at or above a number; at least 3. */

@@ -4,7 +4,7 @@ import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { KeyHash } from "./key_hash.ts";
 import { OffsetMap } from "./offset_map.ts";
 
-Deno.test("the hash gives the test vectors of its authors", () => {
+Deno.test("the hash matches its authors' test vectors", () => {
   const key = new Uint8Array(16);
   const view = new DataView(key.buffer);
   [0x833d3433, 0x009f389f, 0x2398e64f, 0x417acf39].forEach((word, i) =>
@@ -64,7 +64,7 @@ Deno.test("the map holds the last offset of each key", () => {
   }));
 });
 
-Deno.test("the map knows which offsets a later one of their key supersedes, with room for bits and without", () => {
+Deno.test("the map knows which offsets are superseded, with and without the bit set", () => {
   const key = fc.string({ maxLength: 2 });
   const firstOffset = 2 ** 40 + 5;
   fc.assert(
@@ -73,7 +73,7 @@ Deno.test("the map knows which offsets a later one of their key supersedes, with
         memoryBytes: 24 * 4000,
         loadFactor: 0.9,
         firstOffset,
-        // Offsets are further apart than bits may be.
+        // The offsets span more than the bits can cover.
         endOffset: firstOffset + (hasBits ? 3 * keys.length : 1e9),
         randomBytes,
       });
@@ -95,7 +95,7 @@ Deno.test("the map knows which offsets a later one of their key supersedes, with
   );
 });
 
-Deno.test("the map takes as many keys as its memory and load allow, and still finds them all", () => {
+Deno.test("the map holds as many keys as its memory and load factor allow, and still finds them all", () => {
   const map = new OffsetMap({
     memoryBytes: 24 * 100 + 5,
     loadFactor: 0.9,

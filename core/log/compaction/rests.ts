@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
-/** All who wait. */
+/** All current sleeps. */
 export class Rests {
   readonly #clock: Clock;
   readonly #ends = new Set<() => void>();

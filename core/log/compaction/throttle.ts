@@ -9,7 +9,7 @@ import type { Clock } from "../../platform/host/host.ts";
 export class Throttle {
   readonly #clock: Clock;
   readonly #bytesPerSecond: () => number;
-  /** Bytes moved that the rate has not allowed yet. */
+  /** Bytes transferred beyond what the rate has allowed so far. */
   #debtBytes = 0;
   #updatedMs: number;
 
@@ -26,7 +26,7 @@ export class Throttle {
     this.#debtBytes += byteCount;
   }
 
-  /** How long to wait, at the rate of now, before more may be moved. */
+  /** How long to wait, at the current rate, before more may be transferred. */
   get delayMs(): number {
     this.#pay();
     return this.#debtBytes / this.#bytesPerMs;

@@ -1,5 +1,5 @@
-// Times of nanoseconds keep their last digit where a batch is recreated around the
-// records that stay, and where it gets a date for its tombstones.
+// Nanosecond timestamps keep their last digit when a batch is rebuilt from its retained
+// records, and when it gets a delete horizon.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -16,7 +16,7 @@ import { simHost } from "../../testing/sim/host.ts";
 
 const NANOS = 1_797_609_476_123_456_789n;
 
-Deno.test("records that stay keep times beyond 2^53 to the last digit", async () => {
+Deno.test("retained records keep timestamps beyond 2^53 to the last digit", async () => {
   const config = testTopicConfig({
     "cleanup.policy": "compact",
     "segment.bytes": 130,

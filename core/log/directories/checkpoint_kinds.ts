@@ -3,7 +3,7 @@
 /** The file that is locked while a process uses the directory. */
 export const LOCK_FILE = ".lock";
 
-/** Which checkpoint: what of each log it keeps. */
+/** The kind of a checkpoint: which offset of each log it stores. */
 export type CheckpointKind =
   | "recoveryPoint"
   | "logStart"

@@ -64,7 +64,7 @@ export class DirectoryCheckpoints {
   }
 
   /**
-   * Writes a checkpoint of all logs, where it changed.
+   * Writes a checkpoint of all logs, if it has changed.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */

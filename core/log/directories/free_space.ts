@@ -11,16 +11,16 @@ import { MIB } from "../../platform/base/units.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
-/** The limit where none is set: enough for the broker's own work, and for small file systems a share of them. */
+/** The default limit: enough for the broker's own writes, or a share of a small file system. */
 const DEFAULT_MIN_FREE_BYTES = 256 * MIB;
 const DEFAULT_SHARE = 1 / 20;
 /** The trash leaves twice the limit free, plus that share of the disk up to this size. */
 const TIGHT_MAX_BYTES = 10_240 * MIB;
-/** Records come in again with this much more than the limit, so that it does not change its mind with each. */
+/** Records are accepted again with this much more than the limit, so that the state does not flap. */
 const MARGIN = 1 / 8;
-/** Less than this between two looks would be looking all the time. */
+/** With fewer bytes between two checks, it would check all the time. */
 const LOOK_MIN_BYTES = MIB;
-/** With less room than this, even small batches soon do not fit. */
+/** With less free space than this, even small batches soon do not fit. */
 const EXHAUSTED_BYTES = 4096;
 /** About a minute. */
 const CAUTIOUS_LOOKS = 60;
@@ -32,7 +32,7 @@ interface DiskRoomOptions {
   readonly path: string;
   /** `log.dirs.min.free.bytes`: `null` if it is not set, 0 for no limit. */
   readonly minFreeBytes: number | null;
-  /** Called when records are rejected, and when they are taken again, in one line. */
+  /** Logs one line when records are rejected, and when they are accepted again. */
   readonly report: Logger;
 }
 
@@ -43,11 +43,11 @@ export class FreeSpace {
   #rejection: string | null = null;
   #appendedBytes = 0;
   #isTight = false;
-  /** Free bytes above half of the limit, at the last look. */
+  /** Free bytes above half of the limit, at the last check. */
   #replicaBytes = Infinity;
   #cautiousLooks = 0;
   #rejectedMs = -Infinity;
-  /** Appended bytes after which to look again. */
+  /** Appended bytes after which to check again. */
   #lookAfterBytes = LOOK_MIN_BYTES;
 
   constructor(options: DiskRoomOptions) {
@@ -97,14 +97,14 @@ export class FreeSpace {
     if (this.#appendedBytes >= this.#lookAfterBytes) this.look();
   }
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR where clients' records are rejected. */
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR if clients' records are rejected. */
   assertEnough(): void {
     if (this.#rejection === null) return;
     this.#rejectedMs = this.#options.host.clock.monotonicMs();
     throw new KafkaError("KAFKA_STORAGE_ERROR", this.#rejection);
   }
 
-  /** Asks the file system. */
+  /** Queries the file system. */
   look(): void {
     const { host, path, report, minFreeBytes } = this.#options;
     this.#appendedBytes = 0;
@@ -113,7 +113,8 @@ export class FreeSpace {
     try {
       space = host.disk.space(path);
     } catch (error) {
-      // One that does not say counts as large enough; a write will tell.
+      // A file system that reports nothing counts as large enough; a failed write will
+      // show otherwise.
       if (!(error instanceof HostError)) throw error;
       return;
     }

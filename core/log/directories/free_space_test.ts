@@ -1,4 +1,4 @@
-// A directory that is nearly full: when records are refused and taken again.
+// A directory that is nearly full: when records are rejected and accepted again.
 
 import { match, ok, strictEqual, throws } from "node:assert/strict";
 import { MIB } from "../../platform/base/units.ts";
@@ -35,7 +35,7 @@ function world(minFreeBytes: number | null) {
   return { room, used, use, lines };
 }
 
-Deno.test("records are refused below the limit, and taken again a little above", () => {
+Deno.test("records are rejected below the limit, and accepted again a little above it", () => {
   const { room, use, lines } = world(20 * MIB);
   use(80);
   room.assertEnough();
@@ -52,7 +52,7 @@ Deno.test("records are refused below the limit, and taken again a little above",
   match(lines[1], /accepts writes again/);
 });
 
-Deno.test("the default keeps a twentieth of a small disk, and 0 keeps nothing", () => {
+Deno.test("the default reserves a twentieth of a small disk, and 0 reserves nothing", () => {
   const small = world(null);
   small.use(95);
   strictEqual(small.room.isLow, false);
@@ -64,7 +64,7 @@ Deno.test("the default keeps a twentieth of a small disk, and 0 keeps nothing", 
   strictEqual(free.room.isTight, true, "the trash still gives way");
 });
 
-Deno.test("what is appended has it looked at before the limit is far passed, and seldom else", () => {
+Deno.test("appends trigger a check before the limit is far exceeded, and rarely otherwise", () => {
   const { room, used } = world(20 * MIB);
   const appendBytes = MIB / 16;
   for (used.mib = 0; !room.isLow; used.mib += appendBytes / MIB) {

@@ -40,7 +40,7 @@ export class FutureLogs {
     this.#options = options;
   }
 
-  /** Makes an empty one. @throws {HostError} */
+  /** Creates an empty future log. @throws {HostError} */
   create(
     options: TopicPartition & {
       readonly topicId: string | null;
@@ -59,12 +59,12 @@ export class FutureLogs {
     return log;
   }
 
-  /** It is none of these any more. */
+  /** Stops tracking a log. */
   forget(log: PartitionLog): void {
     this.#logs.delete(log);
   }
 
-  /** Takes note of a folder that was found, where it is one of these. */
+  /** Records a folder that was found, if it is a future log's. */
   found(name: string, logStarts: OffsetCheckpoint): void {
     const partition = parseFutureName(name);
     if (partition === null) return;
@@ -77,14 +77,14 @@ export class FutureLogs {
     });
   }
 
-  /** What was found; returned only once. */
+  /** The folders that were found; returned only once. */
   takeLeft(): LeftFuture[] {
     const left = this.#left;
     this.#left = [];
     return left;
   }
 
-  /** Opens what was found. @throws {HostError} */
+  /** Opens a folder that was found. @throws {HostError} */
   open({ path, ...partition }: LeftFuture): PartitionLog {
     const { environment, topicConfig, report } = this.#options;
     const log = loadLog(environment(), {
@@ -100,14 +100,14 @@ export class FutureLogs {
     return log;
   }
 
-  /** Removes at once what was found. @throws {HostError} */
+  /** Immediately removes a log that was found. @throws {HostError} */
   remove(log: PartitionLog): void {
     this.#logs.delete(log);
     log.abandon();
     this.#options.host.disk.removeTree(log.place.path);
   }
 
-  /** Lets go of all, and leaves the folders. */
+  /** Releases all logs, and leaves their folders. */
   abandon(): void {
     for (const log of this.#logs) log.abandon();
   }

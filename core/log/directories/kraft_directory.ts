@@ -22,7 +22,7 @@ export function metadataFolder(directory: string): string {
   return `${directory}/${METADATA_FOLDER}`;
 }
 
-/** Whether a name in a log directory is the KRaft metadata log, which is no partition. */
+/** Whether a name in a log directory is the KRaft metadata log, which is not a partition. */
 export function isMetadataFolder(
   disk: Disk,
   directory: string,

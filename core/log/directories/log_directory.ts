@@ -68,7 +68,7 @@ export interface LogDirectoryOptions {
   readonly topicConfig: (topic: string) => TopicConfig;
   /** Notified of what recovery found and did, in one line each. */
   readonly report: Logger;
-  /** Called before each log that a start opens: how many of the directory's are done. */
+  /** Called before each log is opened at startup, with how many of the directory's logs are done. */
   readonly onLoading?: (path: string, done: number, count: number) => void;
   readonly onFailure: FailureListener;
   /** `log.dirs.min.free.bytes`; `null` if it is not set. */
@@ -79,7 +79,7 @@ export interface LogDirectoryOptions {
   readonly onStallChanged: () => void;
 }
 
-/** What is needed to make a log. */
+/** What is needed to create a log. */
 export interface NewLog extends TopicPartition {
   /** Base64url; `null` if topics have none. */
   readonly topicId: string | null;
@@ -95,7 +95,7 @@ export class LogDirectory {
   readonly writer: DirectoryWriter | null;
   /** By `topic-partition`. */
   readonly logs = new Map<string, PartitionLog>();
-  /** Logs that are moved here. */
+  /** Logs that are being moved here. */
   readonly futures: FutureLogs;
   readonly removals: LogRemovals;
   readonly checkpoints: DirectoryCheckpoints;
@@ -106,7 +106,7 @@ export class LogDirectory {
   #lock: { release(): void } | null = null;
   /** Whether the names of folders are about to be synced. */
   #isSyncQueued = false;
-  /** Whether the last stop was a clean one. */
+  /** Whether the last shutdown was clean. */
   #wasClean = false;
   #wasKilled = false;
   #wasUnused = false;
@@ -170,8 +170,8 @@ export class LogDirectory {
   /**
    * Takes the lock, checks whose directory it is, and opens all logs.
    *
-   * @throws {HostError} `locked` where another process has it, or any other
-   * failure of the disk.
+   * @throws {HostError} `locked` if another process has it, or any other failure of the
+   * disk.
    * @throws {ConfigError} If it belongs to another broker or cluster.
    */
   async open(): Promise<void> {
@@ -214,7 +214,7 @@ export class LogDirectory {
     });
   }
 
-  /** Makes the log of a new partition. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  /** Creates the log of a new partition. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   create(options: NewLog): PartitionLog {
     const name = partitionName(options.topic, options.partition);
     this.#checkUnused(name);
@@ -230,7 +230,7 @@ export class LogDirectory {
     return log;
   }
 
-  /** Makes the log that another directory's is moved into. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  /** Creates the future log for a move from another directory. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   createFuture(options: NewLog): PartitionLog {
     this.#checkUnused(partitionName(options.topic, options.partition));
     return this.state.guard(() => this.futures.create(options));
@@ -256,23 +256,20 @@ export class LogDirectory {
     );
   }
 
-  /**
-   * Removes a log that was not moved after all. @throws {KafkaError}
-   * KAFKA_STORAGE_ERROR.
-   */
+  /** Removes a future log whose move was cancelled. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   dropFuture(log: PartitionLog): void {
     this.futures.forget(log);
     this.removals.delete(log);
   }
 
-  /** A log that was moved is one of this directory's now; its folder is named so by `takeOver`. */
+  /** Adds a moved log to this directory; `takeOver` renames its folder. */
   receive(log: PartitionLog): void {
     this.futures.forget(log);
     this.logs.set(log.name, log);
   }
 
   /**
-   * Gives a folder that was moved into its name, durably.
+   * Durably renames a future log's folder to its final name.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
@@ -286,7 +283,7 @@ export class LogDirectory {
     await this.syncNames();
   }
 
-  /** Makes the names of folders survive a crash. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  /** Makes the folder names durable. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
   async syncNames(): Promise<void> {
     this.state.assertOnline();
     try {
@@ -339,7 +336,7 @@ export class LogDirectory {
   }
 
   /**
-   * Closes all logs, and says that it was done cleanly, if it was.
+   * Closes all logs, and marks the shutdown as clean if it was.
    *
    * @returns False if the next start has to recover.
    */
@@ -381,7 +378,7 @@ export class LogDirectory {
     return this.writer?.unlessStalled(work) ?? work();
   }
 
-  /** Lets go of everything and writes nothing, as after a failure. */
+  /** Releases everything and writes nothing, as after a failure. */
   abandon(): void {
     this.removals.abandon();
     for (const log of this.logs.values()) log.abandon();
@@ -421,7 +418,8 @@ export class LogDirectory {
     const names = host.disk.list(this.path).filter((name) =>
       !isMetadataFolder(host.disk, this.path, name)
     );
-    // After a kill a power cut could still undo the rename, of what is emptied now.
+    // After a kill, a power failure could still undo the rename of a folder that is about
+    // to be emptied.
     const isAnyDeleted = names.some((name) => name.endsWith(DELETE_SUFFIX));
     if (isAnyDeleted) await host.disk.syncDirectory(this.path);
     const count = names.filter(parsePartitionName).length;
@@ -452,7 +450,7 @@ export class LogDirectory {
         report,
       });
       this.logs.set(name, log);
-      // Recovery may read for long; others must have their turn.
+      // Recovery may read for a long time; yield to other work.
       if (host.clock.monotonicMs() - turnStartMs > TURN_MS) {
         await sleep(host.clock, 0);
         turnStartMs = host.clock.monotonicMs();
@@ -485,7 +483,7 @@ export class LogDirectory {
       onStartMoved: () => {
         this.checkpoints.starts.run().catch(() => {});
       },
-      // Where many logs are looked through, many starts move at once.
+      // When many logs are checked, many log start offsets move at once.
       checkpoint: (kind: CheckpointKind) =>
         kind === "logStart"
           ? this.checkpoints.starts.run()
@@ -515,5 +513,5 @@ export class LogDirectory {
 
 /** How long startup may block the event loop at a time. */
 const TURN_MS = 50;
-/** Fsyncs that run side by side at a stop. */
+/** Concurrent fsyncs at shutdown. */
 const CLOSES_AT_ONCE = 32;

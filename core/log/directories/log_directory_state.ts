@@ -35,16 +35,16 @@ export class LogDirectoryState {
     this.#onFailure(this.path, error);
   }
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR where the directory is offline. */
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR if the directory is offline. */
   assertOnline(): void {
     if (this.#failure !== null) throw this.#rejection(this.#failure);
   }
 
   /**
-   * Runs what reads, or what can be run again as a whole.
+   * Runs a read, or an operation that can be retried as a whole.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed; which takes
-   * the directory offline, unless the failure may pass.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed; that takes the directory
+   * offline, unless the failure is transient.
    */
   guard<T>(run: () => T): T {
     this.assertOnline();
@@ -56,9 +56,10 @@ export class LogDirectoryState {
   }
 
   /**
-   * Runs what must not stop half-way: any failure takes the directory offline.
+   * Runs an operation that must not stop halfway: any failure takes the directory
+   * offline.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   guardWhole<T>(run: () => T): T {
     this.assertOnline();
@@ -70,7 +71,10 @@ export class LogDirectoryState {
     }
   }
 
-  /** What to throw for an error of the disk, having gone offline where it is no passing one; other errors as they are. */
+  /**
+   * Returns the error to throw for a disk error, and goes offline unless it is transient;
+   * other errors are returned unchanged.
+   */
   taken(error: unknown): unknown {
     if (!(error instanceof HostError)) return error;
     if (!mayPass(error)) this.fail(error);
@@ -87,8 +91,8 @@ export class LogDirectoryState {
 }
 
 /**
- * Whether a failed call has changed nothing and may work later: a full disk, or
- * too many open files. Of a failed fsync this is never true (see `finalSync`).
+ * Whether a failed call has changed nothing and may work later: a full disk, or too many
+ * open files. This is never true of a failed fsync (see `finalSync`).
  */
 export function mayPass(error: unknown): boolean {
   return error instanceof HostError &&

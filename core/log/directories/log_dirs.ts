@@ -29,29 +29,26 @@ const ROOM_CHECK_MS = 1000;
 
 export interface LogDirsOptions {
   readonly host: Host;
-  /** The broker's: directories, intervals of checkpoints, expiration of producers. */
+  /** The broker's configuration: directories, checkpoint intervals, producer expiration. */
   readonly config: BrokerConfig;
-  /**
-   * The broker's as it is now, for the keys that change while it runs; `config` if
-   * omitted.
-   */
+  /** The broker's current configuration, for dynamic settings; `config` if omitted. */
   readonly currentConfig?: () => BrokerConfig;
   readonly brokerId: number;
   readonly clusterId: string;
   /** A topic's configuration, for the logs that are found. */
   readonly topicConfig: (topic: string) => TopicConfig;
-  /** The id of a topic that there is, base64url; tells which of two logs of a name is the living one. */
+  /** The id of an existing topic, base64url; decides which of two logs with the same name is current. */
   readonly topicId?: (topic: string) => string | undefined;
   readonly onLoading?: LogDirectoryOptions["onLoading"];
   /** Called with what recovery found and did, in one line each. */
   readonly report?: Logger;
-  /** Called when a log has taken the place of another, in another directory. */
+  /** Called when a log has replaced another, in another directory. */
   readonly onLogMoved?: (log: PartitionLog) => void;
   /** Called once for each directory that fails. */
   readonly onDirectoryFailure?: (path: string, error: Error) => void;
   /** Called when a directory's disk has stalled, and when it responds again. */
   readonly onStallChanged?: () => void;
-  /** Holds the segments' files open; one of its own if omitted. */
+  /** Holds the segments' files open; a new pool if omitted. */
   readonly files?: FilePool;
   /**
    * Any number that changes whenever the broker has served a request: maintenance then
@@ -60,7 +57,7 @@ export interface LogDirsOptions {
   readonly activity?: () => number;
 }
 
-/** What is said of a log that was set aside. */
+/** The message for a log that was set aside. */
 function ofAnotherTopic(log: PartitionLog, path: string): string {
   return `The log of ${log.name} belongs to another topic of that name (id ` +
     `${log.topicId}), deleted earlier or from another cluster; it is kept in ` +
@@ -69,16 +66,16 @@ function ofAnotherTopic(log: PartitionLog, path: string): string {
 
 /** The logs of one broker. */
 export class LogDirs {
-  /** Compacts the logs that ask for it. */
+  /** Compacts the logs that are configured for it. */
   readonly cleaner: LogCleaner;
   readonly #options: LogDirsOptions;
   readonly #directories: LogDirectory[] = [];
   readonly #logs = new Map<string, PartitionLog>();
-  /** Names of logs that lie in directories that have failed. */
+  /** Names of logs in failed directories. */
   readonly #offline = new Set<string>();
-  /** Those of them that are there, and that must not be used. */
+  /** Those of them that are open but must not be used. */
   readonly #withheld = new Map<string, PartitionLog>();
-  /** Whether a directory failed before it could say what is in it. */
+  /** Whether a directory failed before its contents could be listed. */
   #hasUnreadDirectory = false;
   readonly retention: Retention;
   /** Moves logs between the directories. */
@@ -140,8 +137,8 @@ export class LogDirs {
    *
    * @throws {ConfigError} If one belongs to another broker or cluster, or two hold the
    *   same partition.
-   * @throws {HostError} `locked` where another process has one; any, where none
-   * can be used.
+   * @throws {HostError} `locked` if another process has one; any kind, if none can be
+   * used.
    */
   static async open(options: LogDirsOptions): Promise<LogDirs> {
     const dirs = new LogDirs(options);
@@ -196,10 +193,7 @@ export class LogDirs {
     return this.#logs.get(partitionName(topic, partition));
   }
 
-  /**
-   * Gives a log a new configuration, and acts on it now where its own timer would
-   * come much later.
-   */
+  /** Gives a log a new configuration, and acts on it now if its own timer would fire much later. */
   configure(log: PartitionLog, config: TopicConfig): void {
     const before = log.config;
     log.updateConfig(config);
@@ -211,7 +205,7 @@ export class LogDirs {
     if (RETENTION_KEYS.some(isChanged)) this.retention.checkSoon(log);
   }
 
-  /** Acts on a changed configuration of the broker now, where its own timer would come much later. */
+  /** Acts on a changed broker configuration now, if its own timer would fire much later. */
   reconfigure(): void {
     this.#expireProducers();
     this.cleaner.reconfigure();
@@ -222,19 +216,19 @@ export class LogDirs {
     return this.#logs.values();
   }
 
-  /** Whether a partition's log lies in a directory that has failed. */
+  /** Whether a partition's log is in a failed directory. */
   isOffline(topic: string, partition: number): boolean {
     return this.#offline.size > 0 &&
       this.#offline.has(partitionName(topic, partition));
   }
 
   /**
-   * Makes the log of a new partition, in the directory that has the fewest.
+   * Creates the log of a new partition, in the directory that has the fewest.
    *
-   * @param options `isNew: false` for a partition that may have had a log before:
-   * where a directory cannot be read, it may be in there.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed, no directory
-   * is online, or the log is in one that has failed.
+   * @param options `isNew: false` for a partition that may have had a log before: it may
+   * be in a directory that cannot be read.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed, no directory is online,
+   * or the log is in one that has failed.
    */
   createLog(
     { isNew = true, ...options }: NewLog & { readonly isNew?: boolean },
@@ -271,13 +265,13 @@ export class LogDirs {
   }
 
   /**
-   * Deletes a partition's log; one that is not there is fine.
+   * Deletes a partition's log; a missing log is fine.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   deleteLog(topic: string, partition: number): void {
     const name = partitionName(topic, partition);
-    // What lies in a failed directory is left to the operator who repairs it.
+    // A log in a failed directory is left to the operator who repairs it.
     this.#offline.delete(name);
     const log = this.#logs.get(name) ?? this.#withheld.get(name);
     this.#withheld.delete(name);
@@ -290,7 +284,7 @@ export class LogDirs {
   /**
    * Takes a partition's log out of use, and leaves it on the disk under another name.
    *
-   * @returns Where it is now.
+   * @returns Its new path.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   setAside(log: PartitionLog): string {
@@ -344,7 +338,7 @@ export class LogDirs {
     return log;
   }
 
-  /** Has a log count as one of a directory that has failed, until it is set aside. */
+  /** Treats a log as if its directory had failed, until it is set aside. */
   withhold(log: PartitionLog): void {
     this.#logs.delete(log.name);
     this.#offline.add(log.name);
@@ -370,7 +364,7 @@ export class LogDirs {
   }
 
   /**
-   * Stops cleanly: everything synced, and marked so.
+   * Shuts down cleanly: syncs everything, and marks the shutdown as clean.
    *
    * @returns False if a directory has to be recovered at the next start.
    */
@@ -394,7 +388,7 @@ export class LogDirs {
     return results.every((isClean) => isClean);
   }
 
-  /** Lets go of everything and writes nothing: the next start recovers. */
+  /** Releases everything and writes nothing: the next start recovers. */
   abandon(): void {
     this.#isClosed = true;
     this.#stopTimers();
@@ -407,7 +401,7 @@ export class LogDirs {
     try {
       await directory.open();
     } catch (error) {
-      // A lock that is held is a mistake of the operator, not of the disk.
+      // A held lock is an operator error, not a disk failure.
       if (!(error instanceof HostError) || error.kind === "locked") throw error;
       this.#hasUnreadDirectory = true;
       directory.state.fail(error);
@@ -416,7 +410,7 @@ export class LogDirs {
     for (const log of directory.logs.values()) this.#found(directory, log);
   }
 
-  /** A directory that was repaired may hold what was deleted meanwhile, and made again elsewhere. */
+  /** A repaired directory may hold a log that was meanwhile deleted, and recreated elsewhere. */
   #found(directory: LogDirectory, log: PartitionLog): void {
     const other = this.#logs.get(log.name);
     if (other === undefined) {
@@ -463,7 +457,8 @@ export class LogDirs {
       () => this.retention.check("plain"),
       config["log.initial.task.delay.ms"],
     );
-    // Of logs that are compacted it is the cleaner's work, in the pauses that it makes.
+    // Retention of compacted logs is part of cleaning, and runs at the cleaner's backoff
+    // interval.
     if (config["log.cleaner.enable"]) {
       this.#every(
         "retention of compacted logs",
@@ -489,7 +484,7 @@ export class LogDirs {
     });
   }
 
-  /** The broker's configuration as it is now. */
+  /** The broker's current configuration. */
   get #now(): BrokerConfig {
     const { config, currentConfig } = this.#options;
     return currentConfig?.() ?? config;
@@ -533,14 +528,14 @@ export class LogDirs {
   }
 }
 
-/** Keys of a topic that say which segments go. */
+/** Topic settings that decide which segments are deleted. */
 const RETENTION_KEYS = [
   "cleanup.policy",
   "retention.bytes",
   "retention.ms",
 ] as const;
 
-/** Keys of a topic that say when it is dirty enough. */
+/** Topic settings that decide when a log is dirty enough. */
 const CLEANER_KEYS = [
   "cleanup.policy",
   "delete.retention.ms",

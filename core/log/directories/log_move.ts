@@ -1,8 +1,8 @@
 // Moves one log to another directory of the same broker while it is in use.
 //
-//   1  a log of its own is made in `topic-partition.<32 hex>-future`
-//   2  records are copied into it from the old one, in slices, within the rate
-//   3  it has caught up, and is synced: from one turn to the next it is the log
+//   1  a new log is created in `topic-partition.<32 hex>-future`
+//   2  records are copied into it from the old one, in slices, within the rate limit
+//   3  once it has caught up and is synced, it replaces the old log in one step
 //   4  once it is synced up to there: the old folder is renamed to `…-delete`,
 //      and when that is durable, the new one to `topic-partition`
 //
@@ -28,18 +28,18 @@ interface LogMoveOptions {
   readonly to: LogDirectory;
   /** Shared by all moves of the broker. */
   readonly throttle: Throttle;
-  /** Called in the turn in which the new log takes the place of the old one. */
+  /** Called in the turn in which the new log replaces the old one. */
   readonly onSwap: (log: PartitionLog) => void;
 }
 
 /** One move. */
 export class LogMove {
   readonly #options: LogMoveOptions;
-  /** The log as it is made in the other directory. */
+  /** The future log in the other directory. */
   readonly future: PartitionLog;
   #state: "copying" | "swapped" | "ended" = "copying";
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR where the folder cannot be made. */
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR if the folder cannot be created. */
   constructor(options: LogMoveOptions) {
     this.#options = options;
     const { source, to } = options;
@@ -49,7 +49,7 @@ export class LogMove {
       topicId: source.topicId,
       config: source.config,
     });
-    // What it was cleaned of before is clean in the copy too; no more is known.
+    // What was clean before the move is clean in the copy too; no more is known.
     this.future.cleanedOffset = source.cleanedOffset;
   }
 
@@ -78,9 +78,9 @@ export class LogMove {
   /**
    * Copies and swaps.
    *
-   * @returns Once the new folder has its name, or the move was called off.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where a directory failed or is full,
-   *   CORRUPT_MESSAGE where the log is corrupt: then nothing has changed.
+   * @returns Resolves once the new folder has its name, or the move was cancelled.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if a directory failed or is full,
+   * CORRUPT_MESSAGE if the log is corrupt: then nothing has changed.
    */
   async run(): Promise<void> {
     const { host, throttle } = this.#options;
@@ -110,26 +110,26 @@ export class LogMove {
     if (this.#state === "swapped") await this.#finish();
   }
 
-  /** Gives up a move that is not done; its folder goes. */
+  /** Cancels an unfinished move, and deletes its folder. */
   cancel(): void {
     if (this.#state !== "copying") return;
     this.#state = "ended";
     this.#options.to.dropFuture(this.future);
   }
 
-  /** It cannot go on: what it made goes, where it can. */
+  /** The move cannot continue: its folder is deleted if possible. */
   fail(): void {
     if (this.#options.to.state.isOnline) this.cancel();
     else this.abandon();
   }
 
-  /** The topic was deleted after the swap: the old log goes too. */
+  /** The topic was deleted after the swap: deletes the old log too. */
   deleteSource(): void {
     const { from, source } = this.#options;
     if (!source.isDeleted && from.state.isOnline) from.removals.delete(source);
   }
 
-  /** Lets go, and leaves the folder: the next start begins the move again. */
+  /** Releases the move, and leaves the folder: the next start restarts it. */
   abandon(): void {
     if (this.#state !== "copying") return;
     this.#state = "ended";
@@ -153,13 +153,13 @@ export class LogMove {
   }
 
   /**
-   * Up to where the copy is what the log is: a follower may have truncated its log
-   * since, and have got other records there, of a later leader.
+   * The offset up to which the copy matches the log: a follower may since have truncated
+   * its log, and replicated other records from a later leader.
    */
   get #commonEnd(): number {
     const { source, future } = this;
     const known = source.endOffsetForEpoch(future.leaderEpochs.latestEpoch);
-    // Where the log knows only older epochs than the copy, it ends in its latest.
+    // If the log knows only older epochs than the copy, it ends in its latest.
     const { epoch, endOffset } = known.endOffset < 0
       ? {
         epoch: source.leaderEpochs.latestEpoch,
@@ -170,7 +170,7 @@ export class LogMove {
     return Math.min(endOffset, own < 0 ? Infinity : own, future.logEndOffset);
   }
 
-  /** Copies the next batches; gives how many bytes. */
+  /** Copies the next batches; returns the number of bytes. */
   #copySlice(): number {
     const { source, future } = this;
     const { host, to } = this.#options;
@@ -183,8 +183,8 @@ export class LogMove {
     });
     const isGap = offset > future.logEndOffset;
     if (isGap) {
-      // Deleted before it was copied, or not there since the beginning; the batch
-      // that holds the log's start may begin before it.
+      // Deleted before it was copied, or never present; the batch that holds the log
+      // start offset may begin before it.
       future.truncateFullyTo(Math.min(read.baseOffset, offset));
     }
     if (read.source.sizeBytes === 0) {
@@ -203,7 +203,7 @@ export class LogMove {
     return sizeBytes;
   }
 
-  /** Whether what is left can be copied in this very turn. */
+  /** Whether the rest can be copied in this turn. */
   #isClose(): boolean {
     for (let slices = 0; slices < 4; slices++) {
       if (this.offsetLag === 0 || this.#needsSeed) break;

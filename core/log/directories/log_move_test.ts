@@ -1,5 +1,5 @@
-// Moves of logs between directories: while in use, at a rate, called off. (The
-// sweeps try each step of a move as the last one.)
+// Moves of logs between directories: while in use, throttled, and cancelled. (The crash
+// sweeps interrupt a move at each step.)
 
 import { deepEqual, match, ok, strictEqual, throws } from "node:assert/strict";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -96,7 +96,7 @@ Deno.test("a log moves while it is appended to, and keeps records, start, epochs
       leaderEpoch: 3,
     });
     strictEqual(repeated.isDuplicate, true);
-    // Who still reads the old one may do so until its files go.
+    // Readers of the old log may continue until its files are deleted.
     strictEqual(readAllQuietly(log), 0);
     await sleep(sim.host.clock, 2000);
     deepEqual(
@@ -118,7 +118,7 @@ function readAllQuietly(log: Parameters<typeof readAll>[0]): number {
   }
 }
 
-Deno.test("a move keeps to its rate, can be turned round, and goes with its topic", async () => {
+Deno.test("a move keeps to its rate limit, can be reversed, and ends when its topic is deleted", async () => {
   const sim = simHost(2);
   await sim.run(async () => {
     const dirs = await open(sim.host, {
@@ -150,8 +150,9 @@ Deno.test("a move keeps to its rate, can be turned round, and goes with its topi
   });
 });
 
-Deno.test("what a log is cut by while it moves goes from its copy", async () => {
-  // Cut within its last epoch, and before; and with nothing written since, or another epoch.
+Deno.test("truncating a log during a move also truncates its copy", async () => {
+  // Truncated within its last epoch, and before it; then with no more writes, or with
+  // another epoch.
   for (const [offset, count] of [[20, 0], [60, 0], [20, 70], [60, 5]]) {
     const sim = simHost(3);
     await sim.run(async () => {
@@ -180,7 +181,7 @@ Deno.test("what a log is cut by while it moves goes from its copy", async () => 
   }
 });
 
-Deno.test("a log that is yet to be made is made where somebody wanted it", async () => {
+Deno.test("a log that does not exist yet is created in the requested directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {
     const dirs = await open(sim.host);
@@ -215,7 +216,7 @@ Deno.test("a move whose target fails leaves the log where it is", async () => {
   });
 });
 
-Deno.test("a move that ended with only its folder left is not made anew elsewhere where that cannot be opened", async () => {
+Deno.test("a log of which only the future folder is left is not recreated elsewhere if that cannot be opened", async () => {
   const sim = simHost(5);
   await sim.run(async () => {
     const dirs = await open(sim.host);
@@ -274,7 +275,7 @@ Deno.test("a log moves with its transactions: open, aborted, and one that is bei
     const now = dirs.log("t", 0)!;
     ok(now !== log);
     model.check(now);
-    // The coordinator's answer holds for the log in its new place.
+    // The coordinator's verification still applies to the moved log.
     strictEqual(model.send(now, waiting, guard).isDuplicate, false);
     await now.truncate(model.end);
     model.finish(now, older, false);

@@ -4,10 +4,10 @@
 // What startup can find of a move in the two directories:
 //
 //   topic-partition   …-future     meaning
-//   yes               shorter      not done: the folder goes, the move begins anew
-//   yes               longer       swapped, and appended to since: the move is ended;
-//                                  unless the log was cut and has other records now
-//   no                yes          the old folder was deleted: the move is ended
+//   yes               shorter      not done: the folder is deleted, the move restarts
+//   yes               longer       swapped, and appended to since: the move is completed;
+//                                  unless the log was truncated and has other records now
+//   no                yes          the old folder was deleted: the move is completed
 
 import { Serial } from "../../platform/base/serial.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
@@ -24,11 +24,11 @@ interface LogMovesOptions {
   readonly directories: readonly LogDirectory[];
   /** The logs in use, by name; a log that has moved is put there. */
   readonly logs: Map<string, PartitionLog>;
-  /** Names of logs that lie in directories that have failed. */
+  /** Names of logs in failed directories. */
   readonly offline: Set<string>;
-  /** `replica.alter.log.dirs.io.max.bytes.per.second`, now. */
+  /** The current `replica.alter.log.dirs.io.max.bytes.per.second`. */
   readonly bytesPerSecond: () => number;
-  /** Called in the event loop tick in which another log took the place of one. */
+  /** Called in the event loop tick in which a moved log replaces the old one. */
   readonly onMoved: (log: PartitionLog) => void;
   /** Reports failures and what startup found, one line each. */
   readonly report: (text: string) => void;
@@ -40,7 +40,7 @@ export class LogMoves {
   readonly #throttle: Throttle;
   readonly #moves = new Map<string, LogMove>();
   readonly #queues = new Map<LogDirectory, Serial>();
-  /** Where logs that are not there yet are to be made, by partition. */
+  /** The requested directories of logs that do not exist yet, by partition. */
   readonly #wanted = new Map<string, LogDirectory>();
 
   constructor(options: LogMovesOptions) {
@@ -48,14 +48,14 @@ export class LogMoves {
     this.#throttle = new Throttle(options.host.clock, options.bytesPerSecond);
   }
 
-  /** Those that are not done. */
+  /** The unfinished moves. */
   *inFlight(): IterableIterator<LogMove> {
     for (const move of this.#moves.values()) {
       if (move.isCopying) yield move;
     }
   }
 
-  /** Where a new log is to be, if a directory was requested and is usable. */
+  /** The directory for a new log, if one was requested and is usable. */
   wantedFor(partition: TopicPartition): LogDirectory | undefined {
     const name = partitionName(partition.topic, partition.partition);
     const directory = this.#wanted.get(name);
@@ -63,10 +63,10 @@ export class LogMoves {
   }
 
   /**
-   * Has a partition's log be in a directory: moves it there in the background, or
-   * remembers it for a log that is yet to be made.
+   * Assigns a partition's log to a directory: moves it there in the background, or
+   * remembers the directory for a log that does not exist yet.
    *
-   * @param path As `log.dirs` says it.
+   * @param path As written in `log.dirs`.
    * @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR.
    */
   move(partition: TopicPartition, path: string): void {
@@ -101,7 +101,10 @@ export class LogMoves {
     if (log.directoryPath !== to.path) this.#begin(log, to);
   }
 
-  /** A log is deleted: what a move has made of it goes too. @returns Whether that was all there was to do. */
+  /**
+   * Called when a log is deleted: its future log is deleted too. @returns Whether that
+   * was all there was to do.
+   */
   deleted(name: string): void {
     this.#wanted.delete(name);
     const move = this.#moves.get(name);
@@ -111,7 +114,7 @@ export class LogMoves {
     else move.deleteSource();
   }
 
-  /** A directory failed: no move from it or to it goes on. */
+  /** A directory failed: all moves from it or to it stop. */
   directoryFailed(directory: LogDirectory): void {
     for (const [name, move] of this.#moves) {
       if (move.target !== directory && move.origin !== directory) continue;
@@ -135,7 +138,7 @@ export class LogMoves {
           if (!(error instanceof HostError || error instanceof KafkaError)) {
             throw error;
           }
-          // What is in there must not be recreated elsewhere.
+          // The log in that folder must not be recreated elsewhere.
           const name = partitionName(left.topic, left.partition);
           if (!logs.has(name)) this.#options.offline.add(name);
           to.state.fail(error);
@@ -179,7 +182,7 @@ export class LogMoves {
     await to.takeOver(future);
   }
 
-  /** Leaves unfinished moves for the next start, and ends the others. */
+  /** Leaves unfinished moves for the next start, and completes the others. */
   async stop(): Promise<void> {
     for (const move of this.#moves.values()) move.abandon();
     for (const queue of this.#queues.values()) await queue.idle();

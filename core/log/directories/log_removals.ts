@@ -75,7 +75,7 @@ export class LogRemovals {
    * Sets aside a log that belongs to no topic of the cluster: its folder is renamed,
    * and stays until an operator removes it.
    *
-   * @returns Where it is now.
+   * @returns Its new path.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   setAside(log: PartitionLog): string {
@@ -116,7 +116,7 @@ export class LogRemovals {
   }
 
   /**
-   * Deletes a log in the trash for good.
+   * Permanently deletes a log in the trash.
    *
    * @param isUrgent Does not wait for `file.delete.delay.ms`.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.

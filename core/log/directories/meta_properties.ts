@@ -20,7 +20,7 @@ import { readWhole } from "../replace_file.ts";
 /** The file's name. */
 export const META_PROPERTIES = "meta.properties";
 
-/** What a directory says of itself. */
+/** The contents of a directory's `meta.properties`. */
 interface MetaProperties {
   /** `null` if the line is missing. */
   readonly brokerId: number | null;
@@ -32,7 +32,7 @@ interface MetaProperties {
   readonly directoryId?: string;
 }
 
-/** Who opens a directory. */
+/** The broker that opens a directory. */
 export interface BrokerIdentity {
   readonly brokerId: number;
   readonly clusterId: string;
@@ -47,7 +47,7 @@ export function formatMetaProperties(identity: BrokerIdentity): Uint8Array {
 /**
  * Reads a directory's `meta.properties`; `null` if there is none.
  *
- * @throws {ConfigError} If a line makes no sense, or the version is newer.
+ * @throws {ConfigError} If a line is invalid, or the version is newer.
  */
 export function readMetaProperties(
   disk: Disk,
@@ -80,13 +80,13 @@ export function readMetaProperties(
   };
 }
 
-/** People correct a cluster's id by hand, and save the file as their editor does. */
+/** Operators edit the cluster id by hand, and their editor chooses the encoding. */
 function textOf(bytes: Uint8Array, path: string): string {
   try {
     return decodeText(bytes);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
-    // Letters of other code pages are those of comments.
+    // Characters from other code pages occur only in comments.
     if (!isUnmarkedUtf16(bytes)) return decodeUtf8Lossy(bytes);
     throw new ConfigError(`"${path}": ${error.message}`);
   }

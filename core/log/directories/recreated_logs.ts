@@ -3,7 +3,7 @@
 // watermark do not apply to them.
 //
 //   delete ─► create, with a file "renewed" in the new folder ─► the checkpoints are
-//   written anew, durably ─► "renewed" is removed ─► fsync of the folder
+//   rewritten, durably ─► "renewed" is removed ─► fsync of the folder
 //
 // A start that finds the file ignores the checkpoints and resumes at the third step. No
 // data in such a log is reported as durable before the fourth.
@@ -11,10 +11,10 @@
 import type { Disk } from "../../platform/host/host.ts";
 import { finalSync } from "../final_sync.ts";
 
-/** The file's name; Apache Kafka passes over it. */
+/** The file's name; Apache Kafka ignores it. */
 export const RENEWED_LOG = "renewed";
 
-/** Whether checkpoints are not to be asked about the log in a folder. */
+/** Whether the checkpoints must be ignored for the log in a folder. */
 export function isRenewed(disk: Disk, folder: string): boolean {
   return disk.stat(`${folder}/${RENEWED_LOG}`) !== null;
 }
@@ -24,7 +24,7 @@ export function markRenewed(disk: Disk, folder: string): void {
   disk.open(`${folder}/${RENEWED_LOG}`, "create").close();
 }
 
-/** Names that the checkpoints of one directory may know from another log. */
+/** Names whose entries in one directory's checkpoints may describe an earlier log. */
 export class RecreatedLogs {
   readonly #disk: Disk;
   readonly #folderOf: (name: string) => string | undefined;
@@ -32,7 +32,7 @@ export class RecreatedLogs {
   readonly #names = new Map<string, number>();
   #count = 0;
 
-  /** @param folderOf Where the log of a name is now. */
+  /** @param folderOf Returns the current folder of the log with a name. */
   constructor(disk: Disk, folderOf: (name: string) => string | undefined) {
     this.#disk = disk;
     this.#folderOf = folderOf;
@@ -53,7 +53,7 @@ export class RecreatedLogs {
   /**
    * Forgets the names that are known now, once the checkpoints are written.
    *
-   * @param writeCheckpoints Durably, with what the logs are now.
+   * @param writeCheckpoints Durably writes the checkpoints of the current logs.
    * @throws {HostError} If the disk failed.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */

@@ -3,7 +3,7 @@ import { MIB } from "../../platform/base/units.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { removeFolder } from "./remove_folder.ts";
 
-Deno.test("large segments of a deleted log go off the event loop, then all the rest", async () => {
+Deno.test("large segments of a deleted log are unlinked off the event loop, then the rest", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { disk } = sim.host;

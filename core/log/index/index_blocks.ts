@@ -17,7 +17,7 @@ export class IndexBlock {
   readonly view = new DataView(this.bytes.buffer);
   /** How many entries it holds. */
   count = 0;
-  /** A block that was used since the last round keeps its place for another. */
+  /** A block that was used since the last eviction round survives one more. */
   wasUsed = false;
   owner: CachedBlocks | null = null;
   number = 0;

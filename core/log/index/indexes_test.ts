@@ -21,13 +21,13 @@ function newFile(name = "index"): PooledFile {
   );
 }
 
-/** Steps between entries: offsets and positions that rise. */
+/** Increments between entries, so that offsets and positions rise. */
 const steps = fc.array(
   fc.tuple(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 5000 })),
   { maxLength: 700 },
 );
 
-Deno.test("an offset index finds what a search through all entries finds", () => {
+Deno.test("an offset index agrees with a linear search", () => {
   fc.assert(
     fc.property(steps, fc.boolean(), (steps, isReopened) => {
       const file = newFile();
@@ -74,7 +74,7 @@ Deno.test("an offset index finds what a search through all entries finds", () =>
   );
 });
 
-Deno.test("searches in two indexes, one of them cut and grown again, do not mix", () => {
+Deno.test("searches in two indexes, one of them truncated and grown again, do not interfere", () => {
   const [cut, other] = [newFile("a"), newFile("b")].map((file) =>
     OffsetIndex.create(file, BASE)
   );
@@ -114,7 +114,7 @@ Deno.test("readers at many offsets search in cached blocks, and blocks are evict
   for (let step = 0; step < 4; step++) read(1000, step);
 });
 
-Deno.test("a time index finds what a search through all entries finds", () => {
+Deno.test("a time index agrees with a linear search", () => {
   fc.assert(
     fc.property(steps, fc.boolean(), (steps, isReopened) => {
       const file = newFile();
@@ -149,7 +149,7 @@ Deno.test("a time index finds what a search through all entries finds", () => {
   );
 });
 
-Deno.test("an index that a crash or a fault left is refused", () => {
+Deno.test("an index left by a crash or a fault is rejected", () => {
   const zeroes = newFile();
   const index = OffsetIndex.create(zeroes, BASE);
   index.preallocate(80);
@@ -191,7 +191,7 @@ Deno.test("an active segment's index is as large as configured, a closed one's a
   strictEqual(file.size(), 72);
 });
 
-Deno.test("a transaction index lists what concerns a range", () => {
+Deno.test("a transaction index lists the transactions that overlap a range", () => {
   const file = newFile("0.txnindex");
   const index = new TransactionIndex(file);
   const entries: AbortedTransaction[] = [

@@ -47,7 +47,7 @@ export class OffsetIndex {
     this.#baseOffset = baseOffset;
   }
 
-  /** An index without entries; the file is made, or emptied. */
+  /** An empty index; the file is created, or emptied. */
   static create(file: PooledFile, baseOffset: number): OffsetIndex {
     file.create();
     file.truncate(0);
@@ -55,7 +55,7 @@ export class OffsetIndex {
     return new OffsetIndex(entries, baseOffset);
   }
 
-  /** An index without entries; what is in the file goes when it is first written. */
+  /** An empty index; the file's old content is dropped on the first write. */
   static inPlaceOf(file: PooledFile, baseOffset: number): OffsetIndex {
     const entries = SparseIndex.inPlaceOf(file, OFFSET_ENTRY_BYTES);
     return new OffsetIndex(entries, baseOffset);
@@ -65,7 +65,7 @@ export class OffsetIndex {
    * The index of a segment that was closed.
    *
    * @param logSizeBytes Size of the `.log`, which all positions are below.
-   * @throws {CorruptFileError} If the file is torn, or its last entry cannot be.
+   * @throws {CorruptFileError} If the file is torn, or its last entry is impossible.
    */
   static open(
     file: PooledFile,
@@ -120,7 +120,7 @@ export class OffsetIndex {
   }
 
   /**
-   * Where to start scanning to meet an offset.
+   * Where to start scanning to find an offset.
    *
    * @returns The position of the last indexed batch that ends at or before the offset;
    *   0 if no entry does.

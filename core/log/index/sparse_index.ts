@@ -18,7 +18,7 @@ import {
   type IndexBlock,
 } from "./index_blocks.ts";
 
-/** Entries that gather before they are written. */
+/** How many entries are buffered before they are written. */
 const PENDING_MAX = 64;
 
 /** Where an entry is, in memory: valid until the next call. */
@@ -44,7 +44,7 @@ export class SparseIndex {
   #preallocatedBytes = 0;
   /** Whether the file has that size. */
   #isGrown = false;
-  /** Whether what is in the file, if there is one, is none of these entries. */
+  /** Whether the file, if there is one, holds only stale content. */
   #isStale = false;
   /** Whether a call may have failed half-way, so that the file may be longer. */
   #isSizeInDoubt = false;
@@ -57,7 +57,7 @@ export class SparseIndex {
     this.#writtenCount = count;
   }
 
-  /** An index without entries; the file is made, or emptied, before it is first written. */
+  /** An empty index; the file is created, or emptied, before it is first written. */
   static inPlaceOf(file: PooledFile, entryBytes: number): SparseIndex {
     const index = new SparseIndex(file, entryBytes, 0);
     index.#isStale = true;
@@ -99,7 +99,7 @@ export class SparseIndex {
     return { view: this.#pending, at };
   }
 
-  /** The entry at a place; valid until the next call. */
+  /** The entry at an index; valid until the next call. */
   entry(index: number): EntryView {
     if (!(index >= 0 && index < this.#count)) fail(`No index entry ${index}`);
     if (index >= this.#writtenCount) {
@@ -114,7 +114,7 @@ export class SparseIndex {
    * Finds the last entry whose key is at or below a target.
    *
    * @param key Reads the key of an entry; keys ascend.
-   * @returns Its place, -1 where all keys are above.
+   * @returns Its index, or -1 if all keys are above the target.
    */
   floor(target: Int64, key: KeyReader): number {
     const pendingCount = this.#count - this.#writtenCount;
@@ -158,7 +158,7 @@ export class SparseIndex {
     return low - 1;
   }
 
-  /** Drops the entries from a place on. */
+  /** Drops the entries from an index on. */
   truncate(count: number): void {
     if (count >= this.#count) return;
     this.#blocks = null;
@@ -171,7 +171,7 @@ export class SparseIndex {
     this.#count = count;
   }
 
-  /** Writes the gathered entries to the file. */
+  /** Writes the buffered entries to the file. */
   flush(): void {
     const count = this.#count - this.#writtenCount;
     if (count === 0) return;
@@ -192,7 +192,7 @@ export class SparseIndex {
     this.#isSizeInDoubt = wasInDoubt;
   }
 
-  /** Has the file grown with zeroes, as an active segment's is, when it is first written; 0 leaves it as it is. */
+  /** Preallocates the file with zeroes on its first write, as for an active segment; 0 leaves it as it is. */
   preallocate(sizeBytes: number): void {
     if (sizeBytes === 0) return;
     const whole = Math.max(
@@ -211,7 +211,8 @@ export class SparseIndex {
   /** Writes the buffered entries and truncates the file to its entries. */
   trim(): void {
     if (this.#isStale && this.#count > 0) {
-      // Written over: file systems flush a file at once that was emptied first.
+      // Overwritten in place: file systems immediately flush a file that was emptied
+      // first.
       this.file.create();
       this.#isStale = false;
       this.#isSizeInDoubt = true;

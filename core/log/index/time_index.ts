@@ -2,7 +2,7 @@
 //
 // On disk, entries of 12 bytes, big endian, with no header:
 //   timestamp: int64       the largest timestamp of the segment so far
-//   relativeOffset: int32  last offset of the batch that brought it, minus base
+//   relativeOffset: int32  last offset of the batch that has it, minus base
 // Timestamps are strictly increasing. An entry may be added with each one of the offset
 // index; the last one, added when the segment is closed, is the segment's largest
 // timestamp.
@@ -36,7 +36,7 @@ export class TimeIndex {
     this.#baseOffset = baseOffset;
   }
 
-  /** An index without entries; the file is made, or emptied. */
+  /** An empty index; the file is created, or emptied. */
   static create(file: PooledFile, baseOffset: number): TimeIndex {
     file.create();
     file.truncate(0);
@@ -44,7 +44,7 @@ export class TimeIndex {
     return new TimeIndex(entries, baseOffset);
   }
 
-  /** An index without entries; what is in the file goes when it is first written. */
+  /** An empty index; the file's old content is dropped on the first write. */
   static inPlaceOf(file: PooledFile, baseOffset: number): TimeIndex {
     const entries = SparseIndex.inPlaceOf(file, TIME_ENTRY_BYTES);
     return new TimeIndex(entries, baseOffset);
@@ -53,7 +53,7 @@ export class TimeIndex {
   /**
    * The index of a segment that was closed.
    *
-   * @throws {CorruptFileError} If the file is torn, or its last entry cannot be.
+   * @throws {CorruptFileError} If the file is torn, or its last entry is impossible.
    */
   static open(file: PooledFile, baseOffset: number): TimeIndex {
     const count = SparseIndex.countIn(file, TIME_ENTRY_BYTES);
@@ -91,7 +91,7 @@ export class TimeIndex {
     };
   }
 
-  /** Adds an entry where its timestamp is above the last one's. */
+  /** Adds an entry if its timestamp is above the last one's. */
   maybeAppend(timestampMs: Int64, offset: number): void {
     const last = this.last;
     if (timestampMs <= (last?.timestampMs ?? NO_TIMESTAMP)) return;
@@ -110,7 +110,7 @@ export class TimeIndex {
     return index === -1 ? null : this.entry(index);
   }
 
-  /** One place is kept for the entry of the closing segment. */
+  /** One slot is reserved for the entry that is added when the segment is closed. */
   isFull(indexSizeMaxBytes: number): boolean {
     return this.count >= Math.floor(indexSizeMaxBytes / TIME_ENTRY_BYTES) - 1;
   }

@@ -18,7 +18,7 @@ import type { PooledFile } from "../segment/file_pool.ts";
 const TRANSACTION_ENTRY_BYTES = 34;
 const VERSION = 0;
 
-/** A transaction that a reader of committed records must skip. */
+/** A transaction that a `read_committed` consumer must skip. */
 export interface AbortedTransaction {
   readonly producerId: number;
   readonly firstOffset: number;
@@ -32,7 +32,7 @@ interface OffsetRange {
   readonly end: number;
 }
 
-/** The aborted transactions of one segment, read when first asked for. */
+/** The aborted transactions of one segment, read on first use. */
 export class TransactionIndex {
   readonly file: PooledFile;
   #entries: AbortedTransaction[] | null = null;
@@ -41,7 +41,7 @@ export class TransactionIndex {
   #isUnsynced = false;
   /** Whether a write that failed may have left a piece of an entry. */
   #isTorn = false;
-  /** Whether the folder may not know its name after a crash. */
+  /** Whether the file's directory entry may be lost in a crash. */
   isNew = false;
 
   constructor(file: PooledFile) {
@@ -60,7 +60,7 @@ export class TransactionIndex {
     return index;
   }
 
-  /** @throws {CorruptFileError} If the file makes no sense. */
+  /** @throws {CorruptFileError} If the file is malformed. */
   get entries(): readonly AbortedTransaction[] {
     return this.#entries ??= this.#read();
   }
@@ -88,7 +88,7 @@ export class TransactionIndex {
   }
 
   /**
-   * Adds to `found` the transactions that concern a range.
+   * Adds to `found` the transactions that overlap a range.
    *
    * @returns True if later segments have no more of them.
    */

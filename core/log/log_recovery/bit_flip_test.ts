@@ -1,9 +1,9 @@
-// One bit flipped in any file of a directory that was closed cleanly: no record is
-// served that is not the one that was written, and no file beside a log keeps a
-// record from being read. (Lists of aborted transactions and leader
-// epochs have no checksum: what makes no sense there is told as damage, or made
-// again, and what only is not true is found by `kq log verify`, which can mend it. No
-// checksum covers a batch's offset and leader epoch either. All as in Apache Kafka.)
+// One bit flipped in any file of a directory that was closed cleanly: no record is served
+// that differs from the one written, and no auxiliary file keeps a record from being
+// read. (Transaction indexes and leader epochs have no checksum: malformed content is
+// reported as corruption or rebuilt, and well-formed but wrong content is found by `kq
+// log verify`, which can repair it. No checksum covers a batch's offset and leader epoch
+// either. All as in Apache Kafka.)
 
 import { deepEqual, ok } from "node:assert/strict";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -31,9 +31,9 @@ const CONFIG = testTopicConfig({
 });
 const RECORD_COUNT = 40;
 const FLIPS_A_FILE = 25;
-/** Files of numbers without a checksum: a start takes what may be true for true. */
+/** Files of numbers without a checksum: startup trusts any plausible value. */
 const REPORTED_BY_VERIFY = /\.txnindex$|leader-epoch-checkpoint$/;
-/** Of a batch; what is before it no checksum covers. */
+/** The position of a batch's checksum; no checksum covers the bytes before it. */
 const CRC_POSITION = 17;
 
 async function stopped(): Promise<SimHost> {
@@ -73,7 +73,7 @@ async function stopped(): Promise<SimHost> {
   return sim;
 }
 
-/** Records by offset, from each offset on; what is rejected as damaged is left out. */
+/** Records by offset, read from each offset on; those rejected as corrupt are left out. */
 function served(log: PartitionLog): Map<number, string> {
   const found = new Map<number, string>();
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
@@ -89,7 +89,7 @@ function served(log: PartitionLog): Map<number, string> {
   return found;
 }
 
-/** Whether a reader of committed records is told to skip an offset, for each; `null` where it is refused. */
+/** For each offset, whether a `read_committed` consumer must skip it; `null` if the read fails. */
 function skipped(log: PartitionLog): (boolean | null)[] {
   const found: (boolean | null)[] = [];
   for (let offset = log.logStartOffset; offset < log.logEndOffset; offset++) {
@@ -171,7 +171,7 @@ Deno.test("a bit flipped in any file changes nothing that is served, or is found
       try {
         await start(sim, (log) => {
           if (!path.endsWith(".log")) {
-            // What a start cannot see, verify names.
+            // What startup cannot detect, verify reports.
             return isFound || deepEqual(facts(log), expected);
           }
           for (const [offset, value] of served(log)) {
@@ -179,7 +179,7 @@ Deno.test("a bit flipped in any file changes nothing that is served, or is found
           }
         });
       } catch (error) {
-        // Whose directory it is no log tells.
+        // The directory's owner cannot be derived from the logs.
         const isReported = error instanceof ConfigError &&
           path.endsWith("meta.properties");
         if (!isReported) {

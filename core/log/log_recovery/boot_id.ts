@@ -3,7 +3,7 @@
 // disk, and startup need not read the records to verify that.
 //
 //   0 LF
-//   <what Disk.cacheId says: boot, device and inode> LF
+//   <the value of Disk.cacheId: boot, device and inode> LF
 //
 // Why this is safe: a kill undoes no write. At most it interrupts the write in progress
 // and leaves a prefix of it, so the file ends inside a batch, which the batch header
@@ -11,12 +11,12 @@
 // information that the checksums could. The last batch is verified nevertheless, and
 // any inconsistency causes that log to be recovered as after a power failure.
 //
-// When it is there:
-//   written   once all logs of the directory are open: what a power cut left was
-//             verified, and cut, before. Where damage was found it stays away, so
-//             that the next start finds it again.
+// The file's life cycle:
+//   written   once all logs of the directory are open: what a power failure left is
+//             verified and truncated by then. If corruption was found it is not
+//             written, so that the next start finds that again.
 //   removed   at once when the directory goes offline, by a failed write or fsync;
-//             before a clean stop writes its mark; by a repair.
+//             before a clean shutdown writes its marker; by a repair.
 // Nothing of this is synced: it is valid only as long as the page cache is.
 //
 // A later writeback failure shows up in an fsync. Without an fsync the recovery point
@@ -36,7 +36,7 @@ import { readWhole, writeFileUnsynced } from "../replace_file.ts";
 /** The file's name. */
 export const KERNEL_LIFE = ".kq-boot";
 
-/** Whether the kernel has lived on since the directory was opened, without a failure. */
+/** Whether the kernel has kept running since the directory was opened, without a failure. */
 export function hasKernelLivedOn(disk: Disk, directory: string): boolean {
   const wanted = contentFor(disk, directory);
   if (wanted === null) return false;
@@ -45,8 +45,7 @@ export function hasKernelLivedOn(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Writes the file, where the kernel can be told from another; a full disk is no
- * reason to refuse.
+ * Writes the file, if the boot can be identified; a full disk is not an error.
  *
  * @throws {HostError}
  */
@@ -66,7 +65,7 @@ export function forgetKernelLife(disk: Disk, directory: string): void {
   if (disk.stat(path) !== null) disk.remove(path);
 }
 
-/** The same of a directory that has failed, as far as that can be done. */
+/** Removes the file from a failed directory, if possible. */
 export function distrustKernelLife(
   disk: Disk,
   directory: string,

@@ -27,7 +27,7 @@ const open = (sim: SimHost, reports: string[] = [], directories = DIRECTORY) =>
     report: (text) => reports.push(text),
   });
 
-/** Twelve records of which five are synced, in several segments; the process still lives. */
+/** Twelve records of which five are synced, in several segments; the process is still running. */
 async function fill(sim: SimHost): Promise<LogDirs> {
   const dirs = await open(sim);
   const log = dirs.createLog({
@@ -50,7 +50,7 @@ async function fill(sim: SimHost): Promise<LogDirs> {
   return dirs;
 }
 
-/** Ends the process, or the machine, with what was filled; gives it to the next life. */
+/** Kills the process, or cuts the power, after `fill`; returns the host for the next run. */
 async function ended(cause: "kill" | "power"): Promise<SimHost> {
   const sim = simHost(3);
   await sim.run(() => fill(sim));
@@ -59,12 +59,12 @@ async function ended(cause: "kill" | "power"): Promise<SimHost> {
   return sim;
 }
 
-/** Damages a record's value, in the middle of the first segment: no header tells. */
+/** Corrupts a record's value in the middle of the first segment: no header shows it. */
 function damageBody(sim: SimHost, path = FIRST_LOG): void {
   sim.disk.flipBit(path, 75 + 70, 0);
 }
 
-/** What a start says of damage; empty where it did not look. */
+/** The corruption that startup reports; empty if it did not check. */
 async function reportsOfStart(
   sim: SimHost,
   directories = DIRECTORY,
@@ -96,7 +96,7 @@ async function bytesReadAtStart(sim: SimHost): Promise<number> {
   return sum;
 }
 
-Deno.test("after a kill a start reads headers, and makes the same of them as of all bytes", async () => {
+Deno.test("after a kill startup reads only headers, with the same result as from all bytes", async () => {
   const found: string[] = [];
   for (const isReported of [true, false]) {
     const sim = await ended("kill");
@@ -143,7 +143,7 @@ Deno.test("after a kill a start reads little of large batches", async () => {
         config: large,
       });
       for (let i = 0; i < 20; i++) appendTest(log, ["x".repeat(100_000)]);
-      await log.flush(); // Synced, yet no checkpoint says so.
+      await log.flush(); // Synced, but not recorded in any checkpoint.
     });
     sim.crash(cause);
     sim.restart();
@@ -153,7 +153,7 @@ Deno.test("after a kill a start reads little of large batches", async () => {
   ok(read[1] >= 2_000_000, `${read[1]} bytes were read`);
 });
 
-Deno.test("bodies are believed in the same boot only, in the same directory, with the file whole", async () => {
+Deno.test("record bytes are trusted only in the same boot and directory, with the boot file intact", async () => {
   const changes: [string, cause: "kill" | "power", (sim: SimHost) => void][] = [
     ["a power cut", "power", () => {}],
     ["no file", "kill", (sim) => sim.host.disk.remove(NOTE)],
@@ -189,7 +189,7 @@ Deno.test("a copy of a directory is read whole", async () => {
   strictEqual((await reportsOfStart(sim, "/data/copy")).length, 1);
 });
 
-Deno.test("what a kill leaves of its last write is cut off, wherever it ends", async () => {
+Deno.test("the partial last write of a killed process is truncated, wherever it ends", async () => {
   const whole = await ended("kill");
   const last = whole.disk.paths().findLast((path) => path.endsWith(".log"))!;
   const sizeBytes = whole.disk.readFile(last).length;
@@ -211,7 +211,7 @@ Deno.test("what a kill leaves of its last write is cut off, wherever it ends", a
   }
 });
 
-Deno.test("a last batch that is damaged, and headers that are, are found after a kill as well", async () => {
+Deno.test("a corrupt last batch and corrupt headers are found after a kill as well", async () => {
   const sim = await ended("kill");
   const last = sim.disk.paths().findLast((path) => path.endsWith(".log"))!;
   sim.disk.flipBit(last, sim.disk.readFile(last).length - 2, 0);
@@ -251,7 +251,7 @@ Deno.test("a failed fsync or write ends the trust at once", async () => {
   }
 });
 
-Deno.test("damage that was found is found again, whatever ends the lives between", async () => {
+Deno.test("corruption that was found is found again, however the runs in between end", async () => {
   const sim = await ended("power");
   damageBody(sim);
   for (let life = 0; life < 3; life++) {
@@ -262,7 +262,7 @@ Deno.test("damage that was found is found again, whatever ends the lives between
   }
 });
 
-Deno.test("a start that is killed before it has read what a power cut left is not trusted", async () => {
+Deno.test("a start that is killed before it has checked what a power failure left is not trusted", async () => {
   const sim = await ended("power");
   damageBody(sim);
   await sim.run(async () => {

@@ -12,7 +12,7 @@ import { readWhole, replaceFile } from "../replace_file.ts";
 /** The file's name. */
 export const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
 
-/** What the marker says. */
+/** The content of the marker. */
 interface CleanShutdown {
   /** Epoch of the broker that stopped; -1 if it had none. */
   readonly brokerEpoch: number;
@@ -50,7 +50,7 @@ export async function removeCleanShutdown(
   await disk.syncDirectory(directory);
 }
 
-/** Writes the marker, durably: the very last act. */
+/** Durably writes the marker, as the last step of a shutdown. */
 export function writeCleanShutdown(
   disk: Disk,
   directory: string,

@@ -1,6 +1,5 @@
-// Ends the process at every single disk call of all that a log does, in four
-// ways, and then starts again: what was flushed is there, what was deleted is not,
-// and all files agree.
+// Crashes the process at every disk call of every log operation, in four ways, and then
+// restarts: flushed data is there, deleted data is not, and all files agree.
 
 import { ok } from "node:assert/strict";
 import {
@@ -15,14 +14,14 @@ const counts = new PointCount();
 
 for (const workload of DISK_WORKLOADS) {
   for (const ending of ENDINGS) {
-    Deno.test(`logs (${workload.name}) survive an end at any disk call (${ending})`, async () => {
+    Deno.test(`logs (${workload.name}) survive a crash at any disk call (${ending})`, async () => {
       const count = await sweepCrashes(workload, ending, counts);
       ok(count > caseCount(13, 150), `only ${count} calls were tried`);
     });
   }
 }
 
-Deno.test("every step of a log's life was tried as the last one", () => {
+Deno.test("every step of a log's life cycle was tested as a crash point", () => {
   console.log(`ends of a process at a disk call:\n${counts}`);
   ok(counts.total > caseCount(450, 5000), `only ${counts.total} were tried`);
 });

@@ -1,6 +1,6 @@
-// Fails every single disk call of all that a log does, once: an error is answered
-// by KAFKA_STORAGE_ERROR or stops the start, nothing half-done is built upon, and
-// the next start finds what was flushed.
+// Fails every disk call of every log operation, once: an error returns
+// KAFKA_STORAGE_ERROR or stops the start, nothing half-done is built upon, and the next
+// start finds what was flushed.
 
 import { ok } from "node:assert/strict";
 import {
@@ -23,7 +23,7 @@ for (const workload of DISK_WORKLOADS) {
   }
 }
 
-Deno.test("every step of a log's life was tried with a disk that fails", () => {
+Deno.test("every step of a log's life cycle was tested with a failing disk", () => {
   console.log(`disk calls that failed:\n${counts}`);
   ok(counts.total > caseCount(450, 5000), `only ${counts.total} were tried`);
 });

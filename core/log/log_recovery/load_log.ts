@@ -48,7 +48,7 @@ import { sweepFolder } from "./sweep_folder.ts";
 
 /** What the log directory knows of a log. */
 interface LoadOptions extends LogIdentity {
-  /** Whether the last stop was clean. */
+  /** Whether the last shutdown was clean. */
   readonly isClean: boolean;
   /** Whether only the process ended, and the page cache has all that was written: see `boot_id.ts`. */
   readonly wasKilled?: boolean;
@@ -60,18 +60,18 @@ interface LoadOptions extends LogIdentity {
   readonly isStartSaved?: boolean;
   /** From the checkpoint; `null` if it has none. */
   readonly highWatermark: number | null;
-  /** From the checkpoint; `null` or left out where it has none. */
+  /** From the checkpoint; `null` or omitted if it has none. */
   readonly cleanedOffset?: number | null;
   /** Reports corruption and truncation, one line each. */
   readonly report: (text: string) => void;
 }
 
 /**
- * Makes the folder and the first segment of a new partition.
+ * Creates the folder and the first segment of a new partition.
  *
  * @param topicId Base64url; `null` if topics have none.
- * @param options `isRenewed`: checkpoints may speak of another log of its name.
- * @throws {HostError} If the disk failed; what was made is removed again.
+ * @param options `isRenewed`: the checkpoints may describe another log with this name.
+ * @throws {HostError} If the disk failed; what was created is removed again.
  */
 export function createLog(
   environment: LogEnvironment,
@@ -126,7 +126,7 @@ export function loadLog(
   return new LogLoader(environment, options).load();
 }
 
-/** What checkpoints say of a log that they do not know. */
+/** The checkpoint values of a log that has no entries. */
 const NOTHING_KNOWN = {
   recoveryPoint: 0,
   logStartOffset: 0,
@@ -144,7 +144,7 @@ class LogLoader {
   readonly #names: readonly string[];
   readonly #snapshots: ProducerSnapshots;
   #epochs = new LeaderEpochs();
-  /** What their file holds; `null` if they must be made from the log. */
+  /** The content of the leader epoch checkpoint; `null` if the epochs must be rebuilt from the log. */
   #savedEpochs: readonly LeaderEpoch[] | null = null;
   #logEndOffset = 0;
   #recoveryPoint: number;
@@ -199,7 +199,7 @@ class LogLoader {
     );
     if (!options.isClean) this.#snapshots.distrust();
     const highWatermark = options.highWatermark ?? logStartOffset;
-    // What a stop left to the page cache (see LogStorage.finish), or a kill.
+    // What a shutdown (see LogStorage.finish) or a kill left in the page cache.
     const isEmpty = this.#segments.count === 1 &&
       this.#segments.active.sizeBytes === 0;
     if (isEmpty) this.#segments.active.isNew = true;
@@ -260,7 +260,10 @@ class LogLoader {
     return { options: this.#options, disk: this.#environment.host.disk };
   }
 
-  /** A stop came between the deletion of segments and the end of their files; of these any may be left. */
+  /**
+   * The broker stopped after segments were deleted but before their files were unlinked;
+   * any of those may be left.
+   */
   #dropDeleted(): void {
     const { logStartOffset } = this.#options;
     while ((this.#segments.at(1)?.baseOffset ?? Infinity) <= logStartOffset) {
@@ -271,7 +274,7 @@ class LogLoader {
   /**
    * Trusts the files: the end of the log is the end of its last segment.
    *
-   * @returns False if they do not make sense after all.
+   * @returns False if they turn out to be inconsistent.
    */
   #takeCleanEnd(): boolean {
     const { options } = this.#view();
@@ -293,7 +296,7 @@ class LogLoader {
       options.report(error.message);
       return false;
     }
-    // A clean stop synced everything.
+    // A clean shutdown synced everything.
     this.#recoveryPoint = this.#logEndOffset;
     this.#snapshots.removeAbove(this.#logEndOffset);
     if (this.#savedEpochs === null) this.#rebuildEpochs(Infinity);
@@ -304,8 +307,8 @@ class LogLoader {
   }
 
   /**
-   * Reads a small log, of which a stop syncs nothing else: rebuilds its indexes, and
-   * trusts the epochs only where they are those of the batches.
+   * Reads a small log, whose other files a shutdown does not sync: rebuilds its indexes,
+   * and trusts the epochs only if they match the batches.
    */
   #readSmall(): {
     readonly offset: number;
@@ -331,14 +334,13 @@ class LogLoader {
     const isWhole = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX].every((suffix) =>
       this.#names.includes(name + suffix)
     );
-    if (!isWhole) active.isDirty = true; // The next stop makes the files.
+    if (!isWhole) active.isDirty = true; // The next shutdown creates the files.
     return { offset, fault: scan.fault };
   }
 
   /**
-   * The segment of the last offset below the recovery point. Where that ends there,
-   * it may have been flushed while it was the active one, and what is beside its log
-   * was not.
+   * The segment of the last offset below the recovery point. If it ends there, it may
+   * have been flushed while it was active, without its auxiliary files.
    */
   #firstToRecover(): number {
     return Math.max(0, this.#segments.floorIndex(this.#recoveryPoint - 1));
@@ -347,15 +349,14 @@ class LogLoader {
   /**
    * Reads the segments from the recovery point on, as after a crash.
    *
-   * @returns False if headers alone did not make sense to the end; nothing is lost
-   *   then.
+   * @returns False if the headers alone were inconsistent; nothing is lost then.
    */
   #recover(reading: RecoveryReading): boolean {
     const { options } = this.#view();
     const first = this.#firstToRecover();
     const firstOffset = this.#segments.at(first)!.baseOffset;
     if (this.#savedEpochs === null) this.#rebuildEpochs(firstOffset);
-    // What the batches from here on say is taken from them.
+    // The epochs from here on are rebuilt from the batches.
     this.#epochs.truncateEnd(firstOffset);
     this.#snapshots.removeAbove(firstOffset);
     replayProducers(this.#producers, this.#snapshots, this.#segments, {
@@ -411,7 +412,7 @@ class LogLoader {
     this.#logEndOffset = endOffset;
     const { active } = this.#segments;
     if (active.corruptRanges.some((range) => range.end === active.sizeBytes)) {
-      // Nothing can follow bytes that make no batch: go on in another file.
+      // Nothing can be appended after invalid bytes: continue in another file.
       active.finish();
       this.#segments.push(this.#newSegment(endOffset));
     }
@@ -419,8 +420,8 @@ class LogLoader {
   }
 
   /**
-   * Whether records are missing between a segment's end and the next one, since
-   * a crash took whole batches. A compacted log may have such holes by right.
+   * Whether records are missing between a segment's end and the next one, because a crash
+   * lost whole batches. A compacted log may have such holes legitimately.
    */
   #hasHole(index: number, endOffset: number): boolean {
     const next = this.#segments.at(index + 1);
@@ -490,7 +491,7 @@ class LogLoader {
     }
   }
 
-  /** Makes the epochs of the batches below an offset again. */
+  /** Rebuilds the epochs of the batches below an offset. */
   #rebuildEpochs(endOffset: number): void {
     this.#epochs = new LeaderEpochs();
     for (const segment of this.#segments.all()) {
@@ -510,7 +511,7 @@ class LogLoader {
     if (bytes === null) return null;
     try {
       const topicId = parsePartitionMetadata(path, bytes);
-      // Written where a topic had none.
+      // The zero UUID is written for a topic without an id.
       return topicId === ZERO_UUID ? null : topicId;
     } catch (error) {
       if (!(error instanceof CorruptFileError)) throw error;
@@ -534,7 +535,7 @@ function nameOf(identity: LogIdentity): string {
   return partitionName(identity.topic, identity.partition);
 }
 
-/** A failed start must not leave a folder that the next one takes for a log. */
+/** A failed start must not leave a folder that the next one mistakes for a log. */
 function removeQuietly(environment: LogEnvironment, path: string): void {
   try {
     environment.host.disk.removeTree(path);

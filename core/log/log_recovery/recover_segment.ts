@@ -26,13 +26,12 @@ import { applyToProducers } from "../producers/replay_producers.ts";
 import type { Segment, SegmentConfig } from "../segment/segment.ts";
 
 /**
- * What is read: `all` bytes, their checksums verified; or `headers`, where every
- * write is known to be there but the end of the last one, and of the last segment
- * the last batch.
+ * What is read: `all` bytes, with their checksums verified; or, if only the end of the
+ * last write can be missing, the `headers` and the last batch of the last segment.
  */
 export type RecoveryReading = "all" | "headers";
 
-/** What is made again in the pass. */
+/** The state that the pass rebuilds. */
 interface RecoveryState {
   readonly epochs: LeaderEpochs;
   readonly producers: ProducerState;
@@ -57,16 +56,13 @@ interface SegmentBounds {
   readonly nextBaseOffset: number | null;
 }
 
-/** How a segment was found. */
+/** The result of recovering a segment. */
 interface RecoveredSegment {
   /** The offset after its last good batch. */
   readonly endOffset: number;
   /** True if a tail was truncated: segments after it do not follow. */
   readonly wasCut: boolean;
-  /**
-   * True if headers alone were to be read and are not in order; nothing was truncated
-   * then.
-   */
+  /** True if only headers were to be read and they are inconsistent; nothing was truncated then. */
   readonly isInDoubt: boolean;
 }
 
@@ -80,7 +76,7 @@ export function recoverSegment(
   segment.resetIndexes();
   segment.transactions.reset();
   segment.isDirty = true;
-  segment.isNew = true; // Its names, too, may be in the page cache only.
+  segment.isNew = true; // Its directory entries, too, may be in the page cache only.
   const damaged: CorruptRange[] = [];
   const scan = segment.scan(0, WHOLE_CHUNK_BYTES, {
     reusesMemory: true,
@@ -130,7 +126,7 @@ export function recoverSegment(
   return { endOffset: expected, wasCut: false, isInDoubt: false };
 }
 
-/** Whether the log ends with a batch: the last write may have been of it. */
+/** Whether a batch is the log's last, which the last write may have torn. */
 function isLast(
   { position, sizeBytes }: BatchSummary,
   segment: Segment,
@@ -169,9 +165,9 @@ function orderFault(
 }
 
 /**
- * The checksum does not cover a batch's offset. So where offsets jump, what follows
- * must agree: else it is the offset that is corrupt, and to trust it would make
- * everything after it look wrong.
+ * The checksum does not cover a batch's offset. So if offsets jump, what follows must
+ * agree: otherwise the offset is corrupt, and trusting it would make everything after it
+ * look wrong.
  */
 function jumpFault(
   batch: BatchSummary,
@@ -182,7 +178,7 @@ function jumpFault(
     readonly state: RecoveryState;
   },
 ): { position: number; reason: string } | null {
-  // A compressed set of old formats does not say where it begins.
+  // A compressed set in the old formats does not store its first offset.
   if (batch.baseOffset === expected || batch.magic < 2) return null;
   const next = segment.scan(batch.position + batch.sizeBytes).next();
   const nextOffset = next?.baseOffset ?? bounds.nextBaseOffset;
@@ -198,8 +194,8 @@ function jumpFault(
 }
 
 /**
- * Leaders follow each other, so epochs never fall in a log. Where they do, a crash has
- * left what a truncation removed behind what was appended after it.
+ * Leader epochs never decrease in a log. If they do, a crash has left truncated data
+ * after what was appended later.
  */
 function epochFault(
   { position, partitionLeaderEpoch }: BatchSummary,
@@ -234,7 +230,7 @@ function takeIn(
   segment.transactions.flush();
 }
 
-/** From a corrupt batch to the next one that is whole, or to the end of the file. */
+/** The range from a corrupt batch to the next intact one, or to the end of the file. */
 function damagedRange(
   segment: Segment,
   start: number,
@@ -254,7 +250,7 @@ function damagedRange(
   return { start, end: segment.sizeBytes, startOffset, endOffset };
 }
 
-/** The next place from which on a batch of magic 2 is whole, its checksum right and its offsets above. */
+/** The next position with a complete magic 2 batch, a valid checksum and higher offsets. */
 function findWholeBatch(
   segment: Segment,
   from: number,

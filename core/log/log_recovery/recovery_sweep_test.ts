@@ -1,22 +1,21 @@
-// Ends or fails a start at every disk call of its recovery, after a first end of
-// the process in the middle of its work: the start after that still finds what was
-// flushed.
+// Crashes or fails a start at every disk call of its recovery, after a first crash in the
+// middle of the workload: the next start still finds what was flushed.
 
 import { ok } from "node:assert/strict";
 import { PointCount, sweepStarts } from "../../testing/sweeps/disk_sweep.ts";
 import { DISK_WORKLOADS } from "../../testing/sweeps/disk_workloads.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
 
-/** Calls of the first life at which it ends: in the middle of most steps, early, and late. */
+/** The calls at which the first run crashes: in the middle of most steps, early, and late. */
 const ENDS = [150, 260, 60, 230, 330].slice(0, caseCount(2, 5));
 
-/** How the first life ends, where not as the start does; and how the start does. */
+/** How the first run ends, if differently from the start; and how the start ends. */
 const WAYS = [
   { ending: "kill" },
   { ending: "lost" },
   { ending: "torn" },
   { ending: "fail" },
-  // What the page cache was trusted for, and when it must not be yet.
+  // Covers what the page cache is trusted for, and when it must not be trusted yet.
   { first: "kill", ending: "torn" },
   { first: "torn", ending: "kill" },
   { first: "kill", ending: "fail" },
@@ -27,7 +26,7 @@ const counts = new PointCount();
 for (const workload of DISK_WORKLOADS) {
   for (const way of WAYS) {
     const name = Object.values(way).join(", then ");
-    Deno.test(`logs (${workload.name}) survive a start that ends at any disk call (${name})`, async () => {
+    Deno.test(`logs (${workload.name}) survive a start that crashes at any disk call (${name})`, async () => {
       for (const end of ENDS) {
         const count = await sweepStarts(workload, { end, ...way }, counts);
         ok(
@@ -39,7 +38,7 @@ for (const workload of DISK_WORKLOADS) {
   }
 }
 
-Deno.test("every call of a start after a crash was tried as the last one", () => {
+Deno.test("every disk call of a start after a crash was tested as a crash point", () => {
   console.log(`ends and failures of a start:\n${counts}`);
   ok(counts.total > caseCount(200, 5000), `only ${counts.total} were tried`);
 });

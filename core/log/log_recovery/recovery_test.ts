@@ -31,10 +31,9 @@ interface Found {
 }
 
 /**
- * Fills a log with ten flushed records, damages its files, and starts again.
+ * Fills a log with ten flushed records, corrupts its files, and restarts.
  *
- * @param stop Whether the process was killed, the power cut, or it was stopped
- * cleanly.
+ * @param stop Whether the process was killed, lost power, or shut down cleanly.
  */
 async function recovered(
   stop: "kill" | "power" | "clean",
@@ -106,7 +105,7 @@ Deno.test("a killed process loses nothing that was written", () =>
     strictEqual(log.recoveryPoint, 10);
   }, { unflushedCount: 4 }));
 
-Deno.test("a torn tail is cut off, and the log goes on there", async () => {
+Deno.test("a torn tail is truncated, and the log continues there", async () => {
   const whole = testBatch(["torn"], { baseOffset: 10 });
   const tails: [name: string, bytes: Uint8Array][] = [
     ["half a batch", whole.subarray(0, 40)],
@@ -131,7 +130,7 @@ Deno.test("a torn tail is cut off, and the log goes on there", async () => {
   }
 });
 
-Deno.test("damage below the recovery point is reported, kept and not served", async () => {
+Deno.test("corruption below the recovery point is reported, kept and not served", async () => {
   // Bytes of the third batch of the active segment: its offset, which no checksum
   // covers, its size, its checksum, a record.
   for (const position of [5, 7, 8, 11, 18, 70]) {
@@ -149,13 +148,13 @@ Deno.test("damage below the recovery point is reported, kept and not served", as
       strictEqual(log.read(damaged - 1, UNLIMITED).source.sizeBytes, 75);
       strictEqual(appendTest(log, ["more"]).baseOffset, 10);
       strictEqual(log.activeProducers()[0].lastSequence, 9);
-      // Without a mark of a clean stop the next start finds the damage again.
+      // Without a clean shutdown marker the next start finds the corruption again.
       strictEqual(await dirs.close(), false);
     });
   }
 });
 
-Deno.test("damage to the end of the synced log leaves its offsets unserved, not given anew", () =>
+Deno.test("offsets in a corrupt end of the synced log are neither served nor reused", () =>
   recovered("kill", (sim) => {
     const active = logPaths(sim).at(-1)!;
     const { sizeBytes } = sim.host.disk.stat(active)!;
@@ -172,7 +171,7 @@ Deno.test("damage to the end of the synced log leaves its offsets unserved, not 
     ok(before.source.sizeBytes > 0);
   }));
 
-Deno.test("segments after a cut one, or after a hole, are dropped", () =>
+Deno.test("segments after a truncated one, or after a hole, are dropped", () =>
   recovered("kill", (sim) => {
     sim.disk.writeFile(
       "/data/logs/recovery-point-offset-checkpoint",
@@ -193,7 +192,7 @@ Deno.test("segments after a cut one, or after a hole, are dropped", () =>
     deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
   }));
 
-Deno.test("what stands beside the log is made again where it is missing or makes no sense", async () => {
+Deno.test("auxiliary files are rebuilt if they are missing or malformed", async () => {
   const garbage = new TextEncoder().encode("garbage");
   const damages: [
     name: string,
@@ -230,7 +229,7 @@ Deno.test("what stands beside the log is made again where it is missing or makes
   }
 });
 
-Deno.test("a mark of a clean stop that is torn, or a tail that belies it, means recovery", async () => {
+Deno.test("a torn clean shutdown marker, or a tail that contradicts it, triggers recovery", async () => {
   await recovered("clean", (sim) => {
     sim.disk.writeFile(
       "/data/logs/.kafka_cleanshutdown",
@@ -249,7 +248,7 @@ Deno.test("a mark of a clean stop that is torn, or a tail that belies it, means 
   });
 });
 
-Deno.test("checkpoints that make no sense are taken as empty", () =>
+Deno.test("malformed checkpoints are treated as empty", () =>
   recovered("kill", (sim) => {
     for (
       const name of [
@@ -265,7 +264,7 @@ Deno.test("checkpoints that make no sense are taken as empty", () =>
     strictEqual(readAll(log).length, 10);
   }));
 
-Deno.test("a start before the end of the log keeps it, one after it empties the log", async () => {
+Deno.test("a log start offset before the log end offset keeps the log, one after it empties the log", async () => {
   for (const [start, end] of [[6, 10], [20, 20]]) {
     await recovered("kill", (sim) => {
       sim.disk.writeFile(
@@ -279,7 +278,7 @@ Deno.test("a start before the end of the log keeps it, one after it empties the 
   }
 });
 
-Deno.test("what a deletion or a compaction left half-way is finished or thrown away", async () => {
+Deno.test("an interrupted deletion or compaction is completed or discarded", async () => {
   const copy = (sim: SimHost, from: string, to: string) =>
     sim.disk.writeFile(to, sim.disk.readFile(from));
   await recovered("kill", (sim) => {
@@ -299,7 +298,7 @@ Deno.test("what a deletion or a compaction left half-way is finished or thrown a
       !sim.host.disk.list("/data/logs").some((name) => name.includes("delete")),
     );
   });
-  // A finished compaction takes the place of what it covers.
+  // A finished compaction replaces the segments that it covers.
   await recovered("kill", (sim) => {
     const paths = logPaths(sim);
     copy(sim, paths[0], `${paths[0]}.swap`);
@@ -307,7 +306,7 @@ Deno.test("what a deletion or a compaction left half-way is finished or thrown a
   }, ({ log }) => strictEqual(readAll(log).length, 10));
 });
 
-Deno.test("a segment that was flushed while it was active is recovered with what is beside it", async () => {
+Deno.test("a segment that was flushed while it was active is recovered with its auxiliary files", async () => {
   const sim = simHost(4);
   const ids = { producerId: 7, producerEpoch: 0, isTransactional: true };
   const marker = { leaderEpoch: 0, nowMs: 5, coordinatorEpoch: 0 };
@@ -327,7 +326,7 @@ Deno.test("a segment that was flushed while it was active is recovered with what
   sim.crash("power", "kept");
   sim.restart();
   strictEqual(logPaths(sim).length, 2);
-  // An index that nobody has synced yet may lose anything.
+  // An index that was never synced may lose anything.
   const path = FIRST_LOG.replace(".log", ".txnindex");
   const index = sim.host.disk.open(path, "write");
   ok(index.size() > 0);
@@ -349,7 +348,7 @@ Deno.test("a segment that was flushed while it was active is recovered with what
   });
 });
 
-Deno.test("recovery makes the aborted transactions again", async () => {
+Deno.test("recovery rebuilds the aborted transactions", async () => {
   const sim = simHost(1);
   const marker = { leaderEpoch: 0, nowMs: 5, origin: "coordinator" } as const;
   await sim.run(async () => {

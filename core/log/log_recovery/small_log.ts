@@ -7,7 +7,7 @@
 
 import type { SegmentList } from "../segment/segment_list.ts";
 
-/** Above it, a clean start trusts what is beside the log. */
+/** Above this size, a clean start trusts the auxiliary files. */
 export const SMALL_LOG_BYTES = 128 * 1024;
 
 /** Whether a start reads all of a log. */

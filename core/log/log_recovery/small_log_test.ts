@@ -1,4 +1,4 @@
-// What a clean stop syncs of many small logs, and what a start believes of them.
+// What a clean shutdown syncs of many small logs, and what startup trusts.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import {
@@ -40,7 +40,7 @@ async function syncsOf(
   return paths;
 }
 
-Deno.test("a stop syncs nothing of logs that never held a record", () => {
+Deno.test("a shutdown syncs nothing of logs that never held a record", () => {
   const sim = simHost(1);
   return sim.run(async () => {
     const dirs = await openTestLogs(sim.host, { topicConfig: config });
@@ -50,7 +50,7 @@ Deno.test("a stop syncs nothing of logs that never held a record", () => {
   });
 });
 
-Deno.test("a stop syncs the log, the topic's id and the folder of a small log", () => {
+Deno.test("a shutdown syncs the log, the topic's id and the folder of a small log", () => {
   const sim = simHost(1, { disk: { syncDelayMs: 1 } });
   return sim.run(async () => {
     const dirs = await openTestLogs(sim.host, { topicConfig: config });
@@ -77,7 +77,7 @@ Deno.test("a stop syncs the log, the topic's id and the folder of a small log", 
   });
 });
 
-Deno.test("a stop syncs all files of a log that a start does not read whole", () => {
+Deno.test("a shutdown syncs all files of a log that startup does not read in full", () => {
   const sim = simHost(1);
   return sim.run(async () => {
     const dirs = await openTestLogs(sim.host, { topicConfig: config });
@@ -103,7 +103,7 @@ Deno.test("a stop syncs all files of a log that a start does not read whole", ()
   });
 });
 
-Deno.test("after a clean stop a small log is known by its records alone", () => {
+Deno.test("after a clean shutdown a small log is loaded from its records only", () => {
   const sim = simHost(1);
   return sim.run(async () => {
     const dirs = await openTestLogs(sim.host, { topicConfig: config });
@@ -121,7 +121,7 @@ Deno.test("after a clean stop a small log is known by its records alone", () => 
     const { entries } = log.leaderEpochs;
     strictEqual(await dirs.close(), true);
 
-    // As a power cut may leave what was not synced: old, torn, or full of zeroes.
+    // As a power failure may leave unsynced files: old, torn, or full of zeroes.
     const name = `${FOLDER}/00000000000000000000`;
     sim.disk.writeFile(`${name}.index`, new Uint8Array(24));
     sim.disk.writeFile(`${name}.timeindex`, new Uint8Array(12));
@@ -145,7 +145,7 @@ Deno.test("after a clean stop a small log is known by its records alone", () => 
   });
 });
 
-Deno.test("SharedSync.run() lets those share a sync who ask before it begins", async () => {
+Deno.test("SharedSync.run() shares one sync among callers that arrive before it begins", async () => {
   let count = 0;
   const ends: (() => void)[] = [];
   const shared = new SharedSync(() => {

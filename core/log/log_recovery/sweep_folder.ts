@@ -2,9 +2,9 @@
 // completed or discarded.
 //
 //   *.tmp, *.deleted        removed
-//   *.cleaned               a compaction that was not done: removed, and with it
+//   *.cleaned               an unfinished compaction: removed, and with it
 //                           the *.swap files from its offset on
-//   *.swap                  a compaction that was done: takes the place of the
+//   *.swap                  a finished compaction: replaces the
 //                           segments that it covers
 //   indexes without a .log  removed
 //
@@ -25,16 +25,16 @@ import {
   TRANSACTION_INDEX_SUFFIX,
 } from "../segment/segment.ts";
 
-/** Whether a start removes a file of this name, or puts it in the place of another. */
+/** Whether startup removes a file with this name, or swaps it in for another. */
 export function isLeftOver(name: string): boolean {
   return [TEMPORARY_SUFFIX, DELETED_SUFFIX, CLEANED_SUFFIX, SWAP_SUFFIX]
     .some((suffix) => name.endsWith(suffix));
 }
 
 /**
- * Puts a folder in order.
+ * Cleans up a folder.
  *
- * @returns What is in it then, sorted.
+ * @returns The remaining names, sorted.
  * @throws {HostError} If the disk failed.
  */
 export function sweepFolder(disk: Disk, path: string): string[] {
@@ -75,9 +75,9 @@ function offsetOf(name: string): number {
 }
 
 /**
- * Removes what swapped segments cover, then gives them their final names over what
- * is left there: indexes first, the log last, so that a crash on the way changes
- * nothing of what the next start does.
+ * Removes what swapped segments cover, then renames them to their final names over what
+ * is left: indexes first, the log last, so that a crash in between does not change what
+ * the next start does.
  */
 function finishSwaps(
   disk: Disk,
@@ -99,8 +99,8 @@ function finishSwaps(
         return covered !== null && covered > base && covered < end;
       })
     );
-    // While no index has its final name, a list of aborted transactions that has
-    // no successor is the old segment's.
+    // While no index has its final name, a transaction index without a replacement is the
+    // old segment's.
     const transactions = offsetName(base) + TRANSACTION_INDEX_SUFFIX;
     const isOld =
       names.includes(offsetName(base) + OFFSET_INDEX_SUFFIX + SWAP_SUFFIX) &&
@@ -110,7 +110,7 @@ function finishSwaps(
       finish(offsetName(base) + suffix);
     }
   }
-  // Where the log got its final name before its indexes did.
+  // In case the log got its final name before its indexes did.
   for (const name of names) {
     for (const suffix of INDEX_SUFFIXES) {
       const base = parseFileOffset(name, suffix + SWAP_SUFFIX);

@@ -85,7 +85,7 @@ for (
     }
   });
 
-  Deno.test(`replaying the log of Kafka ${release} gives what its snapshots hold`, () => {
+  Deno.test(`replaying the log of Kafka ${release} matches its snapshots`, () => {
     const { [FIRST_SEGMENT]: log, ...snapshots } = filesOf(release);
     for (const [name, bytes] of Object.entries(snapshots)) {
       const { endOffset } = parseSnapshotName(name)!;

@@ -11,27 +11,27 @@ import type { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
 
 const NONE = -1;
 
-/** How a producer's transaction is to end, as its coordinator says. */
+/** How a producer's transaction is to end, as its coordinator decided. */
 export interface TransactionEnd {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly isCommit: boolean;
-  /** Epoch of the coordinator: one of an older epoch is rejected. */
+  /** The coordinator epoch: a marker with an older one is rejected. */
   readonly coordinatorEpoch: number;
   /**
-   * Whether the epoch is above that of the transaction's records, as it is where
-   * every transaction has an epoch of its own. A marker that comes late can then
-   * not be taken for that of the next transaction.
+   * Whether the epoch is above that of the transaction's records, as it is if every
+   * transaction has its own epoch. A late marker then cannot be mistaken for that of the
+   * next transaction.
    */
   readonly isEpochRaised?: boolean;
 }
 
-/** Number of the last record of a batch. */
+/** The sequence number of a batch's last record. */
 export function lastSequenceOf(batch: ProducerBatch): number {
   return sequenceAfter(batch.baseSequence, batch.lastOffset - batch.baseOffset);
 }
 
-/** @throws {KafkaError} INVALID_PRODUCER_EPOCH where a newer epoch was seen. */
+/** @throws {KafkaError} INVALID_PRODUCER_EPOCH if a newer epoch was seen. */
 export function checkEpoch(
   entry: ProducerEntry,
   producerEpoch: number,
@@ -44,7 +44,7 @@ export function checkEpoch(
   );
 }
 
-/** @throws {KafkaError} TRANSACTION_COORDINATOR_FENCED for one of an older epoch. */
+/** @throws {KafkaError} TRANSACTION_COORDINATOR_FENCED for an older coordinator epoch. */
 export function checkCoordinatorEpoch(
   entry: ProducerEntry,
   marker: Pick<TransactionMarker, "coordinatorEpoch">,
@@ -58,16 +58,16 @@ export function checkCoordinatorEpoch(
 }
 
 /**
- * Whether a transaction still has to be ended in a partition. A coordinator sends
- * its markers until it knows that they are there, so some come twice, and late.
+ * Whether a transaction still has to be ended in a partition. A coordinator resends its
+ * markers until they are acknowledged, so some arrive twice, and late.
  *
- * Where a marker has the epoch of its records, nothing tells a repeated one from
- * that of a transaction without records here: it is written again then, which
- * readers do not notice.
+ * If a marker has the epoch of its records, a duplicate looks like the marker of a
+ * transaction without records here: it is then written again, which consumers do not
+ * notice.
  *
- * @param entry What is known of the producer; `undefined` if nothing is.
- * @throws {KafkaError} TRANSACTION_COORDINATOR_FENCED; INVALID_PRODUCER_EPOCH
- * where the transaction that is open is a later one.
+ * @param entry The producer's state; `undefined` if it is unknown.
+ * @throws {KafkaError} TRANSACTION_COORDINATOR_FENCED; INVALID_PRODUCER_EPOCH if the open
+ * transaction is a later one.
  */
 export function needsMarker(
   entry: ProducerEntry | undefined,
@@ -88,13 +88,13 @@ export function needsMarker(
   );
 }
 
-/** @throws {KafkaError} OUT_OF_ORDER_SEQUENCE_NUMBER where this is not the next batch. */
+/** @throws {KafkaError} OUT_OF_ORDER_SEQUENCE_NUMBER if this is not the next batch. */
 export function checkSequence(
   entry: ProducerEntry,
   batch: ProducerBatch,
   name: string,
 ): void {
-  // Nothing but a lost state has no epoch: go on from wherever it is.
+  // Only a lost state has no epoch: accept any sequence number.
   if (entry.producerEpoch === NONE) return;
   const first = batch.baseSequence;
   const isNewEpoch = batch.producerEpoch !== entry.producerEpoch;

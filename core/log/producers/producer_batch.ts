@@ -18,6 +18,6 @@ export interface ProducerBatch {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly isTransactional: boolean;
-  /** What a control batch says; `null` for records, and for control batches of other kinds. */
+  /** The marker in a control batch; `null` for records, and for control batches of other kinds. */
   readonly marker: TransactionMarker | null;
 }

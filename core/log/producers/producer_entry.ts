@@ -7,7 +7,7 @@
 import type { Int64 } from "../../platform/base/int64.ts";
 import type { ProducerSnapshotEntry } from "./producer_snapshot.ts";
 
-/** How many batches of a producer a retry may repeat and still be known. */
+/** How many of a producer's last batches are recognized as duplicates on a retry. */
 export const BATCHES_KEPT = 5;
 
 const NONE = -1;
@@ -19,7 +19,7 @@ export function sequenceAfter(sequence: number, delta: number): number {
     SEQUENCE_COUNT;
 }
 
-/** A batch that was appended, as far as a retry of it must be recognised. */
+/** What is needed to recognize a retry of an appended batch. */
 export interface AppendedSequence {
   firstSequence: number;
   lastSequence: number;
@@ -80,7 +80,7 @@ export class ProducerEntry {
     return this.#isFromSnapshot && this.batches.length < BATCHES_KEPT;
   }
 
-  /** Adds what the log has of its epoch before the batches that are known; the last come last. */
+  /** Adds earlier batches of its epoch from the log, oldest first, before the known ones. */
   recall(earlier: readonly AppendedSequence[]): void {
     this.#isFromSnapshot = false;
     const room = BATCHES_KEPT - this.batches.length;
@@ -137,7 +137,7 @@ export class ProducerEntry {
       readonly maxTimestampMs: Int64;
     },
   ): void {
-    // The oldest object serves again: one append allocates nothing.
+    // The oldest object is reused, so that an append allocates nothing.
     const slot = this.batches.length === BATCHES_KEPT
       ? this.batches.shift()!
       : {

@@ -8,7 +8,7 @@
 //     producerId: int64   producerEpoch: int16
 //     lastSequence: int32 lastOffset: int64   offsetDelta: int32
 //     timestamp: int64    coordinatorEpoch: int32
-//     currentTxnFirstOffset: int64            -1 where none is open
+//     currentTxnFirstOffset: int64            -1 if none is open
 //
 // Only the last batch of a producer is kept here (a running log knows five).
 // Big endian. Source: observed in testdata/log/kafka-data.tar.gz, tx-0.

@@ -85,17 +85,17 @@ export class ProducerSnapshots {
     return isAnyUnsynced;
   }
 
-  /** Counts those that are there as not synced: a killed process may have left them so. */
+  /** Treats the existing snapshots as unsynced: a killed process may have left them so. */
   distrust(): void {
     for (const offset of this.#offsets) this.#unsynced.add(offset);
   }
 
-  /** A crash may take those that were written: the log is there to be read. */
+  /** Leaves the written snapshots unsynced: if a crash loses them, the log can be replayed. */
   leaveUnsynced(): void {
     this.#unsynced.clear();
   }
 
-  /** The last usable snapshot at or below an offset; those that are broken are removed. */
+  /** The last usable snapshot at or below an offset; corrupt ones are removed. */
   load(offset: number): LoadedSnapshot | null {
     for (let i = this.#offsets.length - 1; i >= 0; i--) {
       const candidate = this.#offsets[i];
@@ -116,7 +116,7 @@ export class ProducerSnapshots {
     return null;
   }
 
-  /** Removes those above an offset: what they count is no longer in the log. */
+  /** Removes the snapshots above an offset: their records are no longer in the log. */
   removeAbove(offset: number): void {
     this.#removeWhere((other) => other > offset);
   }

@@ -29,7 +29,7 @@ import { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
 
 const NONE = -1;
 
-/** Who appends: only a client's sequence numbers are checked. */
+/** The origin of an append: only a client's sequence numbers are checked. */
 export type AppendOrigin = "client" | "coordinator" | "replica";
 
 /** A transaction that a marker has ended. */
@@ -54,7 +54,7 @@ export interface ActiveProducer {
   readonly currentTxnStartOffset: number;
 }
 
-/** The last that a producer wrote, as far as its sequence numbers depend on it. */
+/** A producer's last write, on which its sequence numbers depend. */
 export interface LastRecord {
   /** Last offset of its last batch; -1 if only a marker is known. */
   readonly lastDataOffset: number;
@@ -65,7 +65,7 @@ export interface LastRecord {
 export class ProducerState {
   readonly #name: string;
   readonly #entries = new Map<number, ProducerEntry>();
-  /** Producer id → first offset; in order of offsets, as they are added so. */
+  /** Producer id → first offset; insertion order is offset order. */
   readonly #openTransactions = new Map<number, number>();
   /** Ended, but their marker is not yet below the high watermark. */
   #unreplicated: { firstOffset: number; lastOffset: number }[] = [];
@@ -88,18 +88,18 @@ export class ProducerState {
     return this.#entries.has(producerId);
   }
 
-  /** What is known of a producer, while a snapshot may have left out batches of it. */
+  /** A producer's entry, if a snapshot may have omitted some of its batches. */
   findPartlyKnown(producerId: number): ProducerEntry | null {
     const entry = this.#entries.get(producerId);
     return entry?.isPartlyKnown === true ? entry : null;
   }
 
-  /** The last one that was reported. */
+  /** The last reported high watermark. */
   get highWatermark(): number {
     return this.#highWatermark;
   }
 
-  /** Starts again from a snapshot. @param offset As for `restore`. */
+  /** Resets the state from a snapshot. @param offset As for `restore`. */
   load(entries: readonly ProducerSnapshotEntry[], offset = 0): void {
     this.restore(entries.map(ProducerEntry.fromSnapshot), offset);
   }
@@ -109,7 +109,7 @@ export class ProducerState {
   }
 
   /**
-   * Starts again with these entries, which it will change.
+   * Resets the state to these entries, which it will modify.
    *
    * @param offset Where they were taken, if the log below is unchanged. Entries do not
    *   record which ended transactions are unreplicated, so those below it are kept.
@@ -132,10 +132,7 @@ export class ProducerState {
       );
   }
 
-  /**
-   * Starts again with all that another state knows, which a snapshot keeps only a part
-   * of.
-   */
+  /** Resets the state to all of another state, of which a snapshot keeps only a part. */
   takeOver(other: ProducerState): void {
     this.#entries.clear();
     this.#openTransactions.clear();
@@ -152,18 +149,17 @@ export class ProducerState {
   }
 
   /**
-   * Judges a batch before it is written.
+   * Checks a batch before it is written.
    *
-   * @param verification What shows that the coordinator knows of the transaction;
-   *   `null` if the batch has to belong to one that is open here, left out where
-   *   nothing is asked.
+   * @param verification Proof that the coordinator knows of the transaction; `null` if
+   * the batch has to belong to one that is open here, omitted if no verification is
+   * required.
    * @returns The batch that this one repeats; `null` for a new one.
-   * @throws {KafkaError} INVALID_PRODUCER_EPOCH where a newer epoch was seen,
-   * OUT_OF_ORDER_SEQUENCE_NUMBER where it is neither the next batch nor one of the
-   * last five,
-   * INVALID_TXN_STATE where it is outside of the transaction that is open, or its
-   * own transaction was not verified,
-   * TRANSACTION_COORDINATOR_FENCED for a marker of an older coordinator.
+   * @throws {KafkaError} INVALID_PRODUCER_EPOCH if a newer epoch was seen,
+   * OUT_OF_ORDER_SEQUENCE_NUMBER if it is neither the next batch nor one of the last
+   * five, INVALID_TXN_STATE if it is outside the open transaction, or its own transaction
+   * was not verified, TRANSACTION_COORDINATOR_FENCED for a marker of an older
+   * coordinator.
    */
   check(
     batch: ProducerBatch,
@@ -206,7 +202,7 @@ export class ProducerState {
   }
 
   /**
-   * Takes in a batch that is in the log.
+   * Applies a batch that is in the log.
    *
    * @returns The transaction that it ended, if any.
    */
@@ -234,10 +230,10 @@ export class ProducerState {
   }
 
   /**
-   * To be asked before a transactional batch is appended.
+   * Call this before a transactional batch is appended.
    *
-   * @returns What the append has to show once the coordinator has said that the
-   *   partition belongs to the transaction; `null` if it is open here already.
+   * @returns The guard that the append must present once the coordinator has confirmed
+   * that the partition belongs to the transaction; `null` if it is open here already.
    */
   startVerification(
     first: FirstBatch,
@@ -248,16 +244,16 @@ export class ProducerState {
       : this.#verifications.start(first, nowMs);
   }
 
-  /** Whether an append may still show a guard: no record or marker has made it void. */
+  /** Whether a guard is still valid: no record or marker has invalidated it. */
   isVerificationCurrent(guard: VerificationGuard): boolean {
     return this.#verifications.isCurrent(guard);
   }
 
   /**
-   * The coordinator has said no to a producer of this epoch.
+   * The coordinator has rejected a producer with this epoch.
    *
-   * @param isMissing Whether the producer is who it says, and the partition alone is
-   * not in its transaction: what it has sent here first has to come first still.
+   * @param isMissing Whether the producer is valid, and only the partition is missing
+   * from its transaction: the first batch that it sent here must still come first.
    */
   cancelVerification(
     guard: VerificationGuard,
@@ -305,7 +301,7 @@ export class ProducerState {
     );
   }
 
-  /** Forgets producers that were silent for long and have no transaction open. */
+  /** Expires producers that have been inactive for long and have no open transaction. */
   expire(nowMs: number, expirationMs: number): void {
     this.#verifications.expire(nowMs, expirationMs);
     for (const [id, entry] of this.#entries) {
@@ -346,7 +342,7 @@ export class ProducerState {
     }));
   }
 
-  /** What a compaction must leave of each producer, by its id. */
+  /** What compaction must preserve of each producer, by its id. */
   lastRecords(): Map<number, LastRecord> {
     const records = new Map<number, LastRecord>();
     for (const [id, { batches, producerEpoch }] of this.#entries) {

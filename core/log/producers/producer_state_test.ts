@@ -49,7 +49,7 @@ Deno.test("check() accepts any sequence number of a producer that it does not kn
   strictEqual(new ProducerState("t-0").check(batch(17, 2), "client"), null);
 });
 
-Deno.test("check() judges by sequence number and epoch", () => {
+Deno.test("check() validates sequence number and epoch", () => {
   const cases: [name: string, batch: ProducerBatch, error: string | null][] = [
     ["the next", batch(5, 2), null],
     ["a gap", batch(6, 1), "OUT_OF_ORDER_SEQUENCE_NUMBER"],
@@ -75,12 +75,12 @@ Deno.test("check() judges by sequence number and epoch", () => {
     const state = stateWith(batch(3, 2));
     if (error === null) strictEqual(state.check(each, "client"), null, name);
     else throws(() => state.check(each, "client"), code(error), name);
-    // A follower takes what its leader took.
+    // A follower accepts what its leader accepted.
     strictEqual(state.check(each, "replica"), null, name);
   }
 });
 
-Deno.test("check() knows the last five batches again, and no more", () => {
+Deno.test("check() recognizes duplicates of the last five batches, and no more", () => {
   const state = new ProducerState("t-0");
   for (let i = 0; i < 7; i++) {
     state.apply(batch(i * 2, 2, { baseOffset: 10 + i * 2 }));
@@ -98,7 +98,7 @@ Deno.test("check() knows the last five batches again, and no more", () => {
   }
 });
 
-Deno.test("check() follows sequence numbers around their end", () => {
+Deno.test("check() follows sequence numbers across the wraparound", () => {
   const state = stateWith(batch(SEQUENCE_MAX - 1, 2));
   strictEqual(state.check(batch(0, 3), "client"), null);
   throws(
@@ -111,7 +111,7 @@ Deno.test("check() follows sequence numbers around their end", () => {
   strictEqual(across.check(batch(SEQUENCE_MAX, 3), "client")?.offsetDelta, 2);
 });
 
-Deno.test("sequence numbers go round in a circle", () => {
+Deno.test("sequence numbers wrap around", () => {
   strictEqual(sequenceAfter(SEQUENCE_MAX, 1), 0);
   strictEqual(sequenceAfter(0, -1), SEQUENCE_MAX);
 });
@@ -168,7 +168,7 @@ Deno.test("check() keeps transactions and coordinators in order", () => {
   );
 });
 
-Deno.test("a snapshot brings the state back, with the last batch of each producer", () => {
+Deno.test("a snapshot restores the state, with the last batch of each producer", () => {
   const state = stateWith(
     batch(0, 2, { baseOffset: 0 }),
     batch(2, 3, { baseOffset: 2 }),
@@ -192,7 +192,7 @@ Deno.test("expire() forgets idle producers, not those with an open transaction",
   deepEqual(state.activeProducers().map((each) => each.producerId), [8, 9]);
 });
 
-Deno.test("needsMarker() tells late and repeated markers from those that end something", () => {
+Deno.test("needsMarker() tells late and duplicate markers from those that end a transaction", () => {
   const open = batch(0, 1, { isTransactional: true });
   const ended = [open, marker(true, { baseOffset: 101 })];
   const raised = [open, marker(true, { baseOffset: 101, producerEpoch: 4 })];
@@ -255,7 +255,7 @@ Deno.test("needsMarker() tells late and repeated markers from those that end som
   }
 });
 
-Deno.test("check() wants transactions verified, save for those that are open at that epoch", () => {
+Deno.test("check() requires verification, except for transactions open at that epoch", () => {
   const inside = { isTransactional: true } as const;
   const first = {
     producerId: 7,
@@ -286,9 +286,9 @@ Deno.test("check() wants transactions verified, save for those that are open at 
     code("INVALID_TXN_STATE"),
     "verified before the marker",
   );
-  // A repeat of what the ended transaction wrote is still known.
+  // A duplicate from the ended transaction is still recognized.
   strictEqual(state.check(wanted, "client", null)?.lastOffset, 101);
-  // Batches outside of transactions are nobody's business.
+  // Non-transactional batches need no verification.
   strictEqual(state.check(batch(2, 1), "client", null), null);
   const again = state.startVerification({ ...first, baseSequence: 2 }, 0);
   state.apply(marker(false, { baseOffset: 103 }));
@@ -299,7 +299,7 @@ Deno.test("check() wants transactions verified, save for those that are open at 
   throws(() => state.check(second, "client", last), code("INVALID_TXN_STATE"));
 });
 
-Deno.test("expire() counts a producer's marker as a sign of life, so that its coordinator's epoch is kept", () => {
+Deno.test("expire() counts a producer's marker as activity, so that its coordinator epoch is kept", () => {
   const state = stateWith(
     marker(true, { maxTimestampMs: 8000, baseOffset: 5 }),
     marker(true, { maxTimestampMs: 1000, baseOffset: 6, producerId: 8 }),
@@ -323,7 +323,7 @@ Deno.test("expire() counts a producer's marker as a sign of life, so that its co
   );
 });
 
-Deno.test("takeOver() brings all that is known, five batches and what holds readers back", () => {
+Deno.test("takeOver() copies the whole state, including five batches and the first unstable offset", () => {
   const state = new ProducerState("t-0");
   for (let i = 0; i < 5; i++) state.apply(batch(i, 1, { baseOffset: i }));
   state.apply(batch(0, 1, {

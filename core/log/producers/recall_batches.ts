@@ -15,10 +15,10 @@ import {
 import type { ProducerState } from "./producer_state.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 
-/** How many offsets are looked at first; then up to ten times as many each time. */
+/** How many offsets are scanned first; then up to ten times as many each time. */
 const OFFSETS_FIRST = 1000;
 const GROWTH_MAX = 10;
-/** About how far back is far enough: what is before was not sent a moment ago. */
+/** The approximate limit of the backward scan: earlier batches were not sent recently. */
 const SCANNED_BYTES_MAX = 32 * 1024 * 1024;
 
 /** @returns Whether more is known of the producer now. */

@@ -1,5 +1,5 @@
-// After a clean stop a producer may repeat each of its last five batches, though the
-// snapshot has one of them.
+// After a clean shutdown a producer may retry each of its last five batches, though the
+// snapshot has only one of them.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -14,7 +14,7 @@ import type { PartitionLog } from "../partition_log.ts";
 
 const IDENTITY = { topic: "t", partition: 0, topicId: TOPIC_ID };
 
-/** Appends a batch of two records; gives whether it was one known already, and its first offset. */
+/** Appends a batch of two records; returns whether it was a duplicate, and its first offset. */
 function send(
   log: PartitionLog,
   producerId: number,
@@ -40,7 +40,7 @@ for (
     ["many segments", 300],
   ] as const
 ) {
-  Deno.test(`each of a producer's last five batches is known again after a stop, in ${where}`, async () => {
+  Deno.test(`each of a producer's last five batches is recognized after a shutdown, in ${where}`, async () => {
     const config = testTopicConfig({ "segment.bytes": segmentBytes });
     const sim = simHost(790);
     await sim.run(async () => {
@@ -50,7 +50,8 @@ for (
       const offsets = new Map<number, number>();
       for (let number = 0; number < 8; number++) {
         offsets.set(number, send(first, 1, number, 1)[1]);
-        // Others write between, one of them far more than the first look covers.
+        // Other producers write in between, one of them far more than the first scan
+        // covers.
         for (let i = 0; i < (number === 4 ? 600 : 1); i++) {
           send(first, 2, i + (number > 4 ? 599 : 0) + number);
         }
@@ -77,13 +78,13 @@ for (
   });
 }
 
-Deno.test("what never was in the log is out of order after a stop, too", async () => {
+Deno.test("a batch that was never in the log is out of order after a shutdown too", async () => {
   const config = testTopicConfig();
   const sim = simHost(791);
   await sim.run(async () => {
     const before = await openTestLogs(sim.host);
     const first = before.createLog({ ...IDENTITY, config });
-    // A producer whose broker was lost goes on where it was.
+    // A producer whose broker was lost continues with its next sequence number.
     send(first, 1, 50);
     send(first, 1, 51);
     strictEqual(await before.close(), true);

@@ -58,7 +58,7 @@ Deno.test("a truncation replays only the end of the segment", async () => {
   await sim.run(async () => checkTruncation(await writeLog(sim)));
 });
 
-Deno.test("so does the first truncation after a kill", async () => {
+Deno.test("the first truncation after a kill also replays only the end of the segment", async () => {
   const sim = simHost(1);
   await sim.run(() => writeLog(sim));
   sim.crash("kill");

@@ -19,7 +19,7 @@ export function replayProducers(
     readonly recent?: RecentState | null;
   },
 ): void {
-  // Below the first segment nothing tells what came after a snapshot.
+  // Below the first segment, the records after a snapshot are unknown.
   let nextOffset = segments.at(0)?.baseOffset ?? 0;
   const snapshot = snapshots.load(endOffset);
   if (
@@ -53,7 +53,7 @@ export function replayProducers(
 }
 
 /**
- * Takes a batch into the producers' state, where it concerns it.
+ * Applies a batch to the producer state, if it affects it.
  *
  * @returns The transaction that it ended, if any.
  */
@@ -62,7 +62,7 @@ export function applyToProducers(
   batch: BatchSummary,
 ): CompletedTransaction | null {
   if (batch.producerId < 0) return null;
-  // Control batches of other kinds (a leader's change) are no producer's.
+  // Control batches of other kinds (a leader change) belong to no producer.
   if (batch.isControl && batch.marker === null) return null;
   return producers.apply(batch);
 }

@@ -1,5 +1,5 @@
-// Any interleaving of producers, markers, ends of the process, cuts and cleanings
-// leaves both views of a log as a simple model has them.
+// Under any interleaving of producers, markers, restarts, truncations and compactions,
+// both views of a log match a simple model.
 
 import { ok, strictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
@@ -28,7 +28,7 @@ const CONFIG = testTopicConfig({
   "file.delete.delay.ms": 20,
 });
 
-/** Two of each kind, and one that is in no transaction ever. */
+/** Two of each kind, and one that never uses transactions. */
 const WRITERS: readonly Writer[] = [
   { producerId: 1, hasOwnEpochs: true },
   { producerId: 2, hasOwnEpochs: true },
@@ -49,7 +49,7 @@ function step<K extends string, R>(
   return { weight, arbitrary };
 }
 
-/** What happens in one life of the process. */
+/** The steps of one run of the process. */
 const steps = fc.array(
   fc.oneof(
     step(3, "plain", { count, isIdempotent: fc.boolean() }),
@@ -76,7 +76,7 @@ const lives = fc.array(
   { minLength: 1, maxLength: 4 },
 );
 
-Deno.test("both views of a log are as the model has them, whatever happens", async () => {
+Deno.test("both views of a log match the model, whatever happens", async () => {
   await fc.assert(
     fc.asyncProperty(lives, fc.nat(), async (all, seed) => {
       const sim = simHost(seed);
@@ -86,12 +86,13 @@ Deno.test("both views of a log are as the model has them, whatever happens", asy
         await sim.run(() => new Life(sim, model).live(steps, end === "stop"));
         if (end !== "stop") sim.crash(end as "kill" | "power");
         else if (model.writtenCount > writtenCount) {
-          // A stop leaves whole files of what it has written to.
+          // A clean shutdown leaves complete files for every log that was written to.
           const faults = verifyPartition(sim.host.disk, "/data/logs/t-0");
           strictEqual(faults.length, 0, faults[0]?.text);
         }
         if (end === "stop") model.durableEnd = model.end;
-        // What was written is there after a kill, if not after the next power cut.
+        // What was written survives a kill, though not necessarily the next power
+        // failure.
         if (end === "kill") model.writtenEnd = model.end;
         sim.restart();
       }
@@ -102,7 +103,7 @@ Deno.test("both views of a log are as the model has them, whatever happens", asy
 });
 
 for (const [size, values] of [["small", 1], ["large", 1000]] as const) {
-  Deno.test(`a power cut after a stop takes no abort from readers (a ${size} log)`, async () => {
+  Deno.test(`a power failure after a shutdown loses no aborted transaction (a ${size} log)`, async () => {
     const sim = simHost(3);
     const writer: Writer = { producerId: 1, hasOwnEpochs: true };
     const model = new TransactionModel();
@@ -117,7 +118,7 @@ for (const [size, values] of [["small", 1], ["large", 1000]] as const) {
           config: topicConfig,
         });
         model.recovered(log);
-        // The list of aborted transactions is a file that comes long after the others.
+        // The transaction index is created long after the other files.
         if (part === "write") {
           for (let i = 0; i < values; i++) model.inside(log, writer, 4);
         } else if (part === "abort") model.finish(log, writer, false);
@@ -137,7 +138,7 @@ function code(name: string) {
     error instanceof KafkaError && error.errorName === name;
 }
 
-/** One life of the process. */
+/** One run of the process. */
 class Life {
   readonly #sim: SimHost;
   readonly #model: TransactionModel;
@@ -239,7 +240,7 @@ class Life {
     this.#model.durableEnd = end;
   }
 
-  /** Another producer takes the writer's place; what the old one sends is refused. */
+  /** Another producer replaces the writer; the old one's batches are rejected. */
   #fence(writer: Writer): void {
     const stale = this.#model.wouldSend(writer);
     const verification = this.#log.producers.startVerification({
@@ -257,7 +258,7 @@ class Life {
     );
   }
 
-  /** The writer's last batch comes once more, and gets its old offset. */
+  /** The writer's last batch is resent, and gets its old offset. */
   #repeat({ producerId }: Writer): void {
     const model = this.#model;
     const last = model.entries.findLast((each) =>
@@ -270,7 +271,7 @@ class Life {
     strictEqual(repeated.baseOffset, last.baseOffset);
   }
 
-  /** The writer's last marker comes once more. */
+  /** The writer's last marker is resent. */
   #lateMarker(writer: Writer): void {
     const model = this.#model;
     const last = model.entries.findLast((each) =>
@@ -279,7 +280,7 @@ class Life {
     if (last === undefined) return;
     if (!this.#log.producers.has(writer.producerId)) return;
     const isOpen = model.producerOf(writer).firstOffset >= 0;
-    // Nothing tells it from the end of what is open: see `needsMarker`.
+    // It cannot be told from the marker of the open transaction: see `needsMarker`.
     if (!writer.hasOwnEpochs) return;
     const again = () =>
       this.#log.appendMarker({
@@ -293,7 +294,7 @@ class Life {
     else strictEqual(again().isDuplicate, true);
   }
 
-  /** Nobody asked the coordinator, or its response was of the transaction before. */
+  /** The coordinator was not asked, or its response was for the previous transaction. */
   #unverified(writer: Writer): void {
     const model = this.#model;
     if (model.producerOf(writer).firstOffset >= 0) return;

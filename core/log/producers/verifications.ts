@@ -11,7 +11,7 @@
 
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
-/** What an append shows to have been verified. */
+/** The proof that an append was verified. */
 export interface VerificationGuard {
   readonly producerId: number;
 }
@@ -41,7 +41,7 @@ class Verification implements VerificationGuard {
     this.#lowestSequence = first.baseSequence;
   }
 
-  /** Of several batches that ask, the one with the lowest number has to come first. */
+  /** Of several batches that wait for verification, the one with the lowest sequence number must come first. */
   join({ producerEpoch, baseSequence }: FirstBatch): void {
     if (producerEpoch > this.#producerEpoch) {
       this.#producerEpoch = producerEpoch;
@@ -74,7 +74,7 @@ export class Verifications {
     return this.#byProducer.size;
   }
 
-  /** The guard for a batch; the same one for all that ask before the first append. */
+  /** The guard for a batch; the same one for all requests before the first append. */
   start(first: FirstBatch, nowMs: number): VerificationGuard {
     const before = this.#byProducer.get(first.producerId);
     if (before !== undefined) {
@@ -86,18 +86,18 @@ export class Verifications {
     return verification;
   }
 
-  /** Whether an append may still show a guard. */
+  /** Whether a guard is still valid. */
   isCurrent(guard: VerificationGuard): boolean {
     return this.#byProducer.get(guard.producerId) === guard;
   }
 
   /**
-   * Judges a batch that would begin a transaction.
+   * Checks a batch that would begin a transaction.
    *
-   * @param guard What the append shows; `null` if it shows nothing.
+   * @param guard The guard that the append presents; `null` for none.
    * @param isKnown Whether the partition knows the producer.
-   * @throws {KafkaError} INVALID_TXN_STATE where that is not, or not any more, what
-   * `start` gave; OUT_OF_ORDER_SEQUENCE_NUMBER where another batch has to come first.
+   * @throws {KafkaError} INVALID_TXN_STATE if that is not the current guard from `start`;
+   * OUT_OF_ORDER_SEQUENCE_NUMBER if another batch has to come first.
    */
   check(
     batch: { readonly producerId: number; readonly baseSequence: number },
@@ -120,14 +120,14 @@ export class Verifications {
     );
   }
 
-  /** Makes the guard of a producer void: it has appended, or its transaction has ended. */
+  /** Invalidates a producer's guard: it has appended, or its transaction has ended. */
   end(producerId: number): void {
     if (this.#byProducer.size > 0) this.#byProducer.delete(producerId);
   }
 
   /**
-   * Makes a guard void that will not be shown any more. One of an earlier epoch, which
-   * is rejected for that, leaves the guard to the producer that has taken its place.
+   * Invalidates a guard that will not be presented any more. A producer that is rejected
+   * for its earlier epoch leaves the guard to its successor.
    */
   cancel(guard: VerificationGuard, producerEpoch: number): void {
     const { producerId } = guard;
@@ -146,7 +146,7 @@ export class Verifications {
     }
   }
 
-  /** Goes on with those of another: their guards hold here too. */
+  /** Takes over another instance's verifications: their guards are valid here too. */
   takeOver(other: Verifications): void {
     this.clear();
     for (const [producerId, verification] of other.#byProducer) {

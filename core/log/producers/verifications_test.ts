@@ -25,7 +25,7 @@ function code(name: string) {
     error instanceof KafkaError && error.errorName === name;
 }
 
-Deno.test("a guard holds until its producer has appended, or its transaction has ended", () => {
+Deno.test("a guard is valid until its producer has appended, or its transaction has ended", () => {
   const verifications = new Verifications("t-0");
   const guard = verifications.start(first(0), 0);
   doesNotThrow(() => verifications.check(first(0), guard, true));
@@ -35,7 +35,7 @@ Deno.test("a guard holds until its producer has appended, or its transaction has
     () => verifications.check(first(0), guard, true),
     code("INVALID_TXN_STATE"),
   );
-  // A response about the transaction before says nothing of this one.
+  // A response about the previous transaction does not apply to this one.
   const next = verifications.start(first(1), 0);
   notStrictEqual(next, guard);
   throws(
@@ -63,7 +63,7 @@ Deno.test("of several first batches the one with the lowest number has to come f
     );
   }
   doesNotThrow(() => verifications.check(first(2), guard, true));
-  // A new epoch numbers its batches again.
+  // A new epoch restarts its sequence numbers.
   verifications.start(first(1, { producerEpoch: 4 }), 0);
   doesNotThrow(() => verifications.check(first(1), guard, true));
   throws(
@@ -72,7 +72,7 @@ Deno.test("of several first batches the one with the lowest number has to come f
   );
 });
 
-Deno.test("where each transaction has its own epoch, a partition that does not know the producer wants number 0", () => {
+Deno.test("with an epoch per transaction, a partition that does not know the producer requires sequence 0", () => {
   const verifications = new Verifications("t-0");
   const guard = verifications.start(first(4, { hasOwnEpoch: true }), 0);
   throws(
@@ -85,7 +85,7 @@ Deno.test("where each transaction has its own epoch, a partition that does not k
   doesNotThrow(() => other.check(first(4), old, false));
 });
 
-Deno.test("a producer that was replaced does not take the guard of the one in its place", () => {
+Deno.test("a fenced producer does not cancel its successor's guard", () => {
   for (const isOldFirst of [true, false]) {
     const verifications = new Verifications("t-0");
     const [old, live] = isOldFirst ? [2, 3] : [3, 2];
@@ -98,7 +98,7 @@ Deno.test("a producer that was replaced does not take the guard of the one in it
   }
 });
 
-Deno.test("guards that are not shown are given up or expire, each producer's alone", () => {
+Deno.test("unused guards are cancelled or expire, for each producer separately", () => {
   const verifications = new Verifications("t-0");
   const guard = verifications.start(first(0), 1000);
   const other = verifications.start(first(0, { producerId: 8 }), 4000);

@@ -14,34 +14,34 @@ import {
 import type { Segment } from "../segment/segment.ts";
 import { assert } from "../../platform/base/assert.ts";
 
-/** Segments that went by a rule. */
+/** The segments that one rule deleted. */
 export interface DeletedSegments {
   readonly rule: RetentionRule;
   readonly count: number;
-  /** Of their records; indexes are not counted. */
+  /** The size of their records; indexes are not counted. */
   readonly sizeBytes: number;
   readonly firstOffset: number;
   /** Exclusive. */
   readonly endOffset: number;
-  /** When the newest record in them was made, milliseconds since 1970 UTC. */
+  /** The timestamp of their newest record, milliseconds since 1970 UTC. */
   readonly newestMs: number;
 }
 
-/** What is asked of the log's files, and done to them. */
+/** The operations on the log's files that are needed here. */
 type OldSegmentsStorage = Pick<
   LogStorage,
   "roll" | "modifiedMs" | "maintenance"
 >;
 
-/** Moves the start of the log, where it is earlier, and deletes the segments before it. */
+/** Advances the log start offset, if it is lower, and deletes the segments before it. */
 type MoveStart = (offset: number) => void;
 
 /**
  * Applies all rules of a log, unless another maintenance is in progress, or paused.
  *
  * @param nowMs Milliseconds since 1970 UTC.
- * @returns What went by each rule that had something to do.
- * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+ * @returns The deleted segments of each rule that deleted any.
+ * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
  */
 export function deleteOldSegments(
   log: RetainedLog & { readonly earliestOffset: number },
@@ -98,7 +98,7 @@ function describe(
   };
 }
 
-/** Where the active segment is to go as well, another takes its place first. @returns How many may go. */
+/** Rolls a new segment first if the active one is to be deleted too. @returns How many may be deleted. */
 function makeRoomForLast(
   count: number,
   storage: OldSegmentsStorage,
@@ -108,7 +108,8 @@ function makeRoomForLast(
     return count;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
-    // On a full disk all the others may still go; a failed one refuses the next step.
+    // On a full disk all the others can still be deleted; a failed disk rejects the next
+    // step.
     return count - 1;
   }
 }

@@ -1,11 +1,11 @@
 // Periodically checks all logs for segments that are past their retention.
 //
 //   log.retention.check.interval.ms   logs that are not compacted
-//   log.cleaner.backoff.ms            compacted ones, for what lies before their
-//                                     start, or with cleanup.policy=compact,delete
-//                                     is too old or too much; not where
+//   log.cleaner.backoff.ms            compacted ones, for segments before their log
+//                                     start offset, or with cleanup.policy=compact,delete
+//                                     past the time or size limit; not if
 //                                     log.cleaner.enable=false
-//   at once                           logs of which one of these keys has changed
+//   at once                           logs whose retention settings have changed
 //
 // It works in time slices of a few milliseconds and yields in between.
 //
@@ -27,10 +27,10 @@ interface RetentionOptions {
   readonly report: Logger;
 }
 
-/** Which logs a check is of. */
+/** The group of logs that a check covers. */
 type RetentionGroup = "plain" | "compacted";
 
-/** The checks of one broker. */
+/** The retention checks of one broker. */
 export class Retention {
   /** Since the start of the broker. */
   deletedSegments = 0;
@@ -44,12 +44,12 @@ export class Retention {
     this.#options = options;
   }
 
-  /** A check that is in progress ends. */
+  /** Ends a check that is in progress. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** Looks through one group of logs, and deletes what may go. */
+  /** Checks one group of logs, and deletes their expired segments. */
   async check(group: RetentionGroup): Promise<void> {
     const logs = [...this.#options.logs()].filter((log) => {
       const isCompacted = log.config["cleanup.policy"].includes("compact");
@@ -58,7 +58,7 @@ export class Retention {
     await this.#checkAll(logs);
   }
 
-  /** Looks through a log in a moment, as its configuration has changed. */
+  /** Checks a log soon, because its configuration has changed. */
   checkSoon(log: PartitionLog): void {
     if (this.#due.size === 0) {
       this.#options.clock.after(0, () => {
@@ -77,7 +77,7 @@ export class Retention {
       if (this.#isStopped) return;
       const countBefore = this.deletedSegments;
       this.#checkLog(log);
-      // What follows from a deletion (flushes, renames) has its turn as well.
+      // Also yield to the follow-up work of a deletion (flushes, renames).
       if (turn.isOver() || this.deletedSegments > countBefore) {
         await turn.next();
       }
@@ -101,7 +101,7 @@ export class Retention {
   }
 }
 
-/** One line for the broker's log: what went, and why. */
+/** One line for the broker's log: what was deleted, and why. */
 function describeDeletion(
   log: PartitionLog,
   deleted: DeletedSegments,

@@ -1,5 +1,5 @@
-// Whatever is appended, whatever the configuration says and however time goes:
-// the segments that remain are those that a plain model keeps.
+// For any appends, configuration and passage of time, the remaining segments are those
+// that a simple model keeps.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
@@ -27,7 +27,7 @@ interface ModelSegment {
 
 type Config = { [key: string]: string | number };
 
-/** What Kafka's documentation says of retention, over a plain list. */
+/** Retention as Kafka's documentation describes it, over a plain list. */
 class Model {
   segments: ModelSegment[];
   start = 0;
@@ -142,7 +142,7 @@ const step = fc.oneof(
     weight: 1,
     arbitrary: fc.record({
       kind: fc.constant("delete" as const),
-      /** Of what is below the high watermark. */
+      /** A fraction of the records below the high watermark. */
       share: fc.double({ min: 0, max: 1, noNaN: true }),
     }),
   },

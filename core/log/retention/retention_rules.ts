@@ -1,6 +1,6 @@
 // The three rules that select the segments of a log to delete:
 //
-//   start   all of its records are before the log's start (DeleteRecords)
+//   start   all of its records are before the log start offset (DeleteRecords)
 //   size    the log is larger than `retention.bytes`, and without it still not smaller
 //   time    its newest record is older than `retention.ms`; without any timestamp,
 //           the last write to its file is
@@ -16,10 +16,10 @@ import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 
-/** Why segments go. */
+/** The reason for deleting segments. */
 export type RetentionRule = "start" | "size" | "time";
 
-/** What is asked of a log. */
+/** The properties of a log that are needed here. */
 export interface RetainedLog {
   readonly config: TopicConfig;
   readonly segments: SegmentList;
@@ -33,23 +33,20 @@ export interface RetainedLog {
 /** When a segment's file was last modified, milliseconds since 1970 UTC. */
 type ModifiedMs = (segment: Segment) => number;
 
-/** What is to be judged, and when. */
+/** The inputs of a retention check. */
 export interface RetentionTime {
   /** Milliseconds since 1970 UTC. */
   readonly nowMs: number;
   readonly modifiedMs: ModifiedMs;
 }
 
-/** The rules that a topic's configuration asks for, in the order in which they are applied. */
+/** The rules that a topic's configuration enables, in the order in which they are applied. */
 export function rulesOf(config: TopicConfig): readonly RetentionRule[] {
   const isDeleted = config["cleanup.policy"].includes("delete");
   return isDeleted ? ["start", "size", "time"] : ["start"];
 }
 
-/**
- * How many of a log's first segments a rule lets go; all of them, where the active
- * one is to go as well.
- */
+/** How many of a log's first segments a rule deletes; all of them if that includes the active one. */
 export function countDeletable(
   log: RetainedLog,
   rule: RetentionRule,
@@ -69,7 +66,7 @@ export function countDeletable(
   }
 }
 
-/** When a segment's newest record was made, as retention sees it. */
+/** The timestamp of a segment's newest record, as retention sees it. */
 export function newestMs(segment: Segment, modifiedMs: ModifiedMs): number {
   const { timestampMs } = segment.largestTimestamp;
   return timestampMs >= 0 ? Number(timestampMs) : modifiedMs(segment);
@@ -99,7 +96,7 @@ function countExpired(
   );
 }
 
-/** Counts segments from the oldest on while they may go and a rule says so. */
+/** Counts segments from the oldest on while they are deletable and a rule matches. */
 function countFirst(
   { segments, highWatermark, logEndOffset }: RetainedLog,
   isUnwanted: (segment: Segment, next: Segment | undefined) => boolean,

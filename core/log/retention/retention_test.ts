@@ -21,7 +21,7 @@ import { Retention } from "./retention.ts";
 
 const HOUR_MS = 3_600_000;
 const FOLDER = "/data/logs/t-0";
-/** Of a batch of `values`, and of a segment that holds two such. */
+/** The size of a batch of `values`, and of a segment that holds two of them. */
 const BATCH_BYTES = testBatch(["0123456789"]).length;
 
 interface World {
@@ -29,7 +29,7 @@ interface World {
   readonly dirs: LogDirs;
   readonly log: PartitionLog;
   readonly lines: string[];
-  /** Appends one record of a time. */
+  /** Appends one record with a timestamp. */
   add(value: string, timestampMs?: number): void;
   now(): number;
   wait(ms: number): Promise<void>;
@@ -37,7 +37,7 @@ interface World {
   files(suffix?: string): string[];
 }
 
-/** Runs with one log, of which each segment holds two records, unless told otherwise. */
+/** Runs with one log whose segments hold two records each, unless overridden. */
 function withLog(
   overrides: { readonly [key: string]: string | number },
   run: (world: World) => Promise<void> | void,
@@ -90,7 +90,7 @@ const errorName = (run: () => unknown) => {
   return null;
 };
 
-Deno.test("retention.ms lets segments go whose newest record is older, and no other", () =>
+Deno.test("retention.ms deletes only segments whose newest record is older", () =>
   withLog({ "retention.ms": HOUR_MS }, async ({ log, add, wait, now }) => {
     for (let i = 0; i < 3; i++) {
       add("a");
@@ -122,7 +122,7 @@ Deno.test("retention stops at the first segment that must stay, whatever comes a
     strictEqual(log.logStartOffset, 5);
   }));
 
-Deno.test("records of the year 0 of the clock are old; without a time the file's counts", () =>
+Deno.test("records with timestamp 0 are old; without a timestamp the file's time counts", () =>
   withLog({ "retention.ms": HOUR_MS }, async ({ log, add, wait, now }) => {
     add("a", 0);
     add("b", 0);
@@ -141,7 +141,7 @@ Deno.test("retention.ms=-1 and retention.bytes=-1 keep all", () =>
     deepEqual(log.deleteOldSegments(now()), []);
   }));
 
-Deno.test("retention.bytes lets segments go as long as the log stays that large", () =>
+Deno.test("retention.bytes deletes segments as long as the log stays that large", () =>
   withLog(
     { "retention.bytes": 5 * BATCH_BYTES },
     ({ log, add, now }) => {
@@ -166,7 +166,7 @@ Deno.test("retention.bytes=0 empties a log, and the next record gets the next of
     deepEqual(readAll(log).map(({ offset }) => offset), [5]);
   }));
 
-Deno.test("nothing goes at or beyond the high watermark", () =>
+Deno.test("nothing is deleted at or beyond the high watermark", () =>
   withLog({ "retention.ms": 1000 }, ({ sim, log, now }) => {
     for (let i = 0; i < 6; i++) {
       log.append(testBatch(["0123456789"], { timestampMs: 5 }), {
@@ -195,7 +195,7 @@ Deno.test("the active segment of an idle topic ages out", () =>
     deepEqual(readAll(log).map(({ offset }) => offset), [1]);
   }));
 
-Deno.test("cleanup.policy=compact keeps all but what is before the log's start", () =>
+Deno.test("cleanup.policy=compact keeps everything from the log start offset on", () =>
   withLog({
     "cleanup.policy": "compact",
     "retention.ms": 1000,
@@ -207,7 +207,7 @@ Deno.test("cleanup.policy=compact keeps all but what is before the log's start",
     deepEqual(log.deleteOldSegments(now()), []);
   }));
 
-Deno.test("cleanup.policy=compact,delete lets go by time, in the cleaner's rhythm", async () => {
+Deno.test("cleanup.policy=compact,delete deletes by time, at the cleaner's interval", async () => {
   const overrides = {
     "cleanup.policy": "compact,delete",
     "retention.ms": 60_000,
@@ -224,13 +224,13 @@ Deno.test("cleanup.policy=compact,delete lets go by time, in the cleaner's rhyth
     "log.cleaner.enable": "true",
     "log.retention.check.interval.ms": "1000000000",
   });
-  // Without a cleaner nobody looks, as in Apache Kafka.
+  // Without a cleaner nothing is checked, as in Apache Kafka.
   await withLog(overrides, async (world) => {
     strictEqual(await run(world), 0);
   }, { "log.cleaner.enable": "false" });
 });
 
-Deno.test("DeleteRecords moves the start, and retention goes on from there", () =>
+Deno.test("DeleteRecords advances the log start offset, and retention continues from there", () =>
   withLog({ "retention.bytes": 4 * BATCH_BYTES }, ({ log, add, now }) => {
     for (let i = 0; i < 7; i++) add("x");
     strictEqual(log.deleteRecordsBefore(3), 3);
@@ -247,7 +247,7 @@ Deno.test("DeleteRecords moves the start, and retention goes on from there", () 
     );
   }));
 
-Deno.test("checks begin after log.initial.task.delay.ms and follow each other by the interval", () =>
+Deno.test("checks begin after log.initial.task.delay.ms and repeat at the interval", () =>
   withLog({ "retention.ms": 1 }, async ({ log, add, wait, lines }) => {
     add("a", 5);
     await wait(29_000);
@@ -316,7 +316,7 @@ Deno.test("files are renamed at once, unlinked after file.delete.delay.ms, and r
     ok(log.isOnline);
   }));
 
-Deno.test("epochs and producers stay as far as the log still tells of them", () =>
+Deno.test("epochs and producers are kept as far as the log still covers them", () =>
   withLog({ "retention.ms": HOUR_MS }, ({ log, now }) => {
     for (let i = 0; i < 6; i++) {
       appendTest(log, ["0123456789"], {
@@ -360,7 +360,7 @@ Deno.test("a transaction whose beginning was deleted leaves what follows readabl
     strictEqual(log.lastStableOffset, 2);
   }));
 
-Deno.test("what a stop left undone of a deletion, the next start does", () =>
+Deno.test("the next start completes a deletion that a shutdown interrupted", () =>
   withLog({ "retention.ms": HOUR_MS }, async ({ sim, dirs, log, add, now }) => {
     for (let i = 0; i < 6; i++) add(`value ${i}`, i < 4 ? 5 : now());
     log.deleteOldSegments(now());
@@ -372,7 +372,7 @@ Deno.test("what a stop left undone of a deletion, the next start does", () =>
     again.abandon();
   }));
 
-Deno.test("on a full disk old segments go all the same", () =>
+Deno.test("old segments are deleted even on a full disk", () =>
   withLog(
     { "retention.ms": 1 },
     async ({ sim, log, add, wait, files, now }) => {
@@ -386,14 +386,14 @@ Deno.test("on a full disk old segments go all the same", () =>
     },
   ));
 
-Deno.test("segment.jitter.ms rolls earlier than segment.ms, each time by another time", () =>
+Deno.test("segment.jitter.ms rolls earlier than segment.ms, by a different amount each time", () =>
   withLog({
     "segment.bytes": 1_000_000,
     "segment.ms": 100_000,
     "segment.jitter.ms": 60_000,
   }, ({ log, add }) => {
     for (let second = 0; second < 2000; second++) add("x", second * 1000);
-    // A record a second: offsets are ages.
+    // One record per second, so offsets are ages.
     const ages = bases(log).map((base, i, all) => base - (all[i - 1] ?? base));
     const rolled = ages.slice(1);
     ok(rolled.length >= 20, `${rolled}`);
@@ -401,7 +401,7 @@ Deno.test("segment.jitter.ms rolls earlier than segment.ms, each time by another
     ok(new Set(rolled).size > 5, `${rolled}`);
   }));
 
-Deno.test("2,000 logs are looked through in turns", async () => {
+Deno.test("2,000 logs are checked in time slices", async () => {
   const sim = simHost(9);
   await sim.run(async () => {
     const config = testTopicConfig({ "retention.ms": 1 });
@@ -415,7 +415,7 @@ Deno.test("2,000 logs are looked through in turns", async () => {
       });
       appendTest(log, ["x"]);
     }
-    // The clock of the simulation stands still; each look at it is a millisecond here.
+    // The simulated clock stands still; here each read of it adds a millisecond.
     let looks = 0;
     let turnCount = 0;
     const clock = {

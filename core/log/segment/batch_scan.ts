@@ -12,11 +12,11 @@ import {
 
 /** What a scan reads from. */
 interface ReadableFile {
-  /** @returns Bytes read; less than asked only at the end of the file. */
+  /** @returns Bytes read; fewer than requested only at the end of the file. */
   readAt(target: Uint8Array, position: number): number;
 }
 
-/** Where the bytes stop making batches. */
+/** Where the bytes stop being valid batches. */
 export interface ScanFault {
   readonly position: number;
   readonly reason: string;
@@ -26,11 +26,11 @@ export interface ScanFault {
 export interface CorruptRange {
   /** Position of the first corrupt batch. */
   readonly start: number;
-  /** Position where batches go on; the size of the file where they do not. */
+  /** The position where batches resume; the size of the file if they do not. */
   readonly end: number;
   /** The first offset that is lost. */
   readonly startOffset: number;
-  /** The offset where records go on. */
+  /** The offset where records resume. */
   readonly endOffset: number;
 }
 
@@ -42,16 +42,16 @@ export interface ScanOptions {
   readonly to: number;
   /** Bytes read at once; a walk by headers needs few. */
   readonly chunkBytes: number;
-  /** Ranges to step over. */
+  /** Ranges to skip. */
   readonly leftOut?: readonly CorruptRange[];
   /**
-   * Reads everything into the same memory, each byte once: views that the scan
-   * gave are good until its next call only.
+   * Reads everything into the same memory, each byte once: views that the scan returned
+   * are valid only until its next call.
    */
   readonly reusesMemory?: boolean;
   /** That memory, as long as it is large enough. */
   readonly memory?: Uint8Array;
-  /** Reads of a large batch the header only, and small ones many at once. */
+  /** Reads only the header of a large batch, and many small batches at once. */
   readonly skipsBodies?: boolean;
 }
 
@@ -60,7 +60,7 @@ export const HEADER_CHUNK_BYTES = 4096;
 /** Chunk for a walk over whole batches. */
 export const WHOLE_CHUNK_BYTES = 512 * 1024;
 
-/** A batch from this size on is skipped by a read of its own: that costs as much as to copy so much. */
+/** A batch of this size or more is skipped with a new read, which costs as much as copying that many bytes. */
 const SKIPPED_MIN_BYTES = 16 * 1024;
 
 /** A walk over the batches of a file, one `next` at a time. */
@@ -73,7 +73,7 @@ export class BatchScan {
   readonly #skipsBodies: boolean;
   /** Size of the batch that was read last. */
   #lastSizeBytes = SKIPPED_MIN_BYTES;
-  /** Holds the window, where it is used again. */
+  /** Holds the window, if memory is reused. */
   #memory: Uint8Array;
   #position: number;
   #nextPosition: number;
@@ -94,7 +94,7 @@ export class BatchScan {
     this.#skipsBodies = options.skipsBodies ?? false;
   }
 
-  /** Why `next` gave `null`; `null` if the end was reached. */
+  /** Why `next` returned `null`; `null` if the end was reached. */
   get fault(): ScanFault | null {
     return this.#fault;
   }
@@ -104,7 +104,7 @@ export class BatchScan {
     return this.#nextPosition;
   }
 
-  /** Goes on at another place, as after a batch that is to be left out. */
+  /** Continues at another position, for example after a batch that is to be skipped. */
   skipTo(position: number): void {
     this.#nextPosition = position;
     this.#fault = null;
@@ -137,14 +137,14 @@ export class BatchScan {
     if (!whole || !brief.isControl) return brief;
     at = this.#require(position, brief.sizeBytes);
     if (at < 0) return this.#fail("the file ends inside of a batch");
-    // A broken control record is the checksum's to find; here it says nothing.
+    // The checksum detects a corrupt control record; here it yields no marker.
     if (!checksumIsValid(this.#window, at)) return brief;
     return summarize(this.#window, at, position, true);
   }
 
   /**
-   * All bytes of the batch that `next` gave last, as a view until the next call; `null`
-   * if the file ends inside of it.
+   * All bytes of the batch that `next` returned last, as a view until the next call;
+   * `null` if the file ends inside it.
    */
   bytes(batch: BatchSummary): Uint8Array | null {
     const at = this.#require(batch.position, batch.sizeBytes);
@@ -157,7 +157,7 @@ export class BatchScan {
     return null;
   }
 
-  /** Has bytes in the window; @returns where, -1 where the file ends before. */
+  /** Loads bytes into the window. @returns Their position in it; -1 if the file ends before them. */
   #require(position: number, sizeBytes: number): number {
     const at = position - this.#windowStart;
     if (at >= 0 && at + sizeBytes <= this.#window.length) return at;
@@ -169,7 +169,7 @@ export class BatchScan {
       this.#to - position,
     );
     const kept = this.#reusesMemory ? this.#keep(at, wanted) : EMPTY;
-    // Fresh memory, else: views of what was before may still be in use.
+    // Otherwise fresh memory: views of the old content may still be in use.
     const memory = this.#reusesMemory ? this.#memory : new Uint8Array(wanted);
     const count = kept.length + this.#file.readAt(
       memory.subarray(kept.length, wanted),
@@ -180,7 +180,10 @@ export class BatchScan {
     return count < sizeBytes ? -1 : 0;
   }
 
-  /** Moves what the window has from a place on to the front of the memory, which has room for `wanted` bytes then. */
+  /**
+   * Moves the window's content from a position on to the front of the memory, which then
+   * has space for `wanted` bytes.
+   */
   #keep(at: number, wanted: number): Uint8Array {
     const kept = at >= 0 && at < this.#window.length
       ? this.#window.subarray(at)

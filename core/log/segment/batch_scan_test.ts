@@ -1,5 +1,5 @@
-// A scan that uses its memory again reads what one with fresh memory reads, and
-// each byte once.
+// A scan that reuses its memory reads the same as one with fresh memory, and each byte
+// once.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { concatBytes } from "../../platform/base/bytes.ts";

@@ -41,7 +41,7 @@ import type {
   TransactionMarker,
 } from "../producers/producer_batch.ts";
 
-/** Bytes of a header that name size and magic, in all formats. */
+/** The header bytes that hold size and magic, in all formats. */
 export const BATCH_PREFIX_BYTES = 17;
 
 const MESSAGE_CRC_POSITION = 12;
@@ -52,7 +52,7 @@ const SIZE_MIN = [26, 34, BATCH_HEADER_BYTES] as const;
 
 /** A batch in a log, or about to be. */
 export interface BatchSummary extends ProducerBatch {
-  /** Where it starts: a byte of what it was read from. */
+  /** Its start position in the source that it was read from. */
   readonly position: number;
   readonly sizeBytes: number;
   readonly magic: number;
@@ -62,7 +62,7 @@ export interface BatchSummary extends ProducerBatch {
 }
 
 /**
- * Judges the start of what should be a batch.
+ * Validates the start of what should be a batch.
  *
  * @param availableBytes Bytes from here to the end, of which at least
  * `BATCH_PREFIX_BYTES` are in `bytes`.
@@ -93,9 +93,8 @@ export function summaryBytes(magic: number): number {
 /**
  * Reads the header of a batch that `prefixFault` has passed.
  *
- * @param position What to report as its place.
- * @param whole True where all of the batch is in `bytes`: then a control
- * batch is read too.
+ * @param position The position to report.
+ * @param whole True if all of the batch is in `bytes`: then a control batch is read too.
  */
 export function summarize(
   bytes: Uint8Array,
@@ -124,7 +123,7 @@ export function summarize(
   };
 }
 
-/** What a whole control batch says of a transaction; `null` if it says something else. */
+/** The transaction marker in a whole control batch; `null` for other control types. */
 export function readMarker(
   bytes: Uint8Array,
   at: number,
@@ -133,10 +132,7 @@ export function readMarker(
   return record === undefined ? null : markerOf(record);
 }
 
-/**
- * What a record of a control batch says of a transaction; `null` if it says something
- * else.
- */
+/** The transaction marker in a control record; `null` for other control types. */
 export function markerOf(record: Record): TransactionMarker | null {
   const marker = readEndTransactionMarker(record);
   return marker === null ? null : {
@@ -145,7 +141,7 @@ export function markerOf(record: Record): TransactionMarker | null {
   };
 }
 
-/** Whether a whole batch of any format has the checksum of its bytes. */
+/** Whether the checksum of a whole batch of any format matches its bytes. */
 export function checksumIsValid(bytes: Uint8Array, at: number): boolean {
   if (batchMagic(bytes, at) === 2) return batchCrcIsValid(bytes, at);
   const body = bytes.subarray(

@@ -28,15 +28,18 @@ export interface FileVersion {
 export class FilePool {
   readonly disk: Disk;
   readonly indexBlocks: IndexBlocks = new IndexBlocks();
-  /** Called when an fsync begins; what it gives, when that has ended. */
+  /** Called when an fsync begins; the function that it returns is called when the fsync ends. */
   onSync: (() => () => void) | null = null;
   readonly #capacity: () => number;
-  /** Lower where the system has refused more. */
+  /** Lowered when the system fails to open more. */
   #most = Infinity;
   readonly #open: PooledFile[] = [];
   #hand = 0;
 
-  /** @param capacity Files open at most, now or always, unless more are being synced at once. */
+  /**
+   * @param capacity The limit on open files, fixed or dynamic; exceeded only while more
+   * are being synced at once.
+   */
   constructor(disk: Disk, capacity: number | (() => number)) {
     this.disk = disk;
     this.#capacity = typeof capacity === "number" ? () => capacity : capacity;
@@ -59,7 +62,7 @@ export class FilePool {
         const mayRetry = error instanceof HostError &&
           error.kind === "tooManyFiles" && this.#closeIdle();
         if (!mayRetry) throw error;
-        // The system allows fewer than was thought: stay below from now on.
+        // The system allows fewer than expected: stay below that from now on.
         this.#most = this.#open.length;
       }
     }
@@ -119,7 +122,7 @@ export class PooledFile {
     return this.#pool.indexBlocks;
   }
 
-  /** Makes the file where it is missing. */
+  /** Creates the file if it is missing. */
   create(): void {
     this.#file ??= this.#pool.openFor(this, "create");
   }
@@ -145,7 +148,7 @@ export class PooledFile {
     return this.#pool.disk.stat(this.path)?.sizeBytes ?? 0;
   }
 
-  /** @returns Bytes read; less than asked only at the end of the file. */
+  /** @returns Bytes read; fewer than requested only at the end of the file. */
   readAt(target: Uint8Array, position: number): number {
     return this.#opened().readAt(target, position);
   }
@@ -185,7 +188,7 @@ export class PooledFile {
   }
 
   /**
-   * The same for batches at the end of a log.
+   * As `writeAt`, for batches at the end of a log.
    *
    * @param isDeferred Whether to leave even a fast write to the writer thread.
    * @returns The call to wait for; `null` if the bytes are written.
@@ -231,7 +234,7 @@ export class PooledFile {
     }
   }
 
-  /** Gives the handle back; the next use opens the file again. */
+  /** Releases the handle; the next use reopens the file. */
   close(): void {
     if (this.#file === null) return;
     if (this.#syncsInFlight > 0) {
@@ -245,7 +248,7 @@ export class PooledFile {
     file.close();
   }
 
-  /** Its name with a suffix, and a number before that where the name is taken. */
+  /** Its name with a suffix, and a number before that if the name is taken. */
   freeName(suffix: string): string {
     let name = this.#name + suffix;
     for (
@@ -256,7 +259,7 @@ export class PooledFile {
     return name;
   }
 
-  /** Gives the file, and the place of one that is missing, another name. */
+  /** Renames the file; a missing file just gets the new name. */
   rename(name: string): void {
     if (this.#version !== null) noteFileChange();
     if (this.exists()) {
@@ -265,7 +268,7 @@ export class PooledFile {
     this.#name = name;
   }
 
-  /** Whether it was unlinked: those who still mean to read it come too late. */
+  /** Whether it was unlinked, so that it can no longer be read. */
   get isRemoved(): boolean {
     return this.#isRemoved;
   }
@@ -286,7 +289,7 @@ export class PooledFile {
     }
   }
 
-  /** Asked by the pool: false while in use, and once more after each use. */
+  /** Called by the pool: false while in use, and once more after each use. */
   mayClose(): boolean {
     if (this.#syncsInFlight > 0) return false;
     const wasUsed = this.#wasUsed;
@@ -309,7 +312,7 @@ export class PooledFile {
 /**
  * Closes and unlinks files.
  *
- * @throws {HostError} Of a kind that does not pass: something may be left.
+ * @throws {HostError} Never of a transient kind: some files may be left.
  */
 export function removeAll(files: Iterable<PooledFile>): void {
   try {

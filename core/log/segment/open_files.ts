@@ -6,18 +6,18 @@ import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { FilePool } from "./file_pool.ts";
 
-/** Linux says there what the process may do; other systems have no such file. */
+/** Linux lists the process's limits here; other systems have no such file. */
 const LIMITS = "/proc/self/limits";
 const LIMITS_BYTES_MAX = 8192;
-/** Where the limit is not known: leaves room where a process may open 1,024. */
+/** Used if the limit is not known: safe for a process that may open 1,024. */
 const LOG_FILES_USUAL = 512;
 /** Enough for all of 10,000 partitions; each costs the kernel a kilobyte or so. */
 const LOG_FILES_MAX = 50_000;
-/** What is left for snapshots, checkpoints and the connections to others. */
+/** Reserved for snapshots, checkpoints and outgoing connections. */
 const OTHERS_MIN = 64;
 const OTHERS_MAX = 1024;
 
-/** How many files the process may open; `null` if the system does not say. */
+/** How many files the process may open; `null` if the system does not report it. */
 export function openFilesLimit(disk: Disk): number | null {
   const found = /^Max open files +(\d+|unlimited)/m.exec(readLimits(disk));
   if (found === null) return null;
@@ -37,7 +37,7 @@ export function logFilesMax(
   return Math.min(LOG_FILES_MAX, Math.floor(limit / 2), left);
 }
 
-/** How many connections there may be: what segment files leave, which have a quarter for sure. */
+/** The connection limit: what segment files leave, which are guaranteed a quarter. */
 export function connectionsMax(
   limit: number | null,
   logFileCount: number,

@@ -43,7 +43,7 @@ Deno.test("segments and connections together never take all files", () => {
   for (const limit of [256, 1024, 4096, 20_000, 1_048_576]) {
     const some = Math.floor(limit / 5);
     let [files, connections] = [some, some];
-    // Whoever asks first gets more, and then the other.
+    // The side that opens files first gets more; the other gets the rest.
     for (const isFirst of [true, false]) {
       if (isFirst) connections = connectionsMax(limit, files);
       files = Math.max(files, logFilesMax(limit, connections));

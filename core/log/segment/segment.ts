@@ -1,9 +1,9 @@
 // One segment: a `.log` of batches from a base offset on, with its indexes.
 //
 // Files, named by the base offset as 20 digits: `.log`, `.index`, `.timeindex`, and
-// `.txnindex` where a transaction was aborted. The log is the source of truth; a
-// missing or corrupt index is rebuilt from it. Everything but the size of the log is
-// read when it is first needed, so that startup is cheap.
+// `.txnindex` if a transaction was aborted. The log is the source of truth; a missing or
+// corrupt index is rebuilt from it. Everything but the size of the log is read when it is
+// first needed, so that startup is cheap.
 
 import type { Int64 } from "../../platform/base/int64.ts";
 import { assert } from "../../platform/base/assert.ts";
@@ -57,13 +57,13 @@ export interface SegmentOptions {
   readonly pool: FilePool;
   readonly place: Place;
   readonly baseOffset: number;
-  /** When it was made, or opened: counts until a first batch tells the time. */
+  /** When it was created or opened: used until a first batch supplies a timestamp. */
   readonly nowMs: number;
   /** How much earlier than `segment.ms` it is rolled. */
   readonly rollJitterMs: number;
   /** Whether it is known that there is no `.txnindex`. */
   readonly hasNoTransactions?: boolean;
-  /** At the end of its files' names: of a segment that is not yet in the log. */
+  /** The suffix of its file names, for a segment that is not yet in the log. */
   readonly suffix?: string;
 }
 
@@ -86,13 +86,13 @@ export class Segment {
   readonly createdMs: number;
   /** Whether bytes were written since the last sync began. */
   isDirty = false;
-  /** Whether its names may be missing after a crash. */
+  /** Whether its directory entries may be missing after a crash. */
   isNew = false;
-  /** Whether it left the log: its files go once no read can still be using them. */
+  /** Whether it was removed from the log: its files are deleted once no read can still be using them. */
   isDeleted = false;
   /** Whether its indexes, once closed, must still be synced. */
   hasUnsyncedIndexes = false;
-  /** What lies below the recovery point and fails its checksum: left out of every walk. */
+  /** Ranges below the recovery point that fail their checksum: every scan skips them. */
   corruptRanges: readonly CorruptRange[] = [];
   #offsetIndex: OffsetIndex | null = null;
   #timeIndex: TimeIndex | null = null;
@@ -102,7 +102,7 @@ export class Segment {
   #largest: TimeEntry | null = null;
   #firstTimestampMs: Int64 | null = null;
   #isFinished = false;
-  /** Whether the indexes were found to be wrong, and made again: what is wrong then is the log. */
+  /** Whether the indexes were found to be wrong and were rebuilt: any further error is in the log. */
   #isIndexRebuilt = false;
 
   private constructor(options: SegmentOptions) {
@@ -124,10 +124,10 @@ export class Segment {
   }
 
   /**
-   * Makes an empty segment on disk; files in its place are emptied.
+   * Creates an empty segment on disk; existing files with its names are emptied.
    *
-   * @throws {HostError} If the disk failed, and nothing is left then; of a kind that
-   *   does not pass where something may be left.
+   * @throws {HostError} If the disk failed, and nothing is left then; of a non-transient
+   * kind if something may be left.
    */
   static create(options: SegmentOptions): Segment {
     const segment = new Segment(options);
@@ -145,7 +145,7 @@ export class Segment {
       );
       segment.transactions.reset();
     } catch (error) {
-      // What stays would be taken for a segment by the next start.
+      // The next start would mistake leftover files for a segment.
       segment.remove();
       throw error;
     }
@@ -154,7 +154,7 @@ export class Segment {
     return segment;
   }
 
-  /** Takes the segment that is on disk, and reads nothing yet. */
+  /** Opens a segment that is on disk, and reads nothing yet. */
   static open(options: SegmentOptions): Segment {
     return new Segment(options);
   }
@@ -164,13 +164,13 @@ export class Segment {
     return this.#sizeBytes ??= this.log.size();
   }
 
-  /** Opened, or made again from the log where it cannot be used. */
+  /** Opened, or rebuilt from the log if it is unusable. */
   get offsetIndex(): OffsetIndex {
     if (this.#offsetIndex === null) this.#openIndexes();
     return this.#offsetIndex!;
   }
 
-  /** Opened, or made again from the log where it cannot be used. */
+  /** Opened, or rebuilt from the log if it is unusable. */
   get timeIndex(): TimeIndex {
     if (this.#timeIndex === null) this.#openIndexes();
     return this.#timeIndex!;
@@ -222,14 +222,14 @@ export class Segment {
       this.#mustSyncTransactions;
   }
 
-  /** Opens the log file, so that a write needs no more than to write. */
+  /** Opens the log file, so that a write does not have to. */
   openLog(): void {
     this.log.open();
   }
 
   /**
-   * Writes batches at the end, as one piece. Where the write fails, the file may have
-   * grown: `cutBack` removes that.
+   * Writes batches at the end, as one piece. If the write fails, the file may have grown:
+   * `cutBack` removes that.
    *
    * @param batches The batches in `bytes`, positions counted from its start.
    * @returns As `PooledFile.append`.
@@ -252,7 +252,7 @@ export class Segment {
     return queued;
   }
 
-  /** Takes the indexes along with a batch that is at a position of the log. */
+  /** Updates the indexes for a batch at a position of the log. */
   noteBatch(
     batch: BatchSummary,
     position: number,
@@ -309,7 +309,7 @@ export class Segment {
   /**
    * The first batch that ends at or after an offset; `null` if all end before.
    *
-   * @throws {CorruptFileError} If the log makes no sense on the way.
+   * @throws {CorruptFileError} If the search hits corrupt bytes.
    */
   find(offset: number): FoundBatch | null {
     if (this.#recent?.covers(offset)) return this.#recent.find(offset);
@@ -320,7 +320,7 @@ export class Segment {
     const scan = this.scan(from, HEADER_CHUNK_BYTES, SEARCH);
     for (let isFirst = from > 0;; isFirst = false) {
       const batch = scan.next();
-      // An entry is of the batch that it points to, and of none behind it.
+      // An index entry describes the batch that it points to, never a later one.
       const isMisled = isFirst && (batch === null || batch.baseOffset > offset);
       if (isMisled && !this.#isIndexRebuilt) {
         this.#isIndexRebuilt = true;
@@ -388,7 +388,7 @@ export class Segment {
     this.#recent = null;
     this.#bytesSinceEntry = 0;
     this.isDirty = true;
-    // To find it again may take a scan of the whole segment.
+    // Finding it again may take a scan of the whole segment.
     if ((this.#largest?.offset ?? -1) >= offset) this.#largest = null;
     if (position === 0) this.#firstTimestampMs = null;
   }
@@ -404,7 +404,7 @@ export class Segment {
     this.#largest = this.#noTimestamp;
   }
 
-  /** Ends the time of appending: the indexes get their last entry and their final size. */
+  /** Ends appending: the indexes get their last entry and their final size. */
   finish(): void {
     this.#recent = null;
     const { timestampMs, offset } = this.largestTimestamp;
@@ -434,7 +434,7 @@ export class Segment {
     if (this.#mustSyncTransactions) await this.transactions.sync();
   }
 
-  /** Gives all handles back. */
+  /** Releases all handles. */
   close(): void {
     for (const file of this.#files()) file.close();
   }
@@ -447,7 +447,7 @@ export class Segment {
     }
   }
 
-  /** Gives all files another suffix, the log last: what is left of a step tells how far it went. */
+  /** Gives all files another suffix, the log last, so that the names show how far an interrupted step got. */
   changeSuffix(from: string, to: string): void {
     const [log, ...indexes] = this.#files();
     for (const file of [...indexes, log]) {
@@ -458,7 +458,7 @@ export class Segment {
   /**
    * Unlinks all files.
    *
-   * @throws {HostError} Of a kind that does not pass: something may be left.
+   * @throws {HostError} Never of a transient kind: some files may be left.
    */
   remove(): void {
     this.isDeleted = true;
@@ -485,7 +485,7 @@ export class Segment {
     await this.timeFile.sync();
   }
 
-  /** While it is active, recovery would make them again. */
+  /** While it is active, recovery would rebuild them. */
   get #mustSyncTransactions(): boolean {
     return this.#isFinished && this.transactions.isUnsynced;
   }
@@ -551,7 +551,7 @@ export class Segment {
   }
 }
 
-/** For indexes that are made again where the topic's configuration is not at hand. */
+/** For indexes that are rebuilt when the topic's configuration is not available. */
 const REBUILD_CONFIG: SegmentConfig = {
   "index.interval.bytes": 4096,
   "segment.index.bytes": 0,

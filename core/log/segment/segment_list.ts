@@ -28,10 +28,7 @@ export class SegmentList {
     return this.#segments;
   }
 
-  /**
-   * The place of the last segment that starts at or before an offset; -1 if all start
-   * after it.
-   */
+  /** The index of the last segment that starts at or before an offset; -1 if all start after it. */
   floorIndex(offset: number): number {
     const segments = this.#segments;
     let low = 0;
@@ -59,7 +56,7 @@ export class SegmentList {
     this.#segments.push(segment);
   }
 
-  /** Puts one segment in the place of `count` neighbours. */
+  /** Replaces `count` adjacent segments with one. */
   replace(index: number, count: number, segment: Segment): void {
     assert(
       this.at(index)?.baseOffset === segment.baseOffset,

@@ -5,18 +5,18 @@ export const LOG_SUFFIX = ".log";
 export const OFFSET_INDEX_SUFFIX = ".index";
 export const TIME_INDEX_SUFFIX = ".timeindex";
 export const TRANSACTION_INDEX_SUFFIX = ".txnindex";
-/** Of what stands beside a `.log`, and is made from it. */
+/** The suffixes of the files that are derived from a `.log`. */
 export const INDEX_SUFFIXES: readonly string[] = [
   OFFSET_INDEX_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 ];
 export const SNAPSHOT_SUFFIX = ".snapshot";
-/** Of files that wait to be unlinked. */
+/** The suffix of files that wait to be unlinked. */
 export const DELETED_SUFFIX = ".deleted";
-/** Of files that a compaction is writing. */
+/** The suffix of files that a compaction is writing. */
 export const CLEANED_SUFFIX = ".cleaned";
-/** Of files that a compaction has written, and that take the place of others. */
+/** The suffix of files that a compaction has finished, and that replace others. */
 export const SWAP_SUFFIX = ".swap";
 
 /** A file's name without its suffix: the base offset as 20 digits. */

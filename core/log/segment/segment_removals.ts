@@ -30,12 +30,12 @@ interface RemovalsOptions {
   /** Makes names in the log's folder survive a crash. */
   readonly syncFolder: () => Promise<void>;
   /**
-   * Writes the start of the log into its checkpoint.
+   * Writes the log start offset to its checkpoint.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   readonly saveStart: () => Promise<void>;
-  /** Called when segments that left at the front were renamed. */
+  /** Called when segments that were removed from the front have been renamed. */
   readonly onRenamed: () => void;
 }
 
@@ -55,7 +55,7 @@ export class SegmentRemovals {
     this.#options = options;
   }
 
-  /** Segments that left at the front and that a crash may bring back, oldest first. */
+  /** Segments that were removed from the front and that a crash may bring back, oldest first. */
   get leaving(): readonly Segment[] {
     return this.#leaving;
   }
@@ -63,7 +63,7 @@ export class SegmentRemovals {
   /**
    * Renames the files of segments now, and unlinks them later.
    *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR where the disk failed.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   add(segments: readonly Segment[], delayMs: number): void {
     for (const segment of segments) this.#waiting.add(segment);
@@ -72,8 +72,8 @@ export class SegmentRemovals {
   }
 
   /**
-   * Lets go of segments at the front, after the start of the log has moved past
-   * them. A disk that fails on the way takes the directory offline.
+   * Deletes segments at the front, after the log start offset has moved past them. A disk
+   * failure meanwhile takes the directory offline.
    */
   leave(segments: readonly Segment[], delayMs: number): void {
     for (const segment of segments) this.#waiting.add(segment);
@@ -81,7 +81,7 @@ export class SegmentRemovals {
     this.#startLettingGo(segments, delayMs);
   }
 
-  /** Unlinks at once what only waits for readers: there are none any more. */
+  /** Immediately unlinks the files that only wait for readers: there are none any more. */
   async finish(): Promise<void> {
     await Promise.all(this.#lettingGo);
     await this.#unlink([...this.#waiting].filter((each) => each.isDeleted));
@@ -100,7 +100,7 @@ export class SegmentRemovals {
     const running = this.#letGo(segments, delayMs).catch((error) => {
       this.#options.directory.taken(error);
       if (!this.#goesOn) return;
-      // Too many open files, say.
+      // For example, too many open files.
       this.#after(
         BACKGROUND_BACKOFF_MS,
         () => this.#startLettingGo(segments, delayMs),

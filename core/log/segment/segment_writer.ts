@@ -13,19 +13,19 @@ import type { SegmentList } from "./segment_list.ts";
 import { NO_TIMESTAMP } from "../index/time_index.ts";
 import type { QueuedCall } from "../writer/queued_call.ts";
 
-/** Whose segments are written. */
+/** The log whose segments are written. */
 interface WriterOptions {
   readonly place: Place;
   readonly segments: SegmentList;
   readonly config: TopicConfig;
   readonly beforeRoll: () => void;
-  /** Called once a new segment is made and the old one finished; a throw undoes the roll. */
+  /** Called once a new segment is created and the old one finished; a throw undoes the roll. */
   readonly onRoll: (baseOffset: number) => void;
   /** Called when the new segment is the active one. */
   readonly afterRoll: () => void;
 }
 
-/** The end of one log. */
+/** Appends to one log. */
 export class SegmentWriter {
   /** The topic's configuration; may be replaced at any time. */
   config: TopicConfig;
@@ -47,7 +47,7 @@ export class SegmentWriter {
   }
 
   /**
-   * Rolls where needed, then writes; on failure the log is as before.
+   * Rolls if needed, then writes; on failure the log is unchanged.
    *
    * @returns The call to wait for; `null` if the batches are written.
    */
@@ -64,8 +64,8 @@ export class SegmentWriter {
     const config = this.config;
     try {
       if (this.#mustRoll(bytes.length, batches, at.nowMs)) {
-        // Segments follow each other without a hole where offsets allow it, so
-        // that recovery can tell where a crash made one.
+        // Segments follow each other without a hole if offsets allow it, so that recovery
+        // can detect a hole that a crash caused.
         const last = batches[batches.length - 1].lastOffset;
         const fits = last - at.logEndOffset <= RELATIVE_OFFSET_MAX;
         this.roll(fits ? at.logEndOffset : batches[0].baseOffset);
@@ -82,7 +82,7 @@ export class SegmentWriter {
       try {
         segment.cutBack(sizeBefore, at.logEndOffset);
       } catch (cutError) {
-        // What the file ends with is not known any more.
+        // The end of the file is now unknown.
         directory.fail(cutError as Error);
       }
       throw directory.taken(error);
@@ -128,7 +128,7 @@ export class SegmentWriter {
     this.#afterRoll();
   }
 
-  /** Makes an empty segment; it is not in the list yet. */
+  /** Creates an empty segment; it is not in the list yet. */
   create(baseOffset: number): Segment {
     const { host, pool } = this.#environment;
     return Segment.create(newSegmentOptions(host, pool, {
@@ -139,7 +139,7 @@ export class SegmentWriter {
   }
 }
 
-/** How old a segment gets: of a compacted topic no older than the cleaner may wait for it. */
+/** The maximum age of a segment; for a compacted topic, no more than the cleaner may wait for it. */
 function segmentMsOf(config: TopicConfig): number {
   const segmentMs = config["segment.ms"];
   const lagMs = config["max.compaction.lag.ms"];
@@ -147,7 +147,7 @@ function segmentMsOf(config: TopicConfig): number {
   return isCompacted && lagMs > 0 ? Math.min(segmentMs, lagMs) : segmentMs;
 }
 
-/** Options for a segment to be made or opened now, its jitter drawn. */
+/** Options for a segment that is created or opened now, with a random jitter. */
 export function newSegmentOptions(
   host: Host,
   pool: FilePool,

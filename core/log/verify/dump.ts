@@ -59,12 +59,12 @@ import {
 import { TIME_ENTRY_BYTES } from "../index/time_index.ts";
 import { decodeTransactionIndex } from "../index/transaction_index.ts";
 
-/** Of magic 0 and 1, whose attributes are one byte. */
+/** For magic 0 and 1, whose attributes are one byte. */
 const MESSAGE_ATTRIBUTES_POSITION = 17;
 
-/** How much to say. */
+/** How much to dump. */
 interface DumpOptions {
-  /** Gives the records of each batch too. */
+  /** Includes the records of each batch. */
   readonly withRecords: boolean;
   /** Leaves out batches that end before this offset, and records below it. */
   readonly fromOffset?: number;
@@ -72,7 +72,7 @@ interface DumpOptions {
   readonly maxDecompressedBytes?: number;
 }
 
-/** Whether `dumpFile` can say what is in a file of this name. */
+/** Whether `dumpFile` supports a file with this name. */
 export function canDump(path: string): boolean {
   return dumperOf(path) !== null;
 }
@@ -83,10 +83,10 @@ export function dumpableFiles(disk: Disk, folder: string): string[] {
 }
 
 /**
- * What is in a file, by the kind that its name says.
+ * Dumps a file's content; its name determines the format.
  *
  * @throws {HostError} If it cannot be read.
- * @throws {CorruptFileError} If its name is of no kind.
+ * @throws {CorruptFileError} If its name matches no known format.
  */
 export function dumpFile(
   disk: Disk,
@@ -380,7 +380,7 @@ function* dumpPartitionMetadata(disk: Disk, path: string): Iterable<DumpRow> {
   });
 }
 
-/** What makes no sense becomes a row. */
+/** Turns invalid content into a fault row. */
 function* orFault(rows: () => Iterable<DumpRow>): Iterable<DumpRow> {
   try {
     yield* rows();

@@ -82,14 +82,14 @@ interface CheckpointRow {
   readonly offset: number;
 }
 
-/** What `partition.metadata` says. */
+/** The content of `partition.metadata`. */
 interface PartitionMetadataRow {
   readonly kind: "partitionMetadata";
   /** Base64url. */
   readonly topicId: string;
 }
 
-/** Bytes that make no sense; the file is not read further, or the batch not deeper. */
+/** Invalid bytes; the rest of the file, or of the batch, is not read. */
 interface FaultRow {
   readonly kind: "fault";
   /** In bytes; `null` if the file as a whole is meant. */

@@ -11,7 +11,7 @@ import {
 } from "../../platform/host/host.ts";
 import { folderOf } from "../replace_file.ts";
 
-/** A file as it would be. */
+/** A file's content in the overlay. */
 class OverlayContent {
   readonly #openBase: (() => File) | null;
   #base: File | null = null;
@@ -19,7 +19,7 @@ class OverlayContent {
   #bytes: Uint8Array | null = null;
   #sizeBytes: number;
 
-  /** @param openBase Opens the file below; `null` if there is none. */
+  /** @param openBase Opens the underlying file; `null` if there is none. */
   constructor(openBase: (() => File) | null, sizeBytes: number) {
     this.#openBase = openBase;
     this.#sizeBytes = sizeBytes;
@@ -49,7 +49,7 @@ class OverlayContent {
     this.#bytes!.set(source, position);
   }
 
-  /** A file that is only truncated is read where it is. */
+  /** A file that is only truncated is still read from the underlying disk. */
   truncate(sizeBytes: number, isWritten = false): void {
     if (this.#bytes === null && !isWritten && sizeBytes <= this.#sizeBytes) {
       this.#sizeBytes = sizeBytes;
@@ -67,7 +67,7 @@ class OverlayContent {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Lets go of the file below; a read opens it again. */
+  /** Closes the underlying file; a read reopens it. */
   close(): void {
     this.#base?.close();
     this.#base = null;
@@ -76,7 +76,7 @@ class OverlayContent {
 
 export class OverlayDisk implements Disk {
   readonly #base: Disk;
-  /** What differs from the disk below, by path; `null` for what was removed. */
+  /** The differences from the underlying disk, by path; `null` for a removed file. */
   readonly #files = new Map<string, OverlayContent | null>();
 
   constructor(base: Disk) {
@@ -95,7 +95,7 @@ export class OverlayDisk implements Disk {
     return bytes;
   }
 
-  /** Lets go of all files. */
+  /** Closes all files. */
   close(): void {
     for (const content of this.#files.values()) content?.close();
     this.#files.clear();
@@ -181,7 +181,7 @@ export class OverlayDisk implements Disk {
     return this.#base.space(path);
   }
 
-  /** What is in memory only is in no page cache. */
+  /** In-memory content is in no page cache. */
   cacheId(): null {
     return null;
   }

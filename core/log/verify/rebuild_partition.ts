@@ -19,7 +19,7 @@ import { readWhole } from "../replace_file.ts";
 import { offsetName, Segment, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
-/** What is known of a partition, beside its folder. */
+/** What is known of a partition, besides its folder. */
 interface RebuildOptions {
   /** Offsets below this were synced, so nothing there is truncated. */
   readonly recoveryPoint: number;
@@ -33,7 +33,7 @@ interface RebuildOptions {
   >;
 }
 
-/** A `.log` that would end sooner, or be gone. */
+/** A `.log` that would be truncated or deleted. */
 interface Cut {
   readonly path: string;
   /** What would be left of it; `null` if nothing. */
@@ -41,22 +41,22 @@ interface Cut {
   readonly lostBytes: number;
 }
 
-/** What a start would make. */
+/** What recovery would build. */
 interface Rebuilt {
   /** A file's content by its name in the folder; `null` if there would be none. */
   readonly contentOf: (name: string) => Uint8Array | null;
   readonly cuts: readonly Cut[];
   /** The offset after the last record. */
   readonly endOffset: number;
-  /** Lets go of all files. */
+  /** Closes all files. */
   readonly close: () => void;
 }
 
-/** At most as many files are open at once. */
+/** The most files that are open at once. */
 const OPEN_FILES_MAX = 16;
 
 /**
- * Makes everything beside a log again, in memory.
+ * Rebuilds all auxiliary files of a log, in memory.
  *
  * @throws {HostError} If a file cannot be read.
  */
@@ -136,7 +136,7 @@ export function rebuildPartition(
   };
 }
 
-/** What is known of producers before the first record that is left. */
+/** The producer state before the first remaining record. */
 function loadSnapshot(
   disk: Disk,
   folder: string,

@@ -46,7 +46,7 @@ interface Repaired {
 /**
  * Repairs a directory.
  *
- * @throws {HostError} If the disk failed; what was done until then is whole.
+ * @throws {HostError} If the disk failed; the repairs made until then are complete.
  */
 export async function repairDirectory(
   disk: Disk,
@@ -114,7 +114,7 @@ async function repairPartition(
         );
         await cutLog(disk, path, sizeBytes);
       }
-      // What spoke of the records that are gone.
+      // Remove the files that describe the truncated records.
       for (const each of disk.list(folder)) {
         const isMade = rebuilt.contentOf(each) !== null &&
           !each.endsWith(LOG_SUFFIX);
@@ -150,7 +150,10 @@ async function cutLog(
   }
 }
 
-/** A checkpoint, or the mark of a clean stop. What no log tells is left out: a start then takes the safe side. */
+/**
+ * Repairs a checkpoint, or the clean shutdown marker. What cannot be derived from the
+ * logs is omitted: startup then assumes the safe value.
+ */
 async function repairOwnFile(
   disk: Disk,
   found: VerifiedDirectory,
@@ -173,7 +176,7 @@ async function repairOwnFile(
   await replaceFile(disk, path, formatOffsetCheckpoint(offsets));
 }
 
-/** Syncs all logs, writes down that they are, and marks the directory. */
+/** Syncs all logs, records that they are synced, and marks the directory as clean. */
 async function markClean(
   disk: Disk,
   { directory, partitions, checkpoints }: VerifiedDirectory,

@@ -1,5 +1,5 @@
-// Each kind of damage to what stands beside a log: verify names the file, repair
-// makes it again, and a broker then starts without reading the logs.
+// Each kind of corruption in a log's auxiliary files: verify names the file, repair
+// rebuilds it, and a broker then starts without reading the logs.
 
 import { deepEqual, match, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -84,7 +84,7 @@ function abort(log: PartitionLog, leaderEpoch: number): void {
 interface Damage {
   readonly name: string;
   readonly damage: (sim: SimHost, bases: readonly number[]) => void;
-  /** Of the file that verify names. */
+  /** The path of the file that verify reports. */
   readonly path: RegExp;
   readonly text: RegExp;
 }
@@ -243,7 +243,7 @@ const DAMAGES: readonly Damage[] = [
   },
 ];
 
-Deno.test("what was deleted and waits to be removed is no fault; a repair removes it", async () => {
+Deno.test("deleted files that wait for removal are not a fault; a repair removes them", async () => {
   const { sim } = await stoppedBroker();
   const { disk } = sim.host;
   const deleted = [
@@ -266,7 +266,7 @@ Deno.test("what was deleted and waits to be removed is no fault; a repair remove
 });
 
 for (const { name, damage, path, text } of DAMAGES) {
-  Deno.test(`repair mends ${name}`, async () => {
+  Deno.test(`repair fixes ${name}`, async () => {
     const { sim, values, bases } = await stoppedBroker();
     const { disk } = sim.host;
     deepEqual(verifyDirectory(disk, DIRECTORY).findings, []);
@@ -295,7 +295,7 @@ for (const { name, damage, path, text } of DAMAGES) {
   });
 }
 
-/** A broker finds nothing to say, nothing to read again, and all records. */
+/** Checks that a broker reports nothing, rereads nothing, and has all records. */
 async function checkStart(
   sim: SimHost,
   values: readonly string[],
@@ -332,7 +332,7 @@ function logsOf(sim: SimHost): [string, Uint8Array][] {
     .map((path) => [path, sim.disk.readFile(path)]);
 }
 
-Deno.test("repair leaves damage below the recovery point, and says so", async () => {
+Deno.test("repair leaves corruption below the recovery point, and reports it", async () => {
   const { sim, bases } = await stoppedBroker();
   const log = segmentFile(bases, 1, ".log");
   sim.disk.flipBit(log, 70);
@@ -350,7 +350,7 @@ Deno.test("repair leaves damage below the recovery point, and says so", async ()
   deepEqual(sim.disk.readFile(log), bytes);
 });
 
-Deno.test("repair cuts a torn tail only where it is told to", async () => {
+Deno.test("repair truncates a torn tail only on request", async () => {
   const { sim, bases, values } = await stoppedBroker();
   const { disk } = sim.host;
   disk.remove(`${DIRECTORY}/.kafka_cleanshutdown`);

@@ -48,7 +48,7 @@ import {
  */
 export type Repair = "rebuild" | "remove" | "cut" | "none";
 
-/** Something that is not as it must be. */
+/** A problem that verification found. */
 export interface Finding {
   readonly path: string;
   /** In bytes; `null` if the file as a whole is meant. */
@@ -60,13 +60,13 @@ export interface Finding {
 }
 
 interface VerifyOptions {
-  /** Unpacks every batch too, to see that its records are what its header says. */
+  /** Also decompresses every batch, to check that its records match its header. */
   readonly withRecords?: boolean;
-  /** Offsets below were synced; what does not check from there on is a torn tail. Default 0. */
+  /** Offsets below were synced; invalid data from there on is a torn tail. Default 0. */
   readonly recoveryPoint?: number;
 }
 
-/** What a folder was found to be. */
+/** The result of verifying a folder. */
 export interface Verified {
   readonly findings: readonly Finding[];
   /** Files that were deleted and are still to be removed, by path: a start does that. */
@@ -77,7 +77,7 @@ export interface Verified {
   readonly endOffset: number;
   /** Size of all `.log` files. */
   readonly logBytes: number;
-  /** Size of those from the one on that holds the recovery point: what a start reads after a crash. */
+  /** The size of the segments from the one with the recovery point on: what startup reads after a crash. */
   readonly recoveryBytes: number;
 }
 
@@ -95,7 +95,7 @@ export function verifyPartition(
   return [...examinePartition(disk, folder, options).findings];
 }
 
-/** The same, and what else is known then. @throws {HostError} */
+/** As `verifyPartition`, with more details about the folder. @throws {HostError} */
 export function examinePartition(
   disk: Disk,
   folder: string,
@@ -109,9 +109,9 @@ interface SeenSegment {
   readonly base: number;
   readonly sizeBytes: number;
   readonly batches: readonly SeenBatch[];
-  /** Where its batches stop making sense; its size where they do not. */
+  /** Where its valid batches end; its size if all are valid. */
   readonly endPosition: number;
-  /** The offset after the last batch that does. */
+  /** The offset after the last valid batch. */
   readonly endOffset: number;
 }
 
@@ -230,7 +230,7 @@ class Verifier {
       if (!(error instanceof KafkaError || error instanceof CompressError)) {
         throw error;
       }
-      // Its checksum is right: so it was sent, and no start would truncate it.
+      // Its checksum is valid, so it was sent this way, and no start would truncate it.
       this.#find(name, position, `${offsets}: ${error.message}`, "none");
     }
   }
@@ -298,7 +298,10 @@ class Verifier {
     });
   }
 
-  /** Each abort must be where a reader of committed records looks for it, and nothing else. */
+  /**
+   * Each abort must be where a `read_committed` consumer looks for it, and the indexes
+   * must have nothing else.
+   */
   #verifyTransactionIndexes(): void {
     const aborts = abortsOf(this.#segments.flatMap(({ batches }) => batches));
     for (const { base, batches } of this.#segments) {
@@ -351,7 +354,7 @@ class Verifier {
     }
   }
 
-  /** Batches say which epoch wrote them; the checkpoint must agree. */
+  /** Batches record which epoch wrote them; the checkpoint must agree. */
   #verifyEpochs(): void {
     const batches = this.#segments.flatMap((segment) => segment.batches);
     const name = LEADER_EPOCH_CHECKPOINT;
@@ -384,7 +387,7 @@ class Verifier {
     }
   }
 
-  /** What a start takes the producers' state from must be what they wrote. */
+  /** The snapshots that startup loads must match what the producers wrote. */
   #verifySnapshots(): void {
     const batches = this.#segments.flatMap((segment) => segment.batches);
     for (const name of this.#names) {
@@ -469,7 +472,7 @@ class Verifier {
     onFault: () => void = () => {},
   ): void {
     const path = `${this.#folder}/${name}`;
-    // The topic's id is nowhere in the log; a broker asks the cluster for it.
+    // The topic's id is not in the log; a broker gets it from the cluster.
     const repair = name === PARTITION_METADATA ? "remove" : "rebuild";
     for (const row of dumpFile(this.#disk, path, { withRecords: false })) {
       if (row.kind !== "fault") take(row);
@@ -501,7 +504,7 @@ class Verifier {
     });
   }
 
-  /** An index is made from its segment, all else from the whole log. */
+  /** An index is rebuilt from its segment, everything else from the whole log. */
   #bytesToRebuild(name: string): number {
     const base = INDEX_SUFFIXES.map((suffix) => parseFileOffset(name, suffix))
       .find((each) => each !== null);
@@ -510,7 +513,7 @@ class Verifier {
       : this.#segments.find((each) => each.base === base)?.sizeBytes ?? 0;
   }
 
-  /** Size of the segments from the one on that holds an offset. */
+  /** The size of the segments from the one that holds an offset on. */
   #bytesFrom(offset: number): number {
     const first = this.#segments.findLastIndex(({ base }) => base <= offset);
     return this.#segments.slice(Math.max(0, first))

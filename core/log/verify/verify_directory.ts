@@ -28,7 +28,7 @@ import {
   type Verified,
 } from "./verify.ts";
 
-/** The offsets that a directory's checkpoints keep, by partition; `null` for one that makes no sense. */
+/** The offsets in a directory's checkpoints, by partition; `null` for a malformed checkpoint. */
 type Checkpoints = {
   readonly [kind in CheckpointKind]: ReadonlyMap<string, number> | null;
 };
@@ -52,7 +52,7 @@ export interface VerifiedDirectory {
 }
 
 interface VerifyDirectoryOptions {
-  /** Unpacks every batch too. */
+  /** Also decompresses every batch. */
   readonly withRecords?: boolean;
   /**
    * Folders of partitions; all if omitted, and then checkpoints and leftovers are
@@ -105,7 +105,7 @@ export function verifyDirectory(
   }
   for (const kind of CHECKPOINT_KINDS) {
     for (const [name, offset] of checkpoints[kind] ?? []) {
-      if (renewed.has(name)) continue; // It is said of another log.
+      if (renewed.has(name)) continue; // The entry describes an earlier log with this name.
       const partition = partitions.get(name);
       if (partition === undefined || offset <= partition.endOffset) continue;
       find(

@@ -7,7 +7,7 @@ import type { BatchSummary } from "../segment/batch_summary.ts";
 import { sequenceAfter } from "../producers/producer_entry.ts";
 import type { ProducerSnapshotEntry } from "../producers/producer_snapshot.ts";
 
-/** A batch, as the files beside the log speak of it. */
+/** The fields of a batch that the auxiliary files refer to. */
 export interface SeenBatch {
   readonly position: number;
   readonly baseOffset: number;
@@ -45,11 +45,11 @@ export function seenBatch(batch: BatchSummary, bytes: Uint8Array): SeenBatch {
   };
 }
 
-/** An aborted transaction of which records are in the log. */
+/** An aborted transaction that has records in the log. */
 interface SeenAbort {
-  /** Of what is left of it. */
+  /** The first offset of its remaining records. */
   readonly firstOffset: number;
-  /** The end of its producer's transaction before; it cannot begin earlier. */
+  /** The end of its producer's previous transaction; it cannot begin earlier. */
   readonly firstOffsetMin: number;
 }
 
@@ -78,9 +78,9 @@ export function abortsOf(
 }
 
 /**
- * Why a snapshot cannot be what was known at its offset; `null` if it can. Producers
- * may be missing in it, since they expire, and batches in the log, since compaction and
- * retention take them.
+ * Why a snapshot contradicts the log at its offset; `null` if it does not. The snapshot
+ * may lack producers, since they expire, and the log may lack batches, since compaction
+ * and retention delete them.
  */
 export function snapshotFault(
   producers: readonly ProducerSnapshotEntry[],

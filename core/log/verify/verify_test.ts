@@ -41,7 +41,7 @@ function patch(sim: SimHost, path: string, position: number, value: number) {
   sim.disk.writeFile(path, bytes);
 }
 
-Deno.test("verifyPartition() finds each kind of damage, and names the file", async () => {
+Deno.test("verifyPartition() finds each kind of corruption, and names the file", async () => {
   const cases: [damage: (sim: SimHost) => void, file: RegExp, text: RegExp][] =
     [
       [
@@ -125,7 +125,7 @@ Deno.test("verifyPartition() finds each kind of damage, and names the file", asy
   }
 });
 
-Deno.test("canDump() knows the files of a log by their names", () => {
+Deno.test("canDump() recognizes the files of a log by their names", () => {
   const names: [name: string, isKnown: boolean][] = [
     ["00000000000000000000.log", true],
     ["/d/t-0/00000000000000000130.index", true],

@@ -74,7 +74,7 @@ export class DirectoryView {
   }
 
   /**
-   * Runs a call on the path's present place.
+   * Runs a call on the path's current location.
    *
    * @returns `null` if the file or directory is yet to be created.
    * @throws {HostError} `notFound`, or what `use` throws.

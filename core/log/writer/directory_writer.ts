@@ -9,7 +9,7 @@
 // killed process leaves the effect of a prefix of them, as it does without the thread.
 //
 // If an append fails, the later appends to its file fail too, and the log rolls back
-// (`unwritten_appends.ts`). Any other call whose caller has gone on is retried while the
+// (`unwritten_appends.ts`). Any other call whose caller has moved on is retried while the
 // disk is full, as if the disk were slow. After any other failure of such a call, nothing
 // more is run and the directory goes offline.
 //
@@ -33,7 +33,7 @@ import { StallDetector, TICK_MS } from "./stall_detector.ts";
 const WAIT_MS = 10;
 /** The same on a nearly full disk, where a failure that comes in time does no harm. */
 const CAUTIOUS_WAIT_MS = 1000;
-/** After a wait in vain, the main thread does not wait for this many times as long. */
+/** After a wait times out, the main thread does not wait again for this many times as long. */
 const WAIT_BACKOFF = 10;
 /** How long one turn of the event loop may spend on feeding a backlog to the thread. */
 const CATCH_UP_MS = 1;
@@ -60,7 +60,7 @@ interface WriterOwner {
   /** A call has found the disk full. */
   onFull(): void;
   onStallChanged(): void;
-  /** A call has failed after its caller went on. */
+  /** A call has failed after its caller moved on. */
   onFailure(error: HostError): void;
   readonly report: Logger;
 }
@@ -129,7 +129,7 @@ export class DirectoryWriter {
     return this.#owner?.isNearlyFull() === true;
   }
 
-  /** Whether a call that the main thread waited for in vain is still running. */
+  /** Whether a call for which the main thread's wait timed out is still running. */
   get isBehind(): boolean {
     return this.#overdue?.isDone === false;
   }
@@ -230,7 +230,7 @@ export class DirectoryWriter {
   }
 
   /**
-   * Waits for work on this disk, which goes on either way.
+   * Waits for work on this disk; the work continues either way.
    *
    * @throws {HostError} `timedOut` if the disk is stalled, or stalls meanwhile.
    */

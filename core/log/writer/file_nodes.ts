@@ -26,7 +26,7 @@ export class FileNode implements CallTarget {
     return folder === null ? null : `${folder}/${this.#name}`;
   }
 
-  /** Of the root: the node at a path below it, if there is one. */
+  /** On the root: the node at a path below it, if there is one. */
   find(path: string): FileNode | undefined {
     return this.#namesOf(path).reduce<FileNode | undefined>(
       (node, name) => node && node.#children?.get(name),
@@ -34,7 +34,7 @@ export class FileNode implements CallTarget {
     );
   }
 
-  /** Of the root: the node at a path below it. It lives until `release` is called. */
+  /** On the root: the node at a path below it. It lives until `release` is called. */
   acquire(path: string): FileNode {
     return this.#at(this.#namesOf(path)).retain();
   }
@@ -49,7 +49,7 @@ export class FileNode implements CallTarget {
     this.#prune();
   }
 
-  /** Of the root: records a rename below it. */
+  /** On the root: records a rename below it. */
   renamed(from: string, to: string): void {
     const node = this.find(from);
     if (node !== this.find(to)) this.removed(to);
@@ -61,7 +61,7 @@ export class FileNode implements CallTarget {
     (node.#parent.#children ??= new Map()).set(node.#name, node);
   }
 
-  /** Of the root: records that a path below it was removed. */
+  /** On the root: records that a path below it was removed. */
   removed(path: string): void {
     const node = this.find(path);
     if (node === this) {

@@ -21,7 +21,7 @@ export class QueuedCall {
   error: HostError | null = null;
   /** Whether the thread may be running it now. */
   isSubmitted = false;
-  /** Of an append: whether its log can no longer roll it back. */
+  /** For an append: whether its log can no longer roll it back. */
   isPinned = false;
   /** When it was queued, in ticks of the writer. */
   tick = 0;

@@ -1,4 +1,5 @@
-// A queued disk must look like a plain one at every moment, however far its thread is.
+// A queued disk must look like a plain one at every moment, however far behind its thread
+// is.
 
 import {
   deepStrictEqual,
@@ -173,7 +174,7 @@ function contentOf(disk: Disk, path: string): unknown {
     : readWhole(disk, path);
 }
 
-Deno.test("a queued disk gives the results of a plain one", async () => {
+Deno.test("a queued disk returns the same results as a plain one", async () => {
   for (let seed = 1; seed <= caseCount(60, 3000); seed++) {
     const sim = simHost(seed);
     const random = new SimRandom(seed);
@@ -200,7 +201,7 @@ async function inTemporaryFolder(
   }
 }
 
-Deno.test("with a real thread, a queued disk gives the results of a plain one", async () => {
+Deno.test("with a real thread, a queued disk returns the same results as a plain one", async () => {
   await inTemporaryFolder((root) =>
     compareWithPlainDisk(denoHost(), root, {
       seed: 1,
@@ -232,7 +233,7 @@ Deno.test("a real thread writes appends that are larger than its ring, in order"
 
 Deno.test({
   name:
-    "a real thread reports a failed append, drops the later ones to that file, and goes on",
+    "a real thread reports a failed append, drops the later ones to that file, and continues",
   ignore: Deno.build.os !== "linux",
   fn: () =>
     inTemporaryFolder(async (root) => {

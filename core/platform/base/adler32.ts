@@ -17,7 +17,7 @@ const RUN_BYTES = 5552;
  * strictEqual(adler32(new TextEncoder().encode("Wikipedia")), 0x11e60398);
  * ```
  *
- * @param seed The checksum of what comes before, to go on from it; 1 at the start.
+ * @param seed The checksum of the preceding bytes, to continue from; 1 at the start.
  */
 export function adler32(bytes: Uint8Array, seed = 1): number {
   let low = seed & 0xffff;

@@ -15,7 +15,7 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
-/** The same where it is known to be false: on paths so hot that making the message counts. */
+/** Fails unconditionally: for paths so hot that building the message for `assert` matters. */
 export function fail(message: string): never {
   throw new AssertionError(message);
 }

@@ -3,7 +3,7 @@
 /** Never holds a secret. `null` is a value that is not set. */
 export type AuditValues = Readonly<Record<string, string | null>>;
 
-/** Who asked for something. `null` is unknown, or the broker acting on its own. */
+/** The origin of a request. `null` is unknown, or the broker acting on its own. */
 export interface AuditActor {
   readonly principal: string | null;
   readonly address: string | null;

@@ -25,7 +25,7 @@ export function readInt64(bytes: Uint8Array, position: number): number {
   return readInt32(bytes, position) * TWO_32 + readUint32(bytes, position + 4);
 }
 
-/** To the last digit. */
+/** Reads with full precision. */
 export function readWideInt64(bytes: Uint8Array, position: number): Int64 {
   const value = readInt64(bytes, position);
   if (Number.isSafeInteger(value)) return value;
@@ -42,7 +42,7 @@ export function writeInt16(
   bytes[position + 1] = value;
 }
 
-/** Takes signed and unsigned values. */
+/** Accepts signed and unsigned values. */
 export function writeInt32(
   bytes: Uint8Array,
   position: number,

@@ -10,7 +10,7 @@ import {
   writeInt64,
 } from "./big_endian.ts";
 
-Deno.test("big-endian integers are those of a DataView", () => {
+Deno.test("big-endian integers match those of a DataView", () => {
   const bytes = new Uint8Array(12);
   const view = new DataView(bytes.buffer);
   fc.assert(fc.property(

@@ -40,7 +40,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** The longest text that is coded here: a call into the runtime takes several times as long. */
+/** The longest text that is converted here: a call into the runtime takes several times as long. */
 const SHORT_TEXT = 32;
 
 /** UTF-8 of a text; lone surrogates become U+FFFD. */
@@ -65,7 +65,7 @@ export function decodeUtf8(bytes: Uint8Array): string {
   return shortText(bytes, 0, bytes.length, 127) ?? strictDecoder.decode(bytes);
 }
 
-/** The same of a part of them. */
+/** As `decodeUtf8`, for a range of the bytes. */
 export function decodeUtf8At(
   bytes: Uint8Array,
   at: number,
@@ -75,10 +75,10 @@ export function decodeUtf8At(
     strictDecoder.decode(bytes.subarray(at, at + size));
 }
 
-/** One for each length: a text that is made at once is flat, and leaves no garbage. */
+/** One for each length: a string that is built at once is flat, and leaves no garbage. */
 const codeLists: number[][] = [];
 
-/** A character for each byte; `null` if they are many, or one is above a limit. */
+/** A character for each byte; `null` if there are many, or one is above a limit. */
 function shortText(
   bytes: Uint8Array,
   at: number,
@@ -117,7 +117,7 @@ export function decodeLatin1(bytes: Uint8Array): string {
   return pieces.join("");
 }
 
-/** The bytes that `decodeLatin1` made a text of. */
+/** The inverse of `decodeLatin1`. */
 export function encodeLatin1(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

@@ -16,7 +16,7 @@ import {
 
 const sample = Uint8Array.of(0xfb, 0xff, 0x00, 0x41);
 
-Deno.test("bytes go into text and back", () => {
+Deno.test("bytes round-trip through text", () => {
   strictEqual(encodeHex(sample), "fbff0041");
   deepStrictEqual(decodeHex("FBff0041"), sample);
   strictEqual(encodeBase64(sample), "+/8AQQ==");
@@ -26,7 +26,7 @@ Deno.test("bytes go into text and back", () => {
   strictEqual(decodeUtf8(encodeUtf8("\ufeffhé헤😀")), "\ufeffhé헤😀");
 });
 
-Deno.test("text that is not of its encoding is refused", () => {
+Deno.test("text that is invalid in its encoding is rejected", () => {
   throws(() => decodeHex("0g"), SyntaxError);
   throws(() => decodeBase64("*"), SyntaxError);
   throws(() => decodeUtf8(sample), TypeError);

@@ -38,7 +38,7 @@ export async function mapConcurrently<T, R>(
  * Runs `run` on a limited number of items at a time, one part after another, so that no
  * single request keeps a server busy for long.
  *
- * @returns All that it gave, in order.
+ * @returns All results, in order.
  */
 export async function inParts<T, R>(
   items: readonly T[],

@@ -20,7 +20,7 @@ let table: Int32Array | undefined;
 /**
  * The CRC-32 of `bytes`, as an unsigned 32-bit number.
  *
- * @param seed The checksum of what comes before, to go on from it; 0 at the start.
+ * @param seed The checksum of the preceding bytes, to continue from; 0 at the start.
  */
 export function crc32(bytes: Uint8Array, seed = 0): number {
   if (bytes.length <= SMALL_BYTES) return crc32Small(bytes, seed);
@@ -28,7 +28,7 @@ export function crc32(bytes: Uint8Array, seed = 0): number {
   return zlib.crc32(bytes, seed);
 }
 
-/** The CRC-32 of a short text's UTF-8, mostly without making that. */
+/** The CRC-32 of a short text's UTF-8, mostly without encoding it. */
 export function crc32OfText(text: string): number {
   const remainders = table ??= buildTable();
   let crc = ~0;

@@ -9,7 +9,7 @@
 //
 // Source: RFC 3720, appendix B.4 (polynomial and test vectors).
 
-/** The checksum of many bytes, going on from `seed`. */
+/** The checksum of a long input, continuing from `seed`. */
 export type Crc32cOfMany = (
   bytes: Uint8Array,
   seed: number,
@@ -17,12 +17,12 @@ export type Crc32cOfMany = (
   end: number,
 ) => number;
 
-/** From here on the processor's own way is faster, its call included. */
+/** From this size on, the hardware implementation is faster, including the call overhead. */
 const MANY_BYTES_MIN = 64;
 
 let ofMany: Crc32cOfMany | null = null;
 
-/** Gives another way to compute the same for long inputs; `null` for none. */
+/** Installs a faster implementation for long inputs; `null` for none. */
 export function speedUpCrc32c(faster: Crc32cOfMany | null): void {
   ofMany = faster;
 }
@@ -62,7 +62,7 @@ function buildTables(): Int32Array {
  * strictEqual(crc32c(new TextEncoder().encode("123456789")), 0xe3069283);
  * ```
  *
- * @param seed The checksum of what comes before, to go on from it; 0 at the start.
+ * @param seed The checksum of the preceding bytes, to continue from; 0 at the start.
  */
 export function crc32c(
   bytes: Uint8Array,

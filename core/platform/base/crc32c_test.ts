@@ -4,7 +4,7 @@ import { crc32c } from "./crc32c.ts";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, i) => i);
 
-Deno.test("crc32c() gives the values of RFC 3720", () => {
+Deno.test("crc32c() returns the values of RFC 3720", () => {
   const cases: [bytes: Uint8Array, crc: number][] = [
     [new Uint8Array(0), 0],
     [new Uint8Array(32), 0x8a9136aa],
@@ -40,7 +40,7 @@ Deno.test("crc32c() equals the bitwise definition at every length and alignment"
   ));
 });
 
-Deno.test("crc32c() goes on from a checksum", () => {
+Deno.test("crc32c() continues from a checksum", () => {
   fc.assert(fc.property(
     fc.uint8Array({ maxLength: 100 }),
     fc.nat(100),

@@ -4,16 +4,16 @@
 // All user-written text is decoded here. Code pages cannot be distinguished from each
 // other, so invalid UTF-8 is rejected with its line number.
 
-/** Bytes that are no text; `message` says what they are, without naming the file. */
+/** The bytes are not valid text; `message` describes them, without naming the file. */
 export class EncodingError extends Error {
   override readonly name = "EncodingError";
-  /** @param line From 1; the first one where the whole file is meant. */
+  /** @param line From 1; the first line if the error is about the whole file. */
   constructor(message: string, readonly line: number) {
     super(message);
   }
 }
 
-/** What a byte order mark says, and how many bytes it has. */
+/** A byte order mark's encoding and length. */
 export interface ByteOrderMark {
   readonly encoding: "utf-8" | "utf-16le" | "utf-16be";
   readonly sizeBytes: number;
@@ -33,7 +33,7 @@ export function byteOrderMark(bytes: Uint8Array): ByteOrderMark | null {
     : null;
 }
 
-/** Whether every other byte of the beginning is a zero; a file of zeroes alone is no text. */
+/** Whether every other byte of the beginning is a zero; a file of only zeroes is not text. */
 export function isUnmarkedUtf16(bytes: Uint8Array): boolean {
   return byteOrderMark(bytes) === null && (bytes[0] === 0) !== (bytes[1] === 0);
 }
@@ -48,7 +48,7 @@ export function isUnmarkedUtf16(bytes: Uint8Array): boolean {
  * strictEqual(decodeText(Uint8Array.of(0xff, 0xfe, 0x61, 0)), "a");
  * ```
  *
- * @throws {EncodingError} If the bytes are not what they have to be.
+ * @throws {EncodingError} If the bytes are invalid in their encoding.
  */
 export function decodeText(bytes: Uint8Array): string {
   const mark = byteOrderMark(bytes);

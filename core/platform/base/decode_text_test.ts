@@ -15,7 +15,7 @@ Deno.test("decodeText() reads UTF-8 and UTF-16, without the byte order mark", ()
   equal(decodeText(encodeUtf8("\ufeff\ufeffa")), "\ufeffa");
 });
 
-Deno.test("decodeText() names the line that is no text", () => {
+Deno.test("decodeText() reports the line with invalid bytes", () => {
   const cases: [bytes: Uint8Array, message: string, line: number][] = [
     [
       concatBytes([encodeUtf8("a\nb\ngr"), Uint8Array.of(0xf6, 0xdf, 10)]),

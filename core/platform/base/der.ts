@@ -19,7 +19,7 @@ export const Tag = {
   SET: 0x31,
 } as const;
 
-/** One value as it lies in its bytes. */
+/** One encoded value. */
 export interface DerValue {
   readonly tag: number;
   readonly content: Uint8Array;
@@ -53,7 +53,7 @@ export function derValues(bytes: Uint8Array): DerValue[] {
   return values;
 }
 
-/** A value of a tag, its content in parts. */
+/** Encodes a value from a tag and the parts of its content. */
 export function der(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const content = concatBytes([...parts]);
   const { length } = content;

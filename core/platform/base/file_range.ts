@@ -3,7 +3,7 @@ export interface FileRange {
   readonly path: string;
   readonly position: number;
   readonly sizeBytes: number;
-  /** True if what has to come from the device for this reader is of no use to others. */
+  /** True if what this reader loads from the device is of no use to other readers. */
   readonly isReadOnce?: boolean;
   /** Left out for a file that does not change. */
   readonly origin?: RangeOrigin;

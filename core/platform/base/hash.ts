@@ -3,7 +3,7 @@
 //
 // Source: RFC 2104 (HMAC), FIPS 180-4 (SHA-1, SHA-2).
 
-/** MD5 and SHA-1 only where others ask for them: they do not resist collisions. */
+/** Use MD5 and SHA-1 only where a protocol requires them: they are not collision-resistant. */
 export type HashName = "MD5" | "SHA-1" | "SHA-256" | "SHA-512";
 
 let crypto: typeof import("node:crypto") | undefined;
@@ -32,7 +32,7 @@ function nodeName(name: HashName): string {
   return name.replace("-", "").toLowerCase();
 }
 
-/** A key of a password that is slow to guess, as long as the hash. Source: RFC 8018, 5.2. */
+/** Derives a key from a password, slowly by design; it has the hash's length. Source: RFC 8018, 5.2. */
 export function pbkdf2(
   name: HashName,
   password: Uint8Array,
@@ -52,7 +52,7 @@ export function pbkdf2(
   return new Uint8Array(key);
 }
 
-/** Whether two secrets are the same, in a time that does not tell where they differ. */
+/** Whether two secrets are equal, compared in constant time. */
 export function isSameSecret(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && loaded().timingSafeEqual(one, other);
 }

@@ -2,7 +2,7 @@ import { equal } from "node:assert/strict";
 import { encodeHex, encodeUtf8 } from "./bytes.ts";
 import { hash, hmac } from "./hash.ts";
 
-Deno.test("hash() gives the digests of FIPS 180-4", () => {
+Deno.test("hash() returns the digests of FIPS 180-4", () => {
   equal(
     encodeHex(hash("SHA-256", encodeUtf8("abc"))),
     "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad",
@@ -13,7 +13,7 @@ Deno.test("hash() gives the digests of FIPS 180-4", () => {
   );
 });
 
-Deno.test("hmac() gives the second test case of RFC 4231", () => {
+Deno.test("hmac() passes the second test case of RFC 4231", () => {
   const data = encodeUtf8("what do ya want for nothing?");
   equal(
     encodeHex(hmac("SHA-256", encodeUtf8("Jefe"), data)),

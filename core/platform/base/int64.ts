@@ -8,7 +8,7 @@
 /** A number within ±2^53, else a bigint. */
 export type Int64 = number | bigint;
 
-/** The value of a bigint, cut to 64 bits as Java would. */
+/** The value of a bigint, truncated to 64 bits as in Java. */
 export function toInt64(value: bigint): Int64 {
   const cut = BigInt.asIntN(64, value);
   const number = Number(cut);

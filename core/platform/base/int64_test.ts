@@ -25,7 +25,7 @@ Deno.test("64-bit integers are written and read to the last digit", () => {
   }
 });
 
-Deno.test("64-bit integers add up as Java's do, and equal ones are the same kind", () => {
+Deno.test("64-bit integers add up as Java's do, and equal values have the same type", () => {
   for (const a of VALUES) {
     for (const b of VALUES) {
       const [sum, difference] = [BigInt(a) + BigInt(b), BigInt(a) - BigInt(b)];

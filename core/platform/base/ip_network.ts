@@ -15,7 +15,7 @@ export interface Network {
   readonly prefix: number;
 }
 
-/** `null` if the text is no network, nor an address. */
+/** `null` if the text is neither a network nor an address. */
 export function parseNetwork(text: string): Network | null {
   const [host, bits, ...rest] = text.split("/");
   const address = addressBits(host);
@@ -33,7 +33,7 @@ export function inNetwork(address: AddressBits, network: Network): boolean {
   return address.value >> shift === network.address.value >> shift;
 }
 
-/** `null` if the text is no address. */
+/** `null` if the text is not an address. */
 export function addressBits(text: string): AddressBits | null {
   if (!text.includes(":")) {
     const value = ipv4Value(text);

@@ -22,7 +22,7 @@ Deno.test("addresses are in their networks", () => {
     ["::1", "0:0:0:0:0:0:0:1", true],
     ["fe80::1%eth0", "fe80::/10", true],
     ["::ffff:10.0.0.7", "::ffff:a00:7", true],
-    // One kind of address is in no network of the other.
+    // IPv4 addresses never match IPv6 networks, or the reverse.
     ["0.0.0.1", "::/0", false],
     ["::1", "0.0.0.0/0", false],
   ];
@@ -31,7 +31,7 @@ Deno.test("addresses are in their networks", () => {
   }
 });
 
-Deno.test("what is no network is none", () => {
+Deno.test("invalid networks are rejected", () => {
   for (
     const text of [
       ...["", "x", "10.0.0", "10.0.0.0.0", "10.0.0.256", "10.0.0.0/33"],

@@ -4,10 +4,7 @@ import type { AuditEvent } from "./audit_event.ts";
 
 export type Level = "error" | "warn" | "info" | "debug";
 
-/**
- * What a line says of itself; what it leaves out is decided by the provider of the
- * trace.
- */
+/** The metadata of a log line; the logger's provider decides the omitted fields. */
 export interface LineFacts {
   readonly level?: Level;
   readonly logger?: string;
@@ -26,7 +23,7 @@ export type Logger = (line: string, facts?: LineFacts) => void;
 export const ERROR: LineFacts = { level: "error" };
 /** Something went wrong, and the server copes. */
 export const WARN: LineFacts = { level: "warn" };
-/** All is as it should be. */
+/** Normal operation. */
 export const INFO: LineFacts = { level: "info" };
 /** A line that scripts wait for, such as "ready on": its text never changes. */
 export const STATUS: LineFacts = { level: "info", isBare: true };

@@ -2,7 +2,7 @@ import { ok, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import { murmur2, partitionForKey } from "./murmur2.ts";
 
-Deno.test("murmur2() gives what Kafka's Java client gives", () => {
+Deno.test("murmur2() matches Kafka's Java client", () => {
   const cases: [key: string | Uint8Array, hash: number][] = [
     ["", 275646681],
     ["a", -1563381124],

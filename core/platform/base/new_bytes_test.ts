@@ -1,7 +1,7 @@
 import { strictEqual } from "node:assert/strict";
 import { newBytes } from "./new_bytes.ts";
 
-Deno.test("new bytes are zeroes, and nobody else's", () => {
+Deno.test("new byte arrays are zeroed and do not overlap", () => {
   const pieces = Array.from({ length: 3000 }, (_, i) => {
     const bytes = newBytes(i % 600);
     strictEqual(bytes.length, i % 600);

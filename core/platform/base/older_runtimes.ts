@@ -3,7 +3,7 @@
 /** How bytes are written as text. */
 export type ByteText = "hex" | "base64" | "base64url";
 
-/** What Buffer would read up to the first wrong character, and say nothing. */
+/** The valid forms: Buffer would silently stop at the first invalid character. */
 const FORMS: Readonly<Record<ByteText, RegExp>> = {
   hex: /^(?:[\da-f]{2})*$/i,
   base64: /^[A-Za-z\d+/]*={0,2}$/,
@@ -13,7 +13,7 @@ const FORMS: Readonly<Record<ByteText, RegExp>> = {
 /** Whether this runtime has the methods itself. */
 export const hasByteText = "toHex" in Uint8Array.prototype;
 
-/** The text of bytes, without padding where it is base64url. */
+/** The text of bytes, without padding for base64url. */
 export function textOfBytes(bytes: Uint8Array, form: ByteText): string {
   const { Buffer } = process.getBuiltinModule("node:buffer");
   const { buffer, byteOffset, byteLength } = bytes;

@@ -6,12 +6,12 @@ export class Serial {
   #tail: Promise<void> = Promise.resolve();
   #waitingCount = 0;
 
-  /** Jobs given and not finished. */
+  /** Jobs submitted and not finished. */
   get waitingCount(): number {
     return this.#waitingCount;
   }
 
-  /** Runs `job` when all before it have ended; gives what it gives, or throws. */
+  /** Runs `job` when all earlier jobs have ended; returns its result, or throws its error. */
   run<T>(job: () => T | Promise<T>): Promise<T> {
     this.#waitingCount += 1;
     const result = this.#tail.then(job);
@@ -22,7 +22,7 @@ export class Serial {
     return result;
   }
 
-  /** Resolves when all jobs given so far have ended, well or not. */
+  /** Resolves when all jobs submitted so far have ended, successfully or not. */
   idle(): Promise<void> {
     return this.#tail;
   }

@@ -18,7 +18,7 @@ Deno.test("Serial.run() never overlaps two jobs and keeps their order", async ()
   strictEqual(serial.waitingCount, 0);
 });
 
-Deno.test("Serial.run() goes on after a job that failed", async () => {
+Deno.test("Serial.run() continues after a failed job", async () => {
   const serial = new Serial();
   const failed = serial.run(() => Promise.reject(new Error("no")));
   const thrown = serial.run(() => {

@@ -1,10 +1,10 @@
 // An immutable map for values that are rebuilt on each change. The new map shares the
 // unchanged entries, so an update costs in proportion to the change, not to the size.
 //
-//   base      as many entries as there are, shared by many maps
-//   changes   few, over the base; once they are many, a new base is made of both
+//   base      all entries, shared by many maps
+//   changes   a few, on top of the base; once there are many, both merge into a new base
 
-/** What a map was made from; tells nothing and holds nothing. */
+/** An empty token that identifies the map that another was derived from. */
 type Mark = Record<never, never>;
 
 /**
@@ -13,7 +13,7 @@ type Mark = Record<never, never>;
  */
 export class SharedMap<K, V> implements ReadonlyMap<K, V> {
   readonly #base: ReadonlyMap<K, V>;
-  /** `undefined` for a key that went. */
+  /** `undefined` for a deleted key. */
   readonly #changes: ReadonlyMap<K, V | undefined>;
   readonly #mark: Mark = {};
   #madeFrom: { readonly mark: Mark; readonly keys: readonly K[] } | null = null;
@@ -30,7 +30,7 @@ export class SharedMap<K, V> implements ReadonlyMap<K, V> {
     this.size = size;
   }
 
-  /** The same map with other values for some keys; `undefined` takes one away. */
+  /** A copy with new values for some keys; `undefined` deletes a key. */
   with(changed: ReadonlyMap<K, V | undefined>): SharedMap<K, V> {
     const changes = new Map(this.#changes);
     let { size } = this;
@@ -40,7 +40,7 @@ export class SharedMap<K, V> implements ReadonlyMap<K, V> {
       else changes.set(key, value);
     }
     let next = new SharedMap<K, V>(this.#base, changes, size);
-    // Each change copies those before it: a new base once in a while costs no more.
+    // Each change copies the earlier ones, so an occasional new base costs no more.
     if (changes.size ** 2 > this.#base.size) {
       next = new SharedMap(new Map(next));
     }
@@ -97,7 +97,7 @@ export class SharedMap<K, V> implements ReadonlyMap<K, V> {
   }
 }
 
-/** The same entries; the very map where it is one that can be shared. */
+/** A shared map with the same entries; the map itself if it already is one. */
 export function sharedMap<K, V>(map: ReadonlyMap<K, V>): SharedMap<K, V> {
   return map instanceof SharedMap ? map : new SharedMap(map);
 }

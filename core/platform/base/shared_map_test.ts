@@ -2,7 +2,7 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import { SharedMap } from "./shared_map.ts";
 
-Deno.test("a shared map is what a plain one would be after the same changes", () => {
+Deno.test("a shared map equals a plain one after the same changes", () => {
   const change = fc.array(
     fc.tuple(fc.nat(40), fc.option(fc.nat(9), { nil: undefined })),
     { maxLength: 6 },

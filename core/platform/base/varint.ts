@@ -1,6 +1,6 @@
-// Zigzag varints: seven bits per byte, lowest first, the high bit says that more
-// follow; the sign is the lowest bit. Records use them for lengths (32 bits) and
-// timestamps (64 bits).
+// Zigzag varints: seven bits per byte, lowest first, the high bit set if more follow; the
+// sign is the lowest bit. Records use them for lengths (32 bits) and timestamps (64
+// bits).
 //
 // 64-bit values are read as numbers: exact within ±2^53, the nearest double beyond. Use
 // `wideVarlong` for a value that will be written back.
@@ -41,7 +41,7 @@ export function varlongSize(value: Int64): number {
   return size;
 }
 
-/** Writes a 32-bit value; returns the position after it. The target must have room. */
+/** Writes a 32-bit value; returns the position after it. The target must have enough space. */
 export function writeVarint(
   target: Uint8Array,
   position: number,
@@ -56,7 +56,7 @@ export function writeVarint(
   return position;
 }
 
-/** Writes a 64-bit value; returns the position after it. The target must have room. */
+/** Writes a 64-bit value; returns the position after it. The target must have enough space. */
 export function writeVarlong(
   target: Uint8Array,
   position: number,
@@ -113,7 +113,7 @@ export class VarintCursor {
     return zigzag < 0 ? this.#longVarint() : (zigzag >>> 1) ^ -(zigzag & 1);
   }
 
-  /** The bits of one or two bytes, which nearly all have; else -1, and nothing is read. */
+  /** Reads a value of one or two bytes, as nearly all are; otherwise -1, and nothing is read. */
   #short(): number {
     const { bytes, position } = this;
     if (position + 1 >= this.end) return -1;
@@ -137,7 +137,7 @@ export class VarintCursor {
       const byte = bytes[position++];
       zigzag |= (byte & 0x7f) << shift;
       if (byte < 0x80) {
-        // The fifth byte has room for the four highest bits only.
+        // The fifth byte holds only the four highest bits.
         if (shift === 28 && byte > 0x0f) break;
         this.position = position;
         return (zigzag >>> 1) ^ -(zigzag & 1);

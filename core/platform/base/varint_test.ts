@@ -29,7 +29,7 @@ Deno.test("writeVarint() writes zigzag, lowest seven bits first", () => {
   }
 });
 
-Deno.test("varints come back, in the size that was foretold", () => {
+Deno.test("varints round-trip, in the predicted size", () => {
   fc.assert(fc.property(fc.integer(), (value) => {
     const target = new Uint8Array(5);
     const end = writeVarint(target, 0, value);
@@ -40,7 +40,7 @@ Deno.test("varints come back, in the size that was foretold", () => {
   }));
 });
 
-Deno.test("varlongs come back, in the size that was foretold", () => {
+Deno.test("varlongs round-trip, in the predicted size", () => {
   fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
     const target = new Uint8Array(10);
     const end = writeVarlong(target, 0, value);
@@ -69,7 +69,7 @@ Deno.test("varlong() reads all of 64 bits, as the nearest double", () => {
   strictEqual(new VarintCursor(max).varlong(), -(2 ** 63));
 });
 
-Deno.test("VarintCursor fails on what is cut off, too long or past its end", () => {
+Deno.test("VarintCursor fails on input that is truncated, too long or past its end", () => {
   const cases: [name: string, bytes: number[], read: "varint" | "varlong"][] = [
     ["nothing", [], "varint"],
     ["cut off", [0x80, 0x80], "varint"],

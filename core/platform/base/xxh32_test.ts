@@ -1,7 +1,7 @@
 import { strictEqual } from "node:assert/strict";
 import { xxh32 } from "./xxh32.ts";
 
-Deno.test("xxh32() gives the reference's values at lengths around its lanes", () => {
+Deno.test("xxh32() matches the reference at lengths around its lanes", () => {
   const bytes = Uint8Array.from({ length: 101 }, (_, i) => i * 7);
   const seed = 0x9747b28c;
   const cases: [size: number, hash: number, seeded: number][] = [

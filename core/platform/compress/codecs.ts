@@ -31,7 +31,7 @@ export interface Compression {
   /** Bits 0-2 of a batch's attributes. */
   readonly id: number;
   readonly name: CompressionName;
-  /** Lowest, default and highest effort; `null` if there is nothing to choose. */
+  /** The lowest, default and highest level; `null` if the codec has no levels. */
   readonly levels: {
     readonly min: number;
     readonly default: number;
@@ -109,7 +109,7 @@ export function isCompressionName(name: string): name is CompressionName {
   return byName.has(name as CompressionName);
 }
 
-/** Compresses `bytes`; with "none" gives `bytes` itself. */
+/** Compresses `bytes`; with "none" returns `bytes` itself. */
 export function compress(
   name: CompressionName,
   bytes: Uint8Array,
@@ -121,8 +121,8 @@ export function compress(
 /**
  * Inflates `bytes`, holding at most `maxBytes` (and the codec's window) in memory.
  *
- * @throws {CompressError} `tooLarge` where more than `maxBytes` would come out,
- * `corrupt` where the bytes are not what the codec writes.
+ * @throws {CompressError} `tooLarge` if the output would exceed `maxBytes`, `corrupt` if
+ * the bytes are invalid for the codec.
  */
 export function decompress(
   name: CompressionName,

@@ -37,7 +37,7 @@ Deno.test("compressions are found by id and by name", () => {
   ok(isCompressionName("lz4") && !isCompressionName("brotli"));
 });
 
-Deno.test("every compression gives back what it was given", () => {
+Deno.test("every codec round-trips", () => {
   fc.assert(fc.property(content, (bytes) => {
     for (const { name } of compressions) {
       const packed = compress(name, bytes);
@@ -47,7 +47,7 @@ Deno.test("every compression gives back what it was given", () => {
   }));
 });
 
-Deno.test("every level gives back what it was given", () => {
+Deno.test("every level round-trips", () => {
   const bytes = new TextEncoder().encode(
     Array.from({ length: 3000 }, (_, i) => `{"id":${i},"n":${i * 7919 % 101}}`)
       .join("\n"),
@@ -66,7 +66,7 @@ Deno.test("every level gives back what it was given", () => {
   }
 });
 
-Deno.test("higher levels of lz4 pack closer", () => {
+Deno.test("higher levels of lz4 compress better", () => {
   const bytes = new TextEncoder().encode(
     Array.from({ length: 5000 }, (_, i) => `k${i * 31 % 977}=v${i % 13};`)
       .join(""),
@@ -107,7 +107,7 @@ Deno.test("bombs do not take memory past the limit", () => {
   }
 });
 
-Deno.test("damaged data ends as a CompressError, in bounded output", () => {
+Deno.test("corrupt data fails with a CompressError, with bounded output", () => {
   const bytes = new TextEncoder().encode("what was once in order ".repeat(40));
   const mutation = fc.record({
     at: fc.nat(10_000),
@@ -135,7 +135,7 @@ Deno.test("damaged data ends as a CompressError, in bounded output", () => {
   );
 });
 
-Deno.test("random bytes are no stream of any codec", () => {
+Deno.test("random bytes are invalid for every codec", () => {
   const noise = Uint8Array.from({ length: 300 }, (_, i) => i * 167 + 91);
   for (const { name } of packing) {
     throws(
@@ -146,7 +146,7 @@ Deno.test("random bytes are no stream of any codec", () => {
   }
 });
 
-Deno.test("zstd frames that ask for a huge window or content are refused unread", () => {
+Deno.test("zstd frames that declare a huge window or content size are rejected unread", () => {
   // magic, descriptor, window byte or content size; no block follows.
   const cases: [name: string, hex: string][] = [
     ["window of 2 GiB", "28b52ffd00a8010000"],
@@ -163,7 +163,7 @@ Deno.test("zstd frames that ask for a huge window or content are refused unread"
   }
 });
 
-Deno.test("gzip and zstd read several members, as their writers may split", () => {
+Deno.test("gzip and zstd read streams of several members", () => {
   const [a, b] = ["first ", "second"].map((text) =>
     new TextEncoder().encode(text)
   );

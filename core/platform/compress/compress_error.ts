@@ -1,6 +1,6 @@
 // The error for data that cannot be decompressed because it is corrupt or too large.
 
-/** `corrupt`: not what the codec writes. `tooLarge`: inflates past the caller's limit. */
+/** `corrupt`: invalid for the codec. `tooLarge`: inflates past the caller's limit. */
 export type CompressErrorKind = "corrupt" | "tooLarge";
 
 /** Thrown by decompression only; the message names the codec. */

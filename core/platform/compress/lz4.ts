@@ -27,7 +27,7 @@ const FLAGS_WRITTEN = 0x60;
 const BLOCK_DESCRIPTOR_WRITTEN = 0x40;
 const BLOCK_BYTES_WRITTEN = 64 * 1024;
 const HEADER_BYTES_WRITTEN = 7;
-/** Kafka's default level, which its clients give to the fast compressor, not to 9's. */
+/** Kafka's default level, for which its clients use the fast compressor, not the one of level 9. */
 const LEVEL_FAST = 9;
 const STORED_AS_IS = 0x80000000;
 
@@ -74,8 +74,8 @@ export function compressLz4(
 }
 
 /**
- * Whether Apache Kafka's own clients read a frame that `decompressLz4` reads: they
- * know no blocks that build on earlier ones, and no header checksum of magic 0.
+ * Whether Apache Kafka's own clients can read a frame that `decompressLz4` reads: they
+ * support neither linked blocks nor the header checksum of magic 0.
  */
 export function isPortableLz4(bytes: Uint8Array): boolean {
   const isIndependent = (bytes[4] & 0x20) !== 0;
@@ -89,7 +89,7 @@ interface FrameHeader {
   readonly hasBlockChecksums: boolean;
   readonly hasContentChecksum: boolean;
   readonly blockBytesMax: number;
-  /** `null` if the frame does not say. */
+  /** `null` if the frame does not declare it. */
   readonly contentBytes: number | null;
   /** Where the first block starts. */
   readonly end: number;
@@ -132,7 +132,7 @@ function readFrameHeader(bytes: Uint8Array, view: DataView): FrameHeader {
 }
 
 /**
- * Inflates one frame; what follows its end mark is not looked at.
+ * Inflates one frame; bytes after its end mark are ignored.
  *
  * @throws {CompressError}
  */

@@ -89,7 +89,7 @@ export function lz4BlockBound(sizeBytes: number): number {
   return sizeBytes + Math.ceil(sizeBytes / 255) + 16;
 }
 
-/** What one level of effort may look at: 1 is a single candidate a position. */
+/** How many match candidates a level tries: 1 is a single candidate per position. */
 function attemptsOfLevel(level: number): number {
   return level <= 2 ? 1 : Math.min(4096, 1 << (level - 2));
 }
@@ -100,7 +100,7 @@ let chain: Int32Array | undefined;
 /**
  * Compresses `source` (at most 64 KiB) as one block into `target` at `position`.
  *
- * @param target Has room for `lz4BlockBound(source.length)` bytes.
+ * @param target Has space for `lz4BlockBound(source.length)` bytes.
  * @param level 1 (fastest) to 17 (smallest).
  * @returns The position after the block.
  */

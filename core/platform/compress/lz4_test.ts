@@ -7,7 +7,7 @@ interface FrameParts {
   descriptor?: number;
   contentBytes?: number;
   blocks: { bytes: number[]; isStored?: boolean }[];
-  /** What is written for the content checksum, where flags ask for one. */
+  /** The content checksum to write, if the flags require one. */
   contentChecksum?: number;
   blockChecksum?: number;
   headerChecksum?: number;
@@ -85,7 +85,7 @@ Deno.test("decompressLz4() reads every kind of frame that Kafka's clients write"
   }
 });
 
-Deno.test("decompressLz4() refuses frames that are not in order", () => {
+Deno.test("decompressLz4() rejects invalid frames", () => {
   const block = (...bytes: number[]) => ({
     flags: 0x60,
     blocks: [{ bytes }],
@@ -150,7 +150,7 @@ Deno.test("decompressLz4() refuses frames that are not in order", () => {
   }
 });
 
-Deno.test("decompressLz4() refuses a block that inflates past its frame's block size", () => {
+Deno.test("decompressLz4() rejects a block that inflates past its frame's block size", () => {
   const long = [0x1f, 0x61, 1, 0, ...new Array(300).fill(255), 0, 0x10, 0x61];
   throws(
     () => decompressLz4(frame({ flags: 0x60, blocks: [{ bytes: long }] }), 1e6),

@@ -45,9 +45,9 @@ export class OutputBuffer {
   }
 
   /**
-   * Makes room for `count` more bytes.
+   * Reserves space for `count` more bytes.
    *
-   * @throws {CompressError} `tooLarge` where they would pass the limit.
+   * @throws {CompressError} `tooLarge` if they would exceed the limit.
    */
   reserve(count: number): void {
     const needed = this.sizeBytes + count;
@@ -60,7 +60,7 @@ export class OutputBuffer {
     this.bytes = grown;
   }
 
-  /** Adds bytes; there need be no room yet. */
+  /** Appends bytes, growing the buffer as needed. */
   append(source: Uint8Array): void {
     this.reserve(source.length);
     this.bytes.set(source, this.sizeBytes);

@@ -18,7 +18,7 @@ import {
 const CODEC = "snappy";
 const MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 const HEADER_BYTES = 16;
-/** Uncompressed bytes a block, as Kafka's own clients cut them. */
+/** Uncompressed bytes per block, as in Kafka's own clients. */
 const BLOCK_BYTES = 32 * 1024;
 
 function isFramed(bytes: Uint8Array, position = 0): boolean {
@@ -64,7 +64,7 @@ export function decompressSnappy(
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let position = HEADER_BYTES;
   while (position < bytes.length) {
-    // Framings may follow each other; no chunk has so many bytes.
+    // Framed streams may be concatenated; the magic is too large to be a chunk size.
     if (isFramed(bytes, position)) {
       position += HEADER_BYTES;
       continue;

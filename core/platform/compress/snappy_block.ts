@@ -18,7 +18,7 @@ const FRAGMENT_BYTES = 64 * 1024;
 const HASH_BITS = 14;
 const LITERAL_TOO_LONG = "a literal runs past the end";
 
-/** Size that the block says it has inside, and where its tags start. */
+/** The block's declared uncompressed size, and where its tags start. */
 function readPreamble(block: Uint8Array): { sizeBytes: number; start: number } {
   let size = 0;
   for (let i = 0; i < 5 && i < block.length; i++) {
@@ -34,9 +34,8 @@ function readPreamble(block: Uint8Array): { sizeBytes: number; start: number } {
 /**
  * Inflates one block onto the output.
  *
- * @throws {CompressError} `tooLarge` where the block declares more than
- * `maxBytes`, or more than its tags could ever make; `corrupt` where its tags
- * are not in order.
+ * @throws {CompressError} `tooLarge` if the block declares more than `maxBytes`, or more
+ * than its tags could ever produce; `corrupt` if its tags are invalid.
  */
 export function decompressSnappyBlock(
   block: Uint8Array,
@@ -45,7 +44,7 @@ export function decompressSnappyBlock(
 ): void {
   const { sizeBytes, start } = readPreamble(block);
   if (sizeBytes > maxBytes) throw tooLarge(CODEC, maxBytes);
-  // A copy makes at most 64 bytes out of three, so a longer claim is a lie and
+  // A copy produces at most 64 bytes from three, so a larger declared size is false, and
   // nothing is allocated for it.
   if (sizeBytes > (block.length - start) * 22 + 64) {
     throw corrupt(CODEC, "the declared size exceeds what the block can hold");
@@ -97,7 +96,7 @@ export function decodeTags(
       for (; size > 0; size--) bytes[to++] = block[from++];
       continue;
     }
-    // A distance that is cut off stays 0, and one of 2 GiB or more is negative.
+    // A truncated distance stays 0, and one of 2 GiB or more is negative.
     let distance = 0;
     if ((tag & 3) === 2) {
       if (from + 2 <= end) distance = source.getUint16(from, true);
@@ -129,7 +128,7 @@ let hashTable: Uint16Array | undefined;
 /**
  * Compresses `source` as one block into `target` at `position`.
  *
- * @param target Has room for `snappyBlockBound(source.length)` bytes.
+ * @param target Has space for `snappyBlockBound(source.length)` bytes.
  * @returns The position after the block.
  */
 export function compressSnappyBlock(
@@ -150,7 +149,7 @@ export function compressSnappyBlock(
   return position;
 }
 
-/** Greedy matching with one candidate a hash; steps grow where nothing matches. */
+/** Greedy matching with one candidate per hash; steps grow while nothing matches. */
 function compressFragment(
   source: Uint8Array,
   target: Uint8Array,
@@ -227,7 +226,7 @@ function writeCopy(
   distance: number,
   size: number,
 ): number {
-  // Never leaves a rest below four bytes, which the short form cannot say.
+  // Never leaves a remainder below four bytes, which the short form cannot encode.
   while (size >= 68) {
     position = writeCopyOf64(target, position, distance, 64);
     size -= 64;

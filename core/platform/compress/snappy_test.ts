@@ -16,7 +16,7 @@ Deno.test("decompressSnappy() reads framed and raw blocks", () => {
   strictEqual(text(decompressSnappy(twice, 48)), "abcd".repeat(12));
 });
 
-Deno.test("compressSnappy() cuts blocks of 32 KiB into the framing", () => {
+Deno.test("compressSnappy() splits its input into framed blocks of 32 KiB", () => {
   const packed = compressSnappy(new Uint8Array(70_000));
   strictEqual(packed.subarray(0, 16).toHex(), FRAME);
   const view = new DataView(packed.buffer, packed.byteOffset);
@@ -25,7 +25,7 @@ Deno.test("compressSnappy() cuts blocks of 32 KiB into the framing", () => {
   strictEqual(blockCount, 3);
 });
 
-Deno.test("decompressSnappy() refuses what points outside, within its memory", () => {
+Deno.test("decompressSnappy() rejects out-of-range references, with bounded memory", () => {
   const cases: [name: string, hex: string, kind: string][] = [
     ["chunk of 2^31-1 bytes", FRAME + "7fffffff" + "0000", "corrupt"],
     ["chunk of negative size", FRAME + "80000000" + "0000", "corrupt"],

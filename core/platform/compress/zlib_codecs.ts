@@ -12,10 +12,10 @@ import { type Scratch, within } from "./output_buffer.ts";
 import { ReusedDecoder } from "./reused_zlib.ts";
 import { zstdFrameAt } from "./zstd_frame.ts";
 
-/** What the highest level writes, and the reference decoder takes, at most. */
+/** The largest window that the highest level writes and the reference decoder accepts. */
 const ZSTD_WINDOW_BYTES_MAX = 128 * 1024 * 1024;
 
-/** A reused decoder keeps its window, so it takes only frames of the usual levels. */
+/** A reused decoder keeps its window, so it accepts only frames of the usual levels. */
 const REUSED_WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Programs that use kq's client may run in an older Node, where it is missing. */
@@ -71,7 +71,7 @@ export function compressZstd(bytes: Uint8Array, level = 3): Uint8Array {
   assertHasZstd();
   const { zstdCompressSync, constants } = zlib();
   const options = {
-    // Said in the frame, it keeps the reader from setting aside a whole window.
+    // Declared in the frame, it keeps the decoder from allocating a whole window.
     pledgedSrcSize: bytes.length,
     params: { [constants.ZSTD_c_compressionLevel]: level },
   };
@@ -152,7 +152,7 @@ function inflate(
 ): Uint8Array {
   let content: Uint8Array;
   try {
-    // zlib refuses a limit of 0.
+    // zlib rejects a limit of 0.
     content = asPlainBytes(run(Math.max(1, maxBytes)));
   } catch (error) {
     const { code, message } = error as { code?: string; message: string };
@@ -167,7 +167,7 @@ function inflate(
   return content;
 }
 
-/** zlib gives a Buffer, whose `slice` and `toString` are not those of Uint8Array. */
+/** zlib returns a Buffer, whose `slice` and `toString` are not those of Uint8Array. */
 function asPlainBytes(buffer: Uint8Array): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }

@@ -26,16 +26,16 @@ export interface ZstdFrame {
   readonly isSkippable: boolean;
   /** Position after it. */
   readonly end: number;
-  /** What it needs of earlier bytes at hand; 0 in a skippable frame. */
+  /** How many earlier bytes the decoder must keep; 0 in a skippable frame. */
   readonly windowBytes: number;
-  /** `null` if it does not say. */
+  /** `null` if the frame does not declare it. */
   readonly contentBytes: number | null;
 }
 
 /**
  * The frame at a position.
  *
- * @throws {CompressError} `corrupt` where there is none, or it is cut off.
+ * @throws {CompressError} `corrupt` if there is none, or it is truncated.
  */
 export function zstdFrameAt(bytes: Uint8Array, position: number): ZstdFrame {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -29,7 +29,7 @@ const NODE = [
   "listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093",
 ];
 
-/** Gives `undefined` for a setting that the table passes over. */
+/** Returns `undefined` for a setting that the table ignores. */
 function rowParser(table: { row(key: string): ConfigRow | undefined }) {
   return (key: string, text: string) => {
     const row = table.row(key);

@@ -5,7 +5,7 @@
 export interface ConfigPosition {
   /** Path as given, or `--override`. */
   readonly source: string;
-  /** Line from 1; absent where the source has no lines. */
+  /** Line from 1; absent if the source has no lines. */
   readonly line?: number;
 }
 
@@ -19,8 +19,8 @@ export function formatPosition(position: ConfigPosition): string {
 /**
  * A configuration that cannot be used.
  *
- * `message` starts with the position where one is known; `reason` is the text without
- * it, as the response to an AlterConfigs request carries it.
+ * `message` starts with the position if one is known; `reason` is the text without it, as
+ * the response to an AlterConfigs request carries it.
  */
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
@@ -41,7 +41,7 @@ export class ConfigError extends Error {
     this.position = position;
   }
 
-  /** The same error, at a place. */
+  /** The same error, with a position. */
   at(position: ConfigPosition): ConfigError {
     return new ConfigError(this.reason, {
       key: this.key ?? undefined,

@@ -55,16 +55,16 @@ export interface ConfigSynonym {
 export interface ConfigEntry extends ConfigSynonym {
   readonly readOnly: boolean;
   readonly isSensitive: boolean;
-  /** In the order in which they win; the first is the one in force. */
+  /** In order of precedence; the first is the effective one. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly configType: number;
   readonly documentation: string;
 }
 
 /**
- * The keys of a topic: all, or those that are wanted.
+ * Describes a topic's settings: all, or the requested ones.
  *
- * @param overrides The topic's own texts by key.
+ * @param overrides The topic's own values by setting name.
  * @param layers The configuration of the broker that responds.
  */
 export function describeTopicConfig(
@@ -76,7 +76,7 @@ export function describeTopicConfig(
     effectiveBrokerConfig(layers),
     overrides,
   );
-  // Tools that copy all keys of a topic to Apache Kafka would be refused kq's own.
+  // Apache Kafka would reject kq's own settings from tools that copy all of a topic's.
   const shown = topicConfig.keys.filter((name) =>
     !name.startsWith("mirror.") || overrides.has(name)
   );
@@ -117,7 +117,7 @@ export function describeGroupConfig(
     });
 }
 
-/** All keys of a broker, those that it was given and does not know included. */
+/** Describes all settings of a broker, including unknown ones that it was given. */
 export function describeBrokerConfig(
   layers: BrokerConfigLayers,
 ): ConfigEntry[] {
@@ -141,7 +141,7 @@ export function describeBrokerConfig(
   return [...known, ...others.map((name) => listenerEntry(name, layers))];
 }
 
-/** A key of one listener; behind it stands that of all. */
+/** A per-listener setting; it falls back to the broker-wide one. */
 function listenerEntry(name: string, layers: BrokerConfigLayers): ConfigEntry {
   const row = brokerConfig.row(baseKey(name));
   if (row === undefined) return unknownEntry(name);
@@ -154,7 +154,7 @@ function listenerEntry(name: string, layers: BrokerConfigLayers): ConfigEntry {
 
 /**
  * Prints a value with full precision: beyond 2^53 the typed one is the nearest double,
- * and the text that it was read from knows better.
+ * but its original text is exact.
  */
 function exactText(
   row: ConfigRow,
@@ -169,7 +169,7 @@ function exactText(
     : formatValue(row, value);
 }
 
-/** What the cluster says for all brokers: only the keys that it sets. */
+/** Describes the cluster-wide defaults: only the settings that are set. */
 export function describeClusterConfig(
   clusterWide: ReadonlyMap<string, string>,
 ): ConfigEntry[] {
@@ -209,7 +209,7 @@ function entry(
   };
 }
 
-// Nobody knows what it is, so it may be a secret: Kafka hides it too.
+// An unknown setting may be a secret: Kafka hides it too.
 function unknownEntry(
   name: string,
   source: number = ConfigSource.STATIC_BROKER_CONFIG,
@@ -226,8 +226,8 @@ function unknownEntry(
   };
 }
 
-// Where several keys say the same, the list starts at the key asked for, as in
-// Kafka: `log.retention.hours` alone is no synonym of `log.retention.ms`.
+// If several settings mean the same, the list starts at the requested one, as in Kafka:
+// `log.retention.hours` by itself is not a synonym of `log.retention.ms`.
 function brokerSynonyms(
   key: string,
   layers: BrokerConfigLayers,

@@ -67,7 +67,7 @@ Deno.test("a topic's default comes from the broker's synonyms", () => {
   }
 });
 
-Deno.test("the older limit of timestamps holds where the newer ones are not set", () => {
+Deno.test("the older timestamp limit applies if the newer ones are not set", () => {
   const broker = effectiveBrokerConfig(layers({}));
   const limits = (overrides: Texts) => {
     const config = topicConfigFromBroker(
@@ -92,7 +92,7 @@ Deno.test("the older limit of timestamps holds where the newer ones are not set"
   equal(shown.value, "9223372036854775807");
 });
 
-Deno.test("describeTopicConfig() gives source and chain as Kafka does", () => {
+Deno.test("describeTopicConfig() returns source and synonyms as Kafka does", () => {
   const entries = describeTopicConfig(
     new Map([["segment.bytes", "2048"]]),
     layers({ "log.segment.bytes": "4096", "log.retention.hours": "1" }, {
@@ -123,7 +123,7 @@ Deno.test("describeTopicConfig() gives source and chain as Kafka does", () => {
   equal(entries.every((entry) => !entry.readOnly), true);
 });
 
-Deno.test("describeBrokerConfig() tells read-only keys, secrets and strangers", () => {
+Deno.test("describeBrokerConfig() marks read-only, secret and unknown settings", () => {
   const entries = describeBrokerConfig(layers(
     { "ssl.key.password": "hunter2", "rsm.config.bucket": "b" },
     { "log.cleaner.threads": "2" },
@@ -155,7 +155,7 @@ Deno.test("describeClusterConfig() shows only what the cluster sets", () => {
   deepEqual([entries[0].value, entries[0].source], ["5", 3]);
 });
 
-Deno.test("effectiveBrokerConfig() passes over texts that cannot hold", () => {
+Deno.test("effectiveBrokerConfig() skips invalid values", () => {
   const config = effectiveBrokerConfig(layers(
     { "num.partitions": "3" },
     { "num.partitions": "9", "max.connections": "many" },
@@ -165,7 +165,7 @@ Deno.test("effectiveBrokerConfig() passes over texts that cannot hold", () => {
   equal(config["max.connections"], 7);
 });
 
-Deno.test("checkTopicOverrides() refuses strangers, bad values and conflicts", () => {
+Deno.test("checkTopicOverrides() rejects unknown settings, bad values and conflicts", () => {
   const cases: [overrides: Texts, message: RegExp][] = [
     [
       { "retention.m": "1" },

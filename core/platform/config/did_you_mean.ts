@@ -1,7 +1,7 @@
 // Suggests the name that the user probably meant: the nearest by edit distance.
 
 /**
- * The nearest of `names`, where it is near enough to be a slip.
+ * The nearest of `names`, if it is near enough to be a typo.
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
@@ -38,9 +38,9 @@ function nearest(
 }
 
 /**
- * The one of `names` that a key is surely meant to be: a letter or two apart, written
- * with other separators or capitals, in quotes, or beside a blank that is none of
- * Java's. Other programs' keys, which may stand in the same file, are further away.
+ * The one of `names` that a setting is surely meant to be: a letter or two apart, written
+ * with other separators or case, in quotes, or next to white space that Java does not
+ * strip. Other programs' settings, which may be in the same file, differ more.
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
@@ -64,8 +64,8 @@ export function didYouMean(name: string, names: Iterable<string>): string {
   return nearest === null ? "" : `, did you mean "${nearest}"?`;
 }
 
-// Levenshtein's distance with two neighbours swapped as one slip, row by row;
-// gives up at `limit`.
+// Levenshtein distance with a swap of adjacent letters as one edit, row by row; gives up
+// at `limit`.
 function editDistance(a: string, b: string, limit: number): number {
   if (Math.abs(a.length - b.length) >= limit) return limit;
   let before: number[] = [];

@@ -3,7 +3,7 @@ import { didYouMean, nearestName } from "./did_you_mean.ts";
 
 const NAMES = ["log.dirs", "log.dir", "listeners", "num.partitions"];
 
-Deno.test("nearestName() finds slips of the finger", () => {
+Deno.test("nearestName() finds typos", () => {
   const cases: [name: string, nearest: string | null][] = [
     ["log.dirrs", "log.dirs"],
     ["listener", "listeners"],
@@ -18,7 +18,7 @@ Deno.test("nearestName() finds slips of the finger", () => {
   for (const [name, nearest] of cases) equal(nearestName(name, NAMES), nearest);
 });
 
-Deno.test("didYouMean() is a half sentence, or nothing", () => {
+Deno.test("didYouMean() returns a sentence ending, or nothing", () => {
   equal(didYouMean("listner", NAMES), ', did you mean "listeners"?');
   equal(didYouMean("colour", NAMES), "");
 });

@@ -1,5 +1,5 @@
-// A key is marked as used exactly where some code reads it, so that the line
-// about keys without effect, which a broker prints at its start, is true.
+// A setting is marked as used if and only if some code reads it, so that the broker's
+// startup message about settings without effect is true.
 
 import { deepEqual } from "node:assert/strict";
 import { brokerConfig } from "./broker/broker_config.ts";
@@ -13,7 +13,7 @@ import { topicConfig } from "./topic/topic_config.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
-/** Places that name keys without acting on them. */
+/** Places that name settings without acting on them. */
 const NO_READERS = [
   /_test\.ts$/,
   /_bench\.ts$/,
@@ -57,7 +57,7 @@ const code = textOf([
 
 const isNamed = (key: string) => code.includes(`"${key}"`);
 
-/** Broker's keys that topics read in their own name. */
+/** Broker settings that topics read under their own names. */
 const behindTopics = new Set(
   topicConfig.keys.filter(isNamed).flatMap((key) =>
     topicConfig.row(key)!.synonyms ?? []
@@ -73,7 +73,7 @@ const tables = {
 };
 
 for (const [scope, table] of Object.entries(tables)) {
-  Deno.test(`${scope} keys are marked as used where code reads them`, () => {
+  Deno.test(`${scope} settings are marked as used if code reads them`, () => {
     const wrong = table.keys.filter((key) => {
       const row: ConfigRow = table.row(key)!;
       const isRead = isNamed(key) ||

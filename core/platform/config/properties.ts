@@ -31,11 +31,11 @@ export interface Properties {
   readonly positions: Map<string, ConfigPosition>;
 }
 
-/** What a file says, and what it says no more. */
+/** A file's settings, with warnings about likely mistakes. */
 interface ParsedProperties extends Properties {
   /**
-   * What was hardly meant, one line each: keys that stand again further down with
-   * another value, and values in quotes, which belong to them.
+   * Likely mistakes, one line each: settings that are repeated with another value, and
+   * values in quotes, which become part of the value.
    */
   readonly doubts: readonly string[];
 }
@@ -44,8 +44,8 @@ interface ParsedProperties extends Properties {
  * Parses a whole file.
  *
  * @param source How errors name the file.
- * @throws {ConfigError} If it is UTF-16 without a mark, or a `\u` has no four digits
- *   behind it; with file and line.
+ * @throws {ConfigError} If it is UTF-16 without a byte order mark, or a `\u` is not
+ * followed by four digits; with file and line.
  */
 export function parseProperties(
   bytes: Uint8Array,
@@ -74,13 +74,13 @@ export function parseProperties(
   return { texts, positions, doubts };
 }
 
-/** PowerShell writes UTF-16, and a mark that says so. */
+/** PowerShell writes UTF-16 with a byte order mark. */
 function decodeLines(bytes: Uint8Array, source: string): string[] {
   const mark = byteOrderMark(bytes);
   if (isUnmarkedUtf16(bytes) || (mark !== null && mark.encoding !== "utf-8")) {
     return utf16Text(bytes, source).split(LINE_END);
   }
-  // No byte of a longer character of UTF-8 is that of a line's end.
+  // No byte of a multi-byte UTF-8 character is a line terminator.
   return decodeLatin1(bytes.subarray(mark?.sizeBytes ?? 0)).split(LINE_END)
     .map(decodeLine);
 }
@@ -120,7 +120,7 @@ function* logicalLines(lines: readonly string[]): Iterable<LogicalLine> {
     const line = index + 1;
     let text = withoutIndent(lines[index]);
     if (text === "" || text[0] === "#" || text[0] === "!") continue;
-    // A backslash alone joins nothing to what follows.
+    // A line with only a backslash joins nothing to what follows.
     while (isContinued(text)) {
       text = text.slice(0, -1);
       if (text === "" || index + 1 === lines.length) break;

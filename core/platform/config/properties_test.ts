@@ -38,7 +38,7 @@ Deno.test("parseProperties() reads what Java's Properties reads", () => {
   for (const [text, expected] of cases) deepEqual(parse(text), expected, text);
 });
 
-Deno.test("parseProperties() says where each key was written", () => {
+Deno.test("parseProperties() reports where each key was written", () => {
   const { positions } = parseProperties(
     encode("# one\na=x\\\n  y\n\nb=2"),
     "conf/s.properties",
@@ -69,7 +69,7 @@ Deno.test("parseProperties() reads random files as java.util.Properties does", a
   }
 });
 
-Deno.test("parseProperties() lets the last of a key hold, and says what was hardly meant", () => {
+Deno.test("parseProperties() lets the last value of a key win, and warns of likely mistakes", () => {
   const { texts, positions, doubts } = parseProperties(
     encode(
       'log.dirs=/a\nnode.id=1\r\nlog.dirs=/b\nnode.id=1\na=“b c”\nd=e="f"\n',
@@ -87,7 +87,7 @@ Deno.test("parseProperties() lets the last of a key hold, and says what was hard
   ]);
 });
 
-Deno.test("parseProperties() takes a line of UTF-8 as that, any other as ISO 8859-1", () => {
+Deno.test("parseProperties() decodes a line as UTF-8 if valid, otherwise as ISO 8859-1", () => {
   const bytes = new Uint8Array([
     ...encode("\ufeff# caf"),
     0xe9, // é in ISO 8859-1
@@ -104,7 +104,7 @@ Deno.test("parseProperties() takes a line of UTF-8 as that, any other as ISO 885
   });
 });
 
-Deno.test("parseProperties() reads UTF-16 by its mark, and names it without one", () => {
+Deno.test("parseProperties() reads UTF-16 with a byte order mark, and reports it without one", () => {
   for (const order of ["little", "big"] as const) {
     const marked = encodeUtf16("\ufeffa=é\r\nb=2\r\n", order);
     deepEqual([...parseProperties(marked, "f").texts], [["a", "é"], [

@@ -14,9 +14,9 @@ import { decodeUtf8Lossy } from "../base/bytes.ts";
 import { ConfigError } from "./config_error.ts";
 import { parseProperties, type Properties } from "./properties.ts";
 
-/** Where providers look. */
+/** The sources that providers read. */
 export interface Provisions {
-  /** Throws, with the reason, where it cannot. */
+  /** Throws, with the reason, if the file cannot be read. */
   readFile(path: string): Uint8Array;
   env(name: string): string | undefined;
 }
@@ -28,11 +28,11 @@ const PLACE = "org.apache.kafka.common.config.provider.";
 const REFERENCE = /\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}/g;
 
 /**
- * Puts values in the place of references, and takes the providers' own keys out.
+ * Replaces references with their values, and removes the providers' own settings.
  *
  * @param options `isOnDemand` is for a mirror's file. It needs no `config.providers` list, and
  * may define providers for Kafka Connect that no value refers to.
- * @throws {ConfigError} If a provider is none of Kafka's three, or has no such value.
+ * @throws {ConfigError} If a provider is not one of Kafka's three, or has no such value.
  */
 export function provideValues(
   { texts, positions }: Pick<Properties, "texts" | "positions">,
@@ -121,7 +121,7 @@ function providerOf(
   }
 }
 
-/** A provider's file is in UTF-8, unlike Java's other files of properties. */
+/** A provider's file is in UTF-8, unlike Java's other properties files. */
 function asEscapes(bytes: Uint8Array): Uint8Array {
   return new TextEncoder().encode(
     decodeUtf8Lossy(bytes).replace(

@@ -42,7 +42,7 @@ Deno.test("values come from files, folders and the environment, and stay text", 
   }
 });
 
-Deno.test("what no provider gives stops the start, by its key", () => {
+Deno.test("an unresolved reference stops the start, and the error names its setting", () => {
   throws(
     () => load("${file:/run/a.properties:x}"),
     /ssl.key.password: .* has no value/,

@@ -16,7 +16,7 @@ export type ConfigType =
   | "class"
   | "password";
 
-/** A value after parsing; `null` if a key is not set and has no default. */
+/** A value after parsing; `null` if a setting is not set and has no default. */
 export type ConfigValue =
   | boolean
   | number
@@ -32,15 +32,15 @@ export const LONG_MAX = 2 ** 63;
 export const INT_MAX = 2 ** 31 - 1;
 
 /**
- * Whether a running broker takes a new value of a key: not at all, one broker
- * at a time, or for the whole cluster (which includes one broker at a time).
+ * Whether a setting can change on a running broker: not at all, per broker, or
+ * cluster-wide (which includes per broker).
  */
 export type Dynamic = "no" | "per-broker" | "cluster-wide";
 
-/** One key. Limits are inclusive. */
+/** One setting. Limits are inclusive. */
 export interface ConfigRow {
   readonly type: ConfigType;
-  /** `null`: not set. Absent: the key has to be given. */
+  /** `null`: not set. Absent: the setting is required. */
   readonly default?: boolean | number | string | readonly string[] | null;
   readonly min?: number;
   readonly max?: number;
@@ -56,7 +56,7 @@ export interface ConfigRow {
   readonly nonEmpty?: boolean;
   readonly importance?: "high" | "medium" | "low";
   readonly dynamic?: Dynamic;
-  /** Other keys that say the same, first the one that wins. */
+  /** Other settings that mean the same, in order of precedence. */
   readonly synonyms?: readonly string[];
   /** One line on what it does. */
   readonly doc: string;

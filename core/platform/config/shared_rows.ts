@@ -7,7 +7,7 @@ import { HOUR_MS } from "../base/units.ts";
 import type { ConfigRows } from "./row.ts";
 import { unused } from "./unused_row.ts";
 
-/** Rows of keys that both have. */
+/** Rows of settings that both have. */
 export const sharedRows = {
   "auto.include.jmx.reporter": unused("boolean", true, "low"),
   "metrics.num.samples": unused("int", 2, "low", { min: 1 }),

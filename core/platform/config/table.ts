@@ -22,17 +22,17 @@ interface TypeValues {
   password: Secret;
 }
 
-/** The values of a table's rows by Kafka's own key names. */
+/** The values of a table's rows by Kafka's own setting names. */
 export type RowValues<T extends ConfigRows> = {
   readonly [K in keyof T]:
     | TypeValues[T[K]["type"]]
     | (T[K] extends { readonly default: null } ? null : never);
 };
 
-/** A table of configuration keys. */
+/** A table of settings. */
 export interface ConfigTable<T extends ConfigRows> {
   readonly rows: T;
-  /** Keys in the order of the alphabet. */
+  /** Setting names in alphabetical order. */
   readonly keys: readonly string[];
   row(key: string): ConfigRow | undefined;
 }
@@ -40,7 +40,7 @@ export interface ConfigTable<T extends ConfigRows> {
 /** The typed configuration object of a table: `Values<typeof topicConfig>`. */
 export type Values<C> = C extends ConfigTable<infer T> ? RowValues<T> : never;
 
-/** Makes a table of its rows; the rows keep their exact types. */
+/** Creates a table from its rows; the rows keep their exact types. */
 export function configTable<const T extends ConfigRows>(
   rows: T,
 ): ConfigTable<T> {
@@ -62,7 +62,7 @@ export function defaultValue(row: ConfigRow): ConfigValue {
   return value;
 }
 
-/** The configuration with every key at its default. */
+/** The configuration with every setting at its default. */
 export function defaults<T extends ConfigRows>(
   table: ConfigTable<T>,
 ): RowValues<T> {
@@ -70,16 +70,15 @@ export function defaults<T extends ConfigRows>(
 }
 
 export interface ReadOptions {
-  /** Where each key was written, for errors. */
+  /** Where each setting was written, for errors. */
   readonly positions?: ReadonlyMap<string, ConfigPosition>;
 }
 
 /**
- * Reads texts into the typed object; keys that no row knows are left to
- * `unknownKeys` and ignored here.
+ * Reads texts into the typed object; unknown settings are left to `unknownKeys` and
+ * ignored here.
  *
- * @throws {ConfigError} If a value does not fit its row, or a key without a default is
- *   missing.
+ * @throws {ConfigError} If a value is invalid, or a setting without a default is missing.
  */
 export function readConfig<T extends ConfigRows>(
   table: ConfigTable<T>,

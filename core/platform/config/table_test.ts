@@ -38,10 +38,10 @@ const tables = {
   admin: adminConfig,
 };
 
-// Where kq means to differ from Kafka.
+// Defaults in which kq deliberately differs from Kafka.
 const OWN_DEFAULTS: { readonly [key: string]: string } = {
   listeners: "PLAINTEXT://127.0.0.1:9092",
-  // As from Kafka 4 on.
+  // As in Kafka 4 and later.
   "group.coordinator.rebalance.protocols": "classic,consumer",
   "group.share.partition.max.record.locks": "2000",
 };
@@ -131,11 +131,11 @@ const NOT_SHOWN_THERE = [
 // Share groups have more settings in Kafka 4.4 than in 3.9.
 const SHARE_SETTING = /^(group\.share|share|errors\.deadletterqueue)\./;
 
-// Clients of Kafka have to name a class here; kq's take bytes.
+// Kafka's clients must name a class here; kq's accept bytes.
 const OPTIONAL_HERE = /^(key|value)\.(de)?serializer$/;
 
 for (const [scope, table] of Object.entries(tables)) {
-  Deno.test(`the ${scope} table has Kafka's keys, types and defaults`, () => {
+  Deno.test(`the ${scope} table has Kafka's settings, types and defaults`, () => {
     deepEqual(
       table.keys.filter((key) => !NOT_SHOWN_THERE.includes(key))
         .filter((key) =>
@@ -158,7 +158,7 @@ for (const [scope, table] of Object.entries(tables)) {
     }
   });
 
-  Deno.test(`every ${scope} key says what it does, on one line`, () => {
+  Deno.test(`every ${scope} setting has a one-line description`, () => {
     for (const key of table.keys) {
       const { doc } = table.row(key)!;
       ok(/^[A-Z].*\.$/.test(doc) && !doc.includes("\n"), `${key}: ${doc}`);
@@ -166,7 +166,7 @@ for (const [scope, table] of Object.entries(tables)) {
   });
 }
 
-Deno.test("a topic's synonyms are keys of the broker with the same type", () => {
+Deno.test("a topic's synonyms are broker settings with the same type", () => {
   for (const key of topicConfig.keys) {
     for (const name of topicConfig.row(key)!.synonyms ?? []) {
       ok(brokerConfig.row(name) !== undefined, `${key}: ${name}`);
@@ -174,7 +174,7 @@ Deno.test("a topic's synonyms are keys of the broker with the same type", () => 
   }
 });
 
-Deno.test("defaults() knows types by key", () => {
+Deno.test("defaults() is typed by setting name", () => {
   const config = defaults(brokerConfig);
   const segmentBytes: number = config["log.segment.bytes"];
   const directories: string | null = config["log.dirs"];

@@ -103,7 +103,7 @@ function parseList(row: ConfigRow, key: string, text: string) {
   const all = text === "" ? [] : text.split(",").map((item) => item.trim());
   const items = all.filter((item) => item !== "");
   if (row.nonEmpty && items.length === 0) return reject(row, key, text);
-  // Kafka passes over an empty item, unless it has a list of the valid ones.
+  // Kafka ignores an empty item, unless it has a list of the valid ones.
   if (!all.every((item) => isAllowed(row, item))) return reject(row, key, text);
   return items;
 }
@@ -142,7 +142,7 @@ const TYPE_LIMITS: { readonly [type: string]: readonly [string, string] } = {
 /** What a row accepts, in words: `a whole number from 14 to 2147483647`. */
 export function describeRow(row: ConfigRow): string {
   if (row.oneOf !== undefined) {
-    // Forty versions of a protocol say nothing that their ends do not.
+    // For a long list, such as forty protocol versions, the first and last are enough.
     const names = row.oneOf.length <= 12
       ? row.oneOf.join(", ")
       : `${row.oneOf[0]} … ${row.oneOf[row.oneOf.length - 1]}`;
@@ -171,7 +171,7 @@ const UNIT_SIZES: { readonly [unit: string]: number } = {
   t: 2 ** 40,
 };
 
-// People write sizes with a unit, and numbers with a comma: say what to write.
+// Users write sizes with a unit, and numbers with a comma: suggest the correct form.
 function unitHint(row: ConfigRow, text: string): string {
   if (!(row.type in INTEGER_LIMITS)) return "";
   const size = /^(\d+)\s*([kmgt])(i?b)?$/i.exec(text);
@@ -185,7 +185,7 @@ function unitHint(row: ConfigRow, text: string): string {
   return "";
 }
 
-/** Prints a value as Kafka does; `null` for a key that is not set. Secrets stay hidden. */
+/** Prints a value as Kafka does; `null` for a setting that is not set. Secrets stay hidden. */
 export function formatValue(row: ConfigRow, value: ConfigValue): string | null {
   if (value === null) return null;
   if (value instanceof Secret) return value.toString();

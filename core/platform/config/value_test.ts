@@ -40,7 +40,7 @@ Deno.test("parseValue() reads each type as Kafka does", () => {
   }
 });
 
-Deno.test("parseValue() says what it expected and what it got", () => {
+Deno.test("parseValue() reports the expected and the actual value", () => {
   const range = "expected a whole number from 14 to 2147483647";
   const cases: [row: ConfigRow, text: string, message: string][] = [
     [
@@ -73,7 +73,7 @@ Deno.test("parseValue() says what it expected and what it got", () => {
   }
 });
 
-Deno.test("parseValue() refuses a long that does not fit", () => {
+Deno.test("parseValue() rejects a long that is out of range", () => {
   throws(() => parseValue(long, "k", "9223372036854775808"), ConfigValueError);
 });
 
@@ -93,7 +93,7 @@ Deno.test("formatValue() prints numbers as Java does", () => {
   for (const [row, value, text] of cases) equal(formatValue(row, value), text);
 });
 
-Deno.test("formatValue() and parseValue() are each other's reverse", () => {
+Deno.test("formatValue() and parseValue() are inverses", () => {
   fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
     equal(parseValue(long, "k", formatValue(long, value)!), value);
   }));

@@ -6,7 +6,7 @@
 //
 // Source: ZooKeeper documentation, "ZooKeeper Programmer's Guide".
 
-/** A znode's bookkeeping, field for field ZooKeeper's `Stat`. */
+/** A znode's metadata, field for field ZooKeeper's `Stat`. */
 export interface ZnodeStat {
   /** The transaction that created the znode; a broker's epoch is that of its registration. */
   readonly czxid: bigint;
@@ -42,10 +42,10 @@ export interface ZnodeEvent {
   readonly path: string;
 }
 
-/** Called once, before the session can see the change that it tells of. */
+/** Called once, before the session can see the change that it reports. */
 export type ZnodeWatcher = (event: ZnodeEvent) => void;
 
-/** One step of a `multi`; a version of -1 fits any. */
+/** One step of a `multi`; a version of -1 matches any. */
 export type ZnodeOperation =
   | {
     readonly kind: "create";
@@ -62,7 +62,7 @@ export type ZnodeOperation =
   }
   | { readonly kind: "check"; readonly path: string; readonly version: number };
 
-/** `path` for a create (the name as made), `stat` for a create or a set. */
+/** `path` for a create (the name as created), `stat` for a create or a set. */
 export interface ZnodeResult {
   readonly kind: ZnodeOperation["kind"];
   readonly path: string;
@@ -88,8 +88,8 @@ export type ReconnectCheck = (
 export interface ZnodeClient {
   readonly sessionId: bigint;
   /**
-   * Until when the session lives for certain, by the host's monotonic clock, and before
-   * which it cannot have been expired; `Infinity` if it lives as long as the process.
+   * The time before which the session cannot have expired, on the host's monotonic clock;
+   * `Infinity` if it lives as long as the process.
    */
   readonly livesUntilMs: number;
   /** The newest transaction that a response has shown, if the server is remote. */
@@ -100,7 +100,7 @@ export interface ZnodeClient {
     data: Uint8Array | null,
     mode: CreateMode,
   ): Promise<{ path: string; stat: ZnodeStat }>;
-  /** @throws {ZkError} NO_NODE; a watch is set only where the znode exists. */
+  /** @throws {ZkError} NO_NODE; a watch is set only if the znode exists. */
   get(
     path: string,
     watch?: ZnodeWatcher,
@@ -126,13 +126,13 @@ export interface ZnodeClient {
    * @throws {ZkError} The first failing operation's error, with its `operationIndex`.
    */
   multi(operations: readonly ZnodeOperation[]): Promise<ZnodeResult[]>;
-  /** Called at each change of the session's state; returns how to stop. */
+  /** Called at each change of the session's state; returns a function that unsubscribes. */
   onState(run: (state: SessionState) => void): () => void;
   /**
    * Runs a check after every reconnect. Until it passes, the client counts as
    * disconnected. Missing on clients that never reconnect.
    */
   checkReconnects?(check: ReconnectCheck): void;
-  /** Ends the session; its ephemerals go. */
+  /** Closes the session; its ephemerals are deleted. */
   close(): Promise<void>;
 }

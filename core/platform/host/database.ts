@@ -10,19 +10,19 @@ export interface EntryRange {
   readonly countMax: number;
 }
 
-/** A key, and its value or `null` where it is to be deleted. */
+/** A key, and its value or `null` to delete it. */
 export type EntryChange = readonly [key: Uint8Array, value: Uint8Array | null];
 
 /** One database. What `commit` has not confirmed is gone after a crash, and after `close`. */
 export interface Database {
-  /** Names of the tables that are there. */
+  /** The names of the existing tables. */
   tables(): readonly string[];
   /** Deletes a table with all that is in it. */
   drop(table: string): void;
   get(table: string, key: Uint8Array): Uint8Array | null;
   /** Entries in the order of their keys' bytes. */
   range(table: string, range: EntryRange): [Uint8Array, Uint8Array][];
-  /** Changes entries of a table, which is made where it is missing. */
+  /** Changes entries of a table, which is created if it is missing. */
   write(table: string, changes: readonly EntryChange[]): void;
   commit(): void;
   close(): void;
@@ -31,14 +31,14 @@ export interface Database {
 /** The databases of a machine, by the paths of their files. */
 export interface Databases {
   /**
-   * Opens a database, made where it is missing, for this process alone.
+   * Opens a database exclusively for this process, and creates it if it is missing.
    *
-   * @throws {HostError} `locked` where another process has it, `io` where the file is
-   *   corrupt, or no database.
+   * @throws {HostError} `locked` if another process has it, `io` if the file is corrupt,
+   * or not a database.
    */
   open(path: string): Database;
   /** Names of the databases in a directory, sorted; nothing if there is none. */
   list(directory: string): readonly string[];
-  /** Deletes a database; nothing there is fine. */
+  /** Deletes a database; a missing one is fine. */
   remove(path: string): void;
 }

@@ -12,7 +12,7 @@ hostSuite("denoHost()", async (run) => {
   }
 });
 
-Deno.test("denoHost(): who only gives way lets connections and syncs go on", async () => {
+Deno.test("denoHost(): a task that only yields lets connections and syncs make progress", async () => {
   const { clock, disk } = denoHost();
   const path = await Deno.makeTempFile();
   const file = disk.open(path, "write");

@@ -17,13 +17,14 @@ export interface Clock {
   monotonicMs(): number;
   /** Whole milliseconds since 1970 UTC; may jump. For timestamps only. */
   wallMs(): number;
-  /** Calls `run` once, `delayMs` from now; returns how to call it off. */
+  /** Calls `run` once, `delayMs` from now; returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
   /**
    * Calls `run` once, after what has arrived by now: from the network, from the disk, and
    * timers that are due.
    *
-   * @param which `begun` where it need only wait for what is being served already, which costs far less.
+   * @param which `begun` if it need only wait for what is already being served, which
+   * costs far less.
    */
   afterOthers(run: () => void, which?: "begun"): void;
 }
@@ -33,7 +34,7 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((done) => clock.after(delayMs, done));
 }
 
-/** Lets others have their turn: for work that takes many, between two of them. */
+/** Yields to other work; long-running work calls it between its steps. */
 export function giveWay(clock: Clock): Promise<void> {
   return new Promise((done) => clock.afterOthers(done));
 }
@@ -77,7 +78,7 @@ export interface File {
   /**
    * Reads into `target` from a byte position.
    *
-   * @returns Bytes read; less than asked only at the end of the file.
+   * @returns Bytes read; fewer than requested only at the end of the file.
    */
   readAt(target: Uint8Array, position: number): number;
   /** Writes all of `source` at a byte position, or throws; a throw may leave part of it. */
@@ -91,7 +92,7 @@ export interface File {
 
 /**
  * `read`: must exist. `write`: must exist, read and write. `create`: read and write,
- * made where it is missing. `secret`: the same, and only the owner can read the file.
+ * created if it is missing. `secret`: the same, and only the owner can read the file.
  */
 export type OpenMode = "read" | "write" | "create" | "secret";
 
@@ -100,7 +101,7 @@ export interface FileInfo {
   readonly isDirectory: boolean;
   /** Last modification, milliseconds since 1970 UTC. */
   readonly modifiedMs: number;
-  /** Whether every user of the machine may read it; left out where there are no users. */
+  /** Whether every user of the machine may read it; omitted on systems without users. */
   readonly isReadByAll?: boolean;
   /** Of a directory. It survives a reboot and a rename, but a copy has another one. */
   readonly creationId?: string;
@@ -117,32 +118,35 @@ export interface Disk {
   rename(from: string, to: string): void;
   /** Removes a file or an empty directory. */
   remove(path: string): void;
-  /** Removes a file, off the event loop: to free a large one takes long. */
+  /** Removes a file off the event loop: freeing a large one takes long. */
   unlink(path: string): Promise<void>;
-  /** Lets the page cache go of a file's first bytes, which are synced. Never fails; missing where there is no such cache. */
+  /**
+   * Evicts a file's first bytes, which are synced, from the page cache. Never fails;
+   * missing if there is no such cache.
+   */
   uncache?(path: string, sizeBytes: number): Promise<void>;
   /** Whether `prefetch` is worth its cost before a read of this file. */
   isReadingCold?(path: string): boolean;
   /**
-   * Loads a range into the page cache off the event loop, and then `aheadBytes` more in the
-   * background. Never fails; missing where there is no such cache.
+   * Loads a range into the page cache off the event loop, and then `aheadBytes` more in
+   * the background. Never fails; missing if there is no such cache.
    *
    * @returns `null` if the range can be read without waiting.
    */
   prefetch?(range: FileRange, aheadBytes: number): Promise<void> | null;
-  /** Whether a range has yet to reach the file at its path; missing where no call is ever queued. */
+  /** Whether a range has yet to reach the file at its path; missing if no call is ever queued. */
   isQueued?(range: FileRange): boolean;
   /**
-   * Starts a thread that changes files on this disk; missing where there are no threads.
+   * Starts a thread that changes files on this disk; missing if there are no threads.
    *
    * @throws {HostError} If it cannot be started.
    */
   startThread?(events: DiskThreadEvents): DiskThread;
-  /** Removes a directory with all that is in it; nothing there is fine. */
+  /** Removes a directory with its contents; a missing one is fine. */
   removeTree(path: string): void;
   /** Names in a directory, sorted. */
   list(directory: string): string[];
-  /** Makes a directory and its parents; there already is fine. */
+  /** Creates a directory and its parents; an existing one is fine. */
   makeDirectory(path: string): void;
   /** Makes new names, renames and removals in a directory survive a crash. */
   syncDirectory(path: string): Promise<void>;
@@ -151,17 +155,17 @@ export interface Disk {
     path: string,
   ): { readonly totalBytes: number; readonly freeBytes: number };
   /**
-   * Names a directory in the page cache of a running kernel. Where it is the same as
-   * before, the kernel has lived on since, and this is the same directory, no copy: all
-   * that was written there is still to be read. `null` if that cannot be determined.
+   * Identifies a directory in the page cache of a running kernel. If it is the same as
+   * before, the kernel has kept running, and this is the same directory, not a copy:
+   * everything written there can still be read. `null` if that cannot be determined.
    * Never fails.
    */
   cacheId(directory: string): string | null;
   /**
-   * Takes the exclusive lock of a path (a file, made where it is missing), until
-   * it is released or the process ends.
+   * Takes the exclusive lock of a path (a file, created if it is missing), until it is
+   * released or the process ends.
    *
-   * @throws {HostError} `locked` where another process holds it.
+   * @throws {HostError} `locked` if another process holds it.
    */
   lock(path: string): { release(): void };
 }
@@ -198,7 +202,7 @@ export interface DiskThread {
 export interface DiskThreadEvents {
   /** Calls may be submitted from now on. */
   onReady(): void;
-  /** `take` has news. */
+  /** `take` has new results. */
   onProgress(): void;
   /** The thread has ended unexpectedly; its current call may be half done. */
   onDeath(reason: string): void;
@@ -210,7 +214,7 @@ export interface Connection {
   readonly peer: string;
   /** `host:port` of this side. */
   readonly local: string;
-  /** The client's certificate (X.509, DER), where this is a server's side and has verified one. */
+  /** The client's certificate (X.509, DER), if this is the server's side and it has verified one. */
   readonly certificate: Uint8Array | null;
   /**
    * Waits for bytes; one read at a time.
@@ -219,20 +223,22 @@ export interface Connection {
    */
   read(target: Uint8Array): Promise<number | null>;
   /**
-   * Writes all of `source`, which the caller leaves alone until this resolves; one write at a time.
+   * Writes all of `source`, which the caller must not change until this resolves; one
+   * write at a time.
    *
    * @param isOneOfMany Many connections are written now, so another thread may do it.
    */
   write(source: Uint8Array, isOneOfMany?: boolean): Promise<void>;
   /**
-   * The same for several pieces in order. What lies in a file does not pass through
-   * this process; a file that ends too early ends the connection. Missing where
-   * that is not possible.
+   * As `write`, for several pieces in order. File ranges do not pass through this
+   * process; a file that ends too early closes the connection. Missing if that is not
+   * possible.
    */
   writePieces?(pieces: readonly (Uint8Array | FileRange)[]): Promise<void>;
   /**
-   * As `close`, but what was written and has not arrived is given up: else the system goes
-   * on sending it for minutes. Missing, or the same as `close`, where that is not possible.
+   * As `close`, but discards written data that has not arrived: otherwise the system
+   * keeps sending it for minutes. Missing, or the same as `close`, if that is not
+   * possible.
    */
   abort?(): void;
   /**
@@ -251,7 +257,7 @@ export interface Address {
 
 export interface Listener {
   readonly address: Address;
-  /** Accepts no more; open connections stay. */
+  /** Stops accepting; open connections stay. */
   close(): void;
 }
 
@@ -262,17 +268,17 @@ export interface HttpProxy extends Address {
 
 export interface ConnectOptions {
   readonly timeoutMs?: number;
-  /** A wish, where the host can tell the system; `null` leaves it to that. */
+  /** A hint, if the host can pass it to the system; `null` uses the system's default. */
   readonly receiveBufferBytes?: number | null;
-  /** Encrypts the connection; it is there once both sides have agreed. */
+  /** Encrypts the connection; it is established once the handshake completes. */
   readonly tls?: TlsClient | null;
   /** With `tls`: the connection is tunneled through it. */
   readonly proxy?: HttpProxy | null;
 }
 
-/** Connects to others. */
+/** Opens outgoing connections. */
 export interface ClientNet {
-  /** @throws {HostError} `untrusted` where there is no encrypted connection to be had. */
+  /** @throws {HostError} `untrusted` if no encrypted connection can be established. */
   connect(address: Address, options?: ConnectOptions): Promise<Connection>;
 }
 
@@ -280,10 +286,10 @@ export interface Net extends ClientNet {
   /**
    * The name by which other machines find this one, or its address.
    *
-   * @throws {HostError} `unresolved` where the name service does not know this machine.
+   * @throws {HostError} `unresolved` if the name service does not know this machine.
    */
   ownName(): Promise<string>;
-  /** Listens on one address of a name: the first of IPv4, where it has one. */
+  /** Listens on one address of a name: the first IPv4 address, if it has one. */
   listen(
     address: Address,
     accept: (connection: Connection) => void,
@@ -291,7 +297,7 @@ export interface Net extends ClientNet {
   ): Promise<Listener>;
 }
 
-/** What a client needs, which listens nowhere and keeps nothing on disks. */
+/** What a client needs; it neither listens nor stores anything on disk. */
 export interface ClientHost {
   readonly clock: Clock;
   readonly net: ClientNet;
@@ -330,7 +336,7 @@ export interface ChildProcess {
   readonly ended: Promise<number>;
   /** Writes to its standard input; one that has ended gets nothing. */
   writeLine(line: string): void;
-  /** Sends a signal; one that has ended gets none. */
+  /** Sends a signal; does nothing if it has ended. */
   signal(name: SignalName | "SIGKILL"): void;
 }
 
@@ -346,29 +352,29 @@ export interface Process {
   readonly stderrIsTerminal: boolean;
   /** @returns Bytes read, `null` at the end. */
   readStdin(target: Uint8Array): Promise<number | null>;
-  /** @throws {HostError} `closed` where the reader has gone (a broken pipe). */
+  /** @throws {HostError} `closed` if the reader has gone (a broken pipe). */
   writeStdout(bytes: Uint8Array): Promise<void>;
   /** False if the reader of standard output is known to have gone. */
   stdoutHasReader(): boolean;
   writeStderr(bytes: Uint8Array): void;
-  /** @returns How to stop listening. */
+  /** @returns A function that stops listening. */
   onSignal(name: SignalName, run: () => void): () => void;
   /** Runs a step that blocks the event loop. Meanwhile, a signal terminates the process at once. */
   withoutSignalHandlers?(step: () => void): void;
   /** Resident memory in bytes. */
   residentBytes(): number;
   /**
-   * Calls `run` when the process that made this one by `startAnother` has ended,
-   * however it ended; never where this one was started otherwise.
+   * Calls `run` when the process that started this one by `startAnother` has ended,
+   * however it ended; never if this one was started otherwise.
    */
   onParentEnded(run: () => void): void;
   /** Calls `run` with each line that the parent writes from now on. Needs `onParentEnded`. */
   onParentLine?(run: (line: string) => void): void;
   /**
-   * Starts this program once more, as a process of its own, which hears by
-   * `onParentEnded` when this one ends.
+   * Starts this program again as a separate process, which `onParentEnded` notifies when
+   * this one ends.
    *
-   * @param words What follows the program's name.
+   * @param words The arguments after the program's name.
    * @param onLine Called with each line of its two output streams.
    * @throws {HostError} If it cannot be started.
    */

@@ -3,30 +3,30 @@
 import type { Address } from "./host.ts";
 import type { TlsServer } from "./tls/tls.ts";
 
-/** A request, and the way to its response. */
+/** A request, and the methods to respond to it. */
 export interface HttpExchange {
-  /** `WS` for a WebSocket: `begin` with 101 takes it, and each `write` is a message then. */
+  /** `WS` for a WebSocket: `begin` with 101 accepts it, and each `write` is then a message. */
   readonly method: string;
-  /** Without what follows `?`. */
+  /** Without the query string. */
   readonly path: string;
-  /** What follows `?`. */
+  /** The query string, after `?`. */
   readonly query: string;
   /** `host:port` of the client, if known. */
   readonly peer?: string;
-  /** By its name in small letters. */
+  /** A header by its lower-case name. */
   header(name: string): string | null;
   readonly body: AsyncIterable<Uint8Array>;
-  /** Aborted where the client has gone before the end of the response. */
+  /** Aborted if the client disconnects before the end of the response. */
   readonly gone: AbortSignal;
   begin(status: number, headers: Readonly<Record<string, string>>): void;
-  /** Resolves when there is room for more. */
+  /** Resolves when more may be written. */
   write(text: string): Promise<void>;
   end(): void;
 }
 
 export interface HttpServer {
   readonly address: Address;
-  /** Takes no more requests, and ends those in progress. */
+  /** Stops accepting requests, and ends those in progress. */
   close(): Promise<void>;
 }
 
@@ -49,7 +49,7 @@ export interface HttpQuestion {
 /**
  * Resolves with the head of the response; it follows no redirects.
  *
- * @throws {HostError} If there is none.
+ * @throws {HostError} If there is no response.
  */
 export type AskHttp = (
   question: HttpQuestion,

@@ -1,23 +1,24 @@
 // How a server resolves names: the address it listens on, and its own host name. Both
 // follow Java, whose clients try only the address family that comes first. In Java a
-// name's IPv4 addresses come before its IPv6 ones, whatever the hosts file says.
+// name's IPv4 addresses come before its IPv6 ones, whatever their order in the hosts
+// file.
 
 import { HostError } from "./host.ts";
 
 /** Names and addresses, as a hosts file and the DNS have them. */
 export interface NameService {
-  /** What this machine calls itself. */
+  /** This machine's host name. */
   hostname(): string;
   /**
    * All addresses of a name, at least one.
    *
-   * @throws {HostError} `unresolved` where it has none.
+   * @throws {HostError} `unresolved` if it has none.
    */
   addressesOf(name: string): Promise<readonly string[]>;
   /**
    * The name of an address.
    *
-   * @throws {HostError} `unresolved` where it has none.
+   * @throws {HostError} `unresolved` if it has none.
    */
   nameOf(address: string): Promise<string>;
 }
@@ -26,7 +27,7 @@ export interface NameService {
  * The address to listen on for a host that is a name or an address already.
  *
  * @returns `""` for all interfaces, which `0.0.0.0` means as well.
- * @throws {HostError} `unresolved` where the name has no address.
+ * @throws {HostError} `unresolved` if the name has no address.
  */
 export async function addressToBind(
   names: NameService,
@@ -39,10 +40,10 @@ export async function addressToBind(
 }
 
 /**
- * This machine's name, as others find it: the one that its address has, if that
- * leads back to the address, and the address itself where it does not.
+ * This machine's canonical name: the name of its address if that resolves back to the
+ * address, otherwise the address itself.
  *
- * @throws {HostError} `unresolved` where what it calls itself has no address.
+ * @throws {HostError} `unresolved` if its host name has no address.
  */
 export async function canonicalName(names: NameService): Promise<string> {
   const address = await firstAddress(names, names.hostname());

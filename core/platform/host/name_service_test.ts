@@ -1,5 +1,5 @@
-// Names as the hosts files of distributions and containers have them. What Java
-// makes of the same files was seen with InetSocketAddress and
+// Names as the hosts files of distributions and containers have them. Java's results for
+// the same files were observed with InetSocketAddress and
 // InetAddress.getLocalHost().getCanonicalHostName() of Java 17.
 
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
@@ -44,7 +44,7 @@ const CONTAINER = [
   "172.17.0.2 3f2ab6c1d0e9",
 ];
 
-Deno.test("addressToBind() prefers a name's IPv4 address, wherever it stands", async () => {
+Deno.test("addressToBind() prefers a name's IPv4 address, in any position", async () => {
   const cases: [hosts: string[], host: string, expected: string][] = [
     [DEBIAN, "localhost", "127.0.0.1"],
     [DEBIAN.toReversed(), "localhost", "127.0.0.1"],
@@ -65,11 +65,11 @@ Deno.test("addressToBind() prefers a name's IPv4 address, wherever it stands", a
   });
 });
 
-Deno.test("canonicalName() is the name that leads back to this machine", async () => {
+Deno.test("canonicalName() is the name that resolves back to this machine", async () => {
   const cases: [hostname: string, hosts: string[], expected: string][] = [
     ["vm", DEBIAN, "vm.example.com"],
     ["3f2ab6c1d0e9", CONTAINER, "3f2ab6c1d0e9"],
-    // Kubernetes: the pod's full name stands first.
+    // Kubernetes: the pod's full name comes first.
     [
       "kq-0",
       [
@@ -89,7 +89,7 @@ Deno.test("canonicalName() is the name that leads back to this machine", async (
   });
 });
 
-Deno.test("canonicalName() is the address where no name leads back to it", async () => {
+Deno.test("canonicalName() is the address if no name resolves back to it", async () => {
   const stray: NameService = {
     ...namesOf("vm", "10.0.0.7 vm", "10.0.0.8 other"),
     nameOf: () => Promise.resolve("other"),
@@ -102,7 +102,7 @@ Deno.test("canonicalName() is the address where no name leads back to it", async
   strictEqual(await canonicalName(unnamed), "10.0.0.7");
 });
 
-Deno.test("listen() on localhost takes clients of 127.0.0.1, though ::1 stands first", async () => {
+Deno.test("listen() on localhost accepts clients of 127.0.0.1, though ::1 comes first", async () => {
   const net = new DenoNet(namesOf("vm", ...DEBIAN.toReversed()));
   const accepted = Promise.withResolvers<void>();
   const listener = await net.listen({ host: "localhost", port: 0 }, (io) => {

@@ -1,9 +1,9 @@
 // Reads lines typed at a terminal, with history and completion.
 
 export interface PromptOptions {
-  /** Words that may stand where the last one is being typed. */
+  /** The completions for the word that is being typed. */
   readonly words: () => readonly string[];
-  /** Lines of earlier times, the oldest first. */
+  /** Earlier lines, oldest first. */
   readonly history: readonly string[];
 }
 

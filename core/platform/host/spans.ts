@@ -1,12 +1,12 @@
 // Trace spans, as passed to an exporter.
 
-/** Something that took time, and its parts. Times are of the monotonic clock. */
+/** A timed operation, and its parts. Times are on the monotonic clock. */
 export interface Span {
   readonly name: string;
   readonly fromMs: number;
   readonly toMs: number;
   readonly attributes: Readonly<Record<string, string | number | boolean>>;
-  /** `null` if it went well. */
+  /** `null` on success. */
   readonly error: string | null;
   readonly parts:
     readonly (readonly [name: string, fromMs: number, toMs: number])[];

@@ -4,13 +4,13 @@
 import { hostError } from "./deno/error.ts";
 import type { ClientHost, Clock } from "./host.ts";
 
-/** The longest delay of a timer of JavaScript's; a longer one would run at once. */
+/** The longest delay of a JavaScript timer; a longer one would fire at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /**
- * Rounds of the event loop that let everybody else have a turn. While something
- * is due in every round, the runtime asks the system for what has arrived in each
- * 61st only: so these are two times that, since an answer takes more than one.
+ * The rounds of the event loop that give all other work a turn. While something is due in
+ * every round, the runtime polls for I/O only in every 61st; this is twice that, since a
+ * response takes more than one poll.
  */
 const ROUNDS_OF_OTHERS = 128;
 
@@ -32,7 +32,7 @@ const clock: Clock = {
     stop = () => clearTimeout(timer);
     return () => stop();
   },
-  // A timer takes 2 ms even where nobody else has anything to do, this 0.2.
+  // A timer takes 2 ms even on an idle event loop; this takes 0.2.
   afterOthers(run: () => void, which?: "begun"): void {
     if (which === "begun") return void setImmediate(run);
     let count = 0;

@@ -1,10 +1,10 @@
 // System and runtime statistics of a server's process. Simulated servers have none.
 
-/** Each is `NaN` where the system does not say. */
+/** Each is `NaN` if the system does not report it. */
 export interface Vitals {
-  /** How long the event loop has run, or has waited for a processor. */
+  /** How long the event loop has run, or has waited for a CPU. */
   loopBusySeconds(): number;
-  /** Of all threads. */
+  /** The CPU time of all threads. */
   processorSeconds(): number;
   processorCount(): number;
   loadAverage(): number;
@@ -15,12 +15,12 @@ export interface Vitals {
   virtualBytes(): number;
   /** What has reached a device, not just the page cache. */
   diskBytes(direction: "read" | "write"): number;
-  /** Of JavaScript's objects, and of the buffers beside them. */
+  /** The memory of JavaScript objects, and of the buffers outside the heap. */
   heap(): Readonly<
     Record<"usedBytes" | "takenBytes" | "externalBytes", number>
   >;
   heapMaxBytes(): number;
-  /** By kind, since they were first asked for. */
+  /** Garbage collections by kind, since the first call. */
   collections(): Iterable<Collections>;
   /** Times that the event loop was at least 100 ms late. */
   readonly loopStalls: Delays;

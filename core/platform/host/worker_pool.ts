@@ -2,8 +2,8 @@
 // end when they are idle.
 //
 // A job waits in the queue without its bytes. They are read into shared memory when a
-// thread has room, so the bytes in flight are bounded: two unfinished messages per thread,
-// each of at most 1 MiB or one job. Jobs finish in any order.
+// thread has capacity, so the bytes in flight are bounded: two unfinished messages per
+// thread, each of at most 1 MiB or one job. Jobs finish in any order.
 //
 // The jobs of a thread that dies run again. While no thread can be started, they run on
 // the main thread.
@@ -46,7 +46,7 @@ const KEPT_MEMORY_BYTES_MAX = 4 * MIB;
 export const THREAD_IDLE_MS = 60_000;
 const RESTART_BACKOFF_MS = 10_000;
 
-/** Bytes in memory, or bytes that are read when a thread has room for them. */
+/** Bytes in memory, or bytes that are read when a thread has capacity for them. */
 type JobSource = Uint8Array | {
   readonly sizeBytes: number;
   readInto(target: Uint8Array): void;

@@ -142,7 +142,7 @@ Deno.test("without a spare core, only long work goes to a thread", async () => {
   }
 });
 
-Deno.test("a job's bytes are read only when a thread has room", () =>
+Deno.test("a job's bytes are read only when a thread has capacity", () =>
   withPool(async ({ pool, limit }) => {
     limit.threads = 1;
     let readCount = 0;

@@ -1,4 +1,4 @@
-// The bodies of HTTP as text, whole or by lines, never without a bound.
+// Reads HTTP bodies as text, whole or by lines, always with a size limit.
 
 import { concatBytes, decodeUtf8Lossy } from "../base/bytes.ts";
 
@@ -24,7 +24,7 @@ export async function bodyText(
   return decodeUtf8Lossy(concatBytes(chunks));
 }
 
-/** The lines that have come together, without empty ones. */
+/** Yields the lines that arrived together, without empty ones. */
 export async function* bodyLines(
   body: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string[]> {

@@ -9,11 +9,11 @@ export type HttpPiece = string | Uint8Array;
 export interface HttpReply {
   readonly status: number;
   readonly type: string;
-  /** Further lines of the head. Nothing is cached unless they name `Cache-Control`. */
+  /** Additional headers. Nothing is cached unless they include `Cache-Control`. */
   readonly headers?: Readonly<Record<string, string>>;
   /**
-   * Whole, or in pieces. The next piece is asked for once the network has taken the
-   * one before; where the client leaves or stops reading, the iterator is returned.
+   * Whole, or in pieces. The next piece is requested once the previous one is written; if
+   * the client disconnects or stops reading, the iterator is returned.
    */
   readonly body: HttpPiece | AsyncIterable<HttpPiece>;
 }
@@ -62,15 +62,15 @@ export function jsonReply(status: number, value: unknown): HttpReply {
   return { status, type: "application/json", body: JSON.stringify(value) };
 }
 
-/** How a client wants its response. */
+/** The response format that a client needs. */
 export interface ResponseFormat {
   /** False for HEAD. */
   readonly hasBody: boolean;
-  /** False for HTTP/1.0, where the connection's end is that of the body. */
+  /** False for HTTP/1.0, where closing the connection ends the body. */
   readonly knowsChunks: boolean;
 }
 
-/** What is sent of a response, write by write. */
+/** The bytes of a response, write by write. */
 export async function* replyBytes(
   reply: HttpReply,
   { hasBody, knowsChunks }: ResponseFormat,

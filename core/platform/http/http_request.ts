@@ -7,14 +7,14 @@ import { KIB } from "../base/units.ts";
 import type { Connection } from "../host/host.ts";
 import { HttpStatusError, type ResponseFormat } from "./http_reply.ts";
 
-/** What is asked for. */
+/** A parsed request. */
 export interface HttpRequest {
-  /** HEAD comes as GET. */
+  /** HEAD is reported as GET. */
   readonly method: string;
   /** As it was sent, not decoded, without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** By their names in small letters. */
+  /** By lower-case name. */
   readonly headers: ReadonlyMap<string, string>;
   readonly body: Uint8Array;
   /** `host:port` of the client. */
@@ -27,7 +27,7 @@ const HEAD_BYTES_MAX = 8 * KIB;
 const BODY_BYTES_MAX = 256 * KIB;
 const HEAD_END = "\r\n\r\n";
 
-/** @throws {HttpStatusError} If a request comes by another method than these. */
+/** @throws {HttpStatusError} If the request's method is not one of these. */
 export function expectMethod(request: HttpRequest, ...methods: string[]): void {
   if (methods.includes(request.method)) return;
   throw new HttpStatusError(
@@ -41,7 +41,7 @@ export function expectMethod(request: HttpRequest, ...methods: string[]): void {
 
 /**
  * @returns `null` if the client has gone.
- * @throws {HttpStatusError} If it is no request, or too large.
+ * @throws {HttpStatusError} If the request is malformed, or too large.
  */
 export async function readRequest(
   io: Link,

@@ -26,13 +26,13 @@ export type HttpRoute = (request: HttpRequest) => Promise<HttpReply>;
 export interface HttpOptions {
   /** Names allowed in the Host header, besides IP addresses and localhost. */
   readonly hostNames?: () => readonly string[];
-  /** The keys to speak TLS with, asked for each connection. */
+  /** Returns the TLS options; called for each connection. */
   readonly tls?: (() => TlsServer) | null;
   /** Called with an unexpected error that a route has thrown. The server continues. */
   readonly onFault?: (error: unknown) => void;
 }
 
-/** A server that listens. */
+/** A listening server. */
 export interface HttpServer {
   readonly address: Address;
   close(): void;
@@ -86,7 +86,7 @@ function listening(server: () => TlsServer): TlsListening {
       handshakes++;
       return () => handshakes--;
     },
-    // Browsers open connections ahead, and drop them: nothing to tell of.
+    // Browsers open connections in advance and drop them: not worth logging.
     rejected: () => {},
   };
 }
@@ -94,7 +94,7 @@ function listening(server: () => TlsServer): TlsListening {
 /** The connections of one server. */
 class Clients {
   readonly #open = new Set<Connection>();
-  /** Those whose turn it is, who has been waited for longest first. */
+  /** The connections that the server is waiting on, longest wait first. */
   readonly #awaited = new Set<Connection>();
 
   constructor(
@@ -149,7 +149,7 @@ class Clients {
     }
   }
 
-  /** Waits for what a client has to do, but not for long. */
+  /** Waits for a client, with a timeout. */
   async #await<T>(io: Connection, done: Promise<T>): Promise<T> {
     const stopWaiting = this.clock.after(PATIENCE_MS, () => this.#drop(io));
     this.#awaited.add(io);

@@ -66,7 +66,7 @@ Deno.test("a route gets all of a request, wherever it is split", () =>
     deepEqual([status, body], [200, ""]);
   }));
 
-Deno.test("what is no request, or too large, is refused", () =>
+Deno.test("a malformed or oversized request is rejected", () =>
   serving(echo, async ({ connect }) => {
     for (
       const [bytes, status] of [
@@ -88,7 +88,7 @@ Deno.test("what is no request, or too large, is refused", () =>
     }
   }));
 
-Deno.test("an answer in pieces ends well only where it is whole", () => {
+Deno.test("a streamed response ends cleanly only if it is complete", () => {
   async function* pieces(fails: boolean) {
     yield* ["ä", "", encodeUtf8("b")];
     if (fails) throw new Error("late");
@@ -118,7 +118,7 @@ Deno.test("an answer in pieces ends well only where it is whole", () => {
   });
 });
 
-Deno.test("clients that never read are not worked for, and keep nobody out", () => {
+Deno.test("clients that never read cause no further work, and block no other client", () => {
   let [madeCount, openCount] = [0, 0];
   async function* endless() {
     try {

@@ -8,7 +8,7 @@ import { Meter, type Tick, tickFields } from "./meter.ts";
 import { TieredMetrics } from "./tiered_metrics.ts";
 import { RequestMetrics } from "./request_metrics.ts";
 
-/** What clients do with one topic, or with all. Requests count once for each partition. */
+/** Client traffic on one topic, or on all. Requests count once for each partition. */
 export class TopicMetrics {
   readonly messagesIn = new Meter();
   readonly bytesIn = new Meter();
@@ -22,7 +22,7 @@ export class TopicMetrics {
   constructor(readonly name: string) {}
 }
 
-/** What passes through one listener. */
+/** The traffic of one listener. */
 export class ListenerMetrics {
   readonly opened = new Meter();
   readonly closed = new Meter();
@@ -36,7 +36,7 @@ export class ListenerMetrics {
   constructor(readonly name: string) {}
 }
 
-/** What is copied between brokers. */
+/** Replication traffic between brokers. */
 export class ReplicationMetrics {
   readonly bytesIn = new Meter();
   readonly bytesOut = new Meter();
@@ -49,7 +49,7 @@ export class ReplicationMetrics {
   readonly losses = new DataLosses();
   /** By the broker that served them. */
   readonly fetches = new Map<number, Meter>();
-  /** By partition: the records that it lacked after its last fetch. */
+  /** By partition: its lag in records after its last fetch. */
   readonly lags = new WeakMap<object, number>();
 
   /** @param isMoved Whether they are for a replica that a reassignment adds. */
@@ -63,7 +63,7 @@ export class ReplicationMetrics {
   }
 }
 
-/** Of the session with the coordinator. */
+/** Metrics of the session with the coordinator ensemble. */
 export class SessionMetrics {
   readonly latency = new Histogram();
   readonly connects = new Meter();
@@ -87,14 +87,14 @@ export class BrokerMetrics {
   readonly session = new SessionMetrics();
   readonly tiered = new TieredMetrics();
   readonly share = new ShareMetrics();
-  /** Of the files of segments. */
+  /** The fsyncs of segment files. */
   readonly fsyncs = new Histogram();
   /** Seconds that the event loop has worked. */
   readonly busy = new Meter();
   readonly elections = new Histogram();
   readonly uncleanElections = new Meter();
   readonly sessionEvictions = new Meter();
-  /** Records that came, or went, in a format before that of Kafka 0.11. */
+  /** Records that were produced, or fetched, in a format before that of Kafka 0.11. */
   readonly produceConversions = new Meter();
   readonly fetchConversions = new Meter();
   readonly topics = new Map<string, TopicMetrics>();
@@ -109,7 +109,7 @@ export class BrokerMetrics {
     return entryOf(this.requests, name, RequestMetrics);
   }
 
-  /** Topics here and below are such as exist: no client can make up more. */
+  /** Here and below, only existing topics are passed, so no client can create more metrics. */
   produced(topic: string, recordCount: number, sizeBytes: number): void {
     const one = entryOf(this.topics, topic, TopicMetrics);
     const all = this.allTopics;
@@ -130,7 +130,7 @@ export class BrokerMetrics {
     all.bytesOut.count += sizeBytes;
   }
 
-  /** For what is rare. */
+  /** For rare events. */
   add(
     topic: string,
     what: Exclude<keyof TopicMetrics, "name">,

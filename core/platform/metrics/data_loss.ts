@@ -22,7 +22,7 @@ export interface DataLoss {
 
 /** Keeps one entry for each partition and kind: the latest, with the counts added up. */
 export class DataLosses {
-  /** Of the kinds `truncated` and `missing`. */
+  /** The total of the kinds `truncated` and `missing`. */
   lostRecordCount = 0;
   eventCount = 0;
   readonly #losses = new Map<string, DataLoss>();

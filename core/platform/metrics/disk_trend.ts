@@ -1,7 +1,7 @@
 // Estimates when a disk will be full, from its growth in the last hour.
 
 const SPAN_MS = 3_600_000;
-/** Less says nothing: retention frees room in steps, every five minutes. */
+/** A shorter span is meaningless: retention frees space in steps, every five minutes. */
 const SPAN_MIN_MS = 600_000;
 
 /** Samples a disk's usage and extrapolates when it will be full. */
@@ -13,7 +13,7 @@ export class DiskTrend {
     while (this.#seen[0].atMs < atMs - SPAN_MS) this.#seen.shift();
   }
 
-  /** By the straight line that fits best; infinite where that does not fall. */
+  /** By linear regression; infinite if the free space is not falling. */
   get fullInSeconds(): number {
     const seen = this.#seen;
     const last = seen.at(-1);

@@ -8,12 +8,12 @@ import { Meter, type Tick } from "./meter.ts";
 
 const COUNTER_COUNT = 64;
 const STEPS_MAX = 2 ** 31;
-/** The least value of each counter, in steps; the first is for what is below one. */
+/** The lower bound of each counter, in steps; the first is for values below one. */
 const STARTS = Float64Array.from(
   { length: COUNTER_COUNT + 1 },
   (_, index) => index === 0 ? 0 : 2 ** ((index - 1) / 2),
 );
-/** What has faded so far stays, to be told until there is something new. */
+/** Decay stops at this weight, so that old values are reported until there are new ones. */
 const WEIGHT_MIN = 1e-6;
 
 /** A decaying histogram of values. As a meter, it counts the recorded values. */
@@ -25,7 +25,7 @@ export class Histogram extends Meter {
   readonly #counters = new Float64Array(COUNTER_COUNT);
   readonly #steps: number;
 
-  /** @param steps Into how many a unit is divided: microseconds of milliseconds. */
+  /** @param steps The steps per unit: microseconds for milliseconds. */
   constructor(steps = 1000) {
     super();
     this.#steps = steps;

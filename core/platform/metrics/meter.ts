@@ -1,13 +1,13 @@
 // A total and its recent rates. The hot path increments a field; rates are computed at
 // each tick as moving averages, like a machine's load average.
 
-/** From one tick to the next. */
+/** The interval between ticks. */
 export const TICK_MS = 5000;
 
-/** What time has passed since the tick before, worked out once for all meters. */
+/** The time since the previous tick, computed once for all meters. */
 export class Tick {
   readonly seconds: number;
-  /** How much the new counts, in the averages of 1, 5 and 15 minutes. */
+  /** The weight of the new sample in the averages of 1, 5 and 15 minutes. */
   readonly weights: readonly number[];
 
   constructor(elapsedMs: number) {
@@ -24,7 +24,7 @@ export class Meter {
   oneMinuteRate = 0;
   fiveMinuteRate = 0;
   fifteenMinuteRate = 0;
-  /** From its beginning to the last tick. */
+  /** The time from its creation to the last tick. */
   seconds = 0;
   #tickedCount = 0;
 

@@ -4,7 +4,7 @@ import { DiskTrend } from "./disk_trend.ts";
 import { Histogram } from "./histogram.ts";
 import { Meter, Tick } from "./meter.ts";
 
-Deno.test("a meter begins at its first rate, and forgets it as a load average does", () => {
+Deno.test("a meter starts at its first rate, and decays like a load average", () => {
   const meter = new Meter();
   meter.count += 5000;
   meter.tick(new Tick(5000));
@@ -35,7 +35,7 @@ Deno.test("a quantile is within a factor of √2 of the true one", () => {
   );
 });
 
-Deno.test("quantiles are of the last minutes, all else of all time", () => {
+Deno.test("quantiles cover the last minutes, everything else all time", () => {
   const histogram = new Histogram();
   deepEqual([histogram.min, histogram.mean, histogram.quantile(0.5)], [
     0,
@@ -56,7 +56,7 @@ Deno.test("quantiles are of the last minutes, all else of all time", () => {
   ]);
 });
 
-Deno.test("a disk is foreseen to be full by its last hour", () => {
+Deno.test("the time until a disk is full is estimated from its last hour", () => {
   const after = (minutes: number, freeAt: (minute: number) => number) => {
     const trend = new DiskTrend();
     for (let at = 0; at <= minutes; at++) trend.note(at * 60_000, freeAt(at));

@@ -3,11 +3,11 @@
 import { Histogram } from "./histogram.ts";
 import { Meter, type Tick, tickFields } from "./meter.ts";
 
-/** The way of one request, on the monotonic clock. */
+/** The timestamps of one request, on the monotonic clock. */
 export interface RequestTimes {
   /** Its last byte was read. */
   readonly receivedMs: number;
-  /** Those before it on its connection have made way. */
+  /** The earlier requests on its connection no longer block it. */
   readonly beganMs: number;
   /** All is done that needs no waiting for records, replicas, disks or members. */
   readonly handledMs: number;
@@ -15,14 +15,14 @@ export interface RequestTimes {
   readonly respondedMs: number;
   /** The responses before it have been sent. */
   readonly sendingMs: number;
-  /** The system has taken the response's last byte. */
+  /** The response's last byte was written to the socket. */
   readonly sentMs: number;
 }
 
-/** A request that is over. */
+/** A completed request. */
 export interface EndedRequest extends RequestTimes {
   readonly name: string;
-  /** Who asked, and what came of it; nothing of its body, which may hold records and passwords. */
+  /** The client and the result; nothing of the request's body, which may hold records and passwords. */
   readonly facts: Readonly<Record<string, string | number>>;
 }
 
@@ -50,12 +50,12 @@ export class RequestMetrics {
   readonly throttle = new Histogram();
   readonly bytes = new Histogram(1);
   readonly byVersion = new Map<number, Meter>();
-  /** Of all parts of responses; 0 is for those without an error. */
+  /** Counts all parts of responses; 0 is for those without an error. */
   readonly byErrorCode = new Map<number, Meter>();
   /** Started, with no response yet. */
   waitingCount = 0;
 
-  /** @param name Of the API, or `FetchConsumer`, `FetchFollower`. */
+  /** @param name The API's name, or `FetchConsumer`, `FetchFollower`. */
   constructor(readonly name: string) {}
 
   countRequest(version: number, sizeBytes: number): void {

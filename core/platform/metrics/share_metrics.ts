@@ -3,7 +3,7 @@
 import { Histogram } from "./histogram.ts";
 import { Meter, type Tick, tickFields } from "./meter.ts";
 
-/** Of one group's writes to its dead-letter topic. */
+/** Counters of one group's writes to its dead-letter topic. */
 class DeadLetterMeters {
   readonly records = new Meter();
   readonly produces = new Meter();

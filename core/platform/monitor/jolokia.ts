@@ -26,7 +26,7 @@ const VERSION = {
   info: { product: "kq" },
 };
 
-/** An object that may be large: its entries are made while it is written. */
+/** An object that may be large: its entries are built while it is written. */
 class Entries {
   constructor(readonly all: Iterable<readonly [string, unknown]>) {}
 }
@@ -41,7 +41,7 @@ export function jolokiaRoute(table: MbeanTable, clock: Clock): HttpRoute {
     });
 }
 
-/** The work on one request of HTTP. */
+/** Handles one HTTP request. */
 class Agent {
   readonly #turn: JobTurn;
 
@@ -202,7 +202,7 @@ function partAt(value: unknown, [key, ...rest]: readonly string[]): unknown {
   );
 }
 
-/** What lies deeper is told as 1. */
+/** Deeper levels are reported as 1. */
 function toDepth(value: unknown, depth: number): unknown {
   if (depth === Infinity || typeof value !== "object") return value;
   if (depth < 1) return 1;

@@ -17,7 +17,7 @@ const REJECTED_TYPES = ["write", "exec", "notification"];
 export interface JolokiaRequest {
   readonly type: typeof TYPES[number];
   readonly mbean: string;
-  /** An empty list is for all. */
+  /** An empty list means all. */
   readonly attribute: string | readonly string[];
   readonly path: readonly string[];
   readonly maxDepth: number;
@@ -39,7 +39,7 @@ export function invalid(message: string): JolokiaError {
 }
 
 /**
- * One request or a list, as they are given back in the response.
+ * One request or a list, as they are echoed in the response.
  *
  * @throws {HttpStatusError} If they cannot be read.
  */
@@ -80,7 +80,7 @@ function partsOf(path: string): string[] {
   );
 }
 
-/** @throws {JolokiaError} If it makes no sense, or is not allowed. */
+/** @throws {JolokiaError} If it is invalid, or not allowed. */
 export function requestOf(sent: unknown): JolokiaRequest {
   const fields = Object(sent);
   const word = textOf("type", fields.type).toLowerCase();

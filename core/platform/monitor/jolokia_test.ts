@@ -44,7 +44,7 @@ Deno.test("Jolokia by GET", async () => {
   equal(Object.keys((await get("/list")).value["kafka.log"]).length, 3);
 });
 
-Deno.test("each request of a list is given back, with its own status", async () => {
+Deno.test("each request of a list is echoed, with its own status", async () => {
   const cases = [
     [200, { type: "READ", mbean: MEMORY, attribute: ["Pending"] }],
     [404, { type: "read", mbean: "none:*" }],
@@ -63,7 +63,7 @@ Deno.test("each request of a list is given back, with its own status", async () 
   deepEqual(responses.map(({ status, request }) => [status, request]), cases);
 });
 
-Deno.test("what is no request of Jolokia's is refused, never a fault", async () => {
+Deno.test("an invalid Jolokia request is rejected, never an internal error", async () => {
   await rejects(get("/read/%ff"), { status: 400 });
   for (const body of ["", "{", "[".repeat(100_000) + "]".repeat(100_000)]) {
     await rejects(textAt(route, "/jolokia", body), { status: 400 });

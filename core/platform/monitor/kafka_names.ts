@@ -38,7 +38,7 @@ export const strimziKeepingCase: Dialect = {
   labelOf: safe,
 };
 
-/** Departs from Kafka's spelling where Prometheus' linter minds it. */
+/** Departs from Kafka's spelling where Prometheus' linter objects to it. */
 export const strimziLinted: Dialect = {
   naming: (row, attribute) =>
     strimzi.naming(row, attribute).map((named) => ({
@@ -103,7 +103,7 @@ function confluentNames(row: MbeanRow, attribute: Attribute): SeriesName[] {
     SOCKETS,
     SOCKETS.replaceAll("-", ""),
   );
-  // Its rule calls totals gauges, whose names jmx_exporter cuts since 1.0.
+  // Its rule treats totals as gauges, whose names jmx_exporter shortens since 1.0.
   if (name.endsWith("-total")) {
     return [plain(name), plain(name.replace(/-total$/, ""))];
   }

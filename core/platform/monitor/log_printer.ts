@@ -13,9 +13,9 @@ export interface PrinterOptions {
   readonly isJson: boolean;
   readonly isJournal: boolean;
   readonly isTerminal: boolean;
-  /** Of lines that name none. */
+  /** The logger of lines that name none. */
   readonly logger: string;
-  /** What each object says of the server. */
+  /** The fields that identify the server in each JSON object. */
   readonly identity: () => LineFacts["fields"];
   readonly print: (line: string) => void;
 }
@@ -52,7 +52,7 @@ export function logPrinter(options: PrinterOptions): Logger {
 class Complaints {
   readonly #printed = new Map<string, { atMs: number; heldCount: number }>();
 
-  /** What to print of it now, if anything. */
+  /** The text to print for the line now, if any. */
   admit(line: string, nowMs: number): string | null {
     const before = this.#printed.get(line);
     if (before !== undefined && nowMs - before.atMs < AGAIN_MS) {

@@ -19,18 +19,18 @@ export interface Subjects<T = unknown> {
   all(): Iterable<T>;
   /** One for each tag. */
   valuesOf(subject: T): readonly string[];
-  /** The only one that can have these values, where they are too many to look through. */
+  /** Finds the only subject that can have these values, if there are too many to scan. */
   find?(values: readonly string[]): T | undefined;
 }
 
-/** Bytes, as Java's MemoryUsage tells them. */
+/** Bytes, as Java's MemoryUsage reports them. */
 export type MemoryUsage = Readonly<
   Record<"committed" | "init" | "max" | "used", number>
 >;
 
 export type Value = number | string | MemoryUsage;
 
-/** What Java makes of a value; a `unit` is given by its name. */
+/** The Java type of each kind of value; a `unit` is given by its name. */
 export const JAVA_TYPES = {
   byte: "byte",
   int: "int",
@@ -52,7 +52,7 @@ export interface Attribute<T = unknown> {
 export interface MbeanRow<T = unknown> {
   /** Such as `kafka.server`. */
   readonly domain: string;
-  /** Those before the tags, such as `type` and `name`. */
+  /** The keys before the tags, such as `type` and `name`. */
   readonly keys: Keys;
   /** A timer is a histogram and a meter; `plain` has attributes of its own choice. */
   readonly kind: "gauge" | "meter" | "histogram" | "timer" | "plain";
@@ -60,7 +60,7 @@ export interface MbeanRow<T = unknown> {
   readonly attributes: readonly Attribute<T>[];
 }
 
-/** Of a row that is one MBean. */
+/** The subjects of a row that is a single MBean. */
 export function only<T>(subject: T): Subjects<T> {
   return { tags: [], all: () => [subject], valuesOf: () => [] };
 }
@@ -82,7 +82,7 @@ export function subjects<T>(
 
 /** Functions of a subject, by name. */
 export type Reads<T, V> = Readonly<Record<string, (subject: T) => V>>;
-/** The same by the type of their values. */
+/** `Reads`, grouped by the type of their values. */
 export type TypedReads<T> = { readonly [V in ValueType]?: Reads<T, Value> };
 export type Rates = Omit<Meter, "tick" | "seconds">;
 
@@ -96,7 +96,7 @@ export const QUANTILES: Readonly<Record<string, string>> = {
   "999thPercentile": "0.999",
 };
 
-/** Makes rows that begin alike and are about the same. */
+/** Builds rows with the same name prefix and subjects. */
 export class Rows<T> implements Iterable<MbeanRow> {
   readonly #domain: string;
   readonly #keys: Keys;
@@ -217,7 +217,7 @@ function spreadAttributes<T>(of: (subject: T) => Histogram) {
   });
 }
 
-/** The sum of something over many; what is true counts one. */
+/** Sums a value over many items; `true` counts as one. */
 export function sumOf<T>(
   all: Iterable<T>,
   amountOf: (each: T) => number | boolean,

@@ -8,7 +8,7 @@ import type { JobTurn } from "../host/job_turns.ts";
 export class Mbean {
   constructor(readonly row: MbeanRow, private readonly subject: unknown) {}
 
-  /** In Kafka's order, which the rules of jmx_exporter go by. */
+  /** In Kafka's order, which the rules of jmx_exporter depend on. */
   get keys(): Keys {
     const { keys, subjects } = this.row;
     const all = { ...keys };
@@ -59,7 +59,7 @@ export class MbeanTable {
     return null;
   }
 
-  /** All that fit, row by row. */
+  /** All matching MBeans, row by row. */
   async query(pattern: NamePattern, turn: JobTurn): Promise<Mbean[]> {
     if (pattern.isExact) {
       return [this.find(pattern)].filter((one) => one !== null);
@@ -83,7 +83,7 @@ export class MbeanTable {
   }
 }
 
-/** Whether all fits but the values of tags. */
+/** Whether everything but the tag values matches. */
 function mayHave(
   { domain, keys, subjects }: MbeanRow,
   pattern: NamePattern,

@@ -14,7 +14,7 @@ import { mbeanSeries, metricsReply, metricsText } from "./prometheus.ts";
 
 const turn = new JobTurn(systemHost.clock);
 
-Deno.test("patterns find what they find in Java", async () => {
+Deno.test("patterns match the same names as in Java", async () => {
   const counts = {
     "": 4,
     "*:*": 4,
@@ -39,7 +39,7 @@ Deno.test("patterns find what they find in Java", async () => {
   }
 });
 
-Deno.test("fits() agrees with a regular expression, also where that would never end", () => {
+Deno.test("fits() agrees with a regular expression, and ends even if that would not", () => {
   const over = (letters: string) =>
     fc.string({ unit: fc.constantFrom(...letters), maxLength: 6 });
   fc.assert(
@@ -56,7 +56,7 @@ Deno.test("fits() agrees with a regular expression, also where that would never 
   equal(fits(`${"*a".repeat(100)}b`, "a".repeat(249)), false);
 });
 
-Deno.test("whatever a client is called, it has one MBean by its name, and one sample", () =>
+Deno.test("any client name yields one MBean with that name, and one sample", () =>
   fc.assert(
     fc.asyncProperty(
       fc.string({ unit: fc.constantFrom(...ODD_TEXT) }),
@@ -75,7 +75,7 @@ Deno.test("whatever a client is called, it has one MBean by its name, and one sa
     ),
   ));
 
-Deno.test("of an answer that is not read, no more is made", async () => {
+Deno.test("a response that is not read is not built any further", async () => {
   const table = smallTable(
     Array.from({ length: 10_000 }, (_, index) => `t${index}`),
   );

@@ -5,7 +5,7 @@
 //
 // Source: Java's documentation of javax.management.ObjectName.
 
-/** Values are as they stand in the name: with their quotes, where they have any. */
+/** Values are as written in the name, including any quotes. */
 export type Keys = Readonly<Record<string, string>>;
 
 export class MalformedNameError extends Error {
@@ -17,7 +17,7 @@ export interface NamePattern {
   readonly keys: ReadonlyMap<string, string>;
   /** Whether a name may have further keys. */
   readonly isOpen: boolean;
-  /** Whether it is no pattern, but one name. */
+  /** Whether it is a single name, not a pattern. */
   readonly isExact: boolean;
 }
 
@@ -56,7 +56,7 @@ function hasWildcard(value: string): boolean {
   return /[*?]/.test(value.startsWith('"') ? value.replace(/\\./g, "") : value);
 }
 
-/** Whether a text fits one with `*` and `?`; no pattern makes that take long. */
+/** Whether a text matches a pattern with `*` and `?`; no pattern makes that slow. */
 export function fits(pattern: string, text: string): boolean {
   let at = 0;
   let star = -1;
@@ -83,7 +83,7 @@ export function quoted(text: string): string {
   return `"${text.replace(/["\\*?]/g, "\\$&").replaceAll("\n", "\\n")}"`;
 }
 
-/** What a client has chosen as a value: in quotes unless it is plain, as in Kafka. */
+/** A value that a client chose: in quotes unless it is plain, as in Kafka. */
 export function quotedIfOdd(text: string): string {
   return /^[\w%. \t-]*$/.test(text) ? text : quoted(text);
 }

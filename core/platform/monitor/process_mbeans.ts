@@ -18,7 +18,7 @@ export interface Program {
   readonly vitals: Vitals;
 }
 
-/** Java's word for a number that is not known is -1. */
+/** Java reports an unknown number as -1. */
 const known = (value: number) => Number.isNaN(value) ? -1 : Math.round(value);
 
 export function processRows(program: Program, clock: Clock): MbeanRow[] {
@@ -116,7 +116,7 @@ export function processSeries(program: Program): Series[] {
   ];
 }
 
-/** Under the names of a JVM's, so that the panels of dashboards are not empty. */
+/** Under a JVM's names, so that dashboard panels are not empty. */
 function runtimeSeries(vitals: Vitals): Series[] {
   const areas = subjects(() => ["heap", "nonheap"], { area: (area) => area });
   const memory = (["used", "committed", "max"] as const).flatMap((part) => {

@@ -10,14 +10,14 @@ import type { JobTurn } from "../host/job_turns.ts";
 import { PIECE_LENGTH } from "./response_pieces.ts";
 import { escaped, TextBytes } from "./text_bytes.ts";
 
-/** What samples are called. */
+/** The name of a series. */
 export interface SeriesName {
-  /** Of letters, digits and `_`. */
+  /** Only letters, digits and `_`. */
   readonly name: string;
   readonly kind: "gauge" | "counter" | "summary" | "untyped";
-  /** `_count` or `_sum`, of a summary. */
+  /** `_count` or `_sum`, for a summary. */
   readonly suffix?: string;
-  /** Those that are the same for all subjects. */
+  /** The labels that are the same for all subjects. */
   readonly labels?: Keys;
 }
 
@@ -29,21 +29,21 @@ export interface Series<T = unknown> extends SeriesName {
   read(subject: T): number | null;
 }
 
-/** Under which names an attribute that is a number is exported; often none. */
+/** The names under which a numeric attribute is exported; often none. */
 export type Naming = (
   row: MbeanRow,
   attribute: Attribute,
 ) => readonly SeriesName[];
 
-/** What a tag is called in the first series that is about its subjects. */
+/** The label name of a tag in the first series about its subjects. */
 export type LabelOf = (tag: string, seriesName: string) => string;
 
 const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 const NUMBERS: ReadonlySet<string> = new Set(["byte", "int", "long", "double"]);
-/** After so many the clock is looked at. */
+/** The clock is checked after this many subjects. */
 const SUBJECTS_AT_ONCE = 128;
 
-/** The series of MBeans; their help says where each is from. */
+/** The series of MBeans; their help text names the source of each. */
 export function mbeanSeries(
   rows: readonly MbeanRow[],
   naming: Naming,
@@ -62,7 +62,7 @@ export function mbeanSeries(
   );
 }
 
-/** Series about the same, by the rest of their names. */
+/** Series with the same subjects, by the rest of their names. */
 export function seriesOf<T>(
   prefix: string,
   subjects: Subjects<T>,
@@ -85,7 +85,7 @@ export function kindOf(name: string): SeriesName["kind"] {
   return name.endsWith("_total") ? "counter" : "gauge";
 }
 
-/** A text that is made only as it is read. */
+/** A text that is built only as it is read. */
 type MetricsText = (turn: JobTurn) => AsyncGenerator<Uint8Array>;
 
 export function metricsText(
@@ -100,7 +100,10 @@ export function metricsReply(text: MetricsText, turn: JobTurn): HttpReply {
   return { status: 200, type: METRICS_TYPE, body: text(turn) };
 }
 
-/** Samples of one name stand together, as the format wants it. A piece holds until the next is asked for. */
+/**
+ * Samples with the same name are grouped, as the format requires. A piece is valid until
+ * the next is requested.
+ */
 async function* pieces(
   all: readonly Series[],
   turn: JobTurn,
@@ -131,9 +134,9 @@ async function* pieces(
 /** Subjects as of one scrape. */
 interface Labelled {
   readonly subjects: unknown[];
-  /** Of one after the other, without braces. */
+  /** The labels of all subjects in sequence, without braces. */
   readonly labels: TextBytes;
-  /** Where those of each begin, and where the last end. */
+  /** Where each subject's labels begin, and where the last ones end. */
   readonly starts: number[];
 }
 

@@ -13,7 +13,7 @@ import type { Clock } from "../host/host.ts";
 import { isRejection } from "../base/audit.ts";
 import type { AuditEvent } from "../base/audit_event.ts";
 
-/** Of one logger and level; what is over is counted, not written. */
+/** Per logger and level; excess lines are counted, not written. */
 const LINES_PER_SECOND_MAX = { error: 50, warn: 50, info: 50, debug: 5000 };
 
 /** Filters, sanitizes and rate-limits a server's log lines. */
@@ -23,7 +23,7 @@ export class ServerLog {
   readonly #clock: Clock;
   readonly #write: Logger;
   readonly #seconds = new Map<string, { startMs: number; lineCount: number }>();
-  /** Of each logger that was asked for, the levels that it tells. */
+  /** The enabled levels of each logger that was queried. */
   readonly #logged = new Map<string, ReadonlySet<string>>();
   #levels: ReadonlyMap<string, Threshold>;
 
@@ -38,7 +38,7 @@ export class ServerLog {
     this.#write = write;
   }
 
-  /** Of the loggers that have one of their own. */
+  /** The levels of the loggers that have their own. */
   get levels(): ReadonlyMap<string, Threshold> {
     return this.#levels;
   }
@@ -48,7 +48,7 @@ export class ServerLog {
     this.#logged.clear();
   }
 
-  /** Its own, or that of the nearest above it: `kafka` is above `kafka.log`. */
+  /** The logger's own level, or that of its nearest ancestor: `kafka` is above `kafka.log`. */
   levelOf(logger: string): Threshold {
     for (const parts = logger.split("."); parts.length > 0; parts.pop()) {
       const own = this.#levels.get(parts.join("."));
@@ -57,7 +57,7 @@ export class ServerLog {
     return this.#levels.get(ROOT_LOGGER) ?? "INFO";
   }
 
-  /** Cheap enough to be asked for each request. */
+  /** Cheap enough to call for each request. */
   tells(logger: string, level: Level): boolean {
     let logged = this.#logged.get(logger);
     if (logged === undefined) {
@@ -71,7 +71,7 @@ export class ServerLog {
     return logged.has(level);
   }
 
-  /** A trace whose lines are of this logger and level, unless they say otherwise. */
+  /** A `Logger` whose lines have this logger name and level, unless they override them. */
   loggerFor(logger: string, level: Level): Logger {
     return (line, own) => {
       const facts = { logger, level, ...own };
@@ -103,7 +103,7 @@ export class ServerLog {
   }
 }
 
-/** Joins the lines of a stack, and shows control characters by their numbers. */
+/** Joins the lines of a stack trace, and shows control characters by their codes. */
 export function oneLine(text: string): string {
   return text.replace(/\r?\n\s*/g, " | ").replace(
     // deno-lint-ignore no-control-regex

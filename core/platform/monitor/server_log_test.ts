@@ -25,7 +25,7 @@ function scene(
   return { time, lines, log, loggerFor: log.loggerFor("kafka.log", "warn") };
 }
 
-Deno.test("oneLine() leaves nothing that a terminal or a log would obey", () => {
+Deno.test("oneLine() leaves nothing that a terminal or a log would interpret", () => {
   const cases: [text: string, line: string][] = [
     ["plain, ünïcode 日本", "plain, ünïcode 日本"],
     ["Error: x\n    at a\n    at b", "Error: x | at a | at b"],
@@ -35,7 +35,7 @@ Deno.test("oneLine() leaves nothing that a terminal or a log would obey", () => 
   for (const [text, line] of cases) equal(oneLine(text), line);
 });
 
-Deno.test("a flood is cut and counted, and hides no error", () => {
+Deno.test("a flood is rate-limited and counted, and hides no error", () => {
   const { time, lines, loggerFor } = scene("");
   for (let i = 0; i < 80; i++) loggerFor(`${i}`);
   loggerFor("disk", ERROR);
@@ -49,7 +49,7 @@ Deno.test("a flood is cut and counted, and hides no error", () => {
   ]);
 });
 
-Deno.test("a logger has the level of the nearest above it, as of now", () => {
+Deno.test("a logger inherits the current level of its nearest ancestor", () => {
   const { lines, log, loggerFor } = scene("debug, kafka=warn", {
     isJournal: true,
   });
@@ -69,7 +69,7 @@ Deno.test("a logger has the level of the nearest above it, as of now", () => {
   );
 });
 
-Deno.test("the same complaint is printed once a minute", () => {
+Deno.test("a repeated warning is printed once a minute", () => {
   const { time, lines, loggerFor } = scene("");
   for (; time.nowMs <= 60_000; time.nowMs += 20_000) loggerFor("full");
   deepEqual(lines, ["full", "full (3 times since it was last logged)"]);

@@ -10,7 +10,7 @@ export class TextBytes {
   length = 0;
   #bytes = new Uint8Array(64);
 
-  /** What was written; it holds until more is. */
+  /** Returns what was written; valid until the next write. */
   take(): Uint8Array {
     const written = this.#bytes.subarray(0, this.length);
     this.length = 0;

@@ -1,6 +1,6 @@
 // Ties an object store to the cluster that writes to it, with a token that both keep and
-// that changes as they go on. A name or a cluster id cannot do that: a reinstalled cluster,
-// a clone and an empty mount point have the same ones.
+// that changes over time. A name or a cluster id cannot do that: a reinstalled cluster, a
+// clone and an empty mount point have the same ones.
 //
 // A renewal adds a random token to the cluster's record, writes it to the store as an empty
 // object `SEQUENCE_STORE_TOKEN`, and confirms the sequence number in the record. After a

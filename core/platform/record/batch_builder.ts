@@ -77,9 +77,9 @@ export class BatchBuilder {
   }
 
   /**
-   * Adds a record (whose `offset` is not looked at) where it fits.
+   * Adds a record (whose `offset` is ignored) if it fits.
    *
-   * @returns `false` where the batch has records and this one would pass its size.
+   * @returns `false` if the batch has records and this one would exceed its size.
    */
   tryAppend(record: RecordInput): boolean {
     const isFirst = this.#recordCount === 0;

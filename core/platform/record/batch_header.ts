@@ -36,7 +36,7 @@ import {
 import type { Int64 } from "../base/int64.ts";
 import { crc32c } from "../base/crc32c.ts";
 
-/** `baseOffset` and `batchLength`: what `batchLength` does not count. */
+/** The size of `baseOffset` and `batchLength`, which `batchLength` does not include. */
 export const LOG_OVERHEAD_BYTES = 12;
 /** Size of the whole header of magic 2; the records follow. */
 export const BATCH_HEADER_BYTES = 61;
@@ -70,7 +70,7 @@ export const NO_LEADER_EPOCH = -1;
 /** Who sets the records' timestamps: the producer, or the leader at append. */
 export type TimestampType = "CreateTime" | "LogAppendTime";
 
-/** Every field of the header, with what follows from them. */
+/** All header fields, and the values derived from them. */
 export interface BatchHeader {
   readonly baseOffset: number;
   /** `baseOffset + lastOffsetDelta`. */
@@ -90,7 +90,7 @@ export interface BatchHeader {
   readonly deleteHorizonMs: number | null;
   readonly lastOffsetDelta: number;
   readonly baseTimestampMs: number;
-  /** To the last digit: indexes and snapshots keep it. */
+  /** With full precision, because indexes and snapshots store it. */
   readonly maxTimestampMs: Int64;
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -132,7 +132,7 @@ export function readBatchHeader(
   };
 }
 
-/** A batch's two times with full precision, for what is to be written again. */
+/** A batch's two timestamps with full precision, for rewriting the batch. */
 export interface WideTimes {
   readonly baseTimestampMs: Int64;
   readonly maxTimestampMs: Int64;
@@ -242,7 +242,7 @@ export function setPartitionLeaderEpoch(
   writeInt32(bytes, position + LEADER_EPOCH_POSITION, leaderEpoch);
 }
 
-/** Gives all records of the batch the time of the append, and the batch a new checksum. */
+/** Sets the append time as the timestamp of all records, and recomputes the checksum. */
 export function setLogAppendTime(
   bytes: Uint8Array,
   position: number,
@@ -253,7 +253,7 @@ export function setLogAppendTime(
   sealBatch(bytes, position);
 }
 
-/** Lets the records of the batch keep their own times, and gives the batch a new checksum. */
+/** Marks the records as keeping their own timestamps, and recomputes the checksum. */
 export function setCreateTime(
   bytes: Uint8Array,
   position: number,
@@ -273,7 +273,7 @@ export function sealBatch(bytes: Uint8Array, position = 0): void {
   );
 }
 
-/** What `writeBatchHeader` does not find out by itself. */
+/** The fields that `writeBatchHeader` does not compute itself. */
 export interface BatchHeaderFields {
   readonly baseOffset: number;
   readonly lastOffsetDelta: number;

@@ -16,7 +16,7 @@ import { encodeBatch, type Record } from "./record_batch.ts";
 /** How a transaction ended, or another use of control records (leader change and such). */
 export type ControlRecordType = "abort" | "commit" | "other";
 
-/** What a control record's key says; `null` if it is not one. */
+/** The type in a control record's key; `null` if it is not a control record key. */
 export function readControlRecordType(
   key: Uint8Array | null,
 ): ControlRecordType | null {
@@ -25,7 +25,7 @@ export function readControlRecordType(
   return type === 0 ? "abort" : type === 1 ? "commit" : "other";
 }
 
-/** The mark of a transaction's end in one partition. */
+/** The marker that ends a transaction in one partition. */
 export interface EndTransactionMarker {
   readonly type: "abort" | "commit";
   readonly coordinatorEpoch: number;

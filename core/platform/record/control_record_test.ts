@@ -6,7 +6,7 @@ import {
 } from "./control_record.ts";
 import { decodeBatch, readBatchHeader } from "./record_batch.ts";
 
-Deno.test("a marker comes back from its control batch", () => {
+Deno.test("a marker round-trips through its control batch", () => {
   for (const type of ["commit", "abort"] as const) {
     const batch = encodeEndTransactionMarker({ type, coordinatorEpoch: 7 }, {
       timestampMs: 1700000874307,
@@ -26,7 +26,7 @@ Deno.test("a marker comes back from its control batch", () => {
   }
 });
 
-Deno.test("a marker has the bytes that Kafka gives it", () => {
+Deno.test("a marker encodes to the same bytes as in Kafka", () => {
   const batch = encodeEndTransactionMarker(
     { type: "abort", coordinatorEpoch: 7 },
     {
@@ -43,7 +43,7 @@ Deno.test("a marker has the bytes that Kafka gives it", () => {
   );
 });
 
-Deno.test("keys that no control record has are told apart", () => {
+Deno.test("invalid control record keys are recognized", () => {
   const cases: [key: string | null, type: string | null][] = [
     [null, null],
     ["", null],

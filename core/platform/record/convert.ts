@@ -37,11 +37,11 @@ import { batchAt, batchesIn, type BatchSpan } from "./record_stream.ts";
 
 export interface DownConvertOptions {
   /**
-   * Most bytes to give, except that the first batch is always whole. The last message
-   * may be truncated, as readers of that time expect at the end of a response.
+   * The maximum bytes to return, except that the first batch is always whole. The last
+   * message may be truncated, as old clients expect at the end of a response.
    */
   readonly maxBytes?: number;
-  /** Records before it are left out where their batch is not compressed. */
+  /** Earlier records are omitted if their batch is not compressed. */
   readonly firstOffset?: number;
   /** Whether the bytes reach the end of what may be read, so that later appends extend them. */
   readonly isAtEnd?: boolean;
@@ -51,15 +51,15 @@ export interface DownConvertOptions {
 }
 
 /**
- * What a client that knows formats up to `toMagic` can read of `bytes`. Batches
- * that it can read already stay as they are; a cut-off batch at the end is dropped.
- * Old formats do not know zstd: what is converted ends before such a batch.
+ * Converts `bytes` for a client that supports formats up to `toMagic`. Batches that it
+ * can already read are unchanged; a truncated batch at the end is dropped. Old formats do
+ * not support zstd, so the result ends before such a batch.
  *
  * The result is empty only if `bytes` has no whole batch, or with `isAtEnd`.
  *
- * @throws {KafkaError} `UNSUPPORTED_COMPRESSION_TYPE` where zstd comes first;
- *   `MESSAGE_TOO_LARGE` where one has more than a million records; `CORRUPT_MESSAGE` or
- *   `INVALID_RECORD` for corrupt batches.
+ * @throws {KafkaError} `UNSUPPORTED_COMPRESSION_TYPE` if the first batch uses zstd;
+ * `MESSAGE_TOO_LARGE` if a batch has more than a million records; `CORRUPT_MESSAGE` or
+ * `INVALID_RECORD` for corrupt batches.
  */
 export function downConvert(
   bytes: Uint8Array,
@@ -70,7 +70,7 @@ export function downConvert(
   let sizeBytes = 0;
   let limitBytes = options.maxBytes ?? Infinity;
   for (const span of batchesIn(bytes)) {
-    // What was read before it is given first; the next fetch meets it alone.
+    // Return the preceding batches first; the next fetch starts at this one.
     if (parts.length > 0 && !isKnownToOld(bytes, span)) break;
     const part = convertOne(bytes, span, toMagic, options);
     if (part === null) continue;
@@ -117,14 +117,14 @@ function overflowMessage(): Uint8Array {
   return bytes;
 }
 
-/** Whether old formats know the batch's compression. */
+/** Whether old formats support the batch's compression. */
 function isKnownToOld(bytes: Uint8Array, span: BatchSpan): boolean {
   if (span.magic < 2) return true;
   const { name } = compressions[batchCompressionId(bytes, span.position)] ?? {};
   return name !== undefined && name !== "zstd";
 }
 
-/** One batch in a format up to `toMagic`; `null` if it has no place in it. */
+/** Converts one batch to a format up to `toMagic`; `null` if that format cannot represent it. */
 function convertOne(
   bytes: Uint8Array,
   span: BatchSpan,
@@ -137,7 +137,8 @@ function convertOne(
   const content = readForOldFormat(bytes, span, options);
   if (content === null) return null;
   const firstOffset = options.firstOffset ?? 0;
-  // Compaction may have removed all from there on. Such a batch must not be the one that fills the response.
+  // Compaction may have removed all records from that offset on. Such a batch must not be
+  // the one that fills the response.
   if (!content.records.some(({ offset }) => offset >= firstOffset)) return null;
   const records = content.compression === "none"
     ? content.records.filter((record) => record.offset >= firstOffset)
@@ -151,7 +152,7 @@ interface OldFormatContent {
   readonly logAppendTimeMs: Int64 | undefined;
 }
 
-/** `null` for a batch that an old format has no word for. */
+/** `null` for a batch that an old format cannot represent. */
 function readForOldFormat(
   bytes: Uint8Array,
   span: BatchSpan,
@@ -212,8 +213,8 @@ export interface UpConvertOptions {
 }
 
 /**
- * One batch of magic 2 out of the records of a set, with new offsets from
- * `baseOffset` on: those in a producer's set mean nothing.
+ * Builds one magic 2 batch from the records of a message set, with new offsets starting
+ * at `baseOffset`: a producer's offsets are meaningless.
  */
 export function upConvert(
   records: readonly Record[],

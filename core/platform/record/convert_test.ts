@@ -55,7 +55,7 @@ Deno.test("downConvert() keeps offsets, keys, values and compression", () => {
   }
 });
 
-Deno.test("downConvert() gives every record the time of its append", () => {
+Deno.test("downConvert() sets the append time on every record", () => {
   const batch = encodeBatch({ records, logAppendTimeMs: 4000 });
   deepStrictEqual(
     readAll(downConvert(batch, 1)).map((r) => r.timestampMs),
@@ -72,7 +72,7 @@ Deno.test("downConvert() gives every record the time of its append", () => {
   );
 });
 
-Deno.test("downConvert() starts at the offset asked for, where it can cut", () => {
+Deno.test("downConvert() starts at the requested offset if the batch can be split", () => {
   const make = (compression: CompressionName) =>
     encodeBatch({ records, compression, baseOffset: 10 });
   const options = { firstOffset: 11 };
@@ -84,7 +84,7 @@ Deno.test("downConvert() starts at the offset asked for, where it can cut", () =
   ]);
 });
 
-Deno.test("downConvert() leaves out control batches and what is cut off, keeps what old clients know", () => {
+Deno.test("downConvert() drops control batches and truncated data, and keeps formats that old clients support", () => {
   const old = encodeMessageSet({ magic: 0, records, baseOffset: 1 });
   const marker = encodeEndTransactionMarker(
     { type: "commit", coordinatorEpoch: 1 },
@@ -136,7 +136,7 @@ Deno.test("downConvert() returns a compressed batch before the offset if no othe
   deepStrictEqual(offsetsOf(converted), [0, 1, 2]);
 });
 
-Deno.test("downConvert() gives no more than was asked for, but the first batch whole", () => {
+Deno.test("downConvert() respects the size limit, but returns the first batch whole", () => {
   const batch = encodeBatch({ records });
   const whole = downConvert(batch, 1);
   const two = concatBytes([batch, encodeBatch({ records, baseOffset: 3 })]);
@@ -146,7 +146,7 @@ Deno.test("downConvert() gives no more than was asked for, but the first batch w
   deepStrictEqual(offsetsOf(cut), [0, 1, 2, 3]);
 });
 
-Deno.test("downConvert() takes magic 1 to magic 0", () => {
+Deno.test("downConvert() converts magic 1 to magic 0", () => {
   const set = encodeMessageSet({
     magic: 1,
     records,
@@ -158,7 +158,7 @@ Deno.test("downConvert() takes magic 1 to magic 0", () => {
   strictEqual([...batchesIn(converted)][0].magic, 0);
 });
 
-Deno.test("downConvert() refuses zstd", () => {
+Deno.test("downConvert() rejects zstd", () => {
   const batch = encodeBatch({ records, compression: "zstd" });
   throws(
     () => downConvert(batch, 1),
@@ -169,7 +169,7 @@ Deno.test("downConvert() refuses zstd", () => {
   deepStrictEqual(offsetsOf(converted), [0, 1, 2], "it ends before zstd");
 });
 
-Deno.test("downConvert() makes no millions of messages out of one small batch", () => {
+Deno.test("downConvert() does not expand one small batch into millions of messages", () => {
   const batch = encodeBatch({
     records: [{ timestampMs: 1, key: null, value: null }],
     compression: "gzip",
@@ -178,7 +178,7 @@ Deno.test("downConvert() makes no millions of messages out of one small batch", 
   throws(() => downConvert(batch, 1), { errorName: "MESSAGE_TOO_LARGE" });
 });
 
-Deno.test("upConvert() makes one batch with offsets of its own", () => {
+Deno.test("upConvert() builds one batch with new offsets", () => {
   const set = encodeMessageSet({ magic: 1, records, baseOffset: 90 });
   const batch = upConvert(readAll(set), {
     baseOffset: 3,

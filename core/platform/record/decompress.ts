@@ -7,8 +7,8 @@ import { KafkaError } from "../wire/kafka/errors.ts";
 import { COMPRESSION_MASK } from "./batch_header.ts";
 
 /**
- * Most bytes that one batch may inflate to, where nothing else is asked for: more
- * than a whole request may have, far less than a bomb makes.
+ * The default limit on a batch's decompressed size: more than a whole request, far less
+ * than a decompression bomb.
  */
 export const DECOMPRESSED_BYTES_MAX = 128 * MIB;
 
@@ -32,7 +32,8 @@ export function decompressTransient(
 }
 
 /**
- * Inflates what `attributes` say is compressed; without compression gives `data` itself.
+ * Decompresses with the codec in `attributes`; returns `data` itself if it is not
+ * compressed.
  *
  * @throws {KafkaError} `UNSUPPORTED_COMPRESSION_TYPE`, `CORRUPT_MESSAGE`, or
  * `MESSAGE_TOO_LARGE` past `maxBytes`.

@@ -20,7 +20,7 @@ Deno.test("batches that Kafka wrote decode, and encode back", () => {
   }
 });
 
-Deno.test("checkBatchLine() notices what differs", () => {
+Deno.test("checkBatchLine() detects differences", () => {
   const line = lines.find(({ magic, compression, records }) =>
     magic === 2 && compression === "none" && records.length > 1
   );

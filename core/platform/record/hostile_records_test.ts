@@ -1,5 +1,5 @@
-// Compressed data that is wrong or means harm, by name: each gets its error, and
-// takes no more memory than the limit allows, measured as the process's peak.
+// Named cases of corrupt or malicious compressed data: each gets its error and stays
+// within the memory limit, measured as the process's peak.
 
 import { ok, strictEqual } from "node:assert/strict";
 import { writeInt32, writeInt64 } from "../base/big_endian.ts";
@@ -25,7 +25,7 @@ import { validateProduced } from "./validate.ts";
 import { type ValidateOptions } from "./validate_options.ts";
 
 const LIMIT_BYTES = 32 * MIB;
-/** An output that doubles as it grows stands twice in memory for a moment. */
+/** An output buffer that grows by doubling is briefly in memory twice. */
 const GROWTH_BYTES_MAX = 2 * LIMIT_BYTES + 32 * MIB;
 const usual: ValidateOptions = {
   baseOffset: 0,
@@ -39,7 +39,7 @@ const usual: ValidateOptions = {
 const records = [{ timestampMs: 1, key: null, value: new Uint8Array(100) }];
 const plain = encodeBatch({ records }).subarray(BATCH_HEADER_BYTES);
 
-/** A batch that says it is of a codec, around any bytes. */
+/** Wraps arbitrary bytes in a batch that declares a codec. */
 function around(
   codec: CompressionName,
   inside: Uint8Array,
@@ -63,10 +63,10 @@ function repeated(bytes: Uint8Array, count: number): Uint8Array {
 
 const zeros = new Uint8Array(16 * MIB);
 
-/** 512 MiB of zeros, in a stream that is one for its codec. */
+/** 512 MiB of zeros, as a single stream of the codec. */
 function bomb(codec: CompressionName): Uint8Array {
   const packed = compress(codec, zeros);
-  // Frame headers and lz4's end mark come once, what is between them often.
+  // The frame header and lz4's end mark appear once; the data between them is repeated.
   const [head, tail] = codec === "lz4"
     ? [7, 4]
     : codec === "snappy"
@@ -80,7 +80,7 @@ function bomb(codec: CompressionName): Uint8Array {
   ]);
 }
 
-/** Records of seven bytes, with the offset deltas that belong to them. */
+/** Seven-byte records with the correct offset deltas. */
 function tinyRecords(count: number, timestampDelta: number): Uint8Array {
   const one = encodeBatch({
     records: Array.from({ length: count }, () => ({
@@ -115,7 +115,7 @@ const codecs = ["gzip", "snappy", "lz4", "zstd"] as const;
 const cases: [
   name: string,
   make: () => Uint8Array,
-  /** `null` where it is let in. */
+  /** `null` if it is accepted. */
   errorName: string | null,
   options?: Partial<ValidateOptions>,
 ][] = [
@@ -215,7 +215,7 @@ const cases: [
   ],
 ];
 
-/** Peak memory of this process since `resetPeak`; 0 where the system does not tell. */
+/** Peak memory of this process since `resetPeak`; 0 if the system does not report it. */
 function peakBytes(): number {
   const status = Deno.readTextFileSync("/proc/self/status");
   return Number(status.match(/VmHWM:\s+(\d+)/)?.[1] ?? 0) * 1024;
@@ -243,7 +243,7 @@ function errorNameOf(
   }
 }
 
-/** Tests beside this one share its process, and its memory: what only some tries take is theirs. */
+/** Other tests share this process and its memory: growth seen in only some attempts is theirs. */
 const TRIES_MAX = 20;
 const TRY_PAUSE_MS = 500;
 

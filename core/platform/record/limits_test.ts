@@ -1,5 +1,4 @@
-// What just fits, and what no longer does: sizes, times, versions and counts on
-// both sides of each limit.
+// Boundary tests: sizes, timestamps, versions and counts on both sides of each limit.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { writeInt32 } from "../base/big_endian.ts";
@@ -126,7 +125,7 @@ Deno.test("the first producer's first batch has an id, an epoch and a sequence o
   );
 });
 
-Deno.test("an answer names ten thousand refused records at most", () => {
+Deno.test("a response lists at most ten thousand rejected records", () => {
   const many = Array.from({ length: 10_001 }, () => EMPTY);
   throws(
     () =>
@@ -141,7 +140,7 @@ Deno.test("an answer names ten thousand refused records at most", () => {
   );
 });
 
-Deno.test("the refusal of a damaged batch says where the damage is", () => {
+Deno.test("the error for a corrupt batch locates the corruption", () => {
   const damaged = encodeBatch({ records: [EMPTY, EMPTY] });
   const cases: [count: number, message: RegExp][] = [
     [1, /record 0 of 1 is the last, but 7 bytes follow/],
@@ -160,7 +159,7 @@ Deno.test("the refusal of a damaged batch says where the damage is", () => {
   }
 });
 
-Deno.test("a batch is full at its size, and takes a record that just fits", () => {
+Deno.test("a batch is full at its size limit, and accepts a record that just fits", () => {
   const size = encodeBatch({ records: [EMPTY, EMPTY] }).length;
   const exact = new BatchBuilder({ maxBytes: size });
   ok(exact.tryAppend(EMPTY) && !exact.isFull);
@@ -202,17 +201,17 @@ Deno.test("the smallest messages and batches are read, and nothing smaller", () 
     smaller[11]--;
     throws(() => batchAt(smaller, 0), { errorName: "CORRUPT_MESSAGE" });
   }
-  // A size can be told from twelve bytes on.
+  // Reading the size needs twelve bytes.
   strictEqual(batchAt(new Uint8Array(11), 0), null);
   throws(() => batchAt(new Uint8Array(12), 0), {
     errorName: "CORRUPT_MESSAGE",
   });
 });
 
-Deno.test("old clients get a million records of a batch, and nothing past what they asked for", () => {
+Deno.test("old clients get up to a million records of a batch, and no more than they requested", () => {
   const batch = encodeBatch({ records: [EMPTY] });
   writeInt32(batch, RECORD_COUNT_POSITION, 1_000_000);
-  // As many as may be, but this one has fewer.
+  // The maximum count, but this batch has fewer records.
   throws(() => downConvert(batch, 1), { errorName: "INVALID_RECORD" });
   const good = encodeBatch({ records: [EMPTY] });
   const both = concatBytes([good, batch]);
@@ -220,7 +219,7 @@ Deno.test("old clients get a million records of a batch, and nothing past what t
   throws(() => downConvert(both, 1, { maxBytes: 35 }));
 });
 
-Deno.test("what is cut off is told by what is left of it", () => {
+Deno.test("truncated data is identified by its remaining bytes", () => {
   const set = encodeMessageSet({ magic: 1, records: [EMPTY, EMPTY] });
   throws(
     () => readMessages(set.subarray(0, 67)),
@@ -234,7 +233,7 @@ Deno.test("what is cut off is told by what is left of it", () => {
   );
 });
 
-Deno.test("inside a wrapper of magic 1 offsets count from 0, and old lz4 is as old clients read it", () => {
+Deno.test("offsets in a magic 1 wrapper start at 0, and lz4 has the framing that old clients read", () => {
   const content = { records: [EMPTY, EMPTY, EMPTY], baseOffset: 70 };
   for (const magic of [0, 1] as const) {
     const [wrapper] = readMessages(

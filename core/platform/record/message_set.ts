@@ -49,8 +49,8 @@ import {
 export type OldMagic = 0 | 1;
 
 /**
- * Most messages that one wrapper may hold: each becomes an object, and an empty
- * one costs next to nothing in what a producer sends.
+ * The maximum number of messages in one wrapper: each becomes an object, while an empty
+ * one costs a producer almost nothing to send.
  */
 export const WRAPPED_MESSAGES_MAX = 1_000_000;
 
@@ -64,7 +64,7 @@ export function messageOverhead(magic: OldMagic): number {
   return LOG_OVERHEAD_BYTES + (magic === 0 ? 14 : 22);
 }
 
-/** One message as it stands, not looked into where it is a wrapper. */
+/** One message as stored; a wrapper is not unpacked. */
 export interface Message {
   readonly offset: number;
   /** With offset and size fields. */
@@ -73,7 +73,7 @@ export interface Message {
   readonly attributes: number;
   /** -1 in magic 0. */
   readonly timestampMs: number;
-  /** As `Record` has it. */
+  /** As in `Record`. */
   readonly wideTimestampMs?: bigint;
   /** A view. */
   readonly key: Uint8Array | null;
@@ -86,7 +86,7 @@ export function isWrapper(message: Message): boolean {
   return (message.attributes & COMPRESSION_MASK) !== 0;
 }
 
-/** Whether the message says that it has the time of its append. */
+/** Whether the message is marked as LogAppendTime. */
 export function isStamped(message: Message): boolean {
   return message.magic === 1 &&
     (message.attributes & LOG_APPEND_TIME_FLAG) !== 0;
@@ -158,11 +158,11 @@ function recordOf(
 }
 
 /**
- * The records of one message: itself, or those inside where it is a wrapper.
+ * The records of one message: itself, or its contents if it is a wrapper.
  *
  * @throws {KafkaError} `CORRUPT_MESSAGE`, `UNSUPPORTED_COMPRESSION_TYPE`,
- * `MESSAGE_TOO_LARGE` where it inflates past `maxDecompressedBytes`,
- * `INVALID_RECORD` for a wrapper inside a wrapper, or an empty one.
+ * `MESSAGE_TOO_LARGE` if it decompresses past `maxDecompressedBytes`, `INVALID_RECORD`
+ * for a nested or empty wrapper.
  */
 export function recordsOfMessage(
   message: Message,
@@ -234,7 +234,7 @@ export function readMessages(bytes: Uint8Array): Message[] {
   return messages;
 }
 
-/** What a set is made of. Headers have no place in it and are dropped. */
+/** The content of a message set. Headers cannot be represented and are dropped. */
 export interface MessageSetContent {
   readonly magic: OldMagic;
   readonly records: readonly RecordInput[];

@@ -42,7 +42,7 @@ function seal(message: Uint8Array): Uint8Array {
   return message;
 }
 
-Deno.test("a message set gives back its records with their offsets", () => {
+Deno.test("a message set round-trips its records with their offsets", () => {
   fc.assert(fc.property(
     inputs,
     oldMagic,
@@ -73,7 +73,7 @@ Deno.test("a message set gives back its records with their offsets", () => {
   ));
 });
 
-Deno.test("the wrapper's append time counts for all messages inside", () => {
+Deno.test("the wrapper's append time applies to all inner messages", () => {
   const set = encodeMessageSet({
     magic: 1,
     records: [someValue, someValue],
@@ -83,7 +83,7 @@ Deno.test("the wrapper's append time counts for all messages inside", () => {
   deepStrictEqual(readAll(set).map((r) => r.timestampMs), [777, 777]);
 });
 
-Deno.test("damaged messages are named", () => {
+Deno.test("corrupt messages get a specific error", () => {
   const plain = encodeMessageSet({ magic: 1, records: [someValue] });
   const wrapper = encodeMessageSet({
     magic: 1,
@@ -131,7 +131,7 @@ function wrap(inside: Uint8Array): Uint8Array {
   return seal(bytes);
 }
 
-Deno.test("damage of any byte throws nothing but KafkaError", () => {
+Deno.test("corrupting any byte throws only KafkaError", () => {
   fc.assert(
     fc.property(
       inputs,

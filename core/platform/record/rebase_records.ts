@@ -36,8 +36,8 @@ function bodySizeOf(record: Prefix, timestampDelta: Int64): number {
 /**
  * The same records with other timestamp deltas.
  *
- * @param content `recordCount` records, inflated, that `walkRecords` found in order.
- * @param deltaOf What a record's delta becomes.
+ * @param content `recordCount` decompressed records that `walkRecords` found valid.
+ * @param deltaOf Returns a record's new delta.
  */
 export function rebaseRecords(
   content: Uint8Array,

@@ -6,7 +6,7 @@ import { rebaseRecords } from "./rebase_records.ts";
 
 const plainOf = (timestamps: readonly number[], baseMs: number) =>
   encodeBatch({
-    // The horizon is what a batch has in place of its base timestamp.
+    // The delete horizon is stored in the base timestamp field.
     deleteHorizonMs: baseMs,
     records: timestamps.map((timestampMs, i) => ({
       timestampMs,
@@ -37,6 +37,6 @@ Deno.test("rebaseRecords() writes what a batch with the other base would hold", 
   );
 });
 
-Deno.test("rebaseRecords() of no records is nothing", () => {
+Deno.test("rebaseRecords() returns no bytes for no records", () => {
   strictEqual(rebaseRecords(new Uint8Array(0), 0, () => 0).length, 0);
 });

@@ -16,13 +16,13 @@ import { encodeBatchAround } from "./record_batch.ts";
 import type { ValidateOptions } from "./validate_options.ts";
 import type { BatchTimes } from "./validate_checks.ts";
 
-/** How a batch of magic 2 has to be compressed again; `null` if it may stay as it is. */
+/** The codec to recompress a magic 2 batch with; `null` if it can stay as it is. */
 export function targetOfBatch(
   header: BatchHeader,
   inside: Uint8Array,
   options: ValidateOptions,
 ): CompressionName | null {
-  // Markers that were written plain stay so, as in Kafka.
+  // Uncompressed markers stay uncompressed, as in Kafka.
   if (header.isControl && header.compressionId === 0) return null;
   const target = targetCompression(options, header.compressionId);
   if (target !== null) return target;
@@ -30,7 +30,7 @@ export function targetOfBatch(
   return name === "lz4" && !isPortableLz4(inside) ? name : null;
 }
 
-/** The compression that the topic wants instead; `null` for the one that is there. */
+/** The codec that the topic requires instead; `null` to keep the current one. */
 export function targetCompression(
   options: ValidateOptions,
   sourceId: number,
@@ -49,7 +49,7 @@ interface CheckedBatch {
   readonly times: BatchTimes;
 }
 
-/** The same batch with its records compressed otherwise. */
+/** The same batch with its records recompressed. */
 export function recompress(
   { header, content, times }: CheckedBatch,
   compression: CompressionName,

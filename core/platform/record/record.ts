@@ -43,7 +43,7 @@ export interface RecordInput {
   /** The next one after the record before, if omitted. */
   readonly offset?: number;
   readonly timestampMs: number;
-  /** As `Record` has it. */
+  /** As in `Record`. */
   readonly wideTimestampMs?: bigint;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -67,7 +67,7 @@ export function withTime(
 /** A batch's record without headers shares this list. */
 export const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** What of a record depends on its batch. */
+/** The fields of a record that depend on its batch. */
 export interface RecordDeltas {
   readonly timestampDelta: Int64;
   readonly offsetDelta: number;
@@ -124,7 +124,7 @@ function writeBytesField(
 /**
  * Writes a record with its length field.
  *
- * @param bodySize What `recordBodySize` gave for the same record.
+ * @param bodySize The result of `recordBodySize` for the same record.
  * @returns The position after it.
  */
 export function writeRecord(
@@ -169,7 +169,7 @@ function readBytesField(cursor: VarintCursor): Uint8Array | null {
   return cursor.failed ? null : cursor.bytes.subarray(start, start + size);
 }
 
-/** Sets `failed` where the bytes are no headers. */
+/** Sets `failed` if the bytes are not valid headers. */
 export function readHeaders(cursor: VarintCursor): readonly RecordHeader[] {
   const count = cursor.varint();
   if (count === 0) return NO_HEADERS;

@@ -47,13 +47,13 @@ export * from "./batch_header.ts";
 export type { Record, RecordHeader, RecordInput } from "./record.ts";
 export { BatchBuilder } from "./batch_builder.ts";
 
-/** What a batch is made of; what is left out is Kafka's "none" of that field. */
+/** The content of a batch; an omitted field gets Kafka's "none" value. */
 export interface BatchContent {
   /** In ascending order of offsets. */
   readonly records: readonly RecordInput[];
   readonly compression?: CompressionName;
   readonly compressionLevel?: number;
-  /** Offset of the first record, where that has none of its own; 0 if omitted. */
+  /** Offset of the first record, if it has none of its own; 0 if omitted. */
   readonly baseOffset?: number;
   /** Offset of the last record that once was in the batch; the last record's if omitted. */
   readonly lastOffset?: number;
@@ -169,7 +169,7 @@ function attributesOf(content: Omit<BatchContent, "records">): number {
     (content.deleteHorizonMs === undefined ? 0 : DELETE_HORIZON_FLAG);
 }
 
-/** The records after room for a header; sizes are found first, so nothing is copied. */
+/** Encodes the records after space for a header. Sizes are computed first, so nothing is copied. */
 function encodeRecords(
   records: readonly RecordInput[],
   baseOffset: number,
@@ -213,11 +213,11 @@ function encodeRecords(
 export interface DecodeBatchOptions {
   /** Checks the checksum first; on if omitted. */
   readonly checkCrc?: boolean;
-  /** Makes each record; `readRecord` if omitted. */
+  /** Creates each record; `readRecord` if omitted. */
   readonly read?: typeof readRecord;
-  /** Most bytes that compressed records may inflate to. */
+  /** The maximum decompressed size of the records. */
   readonly maxDecompressedBytes?: number;
-  /** Gives the timestamps that the producer set, under LogAppendTime too. */
+  /** Returns the producer's timestamps, even with LogAppendTime. */
   readonly keepCreateTime?: boolean;
 }
 
@@ -225,9 +225,9 @@ export interface DecodeBatchOptions {
  * The records of the batch of magic 2 at a position. Their byte arrays are views
  * (of the batch, or of what it inflated to): copy to keep.
  *
- * @throws {KafkaError} `CORRUPT_MESSAGE` where the checksum or the compressed data
- * is wrong, `UNSUPPORTED_COMPRESSION_TYPE`, `MESSAGE_TOO_LARGE` where it inflates
- * past the limit, `INVALID_RECORD` where the records are not what the header says.
+ * @throws {KafkaError} `CORRUPT_MESSAGE` if the checksum or the compressed data is wrong,
+ * `UNSUPPORTED_COMPRESSION_TYPE`, `MESSAGE_TOO_LARGE` if it decompresses past the limit,
+ * `INVALID_RECORD` if the records do not match the header.
  */
 export function decodeBatch(
   bytes: Uint8Array,

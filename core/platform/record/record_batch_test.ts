@@ -40,7 +40,7 @@ const compressionName = fc.constantFrom(
 );
 const hex = (bytes: Uint8Array | null) => bytes === null ? null : bytes.toHex();
 
-/** What must come back, in a form that compares views and copies alike. */
+/** The expected records, in a form in which views and copies compare equal. */
 function plain(records: readonly RecordInput[], baseOffset = 0) {
   return records.map((record, i) => ({
     offset: record.offset ?? baseOffset + i,
@@ -51,7 +51,7 @@ function plain(records: readonly RecordInput[], baseOffset = 0) {
   }));
 }
 
-Deno.test("a batch gives back its records, in every compression", () => {
+Deno.test("a batch round-trips its records with every codec", () => {
   fc.assert(fc.property(
     recordInputs,
     compressionName,
@@ -73,7 +73,7 @@ Deno.test("a batch gives back its records, in every compression", () => {
   ));
 });
 
-Deno.test("the smallest header there is may end a batch", () => {
+Deno.test("a batch may end with the smallest possible record header", () => {
   const headers = [{ key: "", value: null }];
   const record = { timestampMs: 1, key: null, value: null, headers };
   const [read] = decodeBatch(encodeBatch({ records: [record] }));
@@ -102,7 +102,7 @@ Deno.test("BatchBuilder makes the same bytes as encodeBatch()", () => {
   ));
 });
 
-Deno.test("BatchBuilder takes one record of any size, then keeps to its own", () => {
+Deno.test("BatchBuilder accepts a first record of any size, then enforces its size limit", () => {
   const record = (size: number) => ({
     timestampMs: 5,
     key: null,
@@ -121,7 +121,7 @@ Deno.test("BatchBuilder takes one record of any size, then keeps to its own", ()
   strictEqual(small.build().length, small.sizeBytes);
 });
 
-Deno.test("BatchBuilder builds again for a new epoch", () => {
+Deno.test("BatchBuilder rebuilds the batch for a new epoch", () => {
   const builder = new BatchBuilder({ maxBytes: 1000 });
   builder.tryAppend({ timestampMs: 1, key: null, value: null });
   builder.build({ producerId: 1, producerEpoch: 0, baseSequence: 9 });
@@ -153,7 +153,7 @@ Deno.test("records may have gaps between their offsets, as compaction leaves", (
   strictEqual(empty.maxTimestampMs, 3);
 });
 
-Deno.test("every field of the header comes back", () => {
+Deno.test("every header field round-trips", () => {
   const batch = encodeBatch({
     records: [{ timestampMs: 7, key: null, value: null }],
     compression: "zstd",
@@ -190,7 +190,7 @@ Deno.test("every field of the header comes back", () => {
   strictEqual(decodeBatch(batch)[0].timestampMs, 7);
 });
 
-Deno.test("each field read alone is that of the whole header, wherever the batch lies", () => {
+Deno.test("each single-field reader agrees with the full header, at any position", () => {
   for (const flag of [false, true]) {
     const batch = encodeBatch({
       records: [{ timestampMs: 7, key: null, value: null }],
@@ -209,7 +209,7 @@ Deno.test("each field read alone is that of the whole header, wherever the batch
   }
 });
 
-Deno.test("stamps of offset and epoch leave the checksum right, those of time renew it", () => {
+Deno.test("stamping the offset and epoch keeps the checksum valid; stamping the time recomputes it", () => {
   const padding = 3;
   const batch = encodeBatch({
     records: [
@@ -236,7 +236,7 @@ Deno.test("stamps of offset and epoch leave the checksum right, those of time re
   );
 });
 
-Deno.test("decodeBatch() names what is wrong", () => {
+Deno.test("decodeBatch() reports what is wrong", () => {
   const make = (compression: CompressionName) =>
     encodeBatch({
       records: [{ timestampMs: 1, key: null, value: new Uint8Array(1000) }],
@@ -290,7 +290,7 @@ Deno.test("decodeBatch() names what is wrong", () => {
   }
 });
 
-Deno.test("decodeBatch() of damaged records throws nothing but KafkaError", () => {
+Deno.test("decodeBatch() throws only KafkaError for corrupt records", () => {
   fc.assert(
     fc.property(
       recordInputs,

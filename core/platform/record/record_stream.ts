@@ -30,7 +30,7 @@ export interface BatchSpan {
  * The span of the batch at a position; `null` if it is not whole, as at the end of a
  * fetch response.
  *
- * @throws {KafkaError} `CORRUPT_MESSAGE` where the size or magic cannot be.
+ * @throws {KafkaError} `CORRUPT_MESSAGE` if the size or magic is invalid.
  */
 export function batchAt(bytes: Uint8Array, position: number): BatchSpan | null {
   const left = bytes.length - position;
@@ -61,7 +61,7 @@ export function batchAt(bytes: Uint8Array, position: number): BatchSpan | null {
 }
 
 /**
- * The whole batches in `bytes`; one that is cut off at the end is left out.
+ * The complete batches in `bytes`; a truncated one at the end is omitted.
  *
  * @throws {KafkaError} `CORRUPT_MESSAGE`, when the iteration reaches it.
  */

@@ -12,7 +12,7 @@ const mixed = concatBytes([
   batch,
 ]);
 
-Deno.test("batchesIn() walks over all formats and stops before what is cut off", () => {
+Deno.test("batchesIn() iterates over all formats and stops before a truncated batch", () => {
   deepStrictEqual([...batchesIn(mixed)].map(({ magic }) => magic), [0, 1, 2]);
   for (const cut of [1, 10, 20, batch.length - 1]) {
     const spans = [...batchesIn(mixed.subarray(0, mixed.length - cut))];
@@ -26,7 +26,7 @@ Deno.test("batchesIn() walks over all formats and stops before what is cut off",
   );
 });
 
-Deno.test("batchAt() refuses sizes and magics that cannot be", () => {
+Deno.test("batchAt() rejects invalid sizes and magic values", () => {
   const cases: [name: string, bytes: Uint8Array][] = [
     ["negative size", batch.with(8, 0x80)],
     ["size of 0", batch.with(11, 0)],

@@ -5,7 +5,7 @@
 import { type Int64, maxInt64, minInt64 } from "../base/int64.ts";
 import { VarintCursor } from "../base/varint.ts";
 
-/** What a walk found; `problem` is `null` where all records are in order. */
+/** The result of a walk; `problem` is `null` if all records are valid. */
 interface RecordWalk {
   /** What is wrong with the first bad record. */
   readonly problem: string | null;

@@ -48,7 +48,7 @@ import {
 } from "./validate_checks.ts";
 import { ValidateOptions } from "./validate_options.ts";
 
-/** What is left to do to records that have passed all checks. */
+/** The remaining work for records that have passed all checks. */
 export interface Inspection {
   /** The batch to append instead, if it had to be rebuilt. */
   readonly rebuilt: Uint8Array | null;
@@ -75,8 +75,8 @@ export function validateProduced(
 }
 
 /**
- * Stamps the offsets, the leader epoch and, with LogAppendTime, the time, in place. What
- * follows the batch is cut off.
+ * Stamps the offsets, the leader epoch and, with LogAppendTime, the time, in place. Bytes
+ * after the batch are dropped.
  *
  * @returns The batch to append.
  */
@@ -98,13 +98,13 @@ export function stampProduced(
 /**
  * Checks one partition's records of a Produce request, without changing them.
  *
- * @returns `null` if an old client sent nothing that is whole: that is fine, and there
- *   is nothing to append.
- * @throws {KafkaError} `CORRUPT_MESSAGE` for sizes, checksums and compressed data
- * that cannot be; `UNSUPPORTED_FOR_MESSAGE_FORMAT` for a magic that the request's
- * version does not allow; `UNSUPPORTED_COMPRESSION_TYPE`; `MESSAGE_TOO_LARGE`;
- * `INVALID_TIMESTAMP`; `INVALID_RECORD` for all that records themselves get wrong.
- * `RejectedRecordsError` where single records are named.
+ * @returns `null` if an old client sent no complete message: that is not an error, and
+ * there is nothing to append.
+ * @throws {KafkaError} `CORRUPT_MESSAGE` for invalid sizes, checksums and compressed
+ * data; `UNSUPPORTED_FOR_MESSAGE_FORMAT` for a magic that the request's version does not
+ * allow; `UNSUPPORTED_COMPRESSION_TYPE`; `MESSAGE_TOO_LARGE`; `INVALID_TIMESTAMP`;
+ * `INVALID_RECORD` for errors in the records themselves. `RejectedRecordsError` if
+ * individual records are listed.
  */
 export function inspectProduced(
   bytes: Uint8Array,
@@ -176,7 +176,7 @@ function inspectBatch(
   };
 }
 
-/** A batch that grew while it was rebuilt may pass the limit only now. */
+/** A batch that grew when it was rebuilt may now exceed the limit. */
 function asRebuilt(
   batch: Uint8Array,
   contentBytes: number,
@@ -191,7 +191,7 @@ function asRebuilt(
   };
 }
 
-/** A set of magic 0 or 1 becomes one batch, as in Kafka; a cut message at its end is left out. */
+/** A set of magic 0 or 1 becomes one batch, as in Kafka; a truncated message at its end is dropped. */
 function inspectMessageSet(
   bytes: Uint8Array,
   options: ValidateOptions,

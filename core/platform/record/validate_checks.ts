@@ -33,11 +33,11 @@ export class RejectedRecordsError extends KafkaError {
   }
 }
 
-/** First Produce version that takes batches of magic 2 only. */
+/** The first Produce version that accepts only magic 2 batches. */
 export const BATCHES_ONLY_VERSION = 3;
-/** First Produce version that may carry zstd; before 3 nobody asks. */
+/** The first Produce version that may carry zstd; not checked before version 3. */
 const ZSTD_VERSION = 7;
-/** Refused records that an answer names; its text names fewer. */
+/** The maximum number of rejected records in a response; its error message lists fewer. */
 const RECORD_ERRORS_MAX = 10_000;
 const RECORD_ERRORS_IN_TEXT = 3;
 
@@ -56,7 +56,7 @@ export function noWholeBatch(bytes: Uint8Array): KafkaError {
     );
 }
 
-/** Within the limit. */
+/** Checks that the batch is within the size limit. */
 export function checkBatchSize(
   { length }: Uint8Array,
   options: Pick<ValidateOptions, "maxMessageBytes">,
@@ -79,7 +79,7 @@ function invalid(reason: string): KafkaError {
   return new KafkaError("INVALID_RECORD", `The record batch ${reason}.`);
 }
 
-/** What a header says about its batch, before the records are looked at. */
+/** Checks a batch's header, before its records are read. */
 export function checkBatchHeader(
   header: BatchHeader,
   options: ValidateOptions,
@@ -110,7 +110,7 @@ export function checkBatchHeader(
   if (header.isTransactional && header.producerId < 0) {
     throw invalid("is transactional without a producer id");
   }
-  // Kept as a number: two ids beyond would be taken for one.
+  // The id is stored as a number, so two larger ids could collide.
   if (header.producerId > Number.MAX_SAFE_INTEGER) {
     throw invalid(
       `has a producer id above ${Number.MAX_SAFE_INTEGER}, which no broker gives out`,
@@ -128,14 +128,14 @@ export function checkBatchHeader(
   }
 }
 
-/** What the times of a batch's records are. */
+/** The timestamps of a batch's records. */
 export interface BatchTimes {
-  /** No lower than -1, which is none. */
+  /** At least -1, which means no timestamp. */
   readonly maxTimestampMs: Int64;
   readonly firstTimestampMs: Int64;
-  /** The first record's, from the batch's base timestamp; not so where `appendTimeMs` is given. */
+  /** The first record's delta from the batch's base timestamp, unless `appendTimeMs` is set. */
   readonly firstDelta: Int64;
-  /** The time that the batch gives to all its records; `null` if each has its own. */
+  /** The timestamp that the batch sets for all its records; `null` if each has its own. */
   readonly appendTimeMs: Int64 | null;
 }
 
@@ -168,7 +168,7 @@ export function checkBatchRecords(
   const isStamped = appendTimeMs !== null;
   const isStampRejected = options.origin !== "coordinator" &&
     isRejectedStamp(isStamped, maxMs, options);
-  // Records become objects only where one of them is refused.
+  // Records are decoded into objects only if one of them is rejected.
   if (
     isOutOfRange(minMs, options) || isOutOfRange(maxMs, options) ||
     isStampRejected || options.requireKeys && walk.lacksKey
@@ -217,7 +217,7 @@ function appendTimeOf(
   return timestampType === "LogAppendTime" ? maxTimestampMs : null;
 }
 
-/** Records that a walk has found in order, one at a time: there may be millions. */
+/** Yields validated records one at a time, since there may be millions. */
 function* readAll(
   content: Uint8Array,
   { recordCount }: BatchHeader,
@@ -235,14 +235,14 @@ function* readAll(
   for (let i = 0; i < recordCount; i++) yield readRecord(cursor, base)!;
 }
 
-/** Whether the topic refuses a time; -1, which is none, is for the caller to know. */
+/** Whether the topic rejects a timestamp. The caller must handle -1, which means none. */
 function isOutOfRange(timestampMs: Int64, options: ValidateOptions): boolean {
   return options.timestampType === "CreateTime" &&
     (timestampMs < lowestTimestamp(options) ||
       timestampMs > highestTimestamp(options));
 }
 
-/** Where records keep their own times, Kafka takes the stamp for a time like others. */
+/** If records keep their own timestamps, Kafka treats the stamp like any other timestamp. */
 function isRejectedStamp(
   isStamped: boolean,
   timestampMs: Int64,
@@ -261,11 +261,11 @@ function highestTimestamp(options: ValidateOptions): number {
 }
 
 /**
- * The checks of records one by one: keys where the topic is compacted,
- * timestamps within its range. One bad timestamp decides the error.
+ * Checks each record: its key if the topic is compacted, and that its timestamp is within
+ * the topic's range. One bad timestamp decides the error.
  *
- * @param isStamped Whether the producer says that a record has the time of its append.
- * @throws {RejectedRecordsError} Names the records.
+ * @param isStamped Whether the producer marked a record as LogAppendTime.
+ * @throws {RejectedRecordsError} Lists the rejected records.
  */
 export function checkRecordsOfSet(
   records: Iterable<Record>,

@@ -6,7 +6,7 @@ import type { TimestampType } from "./record_batch.ts";
 /** Who sends the records: a client, or the broker itself (groups, transactions). */
 type RecordOrigin = "client" | "coordinator";
 
-/** What the topic and the request ask for. */
+/** The requirements of the topic and the request. */
 export interface ValidateOptions {
   /** Offset that the first record gets. */
   readonly baseOffset: number;
@@ -28,11 +28,8 @@ export interface ValidateOptions {
   /** The topic is compacted: every record must have a key. */
   readonly requireKeys?: boolean;
   readonly origin?: RecordOrigin;
-  /**
-   * Version of the Produce request; the newest if omitted. Below 3, magic 0 and 1 are
-   * let in.
-   */
+  /** Version of the Produce request; the newest if omitted. Below 3, magic 0 and 1 are accepted. */
   readonly produceVersion?: number;
-  /** Most bytes that compressed records may inflate to. */
+  /** The maximum decompressed size of the records. */
   readonly maxDecompressedBytes?: number;
 }

@@ -58,7 +58,7 @@ function validate(bytes: Uint8Array, options: Partial<ValidateOptions> = {}) {
   return { bytes: validated, batch: readBatchHeader(validated) };
 }
 
-/** A batch with something wrong in it, under a right checksum. */
+/** An invalid batch with a correct checksum. */
 function spoiled(
   edit: (batch: Uint8Array) => void,
   content: Partial<BatchContent> = {},
@@ -88,7 +88,7 @@ function batchOf(
   return batch;
 }
 
-Deno.test("a good batch is stamped where it stands, in every compression", () => {
+Deno.test("a valid batch is stamped in place, with every codec", () => {
   for (const { name } of compressions) {
     const sent = encodeBatch({
       records,
@@ -136,14 +136,14 @@ Deno.test("LogAppendTime stamps the time of the append, compressed or not", () =
   }
 });
 
-Deno.test("a wrong maxTimestamp in the header is put right", () => {
+Deno.test("a wrong maxTimestamp in the header is corrected", () => {
   const sent = spoiled((batch) => writeInt64(batch, MAX_TIMESTAMP_POSITION, 1));
   const { bytes, batch } = validate(sent);
   strictEqual(batch.maxTimestampMs, 10_002);
   ok(batchCrcIsValid(bytes));
 });
 
-Deno.test("another compression.type makes the batch anew, with the producer's state", () => {
+Deno.test("a different compression.type rebuilds the batch and keeps the producer state", () => {
   const all = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
   for (const source of all) {
     for (const wanted of ["uncompressed", ...all.slice(1)] as const) {
@@ -170,7 +170,7 @@ Deno.test("another compression.type makes the batch anew, with the producer's st
   }
 });
 
-Deno.test("a batch made anew has its own times, whatever its base timestamp was", () => {
+Deno.test("a rebuilt batch has its records' timestamps, whatever its base timestamp was", () => {
   for (const compression of ["none", "gzip"] as const) {
     // A header whose base timestamp is not that of the first record.
     const sent = encodeBatch({ records, compression, deleteHorizonMs: 9000 });
@@ -187,7 +187,7 @@ Deno.test("a batch made anew has its own times, whatever its base timestamp was"
   }
 });
 
-Deno.test("a batch made anew is the same whether its records were taken as they are", () => {
+Deno.test("a rebuilt batch is the same whether or not its record bytes were reused", () => {
   for (const logAppendTimeMs of [undefined, 20_000]) {
     const { bytes } = validate(encodeBatch({ records, compression: "zstd" }), {
       compressionType: "gzip",
@@ -208,7 +208,7 @@ Deno.test("a batch made anew is the same whether its records were taken as they 
   }
 });
 
-Deno.test("lz4 frames that Java's clients cannot read are written anew", () => {
+Deno.test("lz4 frames that Java clients cannot read are rewritten", () => {
   const plain = encodeBatch({ records }).subarray(BATCH_HEADER_BYTES);
   const legacy = compress("lz4", plain, { legacyLz4: true });
   const linked = compress("lz4", plain);
@@ -234,7 +234,7 @@ Deno.test("lz4 frames that Java's clients cannot read are written anew", () => {
   }
 });
 
-Deno.test("markers written plain stay plain, whatever the topic's compression", () => {
+Deno.test("uncompressed markers stay uncompressed, whatever the topic's compression", () => {
   const marker = encodeEndTransactionMarker(
     { type: "commit", coordinatorEpoch: 1 },
     { timestampMs: 1, producerId: 1, producerEpoch: 0 },
@@ -247,7 +247,7 @@ Deno.test("markers written plain stay plain, whatever the topic's compression", 
   strictEqual(bytes, marker);
 });
 
-Deno.test("a batch that grows past the limit as it is made anew is refused", () => {
+Deno.test("a batch that grows past the limit when rebuilt is rejected", () => {
   const value = new Uint8Array(50_000);
   const sent = encodeBatch({
     records: [{ timestampMs: 1, key: null, value }],
@@ -424,7 +424,7 @@ function spoiledLength(length: number): Uint8Array {
   return batch;
 }
 
-Deno.test("what a producer may not send gets the error that Kafka gives it", () => {
+Deno.test("invalid produced data gets the same error as in Kafka", () => {
   for (const [name, bytes, errorName, options] of badBatches) {
     throws(
       () => validate(bytes, options),
@@ -434,7 +434,7 @@ Deno.test("what a producer may not send gets the error that Kafka gives it", () 
   }
 });
 
-Deno.test("bombs end in MESSAGE_TOO_LARGE, in bounded memory", () => {
+Deno.test("decompression bombs fail with MESSAGE_TOO_LARGE, in bounded memory", () => {
   const inside = new Uint8Array(64 * 1024 * 1024);
   for (const { name, id } of compressions.slice(1)) {
     const packed = compress(name, inside);
@@ -460,7 +460,7 @@ Deno.test("bombs end in MESSAGE_TOO_LARGE, in bounded memory", () => {
   }
 });
 
-Deno.test("a batch inside a batch is no record", () => {
+Deno.test("a batch nested in a batch is not a valid record", () => {
   const inner = encodeBatch({ records, compression: "gzip" });
   const nested = concatBytes([
     encodeBatch({ records, compression: "gzip" })
@@ -472,7 +472,7 @@ Deno.test("a batch inside a batch is no record", () => {
   throws(() => validate(nested), { errorName: "INVALID_RECORD" });
 });
 
-Deno.test("refused records are named, three at most", () => {
+Deno.test("the error lists at most three rejected records", () => {
   const five = Array.from({ length: 5 }, (_, i) => ({
     timestampMs: i === 0 ? 10_000 : 90_000,
     key: i < 2 ? null : text("k"),
@@ -505,7 +505,7 @@ Deno.test("refused records are named, three at most", () => {
   strictEqual(both.recordErrors.length, 5);
 });
 
-Deno.test("a record without a timestamp is in no range, and passes", () => {
+Deno.test("a record without a timestamp passes the range check", () => {
   const batch = encodeBatch({
     records: [{ timestampMs: -1, key: null, value: null }],
   });
@@ -548,7 +548,7 @@ Deno.test("message sets of old producers become one batch", () => {
   }
 });
 
-Deno.test("what is cut off at the end is left out", () => {
+Deno.test("truncated data at the end is dropped", () => {
   const batch = encodeBatch({ records });
   const sent = concatBytes([batch, batch.subarray(0, 20)]);
   const { bytes } = validate(sent);
@@ -560,7 +560,7 @@ Deno.test("what is cut off at the end is left out", () => {
   strictEqual(validate(cut, { produceVersion: 2 }).batch.recordCount, 2);
 });
 
-Deno.test("old producers may send nothing that is whole", () => {
+Deno.test("old producers may send a set with no complete message", () => {
   const set = encodeMessageSet({ magic: 0, records: [records[0]] });
   for (const bytes of [set.subarray(0, 0), set.subarray(0, set.length - 1)]) {
     strictEqual(validateProduced(bytes, { ...usual, produceVersion: 2 }), null);
@@ -568,7 +568,7 @@ Deno.test("old producers may send nothing that is whole", () => {
   }
 });
 
-Deno.test("a batch that claims LogAppendTime is given back its own times", () => {
+Deno.test("a batch that claims LogAppendTime is reset to its own timestamps", () => {
   const claim = () => encodeBatch({ records, logAppendTimeMs: 15_000 });
   const { bytes, batch } = validate(claim());
   const header = readBatchHeader(bytes);
@@ -636,7 +636,7 @@ Deno.test("bad message sets get Kafka's errors", () => {
   }
 });
 
-Deno.test("whatever is sent, only KafkaError comes out, and what passes can be read", () => {
+Deno.test("any input throws only KafkaError, and accepted input can be read back", () => {
   fc.assert(
     fc.property(
       fc.constantFrom(...compressions.map(({ name }) => name)),

@@ -1,4 +1,4 @@
-// Times of nanoseconds need all 64 bits: whatever is recreated keeps the last digit.
+// Nanosecond timestamps need all 64 bits: rebuilt batches keep full precision.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import type { Int64 } from "../base/int64.ts";
@@ -47,7 +47,7 @@ for (const times of CASES) {
     strictEqual(batchWideTimes(batch).maxTimestampMs, highest(times));
   };
 
-  Deno.test(`the times ${times} stay what they are in a batch that is made anew`, () => {
+  Deno.test(`the timestamps ${times} are preserved in a rebuilt batch`, () => {
     const sent = encodeBatch({ records });
     checkBatch(sent);
     for (const compressionType of ["producer", "gzip"] as const) {
@@ -56,7 +56,7 @@ for (const times of CASES) {
       ok(kept);
       checkBatch(kept);
     }
-    // What counts from another time than the first record's is counted again.
+    // Deltas are rebased if the base is not the first record's timestamp.
     const shifted = encodeBatch({ records: recordsOf([7, ...times]) });
     const options = { ...usual, compressionType: "gzip" as const };
     const made = validateProduced(shifted, options);
@@ -67,7 +67,7 @@ for (const times of CASES) {
     checkBatch(builder.build());
   });
 
-  Deno.test(`the times ${times} stay what they are from one format to another`, () => {
+  Deno.test(`the timestamps ${times} are preserved by format conversion`, () => {
     for (const compression of ["none", "gzip"] as const) {
       const batch = encodeBatch({ records, compression });
       const old = readMessages(downConvert(batch, 1));
@@ -81,7 +81,7 @@ for (const times of CASES) {
   });
 }
 
-Deno.test("a time of the append that a number cannot hold is the records' time", () => {
+Deno.test("an append time too large for a number becomes the records' timestamp", () => {
   const records = recordsOf([1, 2]);
   const batch = encodeBatch({ records, logAppendTimeMs: NANOS });
   deepStrictEqual(decodeBatch(batch).map(timeOf), [NANOS, NANOS]);
@@ -89,7 +89,7 @@ Deno.test("a time of the append that a number cannot hold is the records' time",
   strictEqual(timeOf(message), NANOS);
 });
 
-Deno.test("producer ids that a number cannot tell apart are refused", () => {
+Deno.test("producer ids that a number cannot represent exactly are rejected", () => {
   const records = recordsOf([5]);
   const sentBy = (producerId: number) =>
     encodeBatch({ records, producerId, producerEpoch: 0, baseSequence: 0 });

@@ -15,7 +15,7 @@ const POOLED_MAX_BYTES = 16 * MIB;
 
 /** Lends buffers by size class and keeps at most `idleMaxBytes` for later. */
 export class BufferPool {
-  /** Bytes that lie here unused. */
+  /** Bytes that are idle in the pool. */
   idleBytes = 0;
   /** Bytes lent and not yet given back. */
   lentBytes = 0;

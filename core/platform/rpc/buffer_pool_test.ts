@@ -16,7 +16,7 @@ Deno.test("sizeClass() is the next power of two between its limits", () => {
   }
 });
 
-Deno.test("BufferPool lends a buffer again once it is back", () => {
+Deno.test("BufferPool reuses a returned buffer", () => {
   const pool = new BufferPool();
   const first = pool.take(5000);
   ok(pool.take(5000) !== first, "a lent buffer is not lent twice");
@@ -34,7 +34,7 @@ Deno.test("BufferPool keeps no more than its bound", () => {
   strictEqual(pool.idleBytes, MIB);
 });
 
-Deno.test("BufferPool refuses what it has not lent", () => {
+Deno.test("BufferPool rejects a buffer that it did not lend", () => {
   const pool = new BufferPool();
   throws(() => pool.give(new Uint8Array(4096)), /twice/);
   throws(() => pool.give(new Uint8Array(5000)), /Not a buffer/);

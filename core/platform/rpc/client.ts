@@ -39,9 +39,9 @@ import { FRAME_PREFIX_BYTES, FrameStream } from "./frame_stream.ts";
 import { type ApiRange, negotiate } from "./negotiation.ts";
 import { fieldPurposes, tooOld } from "./too_old.ts";
 
-/** How a connection behaves; all have defaults but the client's name. */
+/** Connection options; all have defaults except the client id. */
 export interface ConnectionOptions {
-  /** What the broker's quotas and traces call this client; `null` for nothing. */
+  /** The client's name in the broker's quotas and logs; `null` for none. */
   readonly clientId: string | null;
   readonly connectTimeoutMs?: number;
   /** See `ConnectOptions`. */
@@ -50,22 +50,22 @@ export interface ConnectionOptions {
   readonly tls?: TlsClient | null;
   /** How long ApiVersions may take; `requestTimeoutMs` if omitted. */
   readonly negotiateTimeoutMs?: number;
-  /** How long a response may take, unless a request says otherwise. */
+  /** How long a response may take, unless the request overrides it. */
   readonly requestTimeoutMs?: number;
   /** Requests beyond this wait until others have a response. */
   readonly inFlightMax?: number;
-  /** Silence after which the connection closes itself; negative for never. */
+  /** The idle time after which the connection closes itself; negative for never. */
   readonly idleMs?: number;
   readonly responseMaxBytes?: number;
   /** The memory for large responses, for a caller that gives them back. */
   readonly memory?: FrameMemory | null;
   /** The memory that holds requests with records until they have a response. */
   readonly requestMemory?: FrameMemory | null;
-  /** Proves to the broker who this is; `null` if it does not ask. */
+  /** Authenticates the client to the broker; `null` if that is not required. */
   readonly login?: ConnectionLogin | null;
 }
 
-/** What a connection begins with; asked for each, since keys and certificates are renewed. */
+/** The security options of a new connection; called for each one, since keys and certificates are rotated. */
 export type LinkSecurity = () => Promise<
   Pick<ConnectionOptions, "login" | "tls">
 >;
@@ -80,7 +80,7 @@ export interface SendOptions {
 }
 
 interface Pending {
-  /** `null` for a token without header, which is answered by one. */
+  /** `null` for a token without a header, whose response has none either. */
   readonly api: Exchange | null;
   readonly version: number;
   readonly correlationId: number;
@@ -90,10 +90,10 @@ interface Pending {
   readonly deadlineMs: number;
 }
 
-/** The share of a login's time after which it is repeated. */
+/** The fraction of the session lifetime after which the client re-authenticates. */
 const LOGIN_SHARE = 0.85;
 
-/** What it mostly means that a broker answers ApiVersions, and nothing else. */
+/** The usual cause when a broker responds to ApiVersions but to nothing else. */
 const CLOSED_EARLY =
   " (if this persists, the listener requires SASL or TLS: set " +
   "security.protocol)";
@@ -103,13 +103,13 @@ const CLOSED_AFTER_HANDSHAKE =
   " (if this persists, it rejects this client's certificate or cipher " +
   "suite: see the broker's log)";
 
-/** What a request takes besides its records, mostly. */
+/** The typical size of a request without its records. */
 const OVERHEAD_BYTES = 512;
 const CORRELATION_ID_MAX = 2 ** 31 - 1;
 
-/** An open connection that knows which versions its broker serves. */
+/** An open connection that knows which versions its broker supports. */
 export class KafkaConnection {
-  /** `host:port` as it was asked for. */
+  /** `host:port` as the caller gave it. */
   readonly address: string;
   readonly #host: ClientHost;
   readonly #connection: Connection;
@@ -127,7 +127,7 @@ export class KafkaConnection {
   #cancelCheck: () => void = () => {};
   #cancelIdleTimer: () => void = () => {};
   #cancelLoginTimer: () => void = () => {};
-  /** While it is in progress, requests wait; `null` if none is. */
+  /** The authentication in progress, which requests wait for; `null` if there is none. */
   #login: Promise<void> | null = null;
   #responseCount = 0;
   #closedBecause: Error | null = null;
@@ -153,7 +153,7 @@ export class KafkaConnection {
   }
 
   /**
-   * Connects, and asks which APIs are served.
+   * Connects, and requests the supported APIs.
    *
    * @throws {HostError} If nothing responds at the address.
    * @throws {KafkaError} `UNSUPPORTED_VERSION` if the peer is not a Kafka broker.
@@ -214,15 +214,12 @@ export class KafkaConnection {
     return this.#ranges;
   }
 
-  /** Levels that the cluster has decided on, by the feature's name. */
+  /** The cluster's finalized feature levels, by feature name. */
   get features(): ReadonlyMap<string, number> {
     return this.#features;
   }
 
-  /**
-   * The version that `send` would use, -1 where the broker serves none that this
-   * side knows.
-   */
+  /** The version that `send` would use; -1 if there is no common version. */
   versionOf(request: MessageSchema, versionMax = Infinity): number {
     const range = this.#ranges.get(request.key ?? -1);
     if (range === undefined) return -1;
@@ -232,12 +229,12 @@ export class KafkaConnection {
   }
 
   /**
-   * Sends a request in the highest version that both sides know, and waits for its
-   * response. Error codes inside the response are the caller's.
+   * Sends a request in the highest common version, and waits for its response. The caller
+   * handles error codes inside the response.
    *
-   * @throws {KafkaError} `UNSUPPORTED_VERSION` where there is no such version;
-   *   `REQUEST_TIMED_OUT` where no response came in time; `NETWORK_EXCEPTION` where the
-   *   connection ended first. All name the broker.
+   * @throws {KafkaError} `UNSUPPORTED_VERSION` if there is no such version;
+   * `REQUEST_TIMED_OUT` if no response arrived in time; `NETWORK_EXCEPTION` if the
+   * connection closed first. All name the broker.
    */
   send<Q extends MessageSchema, R extends MessageSchema>(
     api: Exchange<Q, R>,
@@ -249,7 +246,7 @@ export class KafkaConnection {
     return this.sendAs(api, version, request, options);
   }
 
-  /** Sends in one version, whatever the broker said of it. */
+  /** Sends in the given version, whether or not the broker advertised it. */
   sendAs<Q extends MessageSchema, R extends MessageSchema>(
     api: Exchange<Q, R>,
     version: number,
@@ -317,7 +314,7 @@ export class KafkaConnection {
     });
   }
 
-  /** Logs in, and again before that ends; whatever fails ends the connection. */
+  /** Authenticates, and re-authenticates before the session expires. Any failure closes the connection. */
   async #logIn(login: ConnectionLogin): Promise<void> {
     const proof = login({
       address: this.address,
@@ -344,7 +341,7 @@ export class KafkaConnection {
     }
   }
 
-  /** Sends a token as brokers before Kafka 1.0 take it; gives theirs. */
+  /** Sends a raw token, as brokers before Kafka 1.0 expect, and returns the broker's token. */
   #sendBare(token: Uint8Array): Promise<Uint8Array> {
     return new Promise<Uint8Array>((resolve, reject) => {
       const writer = new Writer(new Uint8Array(token.length + OVERHEAD_BYTES));
@@ -364,10 +361,7 @@ export class KafkaConnection {
     });
   }
 
-  /**
-   * Sends a request that has no response (Produce with acks=0); resolves when it has
-   * left.
-   */
+  /** Sends a request that has no response (Produce with acks=0); resolves when it has been written. */
   async sendWithoutResponse<Q extends MessageSchema, R extends MessageSchema>(
     api: Exchange<Q, R>,
     request: InferInput<Q>,
@@ -525,7 +519,7 @@ export class KafkaConnection {
     );
   }
 
-  /** Ends the connection; the first reason is the one that is told. */
+  /** Closes the connection; only the first reason is reported. */
   #fail(error: unknown): void {
     if (this.#closedBecause !== null) return;
     this.#closedBecause = error instanceof Error
@@ -542,7 +536,7 @@ export class KafkaConnection {
     for (const run of this.#onClose.splice(0)) run();
   }
 
-  /** What a request meets whose connection has ended. */
+  /** The error for a request whose connection has closed. */
   #lost(api: { readonly name: string }): KafkaError {
     const reason = this.#closedBecause;
     if (reason instanceof KafkaError) return reason;
@@ -572,7 +566,7 @@ function nameOf({ api }: Pending): string {
 
 function decodeBody(api: Exchange, version: number, reader: Reader): unknown {
   if (api.key === API_VERSIONS_KEY && version > 0) {
-    // A broker that does not know the version says so in the oldest one.
+    // A broker that does not support the version responds in the oldest one.
     const errorCode = reader.int16();
     reader.position -= 2;
     if (errorCode === UNSUPPORTED_VERSION_CODE) {
@@ -590,7 +584,7 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** A request that is answered has left in full. */
+/** A request that has a response has been sent completely. */
 function thenGiving<T>(
   resolve: (response: T) => void,
   memory: FrameMemory,

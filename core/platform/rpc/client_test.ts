@@ -61,7 +61,7 @@ Deno.test("KafkaConnection.send() uses the highest version that both sides know"
   });
 });
 
-Deno.test("KafkaConnection.open() falls back where the broker does not know its ApiVersions", async () => {
+Deno.test("KafkaConnection.open() falls back if the broker does not support its ApiVersions version", async () => {
   await withBroker(async (fake, open) => {
     fake.broker(1).ranges.set(apiKeys.ApiVersions, [0, 0]);
     const connection = await open();
@@ -72,7 +72,7 @@ Deno.test("KafkaConnection.open() falls back where the broker does not know its 
   });
 });
 
-Deno.test("KafkaConnection.send() names the broker and the versions where there is none in common", async () => {
+Deno.test("KafkaConnection.send() names the broker and the versions if there is none in common", async () => {
   await withBroker(async (fake, open) => {
     fake.broker(1).ranges.set(apiKeys.Metadata, [90, 99]);
     const connection = await open();
@@ -93,7 +93,7 @@ Deno.test("KafkaConnection.send() names the broker and the versions where there 
   });
 });
 
-Deno.test("KafkaConnection.send() pipelines, and gives each caller its own answer", async () => {
+Deno.test("KafkaConnection.send() pipelines, and returns each caller its own response", async () => {
   await withBroker(async (fake, open) => {
     for (const name of ["a", "b", "c"]) fake.state.createTopic(name);
     fake.broker(1).script(apiKeys.Metadata, { delayMs: 50 });
@@ -112,7 +112,7 @@ Deno.test("KafkaConnection.send() pipelines, and gives each caller its own answe
   });
 });
 
-Deno.test("KafkaConnection ends when an answer does not come in time", async () => {
+Deno.test("KafkaConnection closes when a response times out", async () => {
   await withBroker(async (fake, open, sim) => {
     fake.broker(1).script(apiKeys.Metadata, "silence");
     const connection = await open({ requestTimeoutMs: 500 });
@@ -143,7 +143,7 @@ Deno.test("KafkaConnection gives each request its own time, whatever those befor
   }
 });
 
-Deno.test("KafkaConnection gives up what is on its way when time is up, and only then", async () => {
+Deno.test("KafkaConnection discards undelivered data on a timeout, and only then", async () => {
   await withBroker(async (fake, open, { host: { net } }) => {
     const { connect } = net;
     let abortCount = 0;
@@ -160,7 +160,7 @@ Deno.test("KafkaConnection gives up what is on its way when time is up, and only
   });
 });
 
-Deno.test("KafkaConnection fails what waits when the broker closes it", async () => {
+Deno.test("KafkaConnection fails pending requests when the broker closes it", async () => {
   await withBroker(async (fake, open) => {
     fake.broker(1).script(apiKeys.Metadata, "close");
     const connection = await open();
@@ -195,7 +195,7 @@ Deno.test("KafkaConnection closes itself after connections.max.idle.ms", async (
   });
 });
 
-Deno.test("KafkaConnection.open() tells of a port where nobody listens", async () => {
+Deno.test("KafkaConnection.open() reports a port with no listener", async () => {
   const sim = simHost(3);
   await sim.run(() =>
     rejects(
@@ -207,7 +207,7 @@ Deno.test("KafkaConnection.open() tells of a port where nobody listens", async (
   );
 });
 
-Deno.test("KafkaConnection survives any cutting of the stream", async () => {
+Deno.test("KafkaConnection handles any splitting of the stream", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const sim = simHost(seed, { network: { segmentMaxBytes: seed } });
     const fake = new FakeCluster(sim, 1);

@@ -18,7 +18,7 @@ export interface LoginChannel {
     version: number,
     request: InferInput<Q>,
   ): Promise<Infer<R>>;
-  /** Sends a token without Kafka's header; gives the broker's, which has none either. */
+  /** Sends a token without Kafka's header; returns the broker's token, which has none either. */
   sendBare(token: Uint8Array): Promise<Uint8Array>;
 }
 

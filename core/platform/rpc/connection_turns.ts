@@ -5,9 +5,9 @@ import { SECOND_MS } from "../base/units.ts";
 export class ConnectionTurns {
   #nextMs = -Infinity;
 
-  /** Takes a turn. @returns How long it is until then; 0 or less for now. */
+  /** Reserves a turn. @returns The time until that turn; 0 or less for now. */
   take(perSecondMax: number, nowMs: number): number {
-    // What was not used of the last second may be used at once.
+    // Unused quota from the last second may be used in a burst.
     this.#nextMs = Math.max(this.#nextMs, nowMs - SECOND_MS) +
       SECOND_MS / perSecondMax;
     return this.#nextMs - nowMs;

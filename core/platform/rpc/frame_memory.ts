@@ -18,9 +18,10 @@ export class FrameMemory {
     this.#isExact = isExact;
   }
 
-  /** Exactly so many bytes, their content undefined. */
+  /** Returns exactly this many bytes, with undefined content. */
   take(sizeBytes: number): Uint8Array {
-    // The last one is still in the processor's caches; one that does not fit is let go.
+    // The most recent buffer is still in the CPU caches; one that does not fit is
+    // dropped.
     const classBytes = sizeClass(sizeBytes);
     const fits = ({ byteLength }: ArrayBufferLike) =>
       this.#isExact ? byteLength === classBytes : byteLength >= sizeBytes;

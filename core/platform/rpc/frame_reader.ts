@@ -18,25 +18,25 @@ import { assert } from "../base/assert.ts";
 import { KIB, MIB } from "../base/units.ts";
 import { type BufferPool, sizeClass } from "./buffer_pool.ts";
 
-/** The configuration key of the largest frame, where nobody says otherwise. */
+/** The default name of the setting that limits the frame size. */
 const LIMIT_NAME = "socket.request.max.bytes";
 
-/** What a connection without traffic holds. */
+/** The buffer size of an idle connection. */
 export const IDLE_BYTES = 2 * KIB;
 
-/** The most that a declared size alone may claim. */
+/** The most memory allocated on the basis of a declared size alone. */
 const TRUSTED_BYTES = 16 * KIB;
 
-/** What `busyBytes` is where nobody says otherwise. */
+/** The default of `busyBytes`. */
 const BUSY_BYTES = 256 * KIB;
 
-/** The same for `scarceBytes`. */
+/** The default of `scarceBytes`. */
 const SCARCE_BYTES = 64 * MIB;
 
-/** How often in a row a large buffer may be used little before it goes. */
+/** How many times in a row a large buffer may be underused before it is released. */
 const LOW_USE_MAX = 16;
 
-/** A stream that is not made of frames, or whose frames make no sense: its connection must end. */
+/** The stream is not framed, or has a malformed frame: its connection must be closed. */
 export class FrameError extends Error {
   override readonly name = "FrameError";
 }
@@ -58,11 +58,11 @@ class Chunk {
 }
 
 export interface FrameReaderOptions {
-  /** The configuration key of the largest frame, for messages. */
+  /** The name of the setting that limits the frame size, for error messages. */
   readonly limitName?: string;
   /** The read buffer of a busy connection, unless its frames are larger. */
   readonly busyBytes?: number;
-  /** With more than this lent by the pool, connections that wait for a frame hold little. */
+  /** When the pool has lent more than this, connections that wait for a frame keep small buffers. */
   readonly scarceBytes?: number;
 }
 
@@ -95,7 +95,7 @@ export class FrameReader {
     this.#chunk = idleChunk();
   }
 
-  /** True if a frame has begun and not ended. */
+  /** True if a frame has been partly received. */
   get isInsideFrame(): boolean {
     return this.#start < this.#end;
   }
@@ -105,7 +105,7 @@ export class FrameReader {
     return this.#nextCapacity() > this.#chunk.buffer.length;
   }
 
-  /** Where the next bytes of the stream belong; never empty. Holds until `received`. */
+  /** The space for the next bytes of the stream; never empty. Valid until `received`. */
   room(): Uint8Array {
     const capacity = this.#nextCapacity();
     const { buffer, frames } = this.#chunk;
@@ -120,7 +120,7 @@ export class FrameReader {
     return this.#end === 0 ? room : room.subarray(this.#end);
   }
 
-  /** Tells that `count` bytes are now in what `room` gave. */
+  /** Reports that `count` bytes were read into the space that `room` returned. */
   received(count: number): void {
     const capacity = this.#chunk.buffer.length;
     this.#end += count;
@@ -130,7 +130,7 @@ export class FrameReader {
   }
 
   /**
-   * The next whole frame, `null` where its end has not come yet.
+   * The next complete frame; `null` if it has not fully arrived.
    *
    * @throws {FrameError} If the size is not positive or over the limit.
    */
@@ -149,7 +149,7 @@ export class FrameReader {
     };
   }
 
-  /** From now on memory comes out of another pool, and frames may be as large as it says. */
+  /** Switches to another pool and frame size limit. */
   renew(pool: BufferPool, frameMaxBytes: number): void {
     this.#pool = pool;
     this.#frameMaxBytes = frameMaxBytes;
@@ -182,7 +182,7 @@ export class FrameReader {
     return size;
   }
 
-  /** How large the buffer has to be for what comes next. */
+  /** The buffer size needed for the next bytes. */
   #nextCapacity(): number {
     const { length } = this.#chunk.buffer;
     const heldBytes = this.#end - this.#start;
@@ -202,14 +202,14 @@ export class FrameReader {
     return sizeClass(Math.min(frameBytes, grownBytes));
   }
 
-  /** The whole size of the frame that has begun, or of what must come to know it. */
+  /** The full size of the partial frame, or the bytes needed to read its size. */
   #frameBytes(): number {
     return this.#end - this.#start < 4
       ? 4
       : 4 + readSize(this.#chunk.buffer, this.#start);
   }
 
-  /** True if the frame that has begun cannot end where it lies. */
+  /** True if the partial frame does not fit at its current position. */
   #mustMove(): boolean {
     const { length } = this.#chunk.buffer;
     const frameBytes = this.#frameBytes();

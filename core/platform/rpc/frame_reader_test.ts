@@ -31,7 +31,7 @@ function concat(parts: Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** Feeds up to `chunk` bytes a time; gives each frame to `take`. */
+/** Feeds up to `chunk` bytes at a time, and passes each frame to `take`. */
 function feed(
   reader: FrameReader,
   stream: Uint8Array,
@@ -118,7 +118,7 @@ Deno.test("FrameReader takes memory only as bytes arrive", () => {
   strictEqual(slow.needsMemory, false);
 });
 
-Deno.test("FrameReader goes back to little memory when the traffic does", () => {
+Deno.test("FrameReader shrinks its buffer when traffic drops", () => {
   const pool = new BufferPool();
   const reader = new FrameReader(pool, 100 * MIB);
   feed(reader, frame(payload(1, MIB)), () => MIB, (f) => f.release());
@@ -130,7 +130,7 @@ Deno.test("FrameReader goes back to little memory when the traffic does", () => 
   strictEqual(pool.lentBytes, 0);
 });
 
-Deno.test("FrameReader refuses sizes that no frame has, and says what it looks like", () => {
+Deno.test("FrameReader rejects invalid frame sizes, and suggests what the data is", () => {
   const cases: [first: number[], message: RegExp][] = [
     [[0xff, 0xff, 0xff, 0xff], /invalid frame size -1$/],
     [[0x80, 0, 0, 0], /invalid frame size -2147483648$/],

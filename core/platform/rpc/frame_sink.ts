@@ -20,13 +20,13 @@ export class FrameSink {
     this.#onError = onError;
   }
 
-  /** Takes a frame, which must not be modified afterwards. */
+  /** Queues a frame, which must not be modified afterwards. */
   write(frame: Uint8Array): void {
     this.#waiting.push(frame);
     this.#writing ??= this.#writeAll();
   }
 
-  /** Resolves when everything given so far has left, or never will. */
+  /** Resolves when all queued frames have been written, or never will be. */
   async flushed(): Promise<void> {
     while (this.#writing !== null) await this.#writing;
   }

@@ -26,7 +26,7 @@ const READ_AHEAD_MIN_BYTES = 1024;
 const READ_AHEAD_MAX_BYTES = 128 * 1024;
 const REUSED_MAX_BYTES = 64 * 1024;
 
-/** What an announced size may cost before its bytes are there. */
+/** The most memory allocated for an announced size before its bytes arrive. */
 const ALLOCATE_AHEAD_BYTES = 1024 * 1024;
 
 export interface FrameStreamOptions {
@@ -34,19 +34,19 @@ export interface FrameStreamOptions {
   readonly frameMaxBytes: number;
   /** Announced sizes up to this are allocated at once; larger buffers double as bytes arrive. */
   readonly allocateAheadBytes?: number;
-  /** Where large frames lie, each alone. */
+  /** The memory for large frames, each in its own buffer. */
   readonly memory?: FrameMemory | null;
 }
 
-/** Cuts the bytes of a connection into frames. */
+/** Splits the bytes of a connection into frames. */
 export class FrameStream {
   readonly #connection: Connection;
   readonly #frameMaxBytes: number;
   readonly #allocateAheadBytes: number;
   readonly #memory: FrameMemory | null;
-  /** True where the next frame may be empty: only SASL tokens ever are. */
+  /** True if the next frame may be empty: only SASL tokens ever are. */
   allowsEmpty = false;
-  /** `#buffer[#start…#end)` are bytes read and not yet given out. */
+  /** `#buffer[#start…#end)` are bytes read and not yet returned. */
   #buffer: Uint8Array = new Uint8Array(0);
   /** With `memory`: the buffer of which no view is given out. */
   #reused: Uint8Array | null = null;
@@ -99,7 +99,7 @@ export class FrameStream {
    * the stream between two frames. One call at a time.
    *
    * @throws {FrameError} If the announced size is impossible.
-   * @throws {HostError} `reset` where the stream ends inside a frame.
+   * @throws {HostError} `reset` if the stream ends inside a frame.
    */
   async next(): Promise<Uint8Array | null> {
     for (;;) {

@@ -34,7 +34,7 @@ function framed(bodies: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(parts);
 }
 
-Deno.test("FrameStream.next() gives the frames that were sent, however the stream is cut", async () => {
+Deno.test("FrameStream.next() returns the frames that were sent, however the stream is split", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.uint8Array({ minLength: 1, maxLength: 3000 }), {
@@ -62,7 +62,7 @@ Deno.test("FrameStream.next() gives the frames that were sent, however the strea
   );
 });
 
-Deno.test("FrameStream.take() gives what is buffered without waiting", async () => {
+Deno.test("FrameStream.take() returns a buffered frame without waiting", async () => {
   const bytes = framed([Uint8Array.of(1), Uint8Array.of(2, 3)]);
   const reader = new FrameStream(pieces(bytes, [100]), { frameMaxBytes: 10 });
   strictEqual(reader.take(), null);
@@ -72,7 +72,7 @@ Deno.test("FrameStream.take() gives what is buffered without waiting", async () 
   strictEqual(reader.receivedBytes, bytes.length);
 });
 
-Deno.test("FrameStream.next() refuses impossible sizes before it allocates", async () => {
+Deno.test("FrameStream.next() rejects invalid sizes before it allocates", async () => {
   const cases: [prefix: number[], pattern: RegExp][] = [
     [[0xff, 0xff, 0xff, 0xff], /invalid frame size -1$/],
     [[0x80, 0, 0, 0], /invalid frame size -2147483648$/],
@@ -95,13 +95,13 @@ Deno.test("FrameStream.next() refuses impossible sizes before it allocates", asy
   }
 });
 
-Deno.test("FrameStream.next() tells a stream that ends inside a frame from one that ends between two", async () => {
+Deno.test("FrameStream.next() distinguishes a stream that ends inside a frame from one that ends between frames", async () => {
   const bytes = framed([Uint8Array.of(1, 2, 3)]).subarray(0, 6);
   const reader = new FrameStream(pieces(bytes, [100]), { frameMaxBytes: 10 });
   await rejects(reader.next(), /peer:1 closed the connection inside a frame/);
 });
 
-Deno.test("FrameStream allocates in step with what has come where a large size is announced", async () => {
+Deno.test("FrameStream allocates as bytes arrive if a large size is announced", async () => {
   const targets: number[] = [];
   const prefix = Uint8Array.of(0x05, 0, 0, 0); // 80 MiB announced
   let reads = 0;
@@ -125,7 +125,7 @@ Deno.test("FrameStream allocates in step with what has come where a large size i
   strictEqual(Math.max(...targets) <= 1 << 20, true, `${targets}`);
 });
 
-Deno.test("FrameStream writes over frames that were given back, and over no others", async () => {
+Deno.test("FrameStream reuses only the memory of released frames", async () => {
   const frame = fc.tuple(fc.integer({ min: 1, max: 5000 }), fc.boolean());
   let reusedCount = 0;
   await fc.assert(fc.asyncProperty(

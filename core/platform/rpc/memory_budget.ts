@@ -4,13 +4,13 @@
 // if the budget is exhausted. But one waiter at a time, the elder, proceeds regardless,
 // or partly received frames would deadlock.
 
-/** Turns at a scarce amount of memory. */
+/** Makes connections take turns when memory is scarce. */
 export class MemoryBudget {
   #elder: object | null = null;
   readonly #waiting: { readonly who: object; readonly go: () => void }[] = [];
   readonly #isSpent: () => boolean;
 
-  /** @param isSpent Whether more is held now than should be. */
+  /** @param isSpent Whether the budget is exceeded. */
   constructor(isSpent: () => boolean) {
     this.#isSpent = isSpent;
   }
@@ -25,7 +25,7 @@ export class MemoryBudget {
     return new Promise((go) => this.#waiting.push({ who, go }));
   }
 
-  /** Tells that `who` has given memory back, or gone: others may have a turn. */
+  /** Reports that `who` has released memory or closed, so that waiters may proceed. */
   gaveBack(who: object): void {
     if (this.#elder === who) this.#elder = null;
     while (this.#waiting.length > 0) {
@@ -37,7 +37,7 @@ export class MemoryBudget {
     }
   }
 
-  /** Lets go of one that waits, since its connection ends. */
+  /** Releases a waiter whose connection is closing. */
   cancel(who: object): void {
     const index = this.#waiting.findIndex((waiter) => waiter.who === who);
     if (index >= 0) this.#waiting.splice(index, 1)[0].go();

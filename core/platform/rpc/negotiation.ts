@@ -21,11 +21,11 @@ export interface ApiRange {
   readonly maxVersion: number;
 }
 
-/** What a broker says of itself. */
+/** The versions and features that a broker reports. */
 export interface Negotiated {
   /** By API key. */
   readonly ranges: ReadonlyMap<number, ApiRange>;
-  /** Levels that the cluster has decided on, by the feature's name. */
+  /** The cluster's finalized feature levels, by feature name. */
   readonly features: ReadonlyMap<string, number>;
 }
 
@@ -36,13 +36,13 @@ export const SOFTWARE = {
   clientSoftwareVersion: VERSION,
 };
 const UNSUPPORTED_VERSION_CODE = 35;
-/** Version 4 says the same as 3; brokers before 3.9 would make it two round trips. */
+/** Version 4 has the same content as 3, and would need two round trips with brokers before 3.9. */
 const FIRST_GUESS = 3;
 
 /**
- * Asks for the ranges of all APIs, and for the cluster's features.
+ * Requests the version ranges of all APIs, and the cluster's features.
  *
- * @throws {KafkaError} If the broker does not tell.
+ * @throws {KafkaError} If the broker does not report them.
  */
 export async function negotiate(
   connection: {

@@ -20,11 +20,11 @@ import {
 import { ConnectionTurns } from "./connection_turns.ts";
 import { INFO, type Logger } from "../base/logger.ts";
 
-/** What holds for one listener, beside what holds for all together. */
+/** The limits of one listener, in addition to the server-wide limits. */
 export interface ListenerLimits {
   readonly connectionsMax: number;
   readonly connectionsPerSecondMax: number;
-  /** Its connections do not wait for those of others, and take their place where all is full. */
+  /** Its connections do not wait for those of other listeners, and replace them if the server is full. */
   readonly isPreferred: boolean;
 }
 
@@ -36,15 +36,18 @@ export interface ServerLimits extends ConnectionLimits {
   connectionsPerHostMax(host: string): number;
   /** New connections in a second; those over it wait for their turn. */
   readonly connectionsPerSecondMax: number;
-  /** Counts a new connection of an address; where that has too many, says how long it waits to be closed. */
+  /**
+   * Counts a new connection from an address. If the address has too many, returns how
+   * long the connection waits before it is closed.
+   */
   newConnectionWaitMs(host: string): number;
-  /** What requests in progress may hold together before reading pauses. */
+  /** The total memory that in-flight requests may hold before reading pauses. */
   readonly memoryMaxBytes: number;
   /** The same for those of connections that have not authenticated yet. */
   readonly strangerMemoryMaxBytes: number;
 }
 
-/** What the server counts; the owner shows it. */
+/** The server's counters, which its owner exposes. */
 export interface ServerCounts {
   connectionsAccepted: number;
   connectionsRejected: number;
@@ -68,15 +71,15 @@ export interface ServerOptions {
 const RESPONSE_BUDGET_MIN_BYTES = 64 * KIB;
 const CHECK_INTERVAL_MS = SECOND_MS;
 
-/** TLS handshakes at once: each holds some 60 kB and can be begun by anybody. */
+/** The maximum of concurrent TLS handshakes: each holds about 60 kB, and any peer can start one. */
 const HANDSHAKES_MAX = 2000;
 
 export interface ListenOptions {
-  /** Holds connections short until they are admitted. */
+  /** Applies tight limits to connections until they are admitted. */
   readonly mustLogIn?: boolean;
-  /** What the listener shows, trusts and asks for; left out or `null` where it speaks no TLS. */
+  /** The listener's TLS settings; omitted or `null` if it does not use TLS. */
   readonly tls?: (() => TlsServer) | null;
-  /** Left out, TLS runs on the main thread. */
+  /** If omitted, TLS runs on the main thread. */
   readonly tlsThreads?: TlsThreading;
 }
 
@@ -89,11 +92,11 @@ export class RpcServer {
   readonly #connections = new Set<ServerConnection>();
   readonly #countByHost = new Map<string, number>();
   readonly #listeners: { close(): void }[] = [];
-  /** Connections that have yet to agree on TLS; `#countByHost` has them, too. */
+  /** Connections still in the TLS handshake; `#countByHost` includes them. */
   #handshakes = 0;
   #lastConnectionId = 0;
   readonly #turns = new ConnectionTurns();
-  /** By listener; handshakes count. */
+  /** By listener; includes handshakes. */
   readonly #loads = new Map<
     string,
     { count: number; turns: ConnectionTurns }
@@ -149,7 +152,7 @@ export class RpcServer {
   /**
    * Starts to accept on an address.
    *
-   * @returns The address, with the port that the system chose where it was 0.
+   * @returns The address, with the port that the system chose if it was 0.
    * @throws {HostError} `inUse`, `permission`, `unresolved`, …
    */
   async listen(
@@ -192,7 +195,7 @@ export class RpcServer {
     this.#stopChecking = null;
   }
 
-  /** Accepts no more; open connections are served on. */
+  /** Stops accepting; open connections are still served. */
   stopAccepting(): void {
     this.#isClosing = true;
     for (const listener of this.#listeners.splice(0)) listener.close();
@@ -265,7 +268,7 @@ export class RpcServer {
     }
   }
 
-  /** Why nobody more is served from an address; `null` if there is room. */
+  /** Why a new connection from an address is rejected; `null` if no limit is reached. */
   #whyFull(listenerName: string, host: string): string | null {
     const { limits } = this.#options;
     const sameHostCount = this.#countByHost.get(host) ?? 0;
@@ -318,7 +321,7 @@ export class RpcServer {
     );
   }
 
-  /** Ends the newest connection of another listener. */
+  /** Closes the newest connection of another listener. */
   #makeRoom(listenerName: string): void {
     [...this.#connections]
       .findLast((each) => each.isOpen && each.listenerName !== listenerName)

@@ -24,16 +24,16 @@ import { type Frame, FrameError, FrameReader } from "./frame_reader.ts";
 import type { MemoryBudget } from "./memory_budget.ts";
 import type { ResponseBatch } from "./response_batch.ts";
 
-/** Bytes to send; `release` is called once, when the last of them has gone. */
+/** Bytes to send; `release` is called once, after all of them have been sent. */
 export interface Reply {
   readonly bytes: Uint8Array;
-  /** What belongs between them and is sent from files; only where the connection does that. */
+  /** Ranges that are sent from files between these bytes; only if the connection supports that. */
   readonly leftOut?: readonly LeftOut[];
   readonly watch?: SendWatch;
   release(): void;
 }
 
-/** Called when a response has gone, and when it began to. */
+/** Called when a response has been sent, with the timing of the send. */
 export interface SendWatch {
   sent(sizeBytes: number, sendingMs: number, sentMs: number): void;
 }
@@ -51,7 +51,7 @@ const AS_IT_IS: Completion = {
   },
 };
 
-/** A response that takes time. */
+/** A response that completes asynchronously. */
 export class PendingReply {
   readonly result: Promise<unknown>;
   /** True if the connection's next request may start before this response is ready. */
@@ -88,9 +88,9 @@ export class PendingReply {
 export type Outcome = Reply | PendingReply | null;
 
 /**
- * Serves one frame; its bytes hold until the outcome is there.
+ * Handles one frame; its bytes are valid until the outcome is available.
  *
- * @throws {FrameError} If the frame makes no sense and the connection must go.
+ * @throws {FrameError} If the frame is malformed and the connection must be closed.
  */
 export type FrameHandler = (
   frame: Uint8Array,
@@ -105,17 +105,17 @@ export interface ConnectionLimits {
   readonly inFlightMax: number;
   /** Bytes of responses of one connection that its socket has not taken. */
   readonly unsentMaxBytes: number;
-  /** A connection on which nothing moves for so long is closed. */
+  /** A connection that is idle for this long is closed. */
   readonly idleMs: number;
-  /** A first request that has begun must have come whole within this. */
+  /** Once started, the first request must arrive completely within this time. */
   readonly handshakeMs: number;
 }
 
-/** What connections share with the server. */
+/** The state that connections share with the server. */
 export interface ServerShared {
   readonly pool: BufferPool;
   readonly budget: MemoryBudget;
-  /** What connections that have not authenticated share. */
+  /** The resources that unauthenticated connections share. */
   readonly strangers: {
     readonly pool: BufferPool;
     readonly budget: MemoryBudget;
@@ -136,10 +136,10 @@ interface Slot {
   reply: Reply | null;
 }
 
-/** How long a connection that is ending waits for its last answers. */
+/** How long a closing connection waits for its last responses. */
 const LINGER_MS = 2000;
 
-/** Answers up to this size are sent together with those beside them. */
+/** Responses up to this size are coalesced with adjacent ones. */
 const JOINED_MAX_BYTES = 16 * 1024;
 
 export class ServerConnection {
@@ -153,9 +153,9 @@ export class ServerConnection {
   readonly certificate: Uint8Array | null;
   /** Resolves when the connection has ended and nothing of it is in progress. */
   readonly closed: Promise<void>;
-  /** What the layer above keeps with the connection. */
+  /** State that the layer above attaches to the connection. */
   attachment: unknown = null;
-  /** Of the request that was begun last: when its last byte was read, and when its turn came. */
+  /** For the most recently started request: when its last byte was read, and when its handling began. */
   receivedMs = 0;
   beganMs = 0;
   readonly #io: Connection;
@@ -164,7 +164,10 @@ export class ServerConnection {
   readonly #reader: FrameReader;
   readonly #turn: Turn;
   #budget: MemoryBudget;
-  /** That of strangers, while memory of it is held by one that is none any more. */
+  /**
+   * The unauthenticated connections' budget, while this connection still holds memory
+   * from it after authenticating.
+   */
   #formerBudget: MemoryBudget | null = null;
   #isStranger: boolean;
   readonly #slots: Slot[] = [];
@@ -181,10 +184,7 @@ export class ServerConnection {
   #successor: ((io: Connection) => void) | null = null;
   #wakeReader: (() => void) | null = null;
   #tellClosed: () => void = () => {};
-  /**
-   * When the last frame or answer went through whole, and when the frame in progress
-   * began.
-   */
+  /** When the last complete frame or response was transferred, and when the current frame began. */
   #movedMs: number;
   #frameBeganMs: number | null = null;
 
@@ -321,14 +321,14 @@ export class ServerConnection {
     this.#tellClosed();
   }
 
-  /** Closes the connection where it has been still for too long. */
+  /** Closes the connection if it has been idle for too long. */
   checkIdle(nowMs: number): void {
     const { idleMs, handshakeMs } = this.#shared.limits;
-    // Who has to wait is not idle.
+    // A throttled connection is not idle.
     const stillMs = nowMs - Math.max(this.#movedMs, this.#quietUntilMs);
     if (!this.#isReading) {
-      // The client has ended its side, or is being sent away: what is answered
-      // by now may still go out.
+      // The client has closed its side, or is being disconnected: responses that are
+      // ready may still be sent.
       if (stillMs > LINGER_MS) this.close();
     } else if (this.#frameBeganMs !== null) {
       const isKnown = this.#hasServed && !this.#isStranger;
@@ -390,7 +390,7 @@ export class ServerConnection {
     }
   }
 
-  /** Waits until something has changed, or for so long. */
+  /** Waits until the state changes or the delay has passed. */
   async #pause(delayMs?: number): Promise<void> {
     await new Promise<void>((wake) => {
       this.#wakeReader = wake;
@@ -413,7 +413,7 @@ export class ServerConnection {
       this.#unsentBytes >= unsentMaxBytes;
   }
 
-  /** Starts one request; a promise where the next may not start before it resolves. */
+  /** Starts one request; returns a promise if the next one must wait for it. */
   #serve(frame: Frame): Promise<void> | null {
     let outcome: Outcome;
     try {
@@ -568,7 +568,7 @@ export class ServerConnection {
     }
   }
 
-  /** Some answers have left their places: what waited for that may go on. */
+  /** Some response slots were freed: resumes whatever waited for that. */
   #goOn(): void {
     if (!this.#isFull()) this.#wakeReader?.();
     this.#flush();
@@ -576,7 +576,7 @@ export class ServerConnection {
     if (this.#slots.length === 0) this.close();
   }
 
-  /** Takes the answers that make one write: one large, or small ones together. */
+  /** Takes the responses for one write: a large one, or several small ones. */
   #takeReady(): Reply[] {
     if (this.#slots.length === 1) {
       const { reply } = this.#slots.pop()!;
@@ -596,7 +596,7 @@ export class ServerConnection {
     return replies;
   }
 
-  /** Answers as one piece of bytes. */
+  /** Concatenates responses into one buffer. */
   #join(replies: Reply[]): Reply {
     if (replies.length === 1) return replies[0];
     let byteCount = 0;

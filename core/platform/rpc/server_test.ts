@@ -105,7 +105,7 @@ async function until(condition: () => boolean): Promise<void> {
   ok(condition(), "it did not come true within five seconds");
 }
 
-Deno.test("RpcServer answers in the order asked, though a later answer is ready first", async () => {
+Deno.test("RpcServer responds in request order, even if a later response is ready first", async () => {
   const releases: (() => void)[] = [];
   const started: number[] = [];
   const { server, connect } = await start((bytes) => {
@@ -126,7 +126,7 @@ Deno.test("RpcServer answers in the order asked, though a later answer is ready 
   await server.close(1000);
 });
 
-Deno.test("RpcServer starts the next request only when the one before lets it", async () => {
+Deno.test("RpcServer starts the next request only when the previous one allows it", async () => {
   const releases: (() => void)[] = [];
   const started: number[] = [];
   const { server, connect } = await start((bytes) => {
@@ -150,7 +150,7 @@ Deno.test("RpcServer starts the next request only when the one before lets it", 
   await server.close(1000);
 });
 
-Deno.test("RpcServer reads no further than the requests in flight allow", async () => {
+Deno.test("RpcServer stops reading at the in-flight request limit", async () => {
   const releases: (() => void)[] = [];
   const { server, connect, counts } = await start(() =>
     new PendingReply(
@@ -179,7 +179,7 @@ Deno.test("RpcServer reads no further than the requests in flight allow", async 
   await server.close(1000);
 });
 
-Deno.test("RpcServer reads no further while a client leaves its answers unread", async () => {
+Deno.test("RpcServer stops reading while a client does not read its responses", async () => {
   let served = 0;
   const large: Reply = { bytes: new Uint8Array(300_000), release() {} };
   const { server, connect } = await start(() => {
@@ -195,7 +195,7 @@ Deno.test("RpcServer reads no further while a client leaves its answers unread",
   await server.close(1000);
 });
 
-Deno.test("RpcServer answers what came before a bad frame, then closes and says why", async () => {
+Deno.test("RpcServer responds to the requests before a bad frame, then closes and logs the reason", async () => {
   const { server, connect, lines } = await start((bytes) => respond(bytes[0]));
   const cases: [bytes: number[], line: RegExp][] = [
     [[0x7f, 0xff, 0xff, 0xff], /frame of 2147483647 bytes exceeds/],
@@ -215,7 +215,7 @@ Deno.test("RpcServer answers what came before a bad frame, then closes and says 
   await server.close(1000);
 });
 
-Deno.test("RpcServer closes a connection whose request makes no sense", async () => {
+Deno.test("RpcServer closes a connection that sends a malformed request", async () => {
   const { server, connect, lines } = await start((bytes) => {
     if (bytes[0] === 1) throw new FrameError("unknown api key 9999");
     return new PendingReply(Promise.reject(new FrameError("late")), false);
@@ -231,7 +231,7 @@ Deno.test("RpcServer closes a connection whose request makes no sense", async ()
   await server.close(1000);
 });
 
-Deno.test("RpcServer closes what is idle, and what does not finish its first request", async () => {
+Deno.test("RpcServer closes idle connections, and those that do not finish their first request", async () => {
   const { server, connect, lines } = await start(() => respond(1), {
     idleMs: 2500,
     handshakeMs: 500,
@@ -249,7 +249,7 @@ Deno.test("RpcServer closes what is idle, and what does not finish its first req
   await server.close(1000);
 });
 
-Deno.test("RpcServer refuses connections over its limits", async () => {
+Deno.test("RpcServer rejects connections over its limits", async () => {
   const { server, connect, lines, counts } = await start(() => respond(1), {
     connectionsPerHostMax: () => 2,
   });
@@ -270,7 +270,7 @@ Deno.test("RpcServer refuses connections over its limits", async () => {
   await server.close(1000);
 });
 
-Deno.test("RpcServer gets frames through, one after another, where memory is short", async () => {
+Deno.test("RpcServer reads frames one at a time when memory is short", async () => {
   const { server, connect, lines } = await start(
     (bytes) =>
       bytes[0] % 2 === 0 ? respond(bytes[0]) : new PendingReply(
@@ -292,7 +292,7 @@ Deno.test("RpcServer gets frames through, one after another, where memory is sho
   deepStrictEqual(lines, []);
 });
 
-Deno.test("RpcServer serves new connections no faster than it may", async () => {
+Deno.test("RpcServer limits the rate of new connections", async () => {
   const { server, connect } = await start(() => respond(1), {
     connectionsPerSecondMax: 20,
   });
@@ -308,7 +308,7 @@ Deno.test("RpcServer serves new connections no faster than it may", async () => 
   await server.close(1000);
 });
 
-Deno.test("RpcServer.close() lets what is under way be answered", async () => {
+Deno.test("RpcServer.close() lets in-flight requests finish", async () => {
   let release = () => {};
   const { server, connect } = await start(() =>
     new PendingReply(
@@ -328,7 +328,7 @@ Deno.test("RpcServer.close() lets what is under way be answered", async () => {
   await closing;
 });
 
-Deno.test("RpcServer releases every answer once, whether it is sent or not", async () => {
+Deno.test("RpcServer releases every response once, whether it is sent or not", async () => {
   const open = new Set<number>();
   let number = 0;
   const { server, connect } = await start(() => {

@@ -74,7 +74,7 @@ export const apiPurposes: { readonly [name in ApiName]?: string } = {
 
 const BY_PREFIX = "store prefixed ACLs (--prefix)";
 
-/** The same of fields that a user's wish may set, where an older version lacks them. */
+/** The same for fields that a user's options may set and that an older version lacks. */
 export const fieldPurposes: { readonly [field: string]: string } = {
   "ProduceRequest.transactionalId": "write in transactions",
   "FindCoordinatorRequest.keyType": "write in transactions",
@@ -96,7 +96,7 @@ export interface AskedBroker {
   readonly apis: ReadonlyMap<number, ApiRange>;
 }
 
-/** A broker was asked for what its release does not have. */
+/** A request needs a feature that the broker's release does not have. */
 export class TooOldError extends KafkaError {
   constructor(message: string) {
     super("UNSUPPORTED_VERSION", message);
@@ -104,7 +104,7 @@ export class TooOldError extends KafkaError {
 }
 
 /**
- * The error of a request that a broker does not take.
+ * The error for a request that a broker does not support.
  *
  * @param need What it lacks: `versionMin` of the request, for a `purpose` that is
  * not the whole API's.

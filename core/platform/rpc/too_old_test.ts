@@ -8,7 +8,7 @@ import {
 import { kafkaReleases } from "../wire/kafka/releases.ts";
 import { apiPurposes, fieldPurposes } from "./too_old.ts";
 
-/** Fields that the client writes by the version that it speaks, or never. */
+/** Fields that the client writes depending on the negotiated version, or never. */
 const WRITTEN_BY_VERSION = [
   // Replicas only, or sessions, which come with the same version.
   "FetchRequest.replicaState",
@@ -44,15 +44,15 @@ const WRITTEN_BY_VERSION = [
   "ListTransactionsRequest.transactionalIdPattern",
   "ElectLeadersRequest.electionType",
   "AlterPartitionReassignmentsRequest.allowReplicationFactorChange",
-  // Who has a fixed name has joined by it, or not at all.
+  // A static member has joined with its instance id, or not at all.
   "OffsetCommitRequest.groupInstanceId",
   "HeartbeatRequest.groupInstanceId",
   "SyncGroupRequest.groupInstanceId",
-  // Only transactions' coordinators are looked for by it, which come with it.
+  // Only used to find transaction coordinators, which came with the same version.
   "FindCoordinatorRequest.keyType",
 ];
 
-/** Fields that are left out where a version lacks them, and why nobody misses them there. */
+/** Fields that are omitted if a version lacks them, and why that is harmless. */
 const LEFT_OUT: { readonly [why: string]: readonly string[] } = {
   "the version has another field for the same": [
     "ProduceRequest.topicData.name",
@@ -112,7 +112,8 @@ const LEFT_OUT: { readonly [why: string]: readonly string[] } = {
 /**
  * Fields that some version lacks.
  *
- * @param isLeftOut Those whose value is left out there; else those where it is refused.
+ * @param isLeftOut Selects the fields that are omitted in that version; otherwise those
+ * that are rejected.
  */
 function lateFields(schema: MessageSchema, isLeftOut = false): string[] {
   const found: string[] = [];
@@ -129,7 +130,7 @@ function lateFields(schema: MessageSchema, isLeftOut = false): string[] {
         : "array" in field && typeof field.array === "object"
         ? field.array
         : null;
-      // What is in a late field came with it.
+      // Nested fields were added together with their parent.
       if (inner !== null && !isLate) {
         walk(inner, `${path}.${name}`, field.since ?? since);
       }
@@ -149,14 +150,14 @@ function clientRequests(): MessageSchema[] {
     });
 }
 
-Deno.test("Every field that a version lacks is written by version, or refused by what it is for", () => {
+Deno.test("Every field that a version lacks is written by version, or rejected with its purpose named", () => {
   const late = clientRequests().flatMap((request) => lateFields(request));
   const known = new Set([...WRITTEN_BY_VERSION, ...Object.keys(fieldPurposes)]);
   deepStrictEqual(late.filter((field) => !known.has(field)), []);
   deepStrictEqual([...known].filter((field) => !late.includes(field)), []);
 });
 
-Deno.test("What is left out for an older version is missed by nobody there", () => {
+Deno.test("Fields that are omitted for an older version are not needed there", () => {
   const left = clientRequests().flatMap((request) => lateFields(request, true));
   deepStrictEqual(left.toSorted(), Object.values(LEFT_OUT).flat().toSorted());
 });

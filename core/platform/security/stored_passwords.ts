@@ -77,7 +77,7 @@ export function sealPassword(
     .map((field) => field.join(":")).join();
 }
 
-/** `null` if the secret does not open it. */
+/** `null` if the secret does not decrypt it. */
 export function openPassword(
   stored: string,
   secret: Secret | null,

@@ -10,7 +10,7 @@ const STORED = Deno.readTextFileSync(
   ),
 ).trim().split("\n");
 
-Deno.test("passwords that Apache Kafka keeps are opened by their secret alone", () => {
+Deno.test("passwords stored by Apache Kafka are decrypted only with their secret", () => {
   equal(STORED.length, 2);
   for (const stored of STORED) {
     equal(openPassword(stored, new Secret("hush")), "päss, word");

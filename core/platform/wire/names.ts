@@ -1,7 +1,7 @@
 // Interns short strings that recur: topic, group and client names. A recently seen name
 // returns the same string, which needs no allocation and already has its hash computed.
 
-/** No longer ones are kept. */
+/** Longer names are not interned. */
 export const NAME_BYTES_MAX = 64;
 
 const SLOT_COUNT = 512;

@@ -6,8 +6,8 @@ const nameOf = (text: string) => {
   return asciiName(bytes, 1, bytes.length - 1);
 };
 
-Deno.test("no name is taken for another that was met before it", () => {
-  // Far more than are kept, and some that begin as others do.
+Deno.test("a name is never confused with one seen earlier", () => {
+  // Far more than the cache holds, and some with common prefixes.
   const names = Array.from({ length: 5000 }, (_, index) => index.toString(36));
   for (const name of [...names, "\0\0", "\0", "", ...names.toReversed()]) {
     strictEqual(nameOf(name), name);
@@ -15,7 +15,7 @@ Deno.test("no name is taken for another that was met before it", () => {
   }
 });
 
-Deno.test("names end where ASCII does", () => {
+Deno.test("only ASCII names are interned", () => {
   strictEqual(nameOf("a\x7f"), "a\x7f");
   strictEqual(asciiName(Uint8Array.of(0x61, 0x80), 0, 2), null);
 });

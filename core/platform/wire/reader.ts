@@ -1,4 +1,4 @@
-// Bytes in: a cursor over one frame, big endian, that never passes its end.
+// A big-endian cursor that reads one frame and never passes its end.
 //
 // Kafka's messages and ZooKeeper's jute records are both read with it. A size or a
 // count comes from outside, so nothing is allocated for it until the frame is known to
@@ -42,8 +42,8 @@ const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
  *
  * Every method moves `position` past what it returns.
  *
- * @throws {DecodeError} By every method, where the bytes end too early or are
- * not what was asked for.
+ * @throws {DecodeError} From every method, if the bytes end too early or are not valid
+ * for the type.
  */
 export class Reader {
   readonly bytes: Uint8Array;
@@ -105,7 +105,7 @@ export class Reader {
     return readInt64(this.bytes, this.#advance(8));
   }
 
-  /** To the last digit: a bigint only where a number cannot hold it. */
+  /** With full precision: a bigint only if a number cannot hold it. */
   wideInt64(): Int64 {
     return readWideInt64(this.bytes, this.#advance(8));
   }
@@ -127,7 +127,7 @@ export class Reader {
       const byte = this.bytes[this.#advance(1)];
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) {
-        // The fifth byte has room for the top 4 of 32 bits.
+        // The fifth byte holds only the top 4 of 32 bits.
         if (shift === 28 && byte > 0x0f) break;
         return value >>> 0;
       }
@@ -160,10 +160,10 @@ export class Reader {
   }
 
   /**
-   * Accounts for array elements about to be made, so that a frame of tiny ones
-   * cannot fill the memory.
+   * Accounts for array elements about to be allocated, so that a frame of tiny ones
+   * cannot exhaust memory.
    *
-   * @param sizeMin What each of them takes at least, in bytes.
+   * @param sizeMin The minimum size of each, in bytes.
    */
   countElements(count: number, sizeMin: number): void {
     if (count * sizeMin > this.remaining) {

@@ -108,7 +108,7 @@ Deno.test("a reader never passes its end, even in a larger buffer", () => {
   }
 });
 
-Deno.test("a varint has as many bytes as its size asks for", () => {
+Deno.test("a varint has as many bytes as its value needs", () => {
   const cases: [value: number, hex: string][] = [
     [0, "00"],
     [127, "7f"],
@@ -124,7 +124,7 @@ Deno.test("a varint has as many bytes as its size asks for", () => {
   }
 });
 
-Deno.test("countElements() holds a count against the bytes and the budget", () => {
+Deno.test("countElements() checks a count against the remaining bytes and the budget", () => {
   const reader = new Reader(new Uint8Array(100), { elementCountMax: 30 });
   reader.countElements(20, 5);
   throws(() => reader.countElements(21, 5), /21 elements in 100 bytes/);
@@ -141,7 +141,7 @@ Deno.test("patchInt32() fills a size in after the fact", () => {
   strictEqual(new Reader(bytes).int32(), 10);
 });
 
-Deno.test("reserve() makes room in one step and keeps what is there", () => {
+Deno.test("reserve() grows the buffer in one step and keeps its content", () => {
   const buffer = new Uint8Array(8);
   const writer = new Writer(buffer);
   writer.int32(7);

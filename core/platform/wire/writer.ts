@@ -1,4 +1,4 @@
-// Bytes out: a buffer that grows, big endian, with places to patch later.
+// A growing big-endian output buffer, with positions that can be patched later.
 //
 // The caller may give the first buffer (a pooled one) and reserve what it knows will
 // come, so that a fetch response of a megabyte is read from its file straight into the
@@ -10,39 +10,39 @@ import { writeInt16, writeInt32, writeInt64 } from "../base/big_endian.ts";
 import type { FileRange } from "../base/file_range.ts";
 import type { Int64 } from "../base/int64.ts";
 
-/** A value that its type has no bytes for: too long, or null where null cannot be. */
+/** A value that its type cannot encode: too long, or null in a non-nullable field. */
 export class EncodeError extends Error {
   override readonly name = "EncodeError";
 }
 
-/** Record batches that lie elsewhere and are read when the frame is written. */
+/** Record batches that are stored elsewhere and are read when the frame is written. */
 export interface RecordSource {
   readonly sizeBytes: number;
   /** Fills `target`, which is exactly `sizeBytes` long. */
   readInto(target: Uint8Array): void;
-  /** Where all of it lies, if it is in one file. */
+  /** The file range, if all of it is in one file. */
   readonly file?: FileRange;
 }
 
-/** What a frame leaves out, to be sent from its file: it belongs before the frame's byte `at`. */
+/** Data that a frame omits, to be sent from its file: it belongs before the frame's byte `at`. */
 export interface LeftOut {
   readonly at: number;
   readonly file: FileRange;
 }
 
-/** To copy less costs less than to open the file once more. */
+/** Below this size, copying is cheaper than opening the file again. */
 const LEFT_OUT_MIN_BYTES = 32 * 1024;
 
-/** What a field of type `records` takes: bytes, or where to get them. */
+/** The input for a field of type `records`: bytes, or their source. */
 export type RecordData = Uint8Array | RecordSource | null;
 
-/** How many bytes record data takes. */
+/** The size of record data in bytes. */
 export function recordSize(data: RecordData): number {
   if (data === null) return 0;
   return data instanceof Uint8Array ? data.length : data.sizeBytes;
 }
 
-/** How many bytes of it a frame takes that leaves out what it can. */
+/** The bytes of it that are copied into a frame that omits file ranges where possible. */
 export function copiedSize(data: RecordData): number {
   return fileToSend(data) === undefined ? recordSize(data) : 0;
 }
@@ -67,8 +67,9 @@ export class Writer {
   readonly #leftOut: LeftOut[] | null;
 
   /**
-   * @param buffer Where to write while it lasts; the writer owns it from here.
-   * @param leftOut Takes the records that need not be read, as they are in a file.
+   * @param buffer The buffer to write into until it is full; the writer takes ownership.
+   * @param leftOut Collects the records that need not be read, because they are in a
+   * file.
    */
   constructor(
     buffer: Uint8Array<ArrayBuffer> = new Uint8Array(INITIAL_BYTES),
@@ -78,12 +79,12 @@ export class Writer {
     this.#bytes = buffer;
   }
 
-  /** What was written so far, as a view: it ends with the next write. */
+  /** A view of the bytes written so far, valid until the next write. */
   written(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.position);
   }
 
-  /** Makes room for `size` more bytes, in one step. */
+  /** Ensures space for `size` more bytes, in one step. */
   reserve(size: number): void {
     const needed = this.position + size;
     if (needed > this.#bytes.length) this.#grow(needed);
@@ -114,7 +115,7 @@ export class Writer {
     this.position += 4;
   }
 
-  /** A whole number; what passes 64 bits becomes the nearest that does not. */
+  /** An integer; a value beyond 64 bits is clamped. */
   int64(value: number): void {
     if (value === (value | 0)) return this.#int64Halves(value >> 31, value);
     if (value >= INT64_MAX) return this.#int64Halves(0x7fff_ffff, 0xffff_ffff);
@@ -126,7 +127,7 @@ export class Writer {
     this.#int64Halves(high, value - high * TWO_TO_32);
   }
 
-  /** To the last digit. */
+  /** With full precision. */
   wideInt64(value: Int64): void {
     if (typeof value === "bigint") this.bigInt64(value);
     else this.int64(value);
@@ -180,7 +181,7 @@ export class Writer {
   /**
    * Text as UTF-8, without a size; lone surrogates become U+FFFD.
    *
-   * @param size What `utf8Size` gave for this text.
+   * @param size The result of `utf8Size` for this text.
    */
   text(text: string, size: number): void {
     this.reserve(size);

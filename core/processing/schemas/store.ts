@@ -1,5 +1,5 @@
-// The schemas that plans and formats have at hand: what was fetched from a registry, or,
-// in tests without one, all that there are.
+// The schemas available to plans and formats: those fetched from a registry or, in tests
+// without one, all schemas.
 
 import type { SchemaKind } from "./schema.ts";
 
@@ -9,7 +9,7 @@ export interface RegisteredSchema {
   readonly id: number;
   readonly kind: SchemaKind;
   readonly text: string;
-  /** What it imports, by the names that it imports them by. */
+  /** The schemas that it imports, by import name. */
   readonly references: ReadonlyMap<string, string>;
 }
 
@@ -57,7 +57,10 @@ export class SchemaStore {
     return this.#latest.get(subject) ?? null;
   }
 
-  /** Takes a schema, as the latest of a subject where one is named; `null`: that has none. */
+  /**
+   * Adds a schema, as the latest version of the subject if one is named; a `null` schema
+   * means that the subject has none.
+   */
   add(subject: string | null, schema: RegisteredSchema | null): void {
     if (schema !== null) this.#byId.set(schema.id, schema);
     if (subject === null) return;
@@ -65,7 +68,7 @@ export class SchemaStore {
     else this.#latest.set(subject, schema);
   }
 
-  /** Where there is no registry: the id of a schema, a new one where none is the same. */
+  /** Without a registry: returns the id of an identical schema, or else a new id. */
   register(
     subject: string,
     kind: SchemaKind,

@@ -2,7 +2,7 @@
 
 import { nearestName } from "../../platform/config/did_you_mean.ts";
 
-/** `, did you mean …?`, or nothing where no name is near. */
+/** `, did you mean …?`, or nothing if no name is similar. */
 export function likelyName(name: string, names: Iterable<string>): string {
   const byLower = new Map([...names].map((each) => [each.toLowerCase(), each]));
   const near = nearestName(name, byLower.keys());

@@ -1,13 +1,10 @@
 // The error for an invalid statement, with its position.
 
-/** A statement that cannot be understood or carried out. */
+/** A statement that cannot be parsed or executed. */
 export class SqlError extends Error {
   override readonly name = "SqlError";
 
-  /**
-   * @param at Index into the text of the statement; `null` if the fault has no single
-   *   place.
-   */
+  /** @param at Index into the text of the statement; `null` if the error has no single position. */
   constructor(message: string, readonly at: number | null = null) {
     super(message);
   }

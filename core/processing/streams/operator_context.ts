@@ -27,18 +27,18 @@ export interface OperatorContext<K, V> extends Context<K, V> {
   /** The name of the node. */
   readonly node: string;
   readonly partition: number;
-  /** Where the present record comes from; set while one goes on that was held back. */
+  /** The origin of the current record; set while a buffered record is processed. */
   record: RecordContext;
-  /** The least time between two looks for windows that have closed. */
+  /** The minimum time between two checks for closed windows. */
   readonly emitIntervalMs: number;
-  /** Until when a store's closed windows were given out; kept with committed offsets. */
+  /** The time up to which a store's closed windows were emitted; stored with committed offsets. */
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
-  /** Counts a record that is left out: too late, or without key or value. */
+  /** Counts a dropped record: too late, or without key or value. */
   drop(reason: DropReason): void;
   /** Reports a dropped record to the topology's listener, but not to the metrics. */
   reportDrop(reason: DropReason): void;
-  /** Has something run when no more records will come: what waits for one goes out. */
+  /** Registers a function to run at the end of the input, to emit pending results. */
   atEnd(run: () => void): void;
   /** Has the task collect this operator's results, and wait for them before a commit. */
   registerAsync(operator: AsyncOperator): void;

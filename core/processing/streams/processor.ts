@@ -3,7 +3,7 @@
 
 import type { Message, Source } from "./message.ts";
 
-/** Code at a node of a topology; each task makes its own. */
+/** Code at a node of a topology; each task creates its own. */
 export interface Processor<K, V, K2 = K, V2 = V> {
   /** Called once, before the first record. */
   init?(context: Context<K2, V2>): void;

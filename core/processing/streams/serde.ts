@@ -13,8 +13,8 @@ export interface Serde<T> {
    */
   readonly isImmutable?: boolean;
   /**
-   * A text that stands for a value as well as its bytes do: two values share it where
-   * their bytes are the same, and only there. Caches look keys up by it.
+   * A string that identifies a value as its bytes do: two values share it if and only if
+   * their bytes are equal. Caches look keys up by it.
    */
   identity?(value: T): string;
   /**

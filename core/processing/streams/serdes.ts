@@ -24,7 +24,7 @@ import {
 
 const TIME_BYTES = 8;
 
-/** A serde of windowed keys, which knows that of the keys themselves. */
+/** A serde of windowed keys, which exposes the serde of the inner keys. */
 export interface WindowedSerde<K> extends Serde<Windowed<K>> {
   readonly inner: Serde<K>;
 }

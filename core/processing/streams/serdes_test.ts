@@ -30,7 +30,7 @@ Deno.test("serdes write what Apache Kafka's own do", () => {
   );
 });
 
-Deno.test("serdes refuse what they would change", () => {
+Deno.test("serdes reject values that they would change", () => {
   throws(() => serdes.int32.encode(2 ** 31, "t"), /whole number of 32 bits/);
   throws(() => serdes.long.encode(0.5, "t"), /serdes\.bigint takes more/);
   throws(

@@ -23,7 +23,7 @@ import {
   type Value,
 } from "./sql_type.ts";
 
-/** Gives `null` for a value that the other type cannot hold. */
+/** Returns `null` for a value that the other type cannot hold. */
 type Cast = (value: Value) => Value;
 
 const DAY_MS = 86_400_000;
@@ -36,7 +36,7 @@ const WIDTH: { readonly [kind: string]: number } = {
 
 const same: Cast = (value) => value;
 
-/** What CAST does; `null` if there is no way from one to the other. */
+/** The explicit CAST; `null` if there is no conversion between the types. */
 export function castTo(from: SqlType, to: SqlType): Cast | null {
   if (sameType(from, to)) return same;
   const cast = castValue(from, to);
@@ -44,8 +44,8 @@ export function castTo(from: SqlType, to: SqlType): Cast | null {
 }
 
 /**
- * What SQL does where a value of a narrower type stands in a wider one's place:
- * INT, BIGINT, DECIMAL, DOUBLE, also inside ARRAY, MAP and STRUCT.
+ * The implicit widening of a narrower type to a wider one: INT, BIGINT, DECIMAL, DOUBLE,
+ * also inside ARRAY, MAP and STRUCT.
  */
 export function widenTo(from: SqlType, to: SqlType): Cast | null {
   return isWider(from, to) ? castTo(from, to) : null;
@@ -109,7 +109,7 @@ function castValue(from: SqlType, to: SqlType): Cast | null {
     : null;
 }
 
-/** By the names of the fields; those that are not there are NULL. */
+/** Matches fields by name; missing ones are NULL. */
 function structCast(
   from: readonly Field[],
   to: readonly Field[],
@@ -167,7 +167,7 @@ function textReader(to: SqlType): ((text: string) => Value) | null {
   }
 }
 
-/** Any beginning of `true` or `yes` is true, all else false. */
+/** Any prefix of `true` or `yes` is true; everything else is false. */
 function readBoolean(text: string): boolean {
   const lower = text.toLowerCase();
   return lower !== "" && ("true".startsWith(lower) || "yes".startsWith(lower));
@@ -229,7 +229,7 @@ function fromDecimal({ scale }: DecimalType, to: SqlType): Cast {
 
 const INT_MAX = 2 ** 31 - 1;
 
-/** The fraction is cut off; what is beyond the bounds stops there. */
+/** The fraction is truncated, and values out of range are clamped. */
 function fromDouble(to: SqlType): Cast {
   switch (to.kind) {
     case "INT":
@@ -296,7 +296,7 @@ function commonTimeText(a: SqlType, b: SqlType): SqlType | null {
   return a.kind === b.kind ? TIME_TEXT : null;
 }
 
-/** Like `castTo`, but a value that does not fit the target gives `null` instead of wrapping. */
+/** Like `castTo`, but a value that does not fit the target becomes `null` instead of wrapping. */
 export function checkedCast(from: SqlType, to: SqlType): Cast | null {
   if (from.kind === "BOOLEAN" && isNumber(to)) {
     const widen = castTo({ kind: "INT" }, to)!;

@@ -78,7 +78,7 @@ export function widerDecimal(a: DecimalType, b: DecimalType): DecimalType {
 
 type Operator = "+" | "-" | "*" | "/" | "%";
 
-/** The type that a calculation gives. */
+/** The result type of a calculation. */
 function resultType(
   operator: Operator,
   a: DecimalType,
@@ -107,7 +107,7 @@ function resultType(
   }
 }
 
-/** What calculates with two types; `null` comes out where there is no exact result. */
+/** The operation for two types; it returns `null` if there is no exact result. */
 export function calculation(
   operator: Operator,
   a: DecimalType,
@@ -141,7 +141,7 @@ export function decimalToDouble(unscaled: bigint, scale: number): number {
   return scale === 0 ? Number(unscaled) : Number(decimalText(unscaled, scale));
 }
 
-/** The type of a result where either side may be a DOUBLE. */
+/** The result type when either operand may be a DOUBLE. */
 export function numberResult(
   operator: Operator,
   a: SqlType,

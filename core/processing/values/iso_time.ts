@@ -24,7 +24,7 @@ export function dateText(days: number): string {
   return text;
 }
 
-/** `09:30`, `09:30:05`, `09:30:05.007`: no more than there is. */
+/** `09:30`, `09:30:05`, `09:30:05.007`: only as many parts as needed. */
 export function timeText(ofDayMs: number): string {
   const hours = pad(Math.floor(ofDayMs / 3_600_000), 2);
   const minutes = pad(Math.floor(ofDayMs / 60_000) % 60, 2);
@@ -84,7 +84,7 @@ export function timeKey(text: string): string {
  * A point in time, its smaller parts optional: `2024`, `2024-05-01T09`,
  * `2024-05-01T09:30:05.007+0200`.
  *
- * @returns `null` if the text is none.
+ * @returns `null` if the text is not a timestamp.
  */
 export function parseTimestamp(text: string): number | null {
   const match = MOMENT.exec(text.trim());
@@ -114,7 +114,7 @@ export function parseTime(text: string): number | null {
   return ofDay(hour, minute, second, fraction);
 }
 
-/** The start of a day; `null` if the calendar has none such. */
+/** The start of a day; `null` if the date is invalid. */
 export function utcMs(
   year: number,
   month: number,
@@ -139,7 +139,7 @@ function ofDay(
   return ((hours * 60 + minutes) * 60 + seconds) * 1000 + millis;
 }
 
-/** `+0200` or `+02:00`, as what it is ahead of UTC. */
+/** The offset from UTC of `+0200` or `+02:00`. */
 function zoneMs(zone: string): number {
   if (zone === "Z" || zone === "UTC") return 0;
   const digits = zone.slice(1).replace(":", "");

@@ -2,7 +2,7 @@
 
 import { decodeUtf8, decodeUtf8At } from "../../platform/base/bytes.ts";
 
-/** Bytes that are no JSON. */
+/** Bytes that are not valid JSON. */
 export class JsonError extends Error {
   override readonly name = "JsonError";
 }
@@ -16,7 +16,7 @@ const CLOSE_OBJECT = 0x7d;
 const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 
-/** Past blanks. */
+/** The position after any whitespace. */
 export function skipBlanks(bytes: Uint8Array, at: number): number {
   while (at < bytes.length && bytes[at] <= 0x20) at++;
   return at;
@@ -26,7 +26,7 @@ function fault(at: number, wanted: string): JsonError {
   return new JsonError(`expected ${wanted} at byte ${at}`);
 }
 
-/** @param at Of the opening quote. @returns The place after the closing one. */
+/** @param at The position of the opening quote. @returns The position after the closing one. */
 export function stringEnd(bytes: Uint8Array, at: number): number {
   const { length } = bytes;
   for (let end = at + 1; end < length; end++) {
@@ -40,9 +40,9 @@ export function stringEnd(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * The place after the value that begins here.
+ * The position after the value that begins here.
  *
- * @throws {JsonError} If brackets or quotes have no end.
+ * @throws {JsonError} If brackets or quotes are not closed.
  */
 export function valueEnd(bytes: Uint8Array, at: number): number {
   const first = bytes[at];
@@ -77,8 +77,8 @@ export function valueEnd(bytes: Uint8Array, at: number): number {
 /**
  * Walks over an object's fields.
  *
- * @param meet Gets the places of the name's quotes and of the value.
- * @returns The place after the object.
+ * @param meet Receives the positions of the name's quotes and of the value.
+ * @returns The position after the object.
  */
 export function eachField(
   bytes: Uint8Array,
@@ -136,7 +136,7 @@ export function sliceText(
   return decodeUtf8At(bytes, start, end - start);
 }
 
-/** A text between its quotes, escapes undone. */
+/** The string between the quotes, unescaped. */
 export function stringValue(
   bytes: Uint8Array,
   start: number,

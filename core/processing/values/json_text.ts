@@ -13,7 +13,7 @@ export interface JsonTextOptions {
   readonly timesAsText?: boolean;
 }
 
-/** What has to be escaped in a JSON text; others go out as they are. */
+/** The characters that must be escaped in a JSON string; others are written as they are. */
 // deno-lint-ignore no-control-regex -- they are what JSON escapes
 const ESCAPED = /["\\\u0000-\u001f\ud800-\udfff]/;
 

@@ -3,7 +3,7 @@
 import { bytesEqual } from "../../platform/base/bytes.ts";
 import type { Value } from "./sql_type.ts";
 
-/** Whether two values of one type are the same, down to what they hold. */
+/** Whether two values of one type are deeply equal. */
 export function sameValue(a: Value, b: Value): boolean {
   if (a === b) return true;
   if (a === null || b === null || typeof a !== "object") return false;

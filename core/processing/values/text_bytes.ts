@@ -5,7 +5,7 @@
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 
 const BLOCK_BYTES = 64 * 1024;
-/** Longer texts are the encoder's. */
+/** Longer strings are left to the encoder. */
 const LENGTH_MAX = 1024;
 
 let block = new Uint8Array(0);

@@ -26,19 +26,19 @@ type Part =
 interface TimePattern {
   format(timestampMs: number, zone?: Zone): string;
   /**
-   * The moment that a text names; parts that the pattern lacks are the first ones.
+   * Parses a text to a time; fields that the pattern lacks get their lowest values.
    *
    * @param clampsDay Whether June 31 means June 30, as it does in Java.
    * @throws {Error} If the text does not fit.
    */
   parse(text: string, zone?: Zone, clampsDay?: boolean): number;
-  /** The same for a text that may go on after what fits. */
+  /** The same, for a text that may continue after the match. */
   parseStart(text: string): number;
 }
 
 const LETTERS = "GuyYDMLdQqwWEecFahKkHmsSAnNVzOXxZ";
 
-/** @throws {Error} If it is no pattern. */
+/** @throws {Error} If it is not a valid pattern. */
 function timePattern(pattern: string): TimePattern {
   const parts = split(pattern);
   const misfit = (text: string) =>
@@ -257,7 +257,7 @@ function offsetText(letter: string, count: number, offsetMs: number): string {
 
 type Fields = Map<string, number | Zone>;
 
-/** @returns Where the text goes on; -1 if it does not fit. */
+/** @returns The position after the match; -1 if the text does not match. */
 function readParts(
   parts: readonly Part[],
   text: string,
@@ -278,7 +278,7 @@ function readParts(
       at = end;
     } else {
       const next = parts[index + 1];
-      // Digits without anything between them have their widths.
+      // Adjacent numeric fields have fixed widths.
       const isAdjacent = next?.kind === "field" && isNumeric(next);
       at = readField(part.letter, part.count, text, at, fields, isAdjacent);
       if (at < 0) return -1;
@@ -392,7 +392,7 @@ function momentOf(fields: Fields, zone: Zone): number {
 
 const patterns = new Map<string, TimePattern>();
 
-/** The same, kept for the next record. */
+/** The same, cached for later records. */
 export function cachedPattern(pattern: string): TimePattern {
   let made = patterns.get(pattern);
   if (made === undefined) {

@@ -67,7 +67,7 @@ Deno.test("expressions have the types and results of SQL", () => {
   }
 });
 
-Deno.test("what makes no sense is refused, and named", () => {
+Deno.test("invalid expressions are rejected with the reason", () => {
   const session = new SqlSession();
   const rejections: readonly (readonly [string, RegExp])[] = [
     ["1 + TRUE", /calculate 1 \(INTEGER\) \+ TRUE \(BOOLEAN\)/],

@@ -83,7 +83,7 @@ function makeZone(name: string): Zone {
   } catch {
     throw new Error(`there is no time zone ${JSON.stringify(name)}`);
   }
-  // Asking costs microseconds, so that offsets are kept for the times around.
+  // A lookup costs microseconds, so offsets are cached for nearby times.
   const offsets = new Map<number, number>();
   return {
     name: place,

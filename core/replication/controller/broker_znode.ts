@@ -74,7 +74,7 @@ export class BrokerZnode {
     );
   }
 
-  /** Only its own: a start that failed may have met that of the broker that has this id. */
+  /** Only its own znode: a failed start may have found that of another broker with this id. */
   async remove(): Promise<void> {
     const { znodes } = this.#options;
     const path = brokerPath(this.#brokerId);

@@ -41,41 +41,35 @@ export interface ClusterOptions {
   readonly host: Host;
   /** The broker's session; the caller closes it after the cluster. */
   readonly znodes: ZnodeClient;
-  /** `broker.id`; -1 has one generated, above `reservedBrokerIdMax`. */
+  /** `broker.id`; -1 generates one above `reservedBrokerIdMax`. */
   readonly brokerId: number;
   /** `reserved.broker.max.id`; 1000 if omitted. */
   readonly reservedBrokerIdMax?: number;
-  /** Advertised addresses, the listener of each among them. */
+  /** The advertised addresses, each with its listener. */
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack?: string | null;
   /** Published for tools that find brokers by their znodes. */
   readonly jmxPort?: number;
   readonly features?: Readonly<Record<string, FeatureRange>>;
-  /** Where brokers reach each other; if omitted, this one sends none as controller. */
+  /** A broker's inter-broker endpoint; if omitted, this broker sends no control requests as controller. */
   readonly endpointBetweenBrokers?: (
     broker: BrokerImage,
   ) => BrokerEndpoint | null;
-  /** What connections between brokers begin with; plain ones if omitted. */
+  /** The security of inter-broker connections; plaintext if omitted. */
   readonly linkSecurity?: LinkSecurity;
   /** How long another broker may take to respond to the controller; 30 s if omitted. */
   readonly controlTimeoutMs?: () => number;
-  /** From `meta.properties` where there is one: another cluster is rejected. */
+  /** From `meta.properties`, if there is one: a different cluster is rejected. */
   readonly expectedClusterId?: string | null;
-  /**
-   * Whether an empty coordinator begins that cluster again, as one inside the broker
-   * does; so if omitted.
-   */
+  /** Whether that cluster is recreated on an empty coordinator, as for an embedded one; true if omitted. */
   readonly restoresCluster?: boolean;
   /** The broker epoch of this broker's previous run, if that has certainly ended. */
   readonly endedEpoch?: () => number | null;
-  /**
-   * How long a former registration of the same id is waited for to expire; 30 s if
-   * omitted.
-   */
+  /** How long to wait for an earlier registration of the same id to expire; 30 s if omitted. */
   readonly registrationTimeoutMs?: number;
   /**
-   * Called once the cluster's image is there, before other brokers learn of this one:
-   * it is given nothing to lead until this resolves.
+   * Called once the cluster's image is loaded, before other brokers see this one: it
+   * leads no partitions until this resolves.
    */
   readonly beforeJoining?: (cluster: ClusterMembership) => Promise<void>;
   /** Logs errors that cannot be returned to a client: one line, no secrets. */
@@ -100,23 +94,20 @@ export interface ClusterOptions {
   readonly recovery?: RecoveryOptions;
   /** Topics with `unclean.leader.election.enable` unset; false if omitted. */
   readonly uncleanElectionDefault?: () => boolean;
-  /**
-   * How many replicas topics are to have, by their names: the controller gives them
-   * these once enough brokers live.
-   */
+  /** The target replication factor by topic name: the controller adds replicas once enough brokers are alive. */
   readonly wantedReplicas?: () => ReadonlyMap<string, number>;
   /** Called with the time it took to decide and write leader and ISR changes. */
   readonly onElected?: (tookMs: number) => void;
-  /** Whether and when leaders by preference lead again; never if omitted. */
+  /** Whether and when leadership returns to the preferred leaders; never if omitted. */
   readonly balance?: () => BalanceSettings;
 }
 
 export interface CreateTopicOptions {
   readonly name: string;
-  /** At least 1, and `replicationFactor` too, unless `assignments` says it all. */
+  /** At least 1, like `replicationFactor`, unless `assignments` is given. */
   readonly partitionCount?: number;
   readonly replicationFactor?: number;
-  /** Replicas of each partition by its number, which run from 0. */
+  /** The replicas of each partition, by partition number starting at 0. */
   readonly assignments?: ReadonlyMap<number, readonly number[]>;
   /** Overrides, checked by the caller. */
   readonly config?: ReadonlyMap<string, string>;
@@ -126,10 +117,10 @@ export interface CreateTopicOptions {
   readonly timeoutMs?: number;
 }
 
-/** What a created topic is, or would be. */
+/** A topic as it was, or would be, created. */
 export interface CreatedTopic {
   readonly name: string;
-  /** The zero id where only validated. */
+  /** The zero id if the request was only validated. */
   readonly topicId: string;
   readonly partitionCount: number;
   /** Of the first partition. */
@@ -139,32 +130,32 @@ export interface CreatedTopic {
 
 export interface CreatePartitionsOptions {
   readonly name: string;
-  /** How many the topic shall have in all. */
+  /** The topic's new total number of partitions. */
   readonly totalCount: number;
-  /** Replicas of each added partition, in order; chosen where null. */
+  /** The replicas of each added partition, in order; chosen automatically if null. */
   readonly assignments?: readonly (readonly number[])[] | null;
   readonly validateOnly?: boolean;
   readonly timeoutMs?: number;
 }
 
-/** Which partition shall have which leader. */
+/** The partition, and the type of election. */
 export interface ElectLeaderOptions {
   readonly topic: string;
   readonly index: number;
-  /** The first of its replicas, or any that lives where none in sync does. */
+  /** The first replica, or any live replica if no in-sync replica is alive. */
   readonly election: "preferred" | "unclean";
-  /** How long to wait until it is seen here; 60 s if omitted. */
+  /** How long to wait until this broker sees the result; 60 s if omitted. */
   readonly timeoutMs?: number;
 }
 
-/** Where the replicas of a partition shall be. */
+/** The target replicas of a partition. */
 export interface ReplicaMove {
   readonly index: number;
-  /** The preferred leader first; `null` calls off the move that is in progress. */
+  /** The preferred leader first; `null` cancels the reassignment in progress. */
   readonly replicas: readonly number[] | null;
 }
 
-/** All that shall be set; or what gives it, from all that is, and may be asked again. */
+/** The complete new overrides, or a function that computes them from the current ones and may be called again. */
 export type ConfigChange =
   | ConfigOverrides
   | ((now: ConfigOverrides) => ConfigOverrides);
@@ -194,14 +185,11 @@ export interface ClusterMembership {
   readonly brokerEpoch: number;
   readonly clusterId: string;
   readonly isController: boolean;
-  /** Whether brokers of Apache Kafka are there, or may come back to their replicas. */
+  /** Whether Apache Kafka brokers are registered, or may return to their replicas. */
   readonly isMixed: boolean;
-  /** Whether this broker is no member now, and is to lead nothing. */
+  /** Whether this broker is currently not a member, and must not lead any partition. */
   readonly isFenced: boolean;
-  /**
-   * Whether the session may have ended unheard, so that others may have taken this
-   * broker's place.
-   */
+  /** Whether the session may have expired unnoticed, so that other brokers may have taken over. */
   readonly isCutOff: boolean;
   readonly image: ClusterImage;
   /** The image without what only the controller has reported so far. */
@@ -212,30 +200,29 @@ export interface ClusterMembership {
   onChange(
     run: (image: ClusterImage, before: ClusterImage) => void,
   ): () => void;
-  /** Whether there is a topic of a name; also true of one whose znode cannot be read. */
+  /** Whether a topic with this name exists; also true if its znode cannot be read. */
   hasTopic(name: string): boolean;
   /**
-   * Takes over what a request of the controller says; resolves when the image shows
-   * it, or something newer.
+   * Applies a control request; resolves when the image shows it, or something newer.
    *
    * @throws {KafkaError} STALE_CONTROLLER_EPOCH, STALE_BROKER_EPOCH.
    */
   hear(news: ControllerUpdate): Promise<void>;
-  /** Whether this broker's replica of a partition is to go, by the znodes. */
+  /** Whether this broker's replica of a partition is to be removed, according to the znodes. */
   isReplicaLeaving(topic: string, index: number): Promise<boolean>;
   /**
    * Signals that the results of `isReplicaLost` have changed, so other brokers must
    * lead.
    */
   replicasLost(): void;
-  /** Tells all others where clients connect to this broker from now on. */
+  /** Publishes this broker's new advertised endpoints. */
   setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void>;
   /** Called once when the session has ended without `close`: the broker must stop serving. */
   onLost(run: () => void): () => void;
   /**
    * @throws {KafkaError} INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS,
    * INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
-   * REQUEST_TIMED_OUT (the topic is made all the same).
+   * REQUEST_TIMED_OUT (the topic is still created).
    */
   createTopic(options: CreateTopicOptions): Promise<CreatedTopic>;
   /** @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT, REQUEST_TIMED_OUT. */
@@ -254,7 +241,7 @@ export interface ClusterMembership {
   /** Changes the overrides of a group, which need not exist. */
   setGroupConfig(groupId: string, config: ConfigChange): Promise<void>;
   /**
-   * As controller: has a partition led by another.
+   * As controller: elects another leader for a partition.
    *
    * @throws {KafkaError} NOT_CONTROLLER, UNKNOWN_TOPIC_OR_PARTITION,
    *   ELECTION_NOT_NEEDED, PREFERRED_LEADER_NOT_AVAILABLE,
@@ -263,12 +250,11 @@ export interface ClusterMembership {
    */
   electLeader(options: ElectLeaderOptions): Promise<void>;
   /**
-   * As controller: begins to move partitions to other brokers. Resolves when the image
-   * shows it.
+   * As controller: starts partition reassignments. Resolves when the image shows them.
    *
    * @param moves By topic, each partition once.
-   * @param bytesPerSecond What each broker may send and fetch for them; the throttle
-   * ends by itself. `null`, or left out, throttles nothing.
+   * @param bytesPerSecond The rate at which each broker may send and fetch for them; the
+   * throttle is removed automatically. `null` or omitted means no throttle.
    * @returns For each, why it is rejected; `null` if it is not.
    * @throws {KafkaError} NOT_CONTROLLER, REQUEST_TIMED_OUT.
    */
@@ -284,19 +270,20 @@ export interface ClusterMembership {
    */
   throttleMoves(bytesPerSecond: number | null): Promise<void>;
   /**
-   * As controller: decides on what a leader proposes of its in-sync replicas.
+   * As controller: decides on the ISR changes that a leader proposes.
    *
    * @param leaderId This broker if omitted.
-   * @returns For each, what holds now, or an error code.
+   * @returns For each proposal, the current state or an error code.
    */
   changeIsrs(
     proposals: readonly IsrProposal[],
     leaderId?: number,
   ): Promise<readonly IsrOutcome[]>;
   /**
-   * As controller: has others lead what a broker leads that is about to stop.
+   * As controller: moves leadership away from a broker that is about to stop.
    *
-   * @returns What it leads still, for which there is another replica but none in sync.
+   * @returns The partitions that it still leads, which have other replicas but none in
+   * sync.
    * @throws {KafkaError} NOT_CONTROLLER, STALE_BROKER_EPOCH.
    */
   controlledShutdown(
@@ -304,10 +291,10 @@ export interface ClusterMembership {
     brokerEpoch: number,
   ): Promise<readonly PartitionReference[]>;
   /**
-   * The process of a registered broker has ended, though its session lasts: others
-   * lead what it led, and take its place as controller.
+   * Reports that a registered broker's process has ended although its session is alive:
+   * other brokers take over its leaderships and its controller role.
    *
-   * @param epoch Of the registration that it ended under.
+   * @param epoch The broker epoch under which it ended.
    */
   brokerEnded(brokerId: number, epoch: number): void;
   /** A broker that `brokerEnded` reported responds again. */
@@ -316,7 +303,7 @@ export interface ClusterMembership {
   replaceController(brokerId: number, epoch: number): void;
   /** Credentials and quotas of all users, client ids and addresses that have any. */
   clientEntities(): Promise<ClientEntityConfig[]>;
-  /** What is kept of one of them; empty if nothing is. */
+  /** The stored config of one of them; empty if there is none. */
   clientEntity(entity: ClientEntity): Promise<ConfigOverrides>;
   /**
    * Changes the stored config of one entity. `change` is called again after a
@@ -328,6 +315,6 @@ export interface ClusterMembership {
   ): Promise<void>;
   /** Allocates a block of unique producer ids, for this broker if `brokerId` is omitted. */
   allocateProducerIds(brokerId?: number): Promise<ProducerIdBlock>;
-  /** Gives up the controllership, deregisters, stops following. The session stays open. */
+  /** Resigns as controller, deregisters, and stops following the metadata. The session stays open. */
   close(): Promise<void>;
 }

@@ -48,9 +48,9 @@ const RESERVED_BROKER_ID_MAX = 1000;
 const NONE_WANTED: ReadonlyMap<string, number> = new Map();
 const NO_BALANCE = { isEnabled: false, everyMs: 300_000, percentage: 10 };
 const CONTROL_TIMEOUT_MS = 30_000;
-/** A controller that is busy may take longer; clients ask again then. */
+/** A busy controller may take longer; clients then retry. */
 const ELECTIONS_MS = 5000;
-/** Longer than any client waits for the like. */
+/** Longer than any client waits for such a request. */
 const ADMIN_LIMIT_MS = 90_000;
 
 type ImageListener = (image: ClusterImage, before: ClusterImage) => void;
@@ -78,14 +78,14 @@ class ClusterMember implements ClusterMembership {
   readonly #foreign: ApacheBrokers;
   readonly #imageListeners = new Set<ImageListener>();
   readonly #lostListeners = new Set<() => void>();
-  /** Those who wait for the image to show something. */
+  /** Callbacks that wait for the image to show a change. */
   readonly #waiters = new Set<() => void>();
   #brokerEpoch = -1;
   readonly #znode: BrokerZnode;
   #stopListening: () => void = () => {};
-  /** The session that the registration is of; `null` while there is none. */
+  /** The session that owns the registration; `null` while there is none. */
   #registeredBy: bigint | null = null;
-  /** The epoch of the controller that has been shown this broker's return. */
+  /** The epoch of the controller for which this broker has re-registered. */
   #shownTo: number | null = null;
   readonly #rejoining = new Serial();
   #state: "open" | "lost" | "closed" = "open";
@@ -152,7 +152,7 @@ class ClusterMember implements ClusterMembership {
       isDiskFull,
       configChangeSeen: () => this.#follower.configChangeSeen,
     });
-    // While there is no coordinator, no call waits for it any longer than that.
+    // While the coordinator is unavailable, no call waits for it longer than the limit.
     const within = <T>(work: Promise<T>) => this.#withinLimit(work);
     this.createTopic = (topic) => within(admin.createTopic(topic));
     this.createPartitions = (added) => within(admin.createPartitions(added));
@@ -350,7 +350,7 @@ class ClusterMember implements ClusterMembership {
     const { znodes } = this.#options;
     await Promise.all([
       this.#znode.remove(),
-      // Not one that another broker has put in its place.
+      // Not the znode of another broker that has taken over.
       controllerEpoch === null ? null : quietly(
         writeFenced(
           znodes,
@@ -370,14 +370,14 @@ class ClusterMember implements ClusterMembership {
     await this.#register();
     // The session may have ended meanwhile, and the registration with it.
     this.#connected();
-    // Where the former controller went only now, an election is in progress.
+    // If the previous controller has only just gone, an election is in progress.
     await this.#waitFor(
       (image) =>
         image.controllerId !== -1 &&
         image.brokers.get(this.brokerId)?.epoch === this.#brokerEpoch,
       this.#znode.timeoutMs,
     );
-    // Clients that come at once find a leader where this broker can be one.
+    // So that clients that connect at once find a leader wherever this broker can be one.
     await this.#waitFor((image) => !this.#isDue(image), ELECTIONS_MS);
   }
 
@@ -398,7 +398,7 @@ class ClusterMember implements ClusterMembership {
   /** Registers, takes part in the election, reads everything. */
   async #register(): Promise<void> {
     const { sessionId } = this.#options.znodes;
-    // Both in one go: neither needs the other, and they share an fsync.
+    // Both concurrently: neither needs the other, and they share an fsync.
     [this.#brokerEpoch] = await Promise.all([
       this.#znode.create(),
       this.#controller.elect(),
@@ -407,7 +407,7 @@ class ClusterMember implements ClusterMembership {
     this.#registeredBy = sessionId;
   }
 
-  /** Leaves and comes back before the eyes of a controller that has missed it the first time. */
+  /** Deregisters and registers again, for a controller that missed this broker's restart. */
   async #showReturn(news: ControllerUpdate): Promise<void> {
     if (this.#state !== "open" || this.#shownTo === news.controllerEpoch) {
       return;
@@ -424,7 +424,7 @@ class ClusterMember implements ClusterMembership {
     );
   }
 
-  /** There is a connection again: of the same session, or of a new one. */
+  /** Called on reconnect, with the same session or a new one. */
   #connected(): void {
     this.#rejoining.run(async () => {
       const { znodes, logger } = this.#options;
@@ -436,7 +436,7 @@ class ClusterMember implements ClusterMembership {
     }).catch((error) => this.#lost(error));
   }
 
-  /** @throws {KafkaError} REQUEST_TIMED_OUT; whatever was begun may still be done. */
+  /** @throws {KafkaError} REQUEST_TIMED_OUT; the operation may still complete. */
   #withinLimit<T>(work: Promise<T>): Promise<T> {
     const { znodes, host } = this.#options;
     if (znodes.livesUntilMs === Infinity) return work;
@@ -504,14 +504,14 @@ class ClusterMember implements ClusterMembership {
 }
 
 /**
- * Joins a cluster, and makes it where this broker is the first.
+ * Joins a cluster, and creates it if this broker is the first.
  *
  * Resolves when the broker is registered, a controller is elected and the image
  * is complete.
  *
- * @throws {KafkaError} INCONSISTENT_CLUSTER_ID; DUPLICATE_BROKER_REGISTRATION
- * where the id is another live broker's; UNSUPPORTED_VERSION where a KRaft
- * controller has taken the cluster over.
+ * @throws {KafkaError} INCONSISTENT_CLUSTER_ID; DUPLICATE_BROKER_REGISTRATION if another
+ * live broker has the id; UNSUPPORTED_VERSION if a KRaft controller has taken the cluster
+ * over.
  */
 export function openCluster(
   options: ClusterOptions,

@@ -1,4 +1,4 @@
-// A broker in its cluster when something goes wrong, and while it comes and goes.
+// A broker's cluster membership during failures, joins and shutdowns.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -20,7 +20,7 @@ import {
 
 const ONE = { partitionCount: 1, replicationFactor: 1 };
 
-/** A session whose writes are all made twice: the response to each first try is lost. */
+/** A session that sends every write twice: the response to each first attempt is lost. */
 function repeating(znodes: ZnodeClient): ZnodeClient {
   return sessionWith(znodes, {
     multi: async (operations) => {
@@ -34,7 +34,7 @@ function repeating(znodes: ZnodeClient): ZnodeClient {
   });
 }
 
-Deno.test("a broker whose writes lose their first answers does all the same", async () => {
+Deno.test("a broker behaves the same if the first response to each write is lost", async () => {
   await withCoordinator(async (_sim, coordinator, join) => {
     const znodes = repeating(await coordinator.connect());
     const { cluster } = await join(1, { znodes });
@@ -52,7 +52,7 @@ Deno.test("a broker whose writes lose their first answers does all the same", as
   });
 });
 
-Deno.test("a broker knows when others may take its session for dead, and leads nothing without one", async () => {
+Deno.test("a broker knows when its session may have expired, and leads nothing without one", async () => {
   await withCoordinator(async (sim, coordinator, join) => {
     const { clock } = sim.host;
     const real = await coordinator.connect();
@@ -83,7 +83,7 @@ Deno.test("a broker knows when others may take its session for dead, and leads n
   });
 });
 
-Deno.test("who asks for something while there is no coordinator is told so", async () => {
+Deno.test("an admin call fails with an error while there is no coordinator", async () => {
   await withCoordinator(async (sim, coordinator, join) => {
     const real = await coordinator.connect();
     let isUnreachable = false;
@@ -103,7 +103,7 @@ Deno.test("who asks for something while there is no coordinator is told so", asy
   });
 });
 
-Deno.test("a broker sees the cluster before others see it, and leads as soon as it is there", async () => {
+Deno.test("a broker sees the cluster before other brokers see it, and leads as soon as it has joined", async () => {
   await withCoordinator(async (sim, coordinator, join) => {
     const { cluster } = await join(0);
     equal(cluster.brokerId, 0);
@@ -130,7 +130,7 @@ Deno.test("a broker sees the cluster before others see it, and leads as soon as 
       cluster,
       (image) => partitionOf(image, "t", 0)?.leader === -1,
     );
-    // Who cannot lead it does not wait for that either.
+    // A broker that cannot lead it does not wait for that either.
     const startMs = sim.host.clock.monotonicMs();
     const lost = await join(10, { isReplicaLost: () => true });
     ok(sim.host.clock.monotonicMs() - startMs < 1000);
@@ -176,7 +176,7 @@ const leads =
   (topic: string, leader: number) => (image: ClusterMembership["image"]) =>
     partitionOf(image, topic, 0)?.leader === leader;
 
-Deno.test("one broker takes the place of a controller whose process has ended", () =>
+Deno.test("one broker takes over from a controller whose process has ended", () =>
   withThree(
     { a: [1, 2], b: [1] },
     async ([one, two, three], lines, leaders) => {
@@ -199,7 +199,7 @@ Deno.test("one broker takes the place of a controller whose process has ended", 
     },
   ));
 
-Deno.test("others lead what a broker led whose process has ended", () =>
+Deno.test("leadership moves away from a broker whose process has ended", () =>
   withThree({ a: [2, 3], b: [3, 2] }, async ([one, two, three], _, leaders) => {
     one.brokerEnded(2, two.brokerEpoch);
     await settled(three, leads("a", 3));
@@ -207,7 +207,7 @@ Deno.test("others lead what a broker led whose process has ended", () =>
     equal(three.image.controllerEpoch, 1);
   }));
 
-Deno.test("others lead what a broker led that is about to stop, but for what it has alone", () =>
+Deno.test("controlled shutdown moves leadership away, except for partitions that only that broker has", () =>
   withThree(
     { a: [2, 1], b: [2], c: [2, 3], d: [1, 2] },
     async ([one, two, three], _lines, leaders) => {
@@ -240,7 +240,7 @@ Deno.test("others lead what a broker led that is about to stop, but for what it 
     },
   ));
 
-Deno.test("a replica out of sync leads only where its topic, or the broker, says so", async () => {
+Deno.test("an out-of-sync replica leads only if its topic or the broker allows it", async () => {
   const settings = { on: "true", off: "false", unset: null };
   for (const isDefault of [false, true]) {
     await withThree({}, async ([one, , three]) => {
@@ -266,7 +266,7 @@ Deno.test("a replica out of sync leads only where its topic, or the broker, says
   }
 });
 
-Deno.test("a controller that has lost its replica has another lead", async () => {
+Deno.test("a controller that has lost its replica elects another leader", async () => {
   let isLost = false;
   await withThree(
     { a: [1, 3], b: [2, 3] },
@@ -280,7 +280,7 @@ Deno.test("a controller that has lost its replica has another lead", async () =>
   );
 });
 
-Deno.test("partitions are added to a topic as it is, not as it was seen last", async () => {
+Deno.test("partitions are added to a topic's current state, not to the last seen one", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const { topicId } = await cluster.createTopic({ name: "t", ...ONE });
@@ -320,7 +320,7 @@ Deno.test("partitions are added to a topic as it is, not as it was seen last", a
   });
 });
 
-Deno.test("notes of changed configuration go after a quarter of an hour", async () => {
+Deno.test("config change notifications are deleted after 15 minutes", async () => {
   await withCoordinator(async (sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const change = (value: string) =>
@@ -342,7 +342,7 @@ Deno.test("notes of changed configuration go after a quarter of an hour", async 
   });
 });
 
-Deno.test("producer ids end where a number does", async () => {
+Deno.test("producer ids end at the largest safe integer", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const end = Number.MAX_SAFE_INTEGER - 1000;
@@ -356,7 +356,7 @@ Deno.test("producer ids end where a number does", async () => {
   });
 });
 
-Deno.test("a broker that was back before a controller of Apache Kafka was elected registers anew, once", () =>
+Deno.test("a broker that restarted before an Apache Kafka controller was elected re-registers once", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const former = await join(1);
     const two = await join(2);

@@ -14,7 +14,7 @@ import {
   topicsDelta,
 } from "../metadata/cluster_image.ts";
 
-Deno.test("openCluster() makes the cluster, registers and becomes controller", async () => {
+Deno.test("openCluster() creates the cluster, registers and becomes controller", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1, { rack: "r1" });
     const { image } = cluster;
@@ -96,7 +96,7 @@ Deno.test("createTopic() writes Kafka's znodes and resolves when there are leade
   });
 });
 
-Deno.test("createTopic() refuses with Kafka's errors and changes nothing", async () => {
+Deno.test("createTopic() fails with Kafka's errors and changes nothing", async () => {
   await withCoordinator(async (_sim, coordinator, join) => {
     const { cluster } = await join(1);
     const one = { partitionCount: 1, replicationFactor: 1 };
@@ -267,7 +267,7 @@ Deno.test("deleteTopic() removes every znode of a topic, by name or by id", asyn
   });
 });
 
-Deno.test("configuration is replaced, told of, and seen when the call resolves", async () => {
+Deno.test("configuration is replaced, announced, and visible when the call resolves", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     await cluster.createTopic({
@@ -325,7 +325,7 @@ Deno.test("brokers that change the same configuration at once do not undo each o
   });
 });
 
-Deno.test("metadata is there again after a restart, in a new term", async () => {
+Deno.test("metadata survives a restart, in a new controller epoch", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const first = await join(1);
     const { clusterId } = first.cluster;
@@ -347,7 +347,7 @@ Deno.test("metadata is there again after a restart, in a new term", async () => 
   });
 });
 
-Deno.test("openCluster() refuses another cluster's logs, and a second broker of one id", async () => {
+Deno.test("openCluster() rejects another cluster's logs, and a second broker with the same id", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     await join(1);
     await rejects(join(2, { expectedClusterId: "AbCdEfGhIjKlMnOpQrStUw" }), {
@@ -395,7 +395,7 @@ Deno.test("a controller that stops leaves a KRaft controller in its place", asyn
   await withCoordinator(async (_sim, coordinator, join) => {
     const { cluster } = await join(1);
     const znodes = await coordinator.connect();
-    // The migration replaces the znode and raises the epoch in one go.
+    // The migration replaces the znode and bumps the epoch atomically.
     const closed = cluster.close();
     await znodes.multi([
       {
@@ -441,7 +441,7 @@ Deno.test("broker ids are generated above the reserved ones", async () => {
   });
 });
 
-Deno.test("the controller moves leaders off a broker that goes, and the next controller goes on", async () => {
+Deno.test("the controller moves leaders off a broker that leaves, and the next controller continues", async () => {
   await withCoordinator(async (_sim, coordinator, join) => {
     const one = await join(1);
     const two = await join(2);
@@ -496,7 +496,7 @@ Deno.test("a controller whose znode was removed is elected again", async () => {
   });
 });
 
-Deno.test("allocateProducerIds() never gives an id twice", async () => {
+Deno.test("allocateProducerIds() never returns an id twice", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const [one, two] = [await join(1), await join(2)];
     const blocks = await Promise.all(
@@ -534,12 +534,12 @@ Deno.test("a coordinator that cannot write any more loses the broker", async () 
   });
 });
 
-Deno.test("znodes that hold nonsense count as absent", async () => {
+Deno.test("znodes with invalid content count as absent", async () => {
   await withCoordinator(async (_sim, coordinator, join) => {
     const lines: string[] = [];
     const { cluster } = await join(1, { logger: (line) => lines.push(line) });
     const other = await coordinator.connect();
-    // Kafka makes a registration empty, and fills it at once.
+    // Kafka creates a registration empty, and fills it at once.
     await other.create("/brokers/ids/7", null, "ephemeral");
     await other.create(
       "/brokers/topics/odd",
@@ -559,7 +559,7 @@ Deno.test("znodes that hold nonsense count as absent", async () => {
 
 const topicNames = Array.from({ length: 300 }, (_, i) => `many.${i}`);
 
-Deno.test("topics that are deleted together go in a few writes, whatever holds one of them", async () => {
+Deno.test("topics that are deleted together take only a few writes, even if one of them is blocked", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const lines: string[] = [];
     const logger = (line: string) => lines.push(line);
@@ -568,7 +568,7 @@ Deno.test("topics that are deleted together go in a few writes, whatever holds o
     await Promise.all(
       topicNames.map((name) => cluster.createTopic({ name, ...shape })),
     );
-    // Something that no broker has made.
+    // A znode that no broker has created.
     const strange = "/brokers/topics/many.7/partitions/5";
     await znodes.create(strange, null, "persistent");
     let imageCount = 0;
@@ -592,14 +592,14 @@ Deno.test("topics that are deleted together go in a few writes, whatever holds o
   });
 });
 
-Deno.test("a controller looks after what changed, and after all when a broker comes", async () => {
+Deno.test("the controller checks the changed topics, and all topics when a broker joins", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const assignments = new Map([[0, [1]], [1, [1]]]);
     for (const name of ["a", "b", "c"]) {
       await cluster.createTopic({ name, assignments });
     }
-    // Without a leader, until its broker is there.
+    // It has no leader until its broker registers.
     const data = new TextEncoder().encode(
       '{"partitions":{"0":[2]},"topic_id":null,"adding_replicas":{},"removing_replicas":{},"version":3}',
     );

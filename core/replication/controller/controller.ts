@@ -70,16 +70,16 @@ import {
   UncleanRecovery,
 } from "./election/unclean_recovery.ts";
 
-/** How long a note of a configuration change is kept for slow brokers. */
+/** How long a config change notification is kept for slow brokers. */
 const CONFIG_CHANGE_KEPT_MS = 15 * 60_000;
 
-/** Between brokers that would take the place of a controller. */
+/** The delay between brokers that try to take over from a controller. */
 const TAKE_OVER_STEP_MS = 20;
 
 /** New partitions in one transaction. More would hold the coordinator's event loop for over a few milliseconds. */
 const NEW_PARTITIONS_PER_WRITE = 50;
 
-/** What a write gets that was decided on an image behind the znodes. */
+/** The errors of a write that was decided from a stale image. */
 const BEHIND: readonly string[] = ["NODE_EXISTS", "BAD_VERSION", "NO_NODE"];
 
 interface ControllerOptions {
@@ -97,16 +97,16 @@ interface ControllerOptions {
   readonly balance: () => BalanceSettings;
   /** Called with topics whose deletion waits for a broker: they are no longer in use. */
   readonly onEnded: (topicIds: readonly string[]) => void;
-  /** To the other brokers; `null` if each follows the znodes by itself. */
+  /** The channels to the other brokers; `null` if each watches the znodes itself. */
   readonly links: ChannelManager | null;
   /** See `ClusterOptions`. */
   readonly onElected?: (tookMs: number) => void;
   /** See `ClusterOptions`. */
   readonly recovery?: RecoveryOptions;
-  /** How many replicas some topics are to have once there are brokers for them. */
+  /** The target replication factor of some topics, once there are enough brokers. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
   readonly logger: Logger;
-  /** Called where the znodes cannot be read or written any more. */
+  /** Called if the znodes can no longer be read or written. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -180,12 +180,12 @@ export class Controller {
     return this.#controllerEpoch !== null;
   }
 
-  /** Tries to become controller; does nothing where there is one. */
+  /** Tries to become controller; does nothing if there is one. */
   elect(): Promise<void> {
     return this.#serial.run(() => this.#elect());
   }
 
-  /** Takes note of a new image: acts on it, soon, or takes the place of a controller that is gone. */
+  /** Handles a new image: schedules a pass over it, or takes over from a controller that is gone. */
   imageChanged(image: ClusterImage, before: ClusterImage): void {
     this.#undecided.addChanges(image, before);
     if (image.brokers !== before.brokers) this.#options.links?.meet(image);
@@ -231,7 +231,7 @@ export class Controller {
     proposals: readonly IsrProposal[],
   ): Promise<IsrOutcome[]> {
     const { brokers, topics } = this.#options.image();
-    // Older leaders do not say under which registration a follower fetches.
+    // Older leaders do not report a follower's broker epoch.
     const reported = proposals.map((proposal) => ({
       ...proposal,
       isr: proposal.isr.map(({ brokerId, brokerEpoch }) => ({
@@ -307,7 +307,7 @@ export class Controller {
   replaceController(brokerId: number, epoch: number): void {
     const { host, image, logger } = this.#options;
     const { brokers } = image();
-    // One after the other, so that they do not get in each other's way.
+    // Staggered, so that the brokers do not conflict.
     const rank = [...brokers.keys()].filter((id) => id !== brokerId).sort((
       a,
       b,
@@ -347,7 +347,7 @@ export class Controller {
   }
 
   /**
-   * Acts no more; what is in progress is finished.
+   * Stops acting; work in progress is finished.
    *
    * @returns The controller epoch that is given up, for the caller to end on the
    *   coordinator.
@@ -396,26 +396,28 @@ export class Controller {
       this.#controllerEpoch = { epoch, epochVersion: set.stat!.version };
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION")) throw error;
-      // Another broker was faster, and its end is watched; or a response was lost.
+      // Another broker won, and its znode is watched; or a response was lost.
       this.#controllerEpoch = await ownEpoch(this.#znodes);
     }
   }
 
   async #reconcile(): Promise<void> {
     this.#isScheduled = false;
-    // Held fast: it may end while the coordinator is asked, and its check fails then.
+    // Captured here: the epoch may end during a coordinator request, whose check then
+    // fails.
     const controllerEpoch = this.#controllerEpoch;
     if (controllerEpoch === null || this.#isClosed) {
       return this.#undecided.addAll();
     }
     const image = this.#options.image();
-    // The election may be newer than the image: the one that shows it comes here.
+    // The election may be newer than the image; the image that shows it triggers another
+    // pass.
     if (image.controllerEpoch !== controllerEpoch.epoch) return;
     const topics = [...this.#undecided.take(image)];
     this.#moves.note(topics);
     try {
       const deleted = await this.#deleteTopics(image, controllerEpoch);
-      // Until the image shows that they are gone, their deletion may be taken back.
+      // Until the image shows that they are gone, their deletion may be canceled.
       this.#undecided.add(deleted);
       const named = await assignTopicIds(this.#znodes, topics, image, {
         controllerEpoch,
@@ -441,7 +443,7 @@ export class Controller {
         isLeftAlone,
         leaving,
       });
-      // A topic with clean changes comes here again once they are written.
+      // A topic with clean changes gets another pass once they are written.
       const changing = new Set(clean.map(({ topic }) => topic));
       const recovered = this.recovery?.decide(
         image,
@@ -478,8 +480,8 @@ export class Controller {
     } catch (error) {
       this.#undecided.addAll();
       if (!(error instanceof ZkError) || isLost(error)) throw error;
-      // The image was behind, by our own last write or by another broker's: the one
-      // that shows it comes here again, so there is nothing to log.
+      // The image was stale, because of our own last write or another broker's. The newer
+      // image triggers another pass, so there is nothing to log.
       if (!BEHIND.includes(error.errorName)) {
         this.#options.logger(`Controller: ${error.message}`);
       }
@@ -592,7 +594,7 @@ export class Controller {
     await writeFenced(this.#znodes, operations, controllerEpoch);
   }
 
-  /** Topics whose deletion was asked for go; gives their names. */
+  /** Deletes the topics that are marked for deletion; returns their names. */
   async #deleteTopics(
     image: ClusterImage,
     controllerEpoch: ControllerEpoch,
@@ -616,7 +618,8 @@ export class Controller {
     );
     const { clock } = this.#options.host;
     await deleteTopics(this.#znodes, gone, image, controllerEpoch, clock);
-    // A topic of the same name may be there before the image shows that this one went.
+    // A topic with the same name may be created before the image shows that this one is
+    // gone.
     for (const name of gone) {
       const topic = image.topics.get(name);
       if (topic !== undefined) this.#deleted.add(topic.topicId);

@@ -14,7 +14,7 @@ import {
 
 const REGISTRATION = { endpoints: [], rack: null, features: {} };
 
-/** Runs a test with controller 1, broker 2, and a session that wants its place. */
+/** Runs a test with controller 1, broker 2, and a session that tries to take over. */
 async function withController(
   test: (
     former: ZnodeClient,
@@ -42,7 +42,7 @@ async function withController(
   });
 }
 
-Deno.test("the place of a controller that has ended is taken in the next term", () =>
+Deno.test("a takeover from a controller that has ended uses the next controller epoch", () =>
   withController(async (_former, znodes, { one }) => {
     const self = { znodes, brokerId: 3, wallMs: 5 };
     const controllerEpoch = await takeOver(self, { brokerId: 1, epoch: one });
@@ -55,7 +55,7 @@ Deno.test("the place of a controller that has ended is taken in the next term", 
     strictEqual(again, null, "it is another's by then");
   }));
 
-Deno.test("a controller that is not the one that has ended stays", () =>
+Deno.test("a controller other than the one that has ended is not replaced", () =>
   withController(async (former, znodes, { one, two }) => {
     const self = { znodes, brokerId: 3, wallMs: 5 };
     const cases = [

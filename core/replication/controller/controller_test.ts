@@ -1,4 +1,4 @@
-// Who is controller, and what becomes of writes that others get in the way of.
+// Controller election, and writes that conflict with concurrent ones.
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
@@ -26,7 +26,7 @@ import {
 const ON_ONE = { name: "t", assignments: new Map([[0, [1]]]) };
 const TO_TWO = [{ index: 0, replicas: [2] }];
 
-/** A session in which somebody else changes a znode just before each of so many writes to it. */
+/** A session for which another client changes a znode just before each of a number of writes to it. */
 function crossed(real: ZnodeClient, path: string) {
   const crossings = { left: 0 };
   const cross = async (paths: readonly string[]) => {
@@ -47,7 +47,7 @@ function crossed(real: ZnodeClient, path: string) {
   return { znodes, crossings };
 }
 
-Deno.test("the broker of the lowest id takes an ended controller's place, and it alone says so", () =>
+Deno.test("the broker with the lowest id takes over from an ended controller, and only it logs that", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const { cluster: first } = await join(1);
     const lines: string[] = [];
@@ -70,7 +70,7 @@ Deno.test("the broker of the lowest id takes an ended controller's place, and it
     ]);
   }));
 
-Deno.test("a broker that has left, or that knows of a former life, takes nobody's place", () =>
+Deno.test("a broker that has left, or that knows only an old broker epoch, does not take over", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const { cluster: first } = await join(1);
     const { cluster: second } = await join(2);
@@ -82,7 +82,7 @@ Deno.test("a broker that has left, or that knows of a former life, takes nobody'
     deepEqual([first.isController, first.image.controllerId], [true, 1]);
   }));
 
-Deno.test("a move is written again where another wrote first, but not for ever", () =>
+Deno.test("a reassignment write is retried after a conflict, but not forever", () =>
   withCoordinator(async (_sim, coordinator, join) => {
     const { znodes, crossings } = crossed(
       await coordinator.connect(),
@@ -99,7 +99,7 @@ Deno.test("a move is written again where another wrote first, but not for ever",
     equal(cluster.isController, true);
   }));
 
-Deno.test("partitions are not added to a topic that another has changed meanwhile", () =>
+Deno.test("partitions are not added to a topic that was changed concurrently", () =>
   withCoordinator(async (_sim, coordinator, join) => {
     const { znodes, crossings } = crossed(
       await coordinator.connect(),
@@ -113,7 +113,7 @@ Deno.test("partitions are not added to a topic that another has changed meanwhil
     });
   }));
 
-Deno.test("a controller that was deposed unawares learns it from a move", () =>
+Deno.test("a controller that was deposed unknowingly finds out from a reassignment", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     await join(2);
@@ -125,7 +125,7 @@ Deno.test("a controller that was deposed unawares learns it from a move", () =>
     equal(cluster.isController, false);
   }));
 
-Deno.test("a broker registers anew in a new session, and only then", () =>
+Deno.test("a broker re-registers in a new session, and only then", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster: first } = await join(1);
     let session = await coordinator.connect();
@@ -158,7 +158,7 @@ Deno.test("a broker registers anew in a new session, and only then", () =>
     deepEqual(lines, ["Broker 2 re-registered"]);
   }));
 
-Deno.test("leaders go back to their first replicas at the next look, with nothing else going on", () =>
+Deno.test("leadership returns to the preferred replicas at the next periodic check, without another event", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     let isEnabled = false;
     const balance = () => ({ isEnabled, everyMs: 5000, percentage: 10 });
@@ -178,7 +178,7 @@ Deno.test("leaders go back to their first replicas at the next look, with nothin
     equal(partitionOf(cluster.image, "t", 0)?.leader, 0);
   }));
 
-Deno.test("a controller that was deposed unawares learns it from an election", () =>
+Deno.test("a controller that was deposed unknowingly finds out from an election", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster, znodes } = await join(2);
     const first = await join(1);
@@ -189,7 +189,7 @@ Deno.test("a controller that was deposed unawares learns it from an election", (
     equal(cluster.isController, false);
   }));
 
-Deno.test("a fault that is no refusal of the coordinator ends a controller's part in its cluster", () =>
+Deno.test("an error other than a coordinator's rejection fences the controller's broker", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const real = await coordinator.connect();
     let fault: Error | null = null;
@@ -209,7 +209,7 @@ Deno.test("a fault that is no refusal of the coordinator ends a controller's par
     equal(cluster.isFenced, true);
   }));
 
-Deno.test("0 is an epoch of brokers as any other", () =>
+Deno.test("0 is a valid broker epoch", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster } = await join(1);
     await join(2);
@@ -233,7 +233,7 @@ Deno.test("0 is an epoch of brokers as any other", () =>
     equal(errorCode, ErrorCode.INELIGIBLE_REPLICA);
   }));
 
-Deno.test("a broker that starts waits neither for its own former life nor for partitions of others", () =>
+Deno.test("a starting broker waits neither for its own previous registration nor for other brokers' partitions", () =>
   withCoordinator(async ({ host: { clock } }, coordinator, join) => {
     const { cluster } = await join(2);
     const first = await join(1);
@@ -252,7 +252,7 @@ Deno.test("a broker that starts waits neither for its own former life nor for pa
     equal(clock.monotonicMs() - startMs < 1000, true);
   }));
 
-Deno.test("a topic that cannot go keeps no other from it, and is named", () =>
+Deno.test("a topic that cannot be deleted blocks no other deletion, and is named", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const lines: string[] = [];
     const { cluster, znodes } = await join(1, {
@@ -280,7 +280,7 @@ Deno.test("a topic that cannot go keeps no other from it, and is named", () =>
     match(lines[0], /^Controller: /);
   }));
 
-Deno.test("a tool's note keeps the moves that are under way, and no others", () =>
+Deno.test("a tool's reassignment znode keeps only the reassignments in progress", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     await join(2);
@@ -298,7 +298,7 @@ Deno.test("a tool's note keeps the moves that are under way, and no others", () 
     deepEqual([await note("unknown"), await note("t")], [false, true]);
   }));
 
-Deno.test("a name that is taken is refused without a wait", () =>
+Deno.test("an existing topic name is rejected without waiting", () =>
   withCoordinator(async ({ host: { clock } }, _coordinator, join) => {
     const { cluster } = await join(1);
     await cluster.createTopic(ON_ONE);
@@ -309,7 +309,7 @@ Deno.test("a name that is taken is refused without a wait", () =>
     equal(clock.monotonicMs() - startMs < 100, true);
   }));
 
-Deno.test("an election is timed, and a look that changes nothing is none", () =>
+Deno.test("an election is timed, and a pass that changes nothing does not count as one", () =>
   withCoordinator(async ({ host: { clock } }, _coordinator, join) => {
     const tookMs: number[] = [];
     const { cluster } = await join(1, { onElected: (ms) => tookMs.push(ms) });

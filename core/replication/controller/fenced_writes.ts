@@ -7,7 +7,7 @@ import type {
 } from "../../platform/coordination/znode_client.ts";
 import { CONTROLLER_EPOCH } from "../metadata/znode_layout.ts";
 
-/** Operations in one multi: far below ZooKeeper's limit of 1 MB a request. */
+/** Operations in one multi: far below ZooKeeper's limit of 1 MB per request. */
 const OPERATIONS_PER_MULTI = 1000;
 /** Paths and data in one multi. */
 const BYTES_PER_MULTI = 850_000;
@@ -19,7 +19,7 @@ export interface ControllerEpoch {
   readonly epochVersion: number;
 }
 
-/** Those of some znodes that are not there. */
+/** Returns those of the paths that do not exist. */
 export async function missingOf(
   znodes: ZnodeClient,
   paths: readonly string[],

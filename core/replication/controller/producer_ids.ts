@@ -1,5 +1,5 @@
-// Producer ids, given out to brokers in blocks, so that no two brokers give the
-// same id to a producer.
+// Producer ids are allocated to brokers in blocks, so that no two brokers give a producer
+// the same id.
 //
 // Source: KIP-730.
 
@@ -16,9 +16,9 @@ import {
 const PRODUCER_ID_BLOCK_COUNT = 1000;
 
 /**
- * Takes the next block.
+ * Allocates the next block.
  *
- * @throws {KafkaError} UNKNOWN_SERVER_ERROR where the ids that fit a number are used up.
+ * @throws {KafkaError} UNKNOWN_SERVER_ERROR if the ids that fit a number are exhausted.
  */
 export async function allocateProducerIds(
   znodes: ZnodeClient,
@@ -40,7 +40,7 @@ export async function allocateProducerIds(
       await znodes.set(PRODUCER_IDS, block, stat.version);
       return { firstId: start, count: PRODUCER_ID_BLOCK_COUNT };
     } catch (error) {
-      // Another broker was faster: take the block after its.
+      // Another broker was faster: take the next block.
       if (!isZkError(error, "BAD_VERSION")) throw error;
     }
   }

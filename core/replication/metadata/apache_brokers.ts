@@ -16,7 +16,7 @@ export class ApacheBrokers {
     this.#znodes = znodes;
   }
 
-  /** Takes in what others have noted. */
+  /** Reads what other brokers have recorded. */
   async read(): Promise<void> {
     const { names } = await this.#znodes.children(PARENT);
     for (const name of names) {
@@ -26,7 +26,7 @@ export class ApacheBrokers {
     }
   }
 
-  /** Takes note of those that are there now. */
+  /** Records the currently registered brokers. */
   async meet({ brokers }: ClusterImage): Promise<void> {
     const writes: Promise<unknown>[] = [];
     for (const { id, isKq = false } of brokers.values()) {
@@ -40,11 +40,11 @@ export class ApacheBrokers {
           : { kind: "create", path, data: null, mode: "persistent" },
       ]));
     }
-    // All brokers write the same: one of them is enough.
+    // All brokers write the same data, so one successful write is enough.
     await Promise.allSettled(writes);
   }
 
-  /** Whether one is there, or has replicas to come back to. */
+  /** Whether an Apache Kafka broker is registered, or has replicas to return to. */
   areIn({ brokers, topics }: ClusterImage): boolean {
     return this.#ids.values().some((id) =>
       brokers.has(id) ||

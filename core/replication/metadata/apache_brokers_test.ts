@@ -9,7 +9,7 @@ import type { ClusterImage } from "./cluster_image.ts";
 import { ApacheBrokers } from "./apache_brokers.ts";
 import { registerBroker } from "./registration.ts";
 
-Deno.test("a cluster is mixed until a broker of Apache Kafka has nothing to come back to, or is one of kq", () =>
+Deno.test("a cluster is mixed until an Apache Kafka broker has no replicas to return to, or runs kq", () =>
   withCoordinator(async ({ host }, coordinator, join) => {
     const { cluster, znodes: own } = await join(1);
     const isMixed = async () => {
@@ -47,7 +47,7 @@ Deno.test("a cluster is mixed until a broker of Apache Kafka has nothing to come
     equal(await own.exists("/admin/kq_foreign_broker_2"), null);
   }));
 
-Deno.test("brokers that are what they were cost no write", () =>
+Deno.test("unchanged brokers cause no write", () =>
   withCoordinator(async (_, coordinator) => {
     const written: string[] = [];
     const foreign = new ApacheBrokers(

@@ -10,7 +10,7 @@
 import type { BrokerImage, PartitionImage } from "./cluster_image.ts";
 import type { PartitionState } from "./znode_layout.ts";
 
-/** For each in sync, the latest registration under which it is. */
+/** For each ISR member, the latest broker epoch under which it is in sync. */
 export function isrEpochsOf(
   { isr, isrEpochs }: Pick<PartitionState, "isr" | "isrEpochs">,
   { mzxid }: { readonly mzxid: bigint },
@@ -19,8 +19,8 @@ export function isrEpochsOf(
 }
 
 /**
- * Whether a broker has been registered again since it was counted in sync. A partition
- * with one replica has no alternative, and stays as it is.
+ * Whether a broker has re-registered since it was counted in sync. A partition with one
+ * replica has no alternative, and stays as it is.
  */
 export function hasStaleBrokerEpoch(
   { replicas, isr, isrEpochs }: Pick<

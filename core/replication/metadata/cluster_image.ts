@@ -18,11 +18,11 @@ export interface BrokerEndpoint {
 /** A live broker. */
 export interface BrokerImage {
   readonly id: number;
-  /** Rises with each registration, over all brokers. */
+  /** Increases with each registration, across all brokers. */
   readonly epoch: number;
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack: string | null;
-  /** Whether it is one of kq, which follows the znodes by itself. */
+  /** Whether it runs kq, which watches the znodes itself. */
   readonly isKq?: boolean;
   /** Missing if the broker does not report it: Apache Kafka and older kq. */
   readonly start?: BrokerStart;
@@ -89,13 +89,13 @@ export interface PartitionImage extends RecoveryState {
   readonly replicas: readonly number[];
   readonly addingReplicas: readonly number[];
   readonly removingReplicas: readonly number[];
-  /** `NO_LEADER` where there is none (yet). */
+  /** `NO_LEADER` if there is none (yet). */
   readonly leader: number;
   /** -1 before the first election. */
   readonly leaderEpoch: number;
   /** Empty before the first election. */
   readonly isr: readonly number[];
-  /** For each of `isr`, the latest registration under which it is in sync; see `broker_epoch.ts`. */
+  /** For each of `isr`, the latest broker epoch under which it is in sync; see `broker_epoch.ts`. */
   readonly isrEpochs?: readonly number[];
   readonly controllerEpoch: number;
   /** Version of the partition's state, the guard of its next change; -1 before the first election. */
@@ -107,15 +107,15 @@ export interface TopicImage {
   readonly name: string;
   /** As Kafka prints it: base64url, 22 characters. */
   readonly topicId: string;
-  /** Whether its znode had the id and has it no more: an older tool has written it. */
+  /** Whether its znode has lost the id, because an older tool has written it. */
   readonly isIdLost?: boolean;
-  /** Its place is its number. */
+  /** Indexed by partition number. */
   readonly partitions: readonly PartitionImage[];
-  /** Overrides only, by Kafka's keys. */
+  /** Overrides only, by Kafka's setting names. */
   readonly config: ConfigOverrides;
 }
 
-/** Values by key, as text; what is not here has its default. */
+/** Values by setting name, as text; missing settings have their default. */
 export type ConfigOverrides = ReadonlyMap<string, string>;
 
 /** The cluster as of one moment. */
@@ -135,7 +135,7 @@ export interface ClusterImage {
   readonly groupConfigs: ReadonlyMap<string, ConfigOverrides>;
 }
 
-/** A partition by topic and number, or null where the image has none. */
+/** A partition by topic and number, or null if the image has none. */
 export function partitionOf(
   image: ClusterImage,
   topic: string,
@@ -144,7 +144,7 @@ export function partitionOf(
   return image.topics.get(topic)?.partitions[index] ?? null;
 }
 
-/** An endpoint of a broker by listener, or null where it has none. */
+/** A broker's endpoint for a listener, or null if it has none. */
 export function endpointOf(
   broker: BrokerImage,
   listener: string,
@@ -152,14 +152,14 @@ export function endpointOf(
   return broker.endpoints.find((each) => each.listener === listener) ?? null;
 }
 
-/** Topics that differ between two images: made, changed (another object) or gone. */
+/** Topics that differ between two images: created, changed (another object) or deleted. */
 interface TopicsDelta {
   readonly created: readonly TopicImage[];
   readonly changed: readonly {
     readonly before: TopicImage;
     readonly after: TopicImage;
   }[];
-  /** Also where a topic of the same name took its place. */
+  /** Includes topics that were replaced by one of the same name. */
   readonly deleted: readonly TopicImage[];
 }
 
@@ -185,7 +185,7 @@ export function topicsDelta(
   return { created, changed, deleted };
 }
 
-/** Also where a topic without an id has got one. */
+/** Also true if a topic without an id has got one. */
 function isSame(old: TopicImage, { topicId }: TopicImage): boolean {
   return old.topicId === topicId || old.topicId === ZERO_UUID;
 }
@@ -196,7 +196,7 @@ function changedNames(
   after: ClusterImage["topics"],
 ): Iterable<string> {
   if (before === after) return [];
-  // As a rule one image follows the other, and knows what it changed.
+  // Usually one image directly follows the other, and knows what it changed.
   const known = after instanceof SharedMap ? after.changedFrom(before) : null;
   return known ?? new Set([...after.keys(), ...before.keys()]);
 }

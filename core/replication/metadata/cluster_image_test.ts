@@ -1,4 +1,4 @@
-// What changed between two images, and which topics a controller looks at for it.
+// The changes between two images, and the topics that the controller rechecks for them.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import {
@@ -34,7 +34,7 @@ function* afterwards(): Generator<ClusterImage> {
   yield draft.build();
 }
 
-Deno.test("topicsDelta() tells a change from a topic that took another's place", () => {
+Deno.test("topicsDelta() distinguishes a changed topic from a recreated one", () => {
   for (const after of afterwards()) {
     const { created, changed, deleted } = topicsDelta(BEFORE, after);
     const byName = <T>(list: readonly T[], name: (each: T) => string) =>
@@ -63,7 +63,7 @@ Deno.test("endpointOf() finds a listener by its name", () => {
   strictEqual(endpointOf(broker, "OUT"), null);
 });
 
-Deno.test("a draft in which nothing changed is the image before", () => {
+Deno.test("a draft without changes builds the previous image", () => {
   const draft = new ImageDraft(BEFORE);
   draft.setController(BEFORE.controllerId, BEFORE.controllerEpoch);
   draft.removeTopic("unknown");
@@ -78,7 +78,7 @@ Deno.test("a draft in which nothing changed is the image before", () => {
   strictEqual(brokers, BEFORE.brokers);
 });
 
-Deno.test("a controller looks at what changed, and at all where it concerns all", () => {
+Deno.test("the controller checks the changed topics, and all topics if a change affects all", () => {
   const undecided = new DirtyTopics();
   const taken = (image: ClusterImage) =>
     [...undecided.take(image)].map(({ name }) => name).sort();

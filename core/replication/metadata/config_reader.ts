@@ -18,7 +18,7 @@ import {
 
 const NONE: ConfigOverrides = new Map();
 
-/** The number at the end of a change's name; -1 if the name is another kind's. */
+/** The sequence number of a change notification; -1 for any other name. */
 export function changeNumber(name: string): number {
   if (!name.startsWith(CONFIG_CHANGE_PREFIX)) return -1;
   const number = Number(name.slice(CONFIG_CHANGE_PREFIX.length));
@@ -59,8 +59,8 @@ export class ConfigReader {
   }
 
   /**
-   * Notes where changes begin; overrides that are read later are at least as new,
-   * and all brokers' are read next.
+   * Records the latest change notification. Overrides that are read later are at least as
+   * new, and those of all brokers are read next.
    */
   async begin(): Promise<void> {
     this.#isComplete = false;
@@ -68,12 +68,12 @@ export class ConfigReader {
     this.#changeSeen = Math.max(-1, ...names.map(changeNumber));
   }
 
-  /** The overrides of something; empty if it has none. */
+  /** The overrides of an entity; empty if it has none. */
   read(entity: ConfigEntity): Promise<ConfigOverrides> {
     return readOverrides(this.#znodes, entity);
   }
 
-  /** Reads what changed since the last time; the first time, all of brokers and groups. */
+  /** Reads the changes since the last call; the first call reads all broker and group overrides. */
   async readChanges(draft: ImageDraft): Promise<void> {
     const { names } = await this.#znodes.children(CONFIG_CHANGES, this.#watch);
     const entities = new Map<string, ConfigEntity>();

@@ -21,7 +21,7 @@ import {
 /** Overrides as they were read. */
 interface KeptConfig {
   readonly config: ConfigOverrides;
-  /** Of their znode; `null` if there is none. */
+  /** The version of their znode; `null` if there is none. */
   readonly version: number | null;
 }
 
@@ -42,8 +42,8 @@ export async function readConfig(
 }
 
 /**
- * Sets the overrides of something, and notifies all brokers, in this order. It fails
- * with BAD_VERSION, NODE_EXISTS or NO_NODE after a concurrent change.
+ * Sets the overrides of an entity, and notifies all brokers, in this order. It fails with
+ * BAD_VERSION, NODE_EXISTS or NO_NODE after a concurrent change.
  */
 export function configOperations(
   entity: ConfigEntity,
@@ -66,7 +66,7 @@ export function configOperations(
 }
 
 /**
- * Changes the overrides of something.
+ * Changes the overrides of an entity.
  *
  * @param decide Computes all new overrides from the current ones. It is called again
  *   after a concurrent change.

@@ -20,7 +20,7 @@ import { deleteTopicPath } from "./znode_layout.ts";
 /** A topic, or some partitions of it, in a request of the controller. */
 export interface TopicUpdate {
   readonly name: string;
-  /** Null in versions that do not say it. */
+  /** Null in versions that do not have it. */
   readonly topicId: string | null;
   readonly partitions: readonly PartitionImage[];
   /** Whether all of it is being deleted. */
@@ -29,7 +29,7 @@ export interface TopicUpdate {
 
 export interface ControllerUpdate {
   readonly controllerEpoch: number;
-  /** The registration that the request is for; -1 in versions that do not say it. */
+  /** The broker epoch that the request is for; -1 in versions that do not have it. */
   readonly brokerEpoch: number;
   readonly topics: readonly TopicUpdate[];
 }
@@ -42,7 +42,7 @@ interface ControllerUpdatesOptions {
   >;
   readonly znodes: Pick<ZnodeClient, "exists">;
   readonly brokerId: number;
-  /** Of this broker, now. */
+  /** This broker's current epoch. */
   readonly brokerEpoch: () => number;
 }
 
@@ -96,7 +96,7 @@ export class ControllerUpdates {
     });
   }
 
-  /** Whether this broker's replica of a partition is to go, by the znodes. */
+  /** Whether this broker's replica of a partition is to be removed, according to the znodes. */
   async isReplicaLeaving(topic: string, index: number): Promise<boolean> {
     const { follower, brokerId } = this.#options;
     const isLeaving = () => {
@@ -113,7 +113,7 @@ export class ControllerUpdates {
     return await this.#options.znodes.exists(deleteTopicPath(topic)) !== null;
   }
 
-  /** A controller writes to the znodes first, but the server that is asked may be behind. */
+  /** The controller writes to the znodes first, but the ensemble server that this broker reads from may lag. */
   async #lookUntilKnown(
     { controllerEpoch, topics }: ControllerUpdate,
   ): Promise<void> {
@@ -146,9 +146,10 @@ export class ControllerUpdates {
 }
 
 /**
- * Whether a controller of Apache Kafka counts on what a broker had before it restarted.
- * It acts only on registrations that it sees change, and does so before it speaks to
- * them; of a broker that was back before its election it never learns otherwise.
+ * Whether an Apache Kafka controller relies on the data that a broker had before it
+ * restarted. Such a controller acts only on registration changes that it sees, and does
+ * so before it sends requests. It never learns of a restart that completed before its
+ * election.
  *
  * @param image The image with the update applied.
  */

@@ -1,4 +1,4 @@
-// Requests of a controller that come before, with or after what the znodes say.
+// Control requests that arrive before, with or after the znode changes.
 
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import {
@@ -20,7 +20,7 @@ import { PendingPartitionStates } from "./pending_partition_states.ts";
 const EPOCH = 5;
 const OWN_EPOCH = 40;
 
-/** What the znodes say, as they are read; `next` comes with each look. */
+/** The content of the znodes as they are read; `next` applies with each read. */
 class Follower {
   readonly looks: string[][] = [];
   readonly next: ClusterImage[] = [];
@@ -68,7 +68,7 @@ function newsOf(
   return { controllerEpoch: EPOCH, brokerEpoch: OWN_EPOCH, topics, ...more };
 }
 
-/** Runs a test with the desk of broker 1; `deleting` has the topics that are to go. */
+/** Runs a test with broker 1's `ControllerUpdates`; `deleting` has the topics marked for deletion. */
 async function withDesk(
   image: ClusterImage,
   test: (
@@ -113,18 +113,18 @@ const STAT = {
 const leaderIn = ({ topics }: ClusterImage) =>
   topics.get("t")?.partitions[0].leader;
 
-Deno.test("what is known already is taken over without a look at the znodes", () =>
+Deno.test("an update of known topics is applied without reading the znodes", () =>
   withDesk(KNOWN, async (desk, follower) => {
     await desk.take(newsOf({}));
     strictEqual(leaderIn(follower.image), 2);
     const later = testPartition(0, [1, 2], { partitionEpoch: 4 });
-    // Older brokers are not told ids.
+    // Older brokers are not sent ids.
     await desk.take(newsOf({ topicId: null, partitions: [later] }));
     strictEqual(leaderIn(follower.image), 1);
     deepStrictEqual(follower.looks, []);
   }));
 
-Deno.test("a former controller, and who means a former registration, are refused (KAFKA-7235)", () =>
+Deno.test("a stale controller epoch and a stale broker epoch are rejected (KAFKA-7235)", () =>
   withDesk(KNOWN, async (desk, follower) => {
     const cases: [Partial<ControllerUpdate>, errorName: string | null][] = [
       [{ controllerEpoch: EPOCH - 1 }, "STALE_CONTROLLER_EPOCH"],
@@ -144,7 +144,7 @@ Deno.test("a former controller, and who means a former registration, are refused
     strictEqual(leaderIn(follower.image), 2);
   }));
 
-Deno.test("news of what is not known here wait until it is, but not for ever", async () => {
+Deno.test("an update of an unknown topic waits until it is known, but not forever", async () => {
   const added = testPartition(1, [1], { partitionEpoch: 1 });
   const both = imageWith([testPartition(0, [1, 2]), testPartition(1, [1])]);
   const cases: [name: string, before: ClusterImage, news: ControllerUpdate][] =
@@ -178,7 +178,7 @@ Deno.test("news of what is not known here wait until it is, but not for ever", a
   });
 });
 
-Deno.test("a topic goes at the controller's word only where the znodes say so too", () =>
+Deno.test("a control request deletes a topic only if the znodes agree", () =>
   withDesk(KNOWN, async (desk, follower, deleting) => {
     const ends = newsOf({ isDeleted: true });
     await desk.take(ends);
@@ -193,7 +193,7 @@ Deno.test("a topic goes at the controller's word only where the znodes say so to
     deepStrictEqual(follower.looks, []);
   }));
 
-Deno.test("a replica leaves where the znodes give it to others, or the topic goes", async () => {
+Deno.test("a replica is removed if the znodes assign it elsewhere, or the topic is deleted", async () => {
   const cases: [name: string, partitions: PartitionImage[], isSo: boolean][] = [
     ["no such partition", [], true],
     ["others'", [testPartition(0, [2, 3])], true],
@@ -215,7 +215,7 @@ Deno.test("a replica leaves where the znodes give it to others, or the topic goe
   });
 });
 
-Deno.test("a controller of Apache Kafka has missed a return where it counts a former life in sync", () => {
+Deno.test("an Apache Kafka controller has missed a restart if its ISR has a stale broker epoch", () => {
   const hasMissed = (
     state: Partial<PartitionImage>,
     { isKq = false, news = newsOf({}) } = {},

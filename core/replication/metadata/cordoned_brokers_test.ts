@@ -1,4 +1,4 @@
-// Brokers that are being emptied get no new replicas, unless others are too few.
+// Cordoned brokers get no new replicas, unless there are too few others.
 
 import { deepEqual } from "node:assert/strict";
 import { testBroker, testImage } from "../../testing/fixtures/image_fixture.ts";
@@ -13,7 +13,7 @@ const image = {
   ]),
 };
 
-Deno.test("new replicas go round a broker that is being emptied", () => {
+Deno.test("new replicas avoid a cordoned broker", () => {
   const ids = (factor: number) =>
     openBrokers(image, factor).map(({ id }) => id);
   deepEqual([1, 2, 3].map(ids), [[1, 3], [1, 3], [1, 2, 3]]);

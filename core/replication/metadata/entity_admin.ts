@@ -24,22 +24,22 @@ import {
   parseConfig,
 } from "./znode_layout.ts";
 
-/** Who it is about; a name of `null` is all that have no own. */
+/** The entity that a config applies to; a name of `null` is the default entity. */
 export interface ClientEntity {
   readonly user?: string | null;
-  /** Of that user where there is one. */
+  /** The client id of that user, if `user` is set. */
   readonly clientId?: string | null;
-  /** Alone only. */
+  /** Cannot be combined with the other fields. */
   readonly ip?: string | null;
 }
 
-/** What is kept of one. */
+/** The stored config of one entity. */
 export interface ClientEntityConfig {
   readonly entity: ClientEntity;
   readonly config: ConfigOverrides;
 }
 
-/** Everything kept of users, client ids and addresses; none that is empty. */
+/** The stored configs of all users, client ids and addresses, except empty ones. */
 export async function readClientEntities(
   znodes: ZnodeClient,
 ): Promise<ClientEntityConfig[]> {
@@ -63,7 +63,7 @@ export async function readClientEntities(
   return all.filter(({ config }) => config.size > 0);
 }
 
-/** What is kept of one; empty if nothing is. */
+/** The stored config of one entity; empty if there is none. */
 export async function readClientEntity(
   znodes: ZnodeClient,
   entity: ClientEntity,
@@ -110,7 +110,7 @@ export async function changeClientEntity(
   }
 }
 
-/** A user of whom nothing is kept may have client ids all the same. */
+/** A user without a stored config may still have client ids. */
 async function missingParents(
   znodes: ZnodeClient,
   entity: ClientEntity,
@@ -156,7 +156,7 @@ async function names(
   }
 }
 
-/** As Java's URLEncoder does, but for the space and the asterisk. */
+/** As Java's URLEncoder does, except for the space and the asterisk. */
 export function encodeName(name: string | null): string {
   if (name === null) return DEFAULT_ENTITY;
   // No znode can have these names.
@@ -167,7 +167,7 @@ export function encodeName(name: string | null): string {
   );
 }
 
-/** What `encodeName` was given. */
+/** The inverse of `encodeName`. */
 export function decodeName(name: string): string | null {
   return name === DEFAULT_ENTITY ? null : decodeURIComponent(name);
 }

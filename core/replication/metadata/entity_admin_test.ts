@@ -26,7 +26,7 @@ async function withZnodes(
 const set = (znodes: ZnodeClient, entity: ClientEntity, value: string) =>
   changeClientEntity(znodes, entity, (now) => new Map(now).set("k", value));
 
-Deno.test("what is kept of users, client ids and addresses is where Kafka looks for it", () =>
+Deno.test("configs of users, client ids and addresses are stored where Kafka looks for them", () =>
   withZnodes(async (znodes) => {
     const places: [entity: ClientEntity, path: string][] = [
       [{ user: "ann lee*" }, "users/ann%20lee%2A"],
@@ -63,7 +63,7 @@ Deno.test("what is kept of users, client ids and addresses is where Kafka looks 
     strictEqual(names.length, places.length, "each was told of");
   }));
 
-Deno.test("of whom nothing is kept any more, nothing is said", () =>
+Deno.test("an entity whose config is now empty is not listed", () =>
   withZnodes(async (znodes) => {
     deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
     await set(znodes, { user: "x" }, "1");
@@ -71,7 +71,7 @@ Deno.test("of whom nothing is kept any more, nothing is said", () =>
     deepStrictEqual(await readClientEntities(znodes), []);
   }));
 
-Deno.test("a change sees what somebody else has just changed, and may refuse it", () =>
+Deno.test("a change sees a concurrent change, and may reject it", () =>
   withZnodes(async (znodes, other) => {
     const entity = { user: "x" };
     await set(znodes, entity, "1");

@@ -11,7 +11,7 @@ import {
 
 export interface BrokerPlaces {
   readonly kind: "rack" | "machine";
-  /** The same text for brokers of one place, by their ids. */
+  /** By broker id: a string that is equal for the brokers of one failure domain. */
   readonly of: ReadonlyMap<number, string>;
   /** The same text for brokers that run from one file, by their ids. */
   readonly nodeOf: ReadonlyMap<number, string>;

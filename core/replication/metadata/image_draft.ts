@@ -40,7 +40,7 @@ export class ImageDraft {
   readonly #before: ClusterImage;
   #controller: { id: number; epoch: number };
   #brokers: Map<number, BrokerImage> | null = null;
-  /** By name; `undefined` for one that went. */
+  /** By name; `undefined` for a deleted topic. */
   readonly #topics = new Map<string, TopicImage | undefined>();
   #brokerConfigs: Map<number, ConfigOverrides> | null = null;
   #brokerDefaultConfig: ConfigOverrides;
@@ -119,7 +119,7 @@ export class ImageDraft {
     else this.#groupConfigs.set(groupId, config);
   }
 
-  /** The new image; the one before where nothing changed. */
+  /** The new image; the previous one if nothing changed. */
   build(): ClusterImage {
     if (!this.#isChanged) return this.#before;
     const before = this.#before;
@@ -158,7 +158,7 @@ export class ImageDraft {
   }
 }
 
-/** A topic out of what its znodes say; `states` by partition, null where there is none yet. */
+/** Builds a topic from its znodes; `states` is by partition, null if there is none yet. */
 export function topicImage(
   name: string,
   assignment: TopicAssignment,
@@ -175,7 +175,7 @@ export function topicImage(
   };
 }
 
-/** A partition out of what its topic's znode and its own say. */
+/** Builds a partition from its topic's znode and its own. */
 export function partitionImage(
   index: number,
   assignment: TopicAssignment,

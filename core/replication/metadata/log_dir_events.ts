@@ -30,7 +30,7 @@ export async function reportLostDirectory(
   );
 }
 
-/** Takes the notes that are there; gives the brokers that have left them. */
+/** Consumes the pending notifications; returns the brokers that wrote them. */
 export async function takeLostDirectories(
   znodes: ZnodeClient,
   watch: ZnodeWatcher,

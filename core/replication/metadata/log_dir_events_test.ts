@@ -4,7 +4,7 @@ import { simHost } from "../../testing/sim/host.ts";
 import { reportLostDirectory, takeLostDirectories } from "./log_dir_events.ts";
 import { ensureCluster } from "./registration.ts";
 
-Deno.test("a controller hears of each broker that has lost a directory, and that once", async () => {
+Deno.test("the controller is notified exactly once of each broker that has lost a directory", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const coordinator = await openEmbeddedCoordinator(sim.host, "/data");

@@ -4,7 +4,7 @@
 // together with all others marked meanwhile. Reading sets the watch again, so no change
 // is missed in between.
 //
-//   watch fires → note → [serial: read what was noted, with watches] → new image
+//   watch fires → mark → [serial: read what was marked, with watches] → new image
 //
 // A control request may deliver a change before its watch fires: see `hear`.
 
@@ -49,23 +49,20 @@ interface FollowerOptions {
   readonly znodes: ZnodeClient;
   readonly clusterId: string;
   readonly onImage: (image: ClusterImage, before: ClusterImage) => void;
-  /** Called after that where the znodes themselves say something new. */
+  /** Called after that if the znodes themselves have changed. */
   readonly onStored: (image: ClusterImage, before: ClusterImage) => void;
   /**
    * Called when the marked znodes have been reread and any new image has been
    * published.
    */
   readonly onRefreshed: () => void;
-  /** Called where the znodes cannot be read any more. */
+  /** Called if the znodes can no longer be read. */
   readonly onFailure: (error: unknown) => void;
-  /**
-   * Notified of znodes that hold what Kafka would not have written; what they said
-   * before holds.
-   */
+  /** Logs znodes with content that Kafka would not have written; their previous content stays in effect. */
   readonly logger: (line: string) => void;
 }
 
-/** What has to be read again. */
+/** What must be reread. */
 interface Noted {
   controller: boolean;
   brokers: boolean;
@@ -76,7 +73,7 @@ interface Noted {
 }
 
 interface KnownAssignment extends TopicAssignment {
-  /** Of the topic's znode: another one is another topic. */
+  /** The czxid of the topic's znode: a different one means a different topic. */
   readonly czxid: bigint;
 }
 
@@ -99,7 +96,7 @@ export class MetadataFollower {
   readonly #serial = new Serial();
   /** Watchers by path: one function for a path is one watch, however often it is set. */
   readonly #watchers = new Map<string, ZnodeWatcher>();
-  /** Topics that have a znode, also those that could not be read. */
+  /** Topics that have a znode, including unreadable ones. */
   readonly #known = new Set<string>();
   readonly #assignments = new Map<string, KnownAssignment>();
   readonly #heard = new PendingPartitionStates();
@@ -127,12 +124,12 @@ export class MetadataFollower {
     return this.#image;
   }
 
-  /** What the znodes alone say: what a controller decides from. */
+  /** The image of the znodes only, from which the controller decides. */
   get stored(): ClusterImage {
     return this.#stored;
   }
 
-  /** Takes over what the controller said; what the znodes say by then, or newer, holds. */
+  /** Applies an update from the controller; equal or newer state in the znodes wins. */
   hear(tell: (heard: PendingPartitionStates) => void): void {
     if (this.#isClosed) return;
     tell(this.#heard);
@@ -140,7 +137,7 @@ export class MetadataFollower {
     this.#options.onRefreshed();
   }
 
-  /** Reads again who is controller, and some topics, also new ones. */
+  /** Rereads the controller znode and some topics, including new ones. */
   async look(names: Iterable<string>): Promise<void> {
     if (this.#isClosed) return;
     this.#noted.controller = this.#noted.topicList = true;
@@ -160,7 +157,10 @@ export class MetadataFollower {
     return this.#configs.changeSeen;
   }
 
-  /** Reads everything once; from then on, the image follows. Again in each new session, where no watch is left. */
+  /**
+   * Reads everything once; the image then follows the watches. Call it again in each new
+   * session, which has no watches.
+   */
   async start(): Promise<void> {
     await this.#configs.begin();
     const noted = this.#noted;
@@ -212,7 +212,7 @@ export class MetadataFollower {
     this.#options.onRefreshed();
   }
 
-  /** Makes the image of what was read and what was heard. */
+  /** Builds the image from the znodes and the controller's updates. */
   #show(): void {
     const before = this.#image;
     this.#image = this.#heard.over(this.#stored);
@@ -247,7 +247,7 @@ export class MetadataFollower {
     const path = brokerPath(id);
     const watch = this.#watcher(path, (noted) => noted.brokers = true);
     const found = await this.#getOrNull(path, watch);
-    // Kafka makes the registration empty and fills it in the same multi.
+    // Kafka creates the registration empty and fills it in the same multi.
     if (found === null || found.data.length === 0) return null;
     const registration = this.#parse(() => parseBroker(path, found.data));
     if (registration === null) return null;
@@ -270,7 +270,7 @@ export class MetadataFollower {
     }
   }
 
-  /** Forgets topics that are no longer there, and notes new ones. */
+  /** Drops topics that no longer exist, and marks new ones. */
   #compareNames(
     draft: ImageDraft,
     names: readonly string[],
@@ -298,7 +298,8 @@ export class MetadataFollower {
     const found = await this.#reads.run(() => this.#getOrNull(path, watch));
     if (found === null) return this.#forgetTopic(draft, name);
     const parsed = this.#parse(() => parseTopic(path, found.data));
-    // Who forgets a topic deletes its data: one that cannot be read stays as it was.
+    // A broker that drops a topic deletes its data, so an unreadable topic stays as it
+    // was.
     if (parsed === null) return;
     const { czxid } = found.stat;
     const known = this.#assignments.get(name);
@@ -382,7 +383,7 @@ export class MetadataFollower {
     }
   }
 
-  /** What a znode holds; where there is none, null, and no watch is left. */
+  /** A znode's content; null if it does not exist, and no watch is set. */
   async #getOrNull(path: string, watch: ZnodeWatcher) {
     try {
       return await this.#znodes.get(path, watch);
@@ -392,7 +393,7 @@ export class MetadataFollower {
     }
   }
 
-  /** What a znode holds; where there is none, null, and the watch waits for it. */
+  /** A znode's content; null if it does not exist, and the watch waits for its creation. */
   async #getOrWatch(path: string, watch: ZnodeWatcher) {
     for (;;) {
       const found = await this.#getOrNull(path, watch);

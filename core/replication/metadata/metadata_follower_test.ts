@@ -37,7 +37,7 @@ async function following(znodes: ZnodeClient) {
   return { follower, reported };
 }
 
-Deno.test("a look reads new topics and those named, before any watch tells of them", () =>
+Deno.test("look() reads new and named topics before any watch fires", () =>
   withCoordinator(async (_sim, coordinator, join) => {
     const { cluster } = await join(1);
     for (const name of ["a", "b"]) await cluster.createTopic({ name, ...ONE });
@@ -64,7 +64,7 @@ Deno.test("a look reads new topics and those named, before any watch tells of th
     deepEqual(reported, []);
   }));
 
-Deno.test("the watchers of a topic go with it", () =>
+Deno.test("the watchers of a topic are removed with it", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster } = await join(1);
     const real = await coordinator.connect();
@@ -124,7 +124,7 @@ Deno.test("znodes that cannot be read any more are reported", () =>
     deepEqual(reported, ["broken"]);
   }));
 
-Deno.test("a topic that goes while another comes is forgotten", () =>
+Deno.test("a topic that is deleted while another is created is dropped", () =>
   withCoordinator(async (_sim, coordinator, join) => {
     const { cluster } = await join(1);
     await cluster.createTopic({ name: "a", ...ONE });
@@ -138,7 +138,7 @@ Deno.test("a topic that goes while another comes is forgotten", () =>
     deepEqual([follower.hasTopic("a"), follower.hasTopic("b")], [false, true]);
   }));
 
-Deno.test("each note of a changed configuration is read once", () =>
+Deno.test("each config change notification is read once", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster } = await join(1);
     await cluster.createTopic({ name: "t", ...ONE });
@@ -157,7 +157,7 @@ Deno.test("each note of a changed configuration is read once", () =>
     equal(readCount, 3);
   }));
 
-Deno.test("a topic keeps its id where a tool writes its znode without", () =>
+Deno.test("a topic keeps its id if a tool writes its znode without one", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const { topicId } = await cluster.createTopic({ name: "t", ...ONE });

@@ -10,7 +10,7 @@ import {
   type TopicImage,
 } from "./cluster_image.ts";
 
-/** Partitions of one topic, as the controller says that they are. */
+/** Partitions of one topic, as the controller reports them. */
 interface PendingTopic {
   readonly topicId: string;
   readonly partitions: readonly PartitionImage[];
@@ -34,7 +34,7 @@ export class PendingPartitionStates {
     }
   }
 
-  /** A topic is being deleted; that is never taken back. */
+  /** Marks a topic as being deleted; this is never undone. */
   addDeleted(topicId: string): void {
     this.#deleted.add(topicId);
   }
@@ -110,7 +110,7 @@ function merged(
   return { ...topic, partitions };
 }
 
-/** Who is no replica any more deletes its data, so that only the znodes say that. */
+/** A broker that is no longer a replica deletes its data, so only the znodes may remove a replica. */
 function withOwnReplicas(
   heard: PartitionImage,
   read: PartitionImage,

@@ -34,13 +34,13 @@ function imageWith(read: PartitionImage, topicId = "id"): ClusterImage {
 const leaderIn = (image: ClusterImage) =>
   image.topics.get("t")?.partitions[0].leader;
 
-Deno.test("what the controller said holds until the znodes show it, or something newer", () => {
+Deno.test("a controller update applies until the znodes show it, or something newer", () => {
   const heard = new PendingPartitionStates();
   const old = imageWith(partition(3, 1));
   strictEqual(heard.over(old), old);
   heard.add({ topicId: "id", partitions: [partition(4, 2)] });
   strictEqual(leaderIn(heard.over(old)), 2);
-  // A server of the coordinator may be behind, and say the old once more.
+  // An ensemble server may lag, and return the old state once more.
   strictEqual(leaderIn(heard.over(imageWith(partition(3, 1)))), 2);
   const newer = imageWith(partition(5, 1));
   strictEqual(heard.over(newer), newer);
@@ -48,7 +48,7 @@ Deno.test("what the controller said holds until the znodes show it, or something
   strictEqual(leaderIn(heard.over(old)), 1);
 });
 
-Deno.test("an older state, and one of a former topic of the name, change nothing", () => {
+Deno.test("an older state, or one of an earlier topic with the same name, changes nothing", () => {
   const heard = new PendingPartitionStates();
   const image = imageWith(partition(3, 1));
   heard.add({ topicId: "id", partitions: [partition(3, 2)] });
@@ -60,7 +60,7 @@ Deno.test("an older state, and one of a former topic of the name, change nothing
   strictEqual(leaderIn(heard.over(image)), 2);
 });
 
-Deno.test("a topic that is being deleted is gone at once, the next of its name is not", () => {
+Deno.test("a topic that is being deleted is gone at once, but its successor with the same name is not", () => {
   const heard = new PendingPartitionStates();
   heard.addDeleted("id");
   const image = heard.over(imageWith(partition(3, 1)));
@@ -69,7 +69,7 @@ Deno.test("a topic that is being deleted is gone at once, the next of its name i
   strictEqual(heard.over(next), next);
 });
 
-Deno.test("a replica is added by what the controller says, but removed by the znodes alone", () => {
+Deno.test("a controller update adds a replica, but only the znodes remove one", () => {
   const heard = new PendingPartitionStates();
   const image = imageWith(partition(3, 1));
   const replicasWith = (

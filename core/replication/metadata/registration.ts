@@ -31,8 +31,8 @@ import {
 } from "./znode_layout.ts";
 
 /**
- * Keeps out of a cluster that is moving, or has moved, to KRaft: what is in the
- * znodes is a copy there, and others decide.
+ * Rejects a cluster that is migrating, or has migrated, to KRaft: its znodes are only a
+ * copy, and the KRaft controllers decide.
  *
  * @throws {KafkaError} UNSUPPORTED_VERSION.
  */
@@ -59,12 +59,12 @@ async function kraftEpoch(znodes: ZnodeClient): Promise<number> {
 }
 
 /**
- * Makes what every cluster has, where it is missing, all at once.
+ * Creates the missing znodes that every cluster has, all at once.
  *
- * @param expectedClusterId That of the log directories; `null` for new ones.
- * @param isKept Whether a coordinator that knows no cluster begins one of that id.
+ * @param expectedClusterId The id in the log directories; `null` for new ones.
+ * @param isKept Whether a cluster with that id is created on a coordinator that has none.
  * @returns The cluster's id.
- * @throws {KafkaError} INCONSISTENT_CLUSTER_ID where it is another one.
+ * @throws {KafkaError} INCONSISTENT_CLUSTER_ID if the id differs.
  */
 export async function ensureCluster(
   host: Host,
@@ -87,7 +87,7 @@ export async function ensureCluster(
     try {
       if (missing.length > 0) await znodes.multi(missing);
     } catch (error) {
-      // Another broker makes the cluster at the same time: see what it has made.
+      // Another broker is creating the cluster concurrently: check what it has created.
       if (isZkError(error, "NODE_EXISTS")) continue;
       throw error;
     }
@@ -132,7 +132,7 @@ export async function generateBrokerId(
   znodes: ZnodeClient,
   reservedMax: number,
 ): Promise<number> {
-  // Each set gives another version, which is what makes the id unique.
+  // Each set yields a new version, which makes the id unique.
   const { version } = await znodes.set(BROKER_SEQUENCE, null, -1);
   return reservedMax + version;
 }
@@ -140,12 +140,13 @@ export async function generateBrokerId(
 /**
  * Registers a broker for as long as the session lives.
  *
- * A former registration of the same id is waited for to go, as that of a broker
- * that was killed does when its session expires.
+ * Waits for an earlier registration of the same id to disappear, as that of a killed
+ * broker does when its session expires.
  *
- * @param wait `timeoutMs` for that; `onWait` is called once, where there is one.
+ * @param wait `timeoutMs` limits that wait; `onWait` is called once if there is such a
+ * registration.
  * @returns The broker's epoch.
- * @throws {KafkaError} DUPLICATE_BROKER_REGISTRATION where it does not go in time.
+ * @throws {KafkaError} DUPLICATE_BROKER_REGISTRATION if it does not disappear in time.
  */
 export async function registerBroker(
   { host, znodes }: { host: Host; znodes: ZnodeClient },
@@ -157,7 +158,7 @@ export async function registerBroker(
     readonly endedEpoch?: number | null;
     /** Written in the same multi as the registration. */
     readonly writes?: readonly ZnodeOperation[];
-    /** Given where the other one listens. */
+    /** Receives the other broker's address. */
     readonly onWait?: (address: string) => void;
   },
 ): Promise<number> {
@@ -175,7 +176,7 @@ export async function registerBroker(
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS")) throw error;
     }
-    // The response to an earlier try may have been lost with its connection.
+    // The response to an earlier attempt may have been lost with its connection.
     const present = await znodes.exists(path);
     if (present === null) continue;
     if (present.ephemeralOwner === znodes.sessionId) {
@@ -200,7 +201,7 @@ export async function registerBroker(
   }
 }
 
-/** Takes away what the session of a process that has ended still holds. */
+/** Deletes the znodes that the session of an ended process still holds. */
 async function deleteStaleRegistration(
   znodes: ZnodeClient,
   path: string,
@@ -215,12 +216,12 @@ async function deleteStaleRegistration(
   try {
     await znodes.multi(steps);
   } catch (error) {
-    // The session has ended meanwhile, or another broker took the controller's place.
+    // The session has ended meanwhile, or another broker has taken over as controller.
     if (!isZkError(error, "NO_NODE", "BAD_VERSION")) throw error;
   }
 }
 
-/** Where a registered broker listens, for a person to read. */
+/** A registered broker's address, in human-readable form. */
 async function addressOf(znodes: ZnodeClient, path: string): Promise<string> {
   try {
     const { endpoints } = parseBroker(path, (await znodes.get(path)).data);
@@ -234,7 +235,7 @@ async function addressOf(znodes: ZnodeClient, path: string): Promise<string> {
   }
 }
 
-/** @returns Whether the znode went in time. */
+/** @returns Whether the znode was deleted in time. */
 function waitUntilGone(
   host: Host,
   znodes: ZnodeClient,

@@ -28,7 +28,7 @@ async function withCoordinator(
   });
 }
 
-Deno.test("what a cluster has is made once, and what is missing again", () =>
+Deno.test("a cluster's znodes are created once, and missing ones are recreated", () =>
   withCoordinator(async (host, coordinator, znodes) => {
     const made = await Promise.all([
       ensureCluster(host, znodes, null),
@@ -52,7 +52,7 @@ Deno.test("what a cluster has is made once, and what is missing again", () =>
     strictEqual((await znodes.exists("/config/ips"))?.version, 0);
   }));
 
-Deno.test("a broker takes the place of its own life that has ended, as controller too", () =>
+Deno.test("a broker replaces its own ended registration, and its controller znode too", () =>
   withCoordinator(async (host, coordinator, other) => {
     await ensureCluster(host, other, null);
     const register = (znodes: ZnodeClient, endedEpoch?: number) =>
@@ -78,7 +78,7 @@ Deno.test("a broker takes the place of its own life that has ended, as controlle
     }
   }));
 
-Deno.test("a broker that lives keeps its id, and who waits for it says so once", () =>
+Deno.test("a live broker keeps its id, and a broker that waits for it reports that once", () =>
   withCoordinator(async (host, coordinator, znodes) => {
     await ensureCluster(host, znodes, null);
     const waits: number[] = [];
@@ -100,14 +100,14 @@ Deno.test("a broker that lives keeps its id, and who waits for it says so once",
     });
     strictEqual(Math.round(host.clock.monotonicMs() - startMs), 700);
     strictEqual(waits.length, 1);
-    // What only changes is still there.
+    // A znode that only changes still exists.
     host.clock.after(100, () => void znodes.set("/brokers/ids/1", null, -1));
     host.clock.after(300, () => void znodes.close());
     await register(700);
     strictEqual(waits.length, 2);
   }));
 
-Deno.test("another registration of the id is waited for just so long, and only while it is there", () =>
+Deno.test("the wait for another registration of the id is bounded, and ends when it disappears", () =>
   withCoordinator(async (host, coordinator, znodes) => {
     await ensureCluster(host, znodes, null);
     const waits: string[] = [];

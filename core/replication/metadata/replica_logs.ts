@@ -82,7 +82,7 @@ export function knownLossCount(
 }
 
 /**
- * Says what an election loses.
+ * Describes what an election loses.
  *
  * @param missing Replicas whose logs were not compared.
  */

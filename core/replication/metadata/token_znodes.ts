@@ -7,18 +7,18 @@ import { decodeName, encodeName } from "./entity_admin.ts";
 
 export const TOKENS = "/delegation_token/tokens";
 
-/** What is kept of a token; principals as `User:NAME`. */
+/** The stored fields of a token; principals as `User:NAME`. */
 export interface DelegationToken {
   readonly id: string;
   readonly owner: string;
-  /** Who asked for it. */
+  /** The principal that requested it. */
   readonly requester: string;
-  /** Who may renew it besides the owner. */
+  /** The principals that may renew it besides the owner. */
   readonly renewers: readonly string[];
   readonly issuedMs: number;
-  /** It ends then, unless it is renewed. */
+  /** The expiry time, unless it is renewed. */
   readonly expiresMs: number;
-  /** No renewal goes beyond. */
+  /** The latest time to which it can be renewed. */
   readonly endsMs: number;
 }
 

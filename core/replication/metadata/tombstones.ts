@@ -18,7 +18,7 @@ import { encodeJson, objectOf } from "./znode_layout.ts";
 export const KQ_ROOT = "/kq";
 export const TOMBSTONES = `${KQ_ROOT}/deleted_topics`;
 
-/** Leaves room in ZooKeeper's limit of 1 MB per request. */
+/** Leaves a margin below ZooKeeper's limit of 1 MB per request. */
 const TOMBSTONE_MAX_BYTES = 700 * KIB;
 
 export interface Tombstone {

@@ -1,7 +1,7 @@
 // Validates topic names.
 //
-// Names end up in file names and in metric names; in the latter `.` and `_` are
-// the same, so two topics may not differ in these alone.
+// Names end up in file names and in metric names; in the latter `.` and `_` are the same,
+// so two topics may not differ only in these.
 //
 // Source: Kafka documentation, "Topic Configs"; refusals worded as Kafka's.
 
@@ -17,12 +17,12 @@ const INTERNAL_TOPICS = new Set([
   "__transaction_state",
 ]);
 
-/** Whether a topic is the brokers' own. */
+/** Whether a topic is internal to the brokers. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
 }
 
-/** What is wrong with a name, as a sentence for its user; null where it is fine. */
+/** Why a name is invalid, as a sentence for the user; null if it is valid. */
 export function topicNameProblem(name: string): string | null {
   const problem = detectProblem(name);
   return problem === null ? null : `Topic name is invalid: ${problem}`;
@@ -48,7 +48,7 @@ function mayCollide(name: string): boolean {
 }
 
 /**
- * Names that differ from one only in `.` and `_`.
+ * The names that differ from a given one only in `.` and `_`.
  *
  * @param ignoresCase Whether the file system does: names that differ only in case then collide too.
  */

@@ -24,7 +24,7 @@ Deno.test("topicNameProblem() accepts what Kafka accepts and says what is wrong"
   }
 });
 
-Deno.test("collidingNames() takes . and _ for the same", () => {
+Deno.test("collidingNames() treats . and _ as the same", () => {
   const existing = ["a.b", "a_b_c", "x", "a-b"];
   deepEqual(collidingNames("a_b", existing), ["a.b"]);
   deepEqual(collidingNames("a.b", existing), [], "itself does not collide");
@@ -33,7 +33,7 @@ Deno.test("collidingNames() takes . and _ for the same", () => {
   deepEqual(collidingNames("x", existing), []);
 });
 
-Deno.test("isInternalTopic() knows the brokers' own topics", () => {
+Deno.test("isInternalTopic() recognizes the brokers' internal topics", () => {
   equal(isInternalTopic("__consumer_offsets"), true);
   equal(isInternalTopic("__transaction_state"), true);
   equal(isInternalTopic("__mine"), false);

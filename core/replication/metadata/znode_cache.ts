@@ -11,7 +11,7 @@ import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 
 export interface CachedTree {
   readonly path: string;
-  /** Levels below `path` to include; 0 for the znode alone. */
+  /** Levels below `path` to include; 0 for only the znode. */
   readonly depth: number;
   /** Paths to leave out, with everything below them. */
   readonly except?: readonly string[];

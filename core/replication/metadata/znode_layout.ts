@@ -4,12 +4,12 @@
 //   /brokers/ids/ID                          registration (ephemeral)
 //   /brokers/topics/T                        assignment and topic id
 //   /brokers/topics/T/partitions/P/state     leader, epoch, in-sync replicas
-//   /controller, /controller_epoch           who decides, and how often one was elected
+//   /controller, /controller_epoch           the controller, and the number of its elections
 //   /config/{topics,brokers}/NAME            overrides; `<default>` for all brokers
 //   /config/changes/config_change_N          which of them changed
 //   /admin/delete_topics/T                   topics to delete
 //   /log_dir_event_notification/…            brokers that have lost a log directory
-//   /latest_producer_id_block                the last block given out
+//   /latest_producer_id_block                the last allocated block
 //
 // Source: observed in a ZooKeeper that Apache Kafka 3.9.1 uses.
 
@@ -81,7 +81,7 @@ export function deleteTopicPath(topic: string): string {
   return `${DELETE_TOPICS}/${topic}`;
 }
 
-/** What configuration is of; `name` is `<default>` for all of a kind. */
+/** The entity that a config belongs to; `name` is `<default>` for all of a kind. */
 export interface ConfigEntity {
   readonly kind: "topics" | "brokers" | "clients" | "users" | "ips" | "groups";
   readonly name: string;
@@ -103,7 +103,7 @@ export interface BrokerRegistration {
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack: string | null;
   readonly features: Readonly<Record<string, FeatureRange>>;
-  /** Whether it is one of kq; other brokers pass over that. */
+  /** Whether it runs kq; other brokers ignore this field. */
   readonly isKq?: boolean;
   readonly start?: BrokerStart;
   readonly jmxPort?: number;
@@ -200,7 +200,7 @@ function parseEndpoint(
 
 /** A topic's assignment; brokers by partition. */
 export interface TopicAssignment {
-  /** Null in topics that brokers before 2.8 made. */
+  /** Null in topics created by brokers before 2.8. */
   readonly topicId: string | null;
   readonly replicas: ReadonlyMap<number, readonly number[]>;
   readonly adding: ReadonlyMap<number, readonly number[]>;
@@ -241,8 +241,8 @@ export interface PartitionState extends RecoveryState {
   readonly leaderEpoch: number;
   readonly isr: readonly number[];
   /**
-   * For each of `isr`, the latest registration under which it is in sync. Only kq
-   * writes it, and Kafka leaves it out of account.
+   * For each of `isr`, the latest broker epoch under which it is in sync. Only kq writes
+   * it, and Kafka ignores it.
    */
   readonly isrEpochs?: readonly number[];
 }
@@ -362,7 +362,7 @@ export function encodeConfigPathChange(path: string): Uint8Array {
   return encodeJson({ version: 2, entity_path: path });
 }
 
-/** What a change is about; null where it is of a kind that is not known here. */
+/** The entity of a change notification; null for an unknown kind. */
 export function parseConfigChange(
   path: string,
   data: Uint8Array,
@@ -387,12 +387,12 @@ export function parseConfigChange(
 
 const DIRECTORY_FAILED = 1;
 
-/** Says that a broker has lost a log directory. */
+/** The notification that a broker has lost a log directory. */
 export function encodeLogDirEvent(broker: number): Uint8Array {
   return encodeJson({ version: 1, broker, event: DIRECTORY_FAILED });
 }
 
-/** Which broker has lost one. */
+/** The broker that has lost a log directory. */
 export function parseLogDirEvent(path: string, data: Uint8Array): number {
   return Number(parseObject(path, data).broker);
 }
@@ -415,7 +415,7 @@ export function encodeProducerIds(
   });
 }
 
-/** Null where none was given out yet. */
+/** Null if no block was allocated yet. */
 export function parseProducerIds(data: Uint8Array): ProducerIdsGiven | null {
   if (data.length === 0) return null;
   const json = parseObject(PRODUCER_IDS, data);

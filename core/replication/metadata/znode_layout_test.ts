@@ -63,7 +63,7 @@ Deno.test("registrations keep listeners, IPv6 hosts and features", () => {
   });
 });
 
-Deno.test("a registration without a plaintext listener has no address of the old kind", () => {
+Deno.test("a registration without a plaintext listener has no legacy address", () => {
   const registration = {
     endpoints: [
       { listener: "SSL", securityProtocol: "SSL", host: "h", port: 1 },
@@ -85,7 +85,7 @@ Deno.test("a registration without a plaintext listener has no address of the old
   });
 });
 
-Deno.test("a state says under which registrations brokers are in sync, where it says so of all", () => {
+Deno.test("a state records the broker epochs of its ISR only if it has them for all members", () => {
   const state = {
     controllerEpoch: 1,
     leader: 1,
@@ -162,7 +162,7 @@ Deno.test("configuration and its changes read and write as Kafka's", () => {
   equal(parseConfigChange("/n", encodeUtf8('{"entity_path":"moons/x"}')), null);
 });
 
-Deno.test("what is no JSON object is refused with the znode's path", () => {
+Deno.test("content that is not a JSON object is rejected with the znode's path", () => {
   for (const text of ["", "{", "3", "null", "\ufffd"]) {
     throws(() => parseState("/s/0", encodeUtf8(text)), LayoutError);
   }

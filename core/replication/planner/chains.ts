@@ -7,14 +7,14 @@
 //
 // Source: successive shortest paths; Ahuja, Magnanti and Orlin, "Network Flows", 9.7.
 
-/** Things that a holder has, by numbers from 0 on. */
+/** The units that holders have, numbered from 0. */
 export interface Units {
   readonly holderCount: number;
-  /** What a holder has; the first ones go first where they cost the same. */
+  /** A holder's units; of those with equal cost, the first ones move first. */
   of(holder: number): readonly number[];
-  /** Who has a unit, or parts of it. */
+  /** The holders that have a unit, or parts of it. */
   holdersOf(unit: number): readonly number[];
-  /** -1, 0 or 1 for passing a unit on; `BARRED` where that may not be. */
+  /** The cost of moving a unit: -1, 0 or 1; `BARRED` if that is not allowed. */
   cost(unit: number, from: number, to: number): number;
   pass(unit: number, from: number, to: number): void;
 }
@@ -26,7 +26,7 @@ const COST_WEIGHT = 1e6;
 
 export class Chains {
   readonly #units: Units;
-  /** For each pair of holders and cost: what may go; the last one is the next. Some may go no more. */
+  /** The movable units for each pair of holders and cost; the last one is next. Some may no longer be movable. */
   readonly #offers: (number[][] | undefined)[];
   /** What each holder has, or once had. */
   readonly #held: (number[] | undefined)[];
@@ -38,11 +38,12 @@ export class Chains {
   }
 
   /**
-   * Passes units on from one of `sources` to one of `sinks`, by others where that is cheaper.
+   * Moves units from one of `sources` to one of `sinks`, through other holders if that is
+   * cheaper.
    *
-   * @param sources Those to take from before others come first; so with `sinks`.
-   * @param countMax How many at most, for these two.
-   * @returns How many; 0 if there is no way.
+   * @param sources In order of preference; likewise `sinks`.
+   * @param countMax The maximum number of units for such a pair.
+   * @returns The number of units moved; 0 if there is no chain.
    */
   shift(
     sources: readonly number[],
@@ -96,18 +97,18 @@ export class Chains {
   }
 
   /**
-   * Passes units round where that costs less than leaving them.
+   * Moves units in a cycle if that lowers the total cost.
    *
    * @param mayTake Whether a holder may end up with one more, and another one (`mayGive`)
    * with one less for it.
-   * @returns False if nothing can be saved any more.
+   * @returns False if the cost cannot be lowered any more.
    */
   save(
     mayTake: (holder: number) => boolean,
     mayGive: (holder: number) => boolean,
   ): boolean {
     const count = this.#units.holderCount;
-    // Through this one a chain need not be a ring.
+    // Through this extra node, a chain need not be a cycle.
     const outside = count;
     const distance = new Float64Array(count + 1);
     const before = new Int32Array(count + 1).fill(-1);
@@ -169,7 +170,7 @@ export class Chains {
     return from * this.#units.holderCount + to;
   }
 
-  /** What it costs at least to pass any unit on. */
+  /** The lowest cost of moving any unit. */
   #cheapest(from: number, to: number): number {
     const offers = this.#offers[this.#placeOf(from, to)] ??
       this.#firstOffers(from, to);
@@ -195,7 +196,7 @@ export class Chains {
     return offers;
   }
 
-  /** What may be done with a unit has changed. */
+  /** Called when the possible moves of a unit have changed. */
   #offerAgain(unit: number): void {
     for (const from of this.#units.holdersOf(unit)) {
       for (let to = 0; to < this.#units.holderCount; to++) {

@@ -4,9 +4,10 @@ import { Chains, type Units } from "./chains.ts";
 import type { Share } from "./fair_shares.ts";
 
 /**
- * @param held How many units each has; kept by `units.pass`.
- * @param shares `null` for those that neither give nor take.
- * @param filled Those that are filled up; `null` for all, who are relieved as well.
+ * @param held How many units each broker has; updated by `units.pass`.
+ * @param shares `null` for brokers that neither give nor take.
+ * @param filled The brokers to fill up; `null` for all, in which case overloaded ones are
+ * also relieved.
  */
 export function evenOut(
   units: Units,
@@ -20,7 +21,8 @@ export function evenOut(
   const below = (bound: keyof Share) =>
     sorted(shares, (share, broker) => share[bound] - held[broker])
       .filter((broker) => filled === null || filled.includes(broker));
-  // Who has far too many gives to who has far too few, before others are asked.
+  // Brokers with far too many give to those with far too few, before others are
+  // considered.
   const phases: (readonly [keyof Share, keyof Share])[] = filled === null
     ? [["high", "low"], ["high", "high"], ["low", "low"]]
     : [["low", "low"]];
@@ -53,10 +55,10 @@ export function evenOut(
   }
 }
 
-/** There is little to save: what was there before the chains was nearly the cheapest. */
+/** There is little to save: the placement before the chains was nearly the cheapest. */
 const SAVED_MAX = 500;
 
-/** Those by how much they are out, the furthest first; none that is not. */
+/** The brokers that are outside their share, the furthest first. */
 function sorted(
   shares: readonly (Share | null)[],
   out: (share: Share, broker: number) => number,

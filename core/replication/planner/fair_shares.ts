@@ -5,13 +5,13 @@
 // Brokers get equal shares until a domain reaches its maximum or its minimum; the other
 // brokers share the rest.
 
-/** From so many to so many. */
+/** The lower and upper bound of a share. */
 export interface Share {
   readonly low: number;
   readonly high: number;
 }
 
-/** How many replicas of a partition may be in one place. */
+/** How many replicas of a partition may be in one failure domain. */
 export function placeLimit(
   replicaCount: number,
   placeSizes: readonly number[],
@@ -27,9 +27,9 @@ export function placeLimit(
 }
 
 /**
- * @param placeSizes How many brokers each place has.
- * @param replicaCounts How many partitions have so many replicas, by that number.
- * @returns The share of each broker, by place.
+ * @param placeSizes The number of brokers in each failure domain.
+ * @param replicaCounts The number of partitions, by replica count.
+ * @returns The share of each broker, by failure domain.
  */
 export function fairShares(
   placeSizes: readonly number[],
@@ -53,7 +53,7 @@ export function fairShares(
   for (const [replicas, partitions] of replicaCounts) {
     left += replicas * partitions;
   }
-  // Each round settles the places that are furthest out on one side.
+  // Each round fixes the domains that are furthest out of bounds on one side.
   let open = bounds;
   while (open.length > 0) {
     const brokers = open.reduce((sum, { size }) => sum + size, 0);

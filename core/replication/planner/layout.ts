@@ -9,9 +9,9 @@ import type { PlacedPartition, PlannedBroker } from "./plan_types.ts";
 export interface Placed {
   readonly source: PlacedPartition;
   readonly before: readonly number[];
-  /** How many replicas it is to have. */
+  /** Its target number of replicas. */
   readonly wanted: number;
-  /** How many of them may be in one place. */
+  /** How many of them may be in one failure domain. */
   readonly limit: number;
   now: number[];
 }
@@ -73,7 +73,7 @@ export class Layout implements Units {
     return this.brokers.length;
   }
 
-  /** How many open brokers each place has that has any. */
+  /** The number of open brokers in each failure domain that has any. */
   placeSizes(): number[] {
     const open = this.#placeOf.filter((_, broker) => this.isOpen[broker]);
     return [...Map.groupBy(open, (place) => place).values()]
@@ -117,14 +117,14 @@ export class Layout implements Units {
     return Number(isNew) - Number(!before.includes(from));
   }
 
-  /** Whether a replica that goes leaves the partition no closer together than it may be. */
+  /** Whether moving a replica keeps the partition within its limit per failure domain. */
   #isApart(index: number, from: number, to: number): boolean {
     const place = this.#placeOf[to];
     if (place === this.#placeOf[from]) return true;
     return this.inPlace(index, place) < this.partitions[index].limit;
   }
 
-  /** How many replicas of a partition are in a place. */
+  /** How many replicas of a partition are in a failure domain. */
   inPlace(index: number, place: number): number {
     let count = 0;
     for (const broker of this.partitions[index].now) {

@@ -9,7 +9,7 @@ import type { Layout } from "./layout.ts";
 /**
  * Orders the replicas of partitions.
  *
- * @param indexes Those that may get another order.
+ * @param indexes The partitions that may be reordered.
  */
 export function orderLeaders(layout: Layout, indexes: readonly number[]): void {
   const { partitions } = layout;
@@ -19,7 +19,7 @@ export function orderLeaders(layout: Layout, indexes: readonly number[]): void {
   partitions.forEach(({ before }) => led[before[0]]++);
   for (const index of indexes) {
     const { before, now, source } = partitions[index];
-    // What stays keeps its order; whoever led goes on, where it may.
+    // The remaining replicas keep their order; the previous leader stays if possible.
     const stays = before.filter((broker) => now.includes(broker));
     const comes = now.filter((broker) => !before.includes(broker));
     partitions[index].now = [...stays, ...comes];
@@ -44,7 +44,7 @@ export function orderLeaders(layout: Layout, indexes: readonly number[]): void {
   }
 }
 
-/** The same for all that hold replicas and live. */
+/** An equal share for all live brokers that hold replicas. */
 function leaderShares(
   { isOpen, held }: Layout,
   led: readonly number[],

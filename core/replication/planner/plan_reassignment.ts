@@ -27,10 +27,10 @@ import {
 export * from "./plan_types.ts";
 
 /**
- * Plans moves of these partitions.
+ * Plans the reassignment of these partitions.
  *
- * @param brokers All that live; others that have replicas count as away.
- * @throws {PlanError} If there are too few brokers, or none has room.
+ * @param brokers All live brokers; others that have replicas count as offline.
+ * @throws {PlanError} If there are too few brokers, or none has enough free space.
  */
 export function planReassignment(
   partitions: readonly PlacedPartition[],
@@ -75,7 +75,7 @@ export function planReassignment(
   return planOf(layout, before);
 }
 
-/** Brokers that have replicas and are not there. */
+/** Adds the offline brokers that have replicas. */
 function withAbsent(
   brokers: readonly PlannedBroker[],
   partitions: readonly PlacedPartition[],
@@ -101,7 +101,7 @@ function numbersOf({ brokers }: Layout, ids: readonly number[]): number[] {
   return brokers.flatMap(({ id }, broker) => ids.includes(id) ? [broker] : []);
 }
 
-/** Takes replicas from where they may not be, from crowded places, and those that are too many. */
+/** Removes replicas from disallowed brokers and from crowded failure domains, and surplus replicas. */
 function removeReplicas(
   layout: Layout,
   index: number,
@@ -119,7 +119,7 @@ function removeReplicas(
   const idOf = (broker: number) => layout.brokers[broker].id;
   const crowd = (broker: number) =>
     layout.inPlace(index, layout.placeOf(broker));
-  /** The one to go first: the least useful one, from where most are. */
+  /** The replica to remove first: the least useful one, from where most are. */
   const worst = (brokers: readonly number[]) =>
     brokers.toSorted((a, b) =>
       Number(idOf(a) === leader) - Number(idOf(b) === leader) ||
@@ -171,7 +171,7 @@ function cannotFill(
   );
 }
 
-/** Racks apart, then few replicas, then few bytes. */
+/** Prefers separate racks, then fewer replicas, then fewer bytes. */
 function compare(layout: Layout, index: number, a: number, b: number): number {
   const { held, bytes } = layout;
   return layout.inPlace(index, layout.placeOf(a)) -

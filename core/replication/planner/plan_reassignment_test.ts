@@ -1,6 +1,6 @@
-// Plans of random clusters: they reach their goal, with no more moves than it needs. How
-// many it needs is found in another way: as the least cost of a flow through the whole graph
-// of partitions, places and brokers.
+// Plans for random clusters reach their goal with no more moves than necessary. The
+// necessary number is computed independently, as a minimum-cost flow through the whole
+// graph of partitions, failure domains and brokers.
 
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import fc from "fast-check";
@@ -114,7 +114,7 @@ function sharesOf(
 
 const UNEVEN = 1000;
 
-/** What uneven brokers and moves cost together. */
+/** The combined cost of imbalance and moves. */
 function costOf(
   { brokers, partitions }: TestCluster,
   lists: readonly (readonly number[])[],
@@ -134,7 +134,7 @@ interface Arc {
   readonly back: number;
 }
 
-/** The least that `costOf` can be, by a flow of least cost. */
+/** The minimum of `costOf`, by a minimum-cost flow. */
 function leastCost({ brokers, partitions }: TestCluster): number {
   const graph: Arc[][] = [];
   const node = () => graph.push([]) - 1;
@@ -211,7 +211,7 @@ function isWhole(
   );
 }
 
-Deno.test("brokers are made even with the fewest moves, and racks are apart", () => {
+Deno.test("brokers are balanced with the fewest moves, and replicas are in separate racks", () => {
   fc.assert(
     fc.property(clusters, (cluster) => {
       const { brokers, partitions } = cluster;
@@ -238,7 +238,7 @@ Deno.test("brokers are made even with the fewest moves, and racks are apart", ()
         partition(index, lists[index], each.sizeBytes)
       );
       equal(planReassignment(done, brokers, goal).copiedReplicas, 0);
-      // The order of what is given does not matter.
+      // The order of the input does not matter.
       deepEqual(
         planReassignment(partitions.toReversed(), brokers.toReversed(), goal),
         plan,
@@ -248,7 +248,7 @@ Deno.test("brokers are made even with the fewest moves, and racks are apart", ()
   );
 });
 
-Deno.test("a drained broker gives away what it has, and nobody else does", () => {
+Deno.test("a drained broker gives up all its replicas, and no other broker does", () => {
   fc.assert(fc.property(clusters, fc.nat(), (cluster, chosen) => {
     const { brokers, partitions } = cluster;
     fc.pre(brokers.length > 3);
@@ -286,7 +286,7 @@ Deno.test("a new broker is filled up to its share, from those that have more", (
   }));
 });
 
-Deno.test("another factor adds or drops replicas, and moves none", () => {
+Deno.test("a new replication factor adds or drops replicas, and moves none", () => {
   const factor = fc.integer({ min: 1, max: 3 });
   fc.assert(fc.property(clusters, factor, ({ brokers, partitions }, wanted) => {
     const plan = planReassignment(partitions, brokers, {
@@ -306,7 +306,7 @@ Deno.test("another factor adds or drops replicas, and moves none", () => {
   }));
 });
 
-Deno.test("leaders are spread by the order of the lists, which copies nothing", () => {
+Deno.test("leaders are spread by reordering the replica lists, which moves no data", () => {
   const brokers = [1, 2, 3].map((id) => broker(id));
   const partitions = [...Array(9).keys()].map((index) =>
     partition(index, [1, 2, 3])
@@ -321,7 +321,7 @@ Deno.test("leaders are spread by the order of the lists, which copies nothing", 
   deepEqual(plan.brokers.map(({ after }) => after.leaders), [3, 3, 3]);
 });
 
-Deno.test("disks are not overfilled, and what is away or out of sync is not what stays", () => {
+Deno.test("disks are not overfilled, and offline or out-of-sync replicas are dropped first", () => {
   const small = { ...broker(3), roomBytes: 150 };
   const raised = planReassignment(
     [0, 1, 2, 3].map((index) => partition(index, [1])),
@@ -330,7 +330,7 @@ Deno.test("disks are not overfilled, and what is away or out of sync is not what
   );
   deepEqual(raised.brokers.map(({ after }) => after.replicas), [4, 3, 1]);
 
-  // Broker 1 leads, 2 is not in sync, 9 is away.
+  // Broker 1 leads, 2 is not in sync, 9 is offline.
   const behind = { ...partition(0, [2, 1, 3]), isr: [1, 3], leader: 1 };
   const lowered = planReassignment(
     [behind],
@@ -353,7 +353,7 @@ Deno.test("disks are not overfilled, and what is away or out of sync is not what
   deepEqual(plan([1, 2, 3]), [[1, 3], [1, 2]]);
 });
 
-Deno.test("what cannot be planned is refused by the partition's name", () => {
+Deno.test("an impossible plan is rejected with the partition's name", () => {
   const rejected = (brokers: PlannedBroker[], factor: number, text: RegExp) =>
     throws(
       () =>
@@ -376,7 +376,7 @@ Deno.test("what cannot be planned is refused by the partition's name", () => {
   );
 });
 
-Deno.test("bytes are evened out by further moves only where the goal asks for it", () => {
+Deno.test("extra moves balance bytes only if the goal asks for it", () => {
   const brokers = [broker(1), broker(2)];
   const partitions = [1000, 1000, 1000, 1000, 1, 1, 1, 1].map((size, index) =>
     partition(index, [size > 1 ? 1 : 2], size)
@@ -395,7 +395,7 @@ Deno.test("bytes are evened out by further moves only where the goal asks for it
   deepEqual(plan.brokers.map(({ after }) => after.bytes), [2002, 2002]);
 });
 
-Deno.test("even bytes leave the numbers of replicas alone, and make no broker the fullest", () => {
+Deno.test("balancing bytes keeps the replica counts, and makes no broker the fullest", () => {
   fc.assert(fc.property(clusters, ({ brokers, partitions }) => {
     const holders = brokers.map(({ id }) => id);
     const [plain, even] = [false, true].map((evenBytes) =>

@@ -3,15 +3,15 @@
 /** A broker that holds replicas, or may. */
 export interface PlannedBroker {
   readonly id: number;
-  /** Brokers that are lost together have the same text: a rack, else a machine. */
+  /** The failure domain: equal for the brokers of one rack, or else of one machine. */
   readonly place: string;
-  /** One that is offline keeps what it has, and gets nothing. */
+  /** An offline broker keeps its replicas, and gets no new ones. */
   readonly isLive: boolean;
-  /** What its disks still take; `Infinity` if that is not known. */
+  /** The free space on its disks; `Infinity` if unknown. */
   readonly roomBytes: number;
 }
 
-/** A partition where it is now. */
+/** A partition with its current placement. */
 export interface PlacedPartition {
   readonly topic: string;
   readonly partition: number;
@@ -21,21 +21,21 @@ export interface PlacedPartition {
   /** -1 if there is none. */
   readonly leader: number;
   readonly sizeBytes: number;
-  /** Stays as it is, and counts where it is: it is on its way there already. */
+  /** It stays as it is and counts at this placement, because it is already being reassigned there. */
   readonly isFixed?: boolean;
 }
 
 export interface MoveGoal {
-  /** Brokers that may hold replicas; whatever others have goes to these. */
+  /** The brokers that may hold replicas; the replicas of other brokers move to these. */
   readonly holders: readonly number[];
-  /** Replicas of each partition; `null` for as many as it has. */
+  /** Replicas of each partition; `null` keeps its current number. */
   readonly replicationFactor: number | null;
   /**
-   * Who shall hold as much as others do: all holders, or these, which are filled up
-   * from the others. An empty list (`[]`) means that nothing moves which need not.
+   * The brokers to balance: all holders, or these, which are filled up from the others.
+   * An empty list (`[]`) means that only necessary moves are made.
    */
   readonly even: "all" | readonly number[];
-  /** True if further replicas may move, until brokers hold about as many bytes. */
+  /** True if additional replicas may move, until brokers hold about the same number of bytes. */
   readonly evenBytes?: boolean;
 }
 
@@ -49,7 +49,7 @@ export interface PlannedMove {
 }
 
 export interface MovePlan {
-  /** By topic and partition; those with the same replicas in another order move nothing. */
+  /** By topic and partition; a move that only reorders the replicas transfers no data. */
   readonly moves: readonly PlannedMove[];
   /** Replicas that are copied to a broker which has none of that partition. */
   readonly copiedReplicas: number;
@@ -61,15 +61,15 @@ export interface MovePlan {
   }[];
 }
 
-/** What a broker has of the partitions that were planned. */
+/** A broker's load from the planned partitions. */
 export interface BrokerLoad {
   readonly replicas: number;
-  /** Partitions that it leads by preference. */
+  /** The partitions of which it is the preferred leader. */
   readonly leaders: number;
   readonly bytes: number;
 }
 
-/** There is no such plan, and why. */
+/** No plan is possible; the message says why. */
 export class PlanError extends Error {
   override readonly name = "PlanError";
 }

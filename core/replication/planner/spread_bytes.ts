@@ -9,16 +9,16 @@
 import { BARRED } from "./chains.ts";
 import type { Layout } from "./layout.ts";
 
-/** What two brokers may differ by, as a part of what brokers have on average. */
+/** The allowed difference between two brokers, as a fraction of the average. */
 const TOLERANCE = { free: 0.02, paid: 0.1 };
-/** How many times the size of the other one a replica has that is paid for. */
+/** The minimum size ratio of two replicas for a swap that costs extra moves. */
 const WORTH = 1.25;
 const EXCHANGES_MAX = 2000;
-/** How many replicas of a broker are looked at, small and large ones. */
+/** How many replicas of a broker are considered, small and large ones. */
 const LOOKED_AT = 24;
 /** How many of about the right size are tried for each. */
 const TRIED_MAX = 8;
-/** An exchange that leaves so much of the difference is good enough. */
+/** A swap that leaves this fraction of the difference is good enough. */
 const GOOD = 0.05;
 
 type Price = keyof typeof TOLERANCE;
@@ -67,7 +67,7 @@ function firstPair(
   return null;
 }
 
-/** What each broker has, small ones first: what it had before, and what comes to it. */
+/** Each broker's replicas, small ones first: those that it had before, and those that move to it. */
 class SortedReplicas {
   readonly #layout: Layout;
   readonly #had: number[][];
@@ -146,7 +146,7 @@ class SortedReplicas {
     const there = this.#layout.cost(goes, heavy, light);
     const back = this.#layout.cost(comes, light, heavy);
     if (there === BARRED || back === BARRED) return false;
-    // Two of about the same size are not worth their copies.
+    // Swapping two of about the same size is not worth the data transfer.
     return there + back <= 0 ||
       this.#isPaid && this.#sizeOf(goes) >= WORTH * this.#sizeOf(comes);
   }
@@ -180,7 +180,7 @@ class SortedReplicas {
   }
 }
 
-/** Some that stand for all, at the same distances. */
+/** An evenly spaced sample. */
 function someOf(sorted: readonly number[]): readonly number[] {
   const step = Math.max(1, sorted.length / LOOKED_AT);
   const found: number[] = [];

@@ -23,7 +23,7 @@ import { Watchers } from "./watchers.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
 
-/** Who leads a partition, as the controller said last. */
+/** A partition's leadership, as last received from the controller. */
 export interface Leadership extends Omit<RecoveryState, "elr"> {
   /** -1 if there is no leader. */
   readonly leaderId: number;
@@ -31,7 +31,7 @@ export interface Leadership extends Omit<RecoveryState, "elr"> {
   /** Version of this state; a lower one is older. */
   readonly partitionEpoch: number;
   readonly replicas: readonly number[];
-  /** Those of them that are on their way to being one; none if omitted. */
+  /** The replicas that are being added; none if omitted. */
   readonly adding?: readonly number[];
   readonly isr: readonly number[];
 }
@@ -49,14 +49,11 @@ export interface LeaderContext extends DiskContext {
   readonly wallMsOf: (brokerId: number) => number | null;
   /** When a broker last fetched anything as a follower; -Infinity for never. */
   readonly heardMs: (brokerId: number) => number;
-  /** Whether others may lead in this broker's place by now, unheard. */
+  /** Whether another broker may have taken over as leader without this one knowing. */
   readonly isCutOff: () => boolean;
   /** Whether a broker replicates a partition from this one now, and so follows no other. */
   readonly isFollowing: (partition: Partition, brokerId: number) => boolean;
-  /**
-   * A partition has other in-sync replicas than before: the controller is to confirm
-   * that.
-   */
+  /** Proposes a new ISR of a partition to the controller. */
   readonly propose: (partition: Partition, isr: readonly number[]) => void;
   /**
    * Notifies followers of new records or state; `isRecords` for changes that must not
@@ -69,12 +66,12 @@ export interface Appended {
   readonly baseOffset: number;
   /** One past the last record; what the high watermark has to reach for acks=all. */
   readonly endOffset: number;
-  /** -1 if the records keep their own times. */
+  /** -1 if the records keep their own timestamps. */
   readonly logAppendTimeMs: number;
   readonly logStartOffset: number;
   /**
-   * To wait for before the append is acknowledged; `null` if it is as safe here as the
-   * topic asks for.
+   * To wait for before the append is acknowledged; `null` if it is already as durable
+   * here as the topic requires.
    */
   readonly durable: Promise<void> | null;
 }
@@ -84,7 +81,7 @@ interface PartitionIdentity {
   readonly topicId: string;
   readonly partition: number;
   readonly brokerId: number;
-  /** Whether this broker is to lead nothing; never if omitted. */
+  /** Whether this broker must not lead any partition; never if omitted. */
   readonly isFenced?: () => boolean;
   readonly assertReady?: LeaderCheck;
   readonly surroundings: LeaderContext;
@@ -103,7 +100,7 @@ export class Partition {
   readonly sessions = new Watchers();
   /** Appends that wait for the high watermark. */
   readonly writers = new Watchers();
-  /** Deletions that wait until followers have moved the start of their logs. */
+  /** Deletions that wait until followers have advanced their log start offsets. */
   readonly deleters = new WaitList();
   readonly disk: ReplicaDisk;
   readonly #brokerId: number;
@@ -114,7 +111,7 @@ export class Partition {
   #log: PartitionLog | null = null;
   /** `null` if this broker does not lead. */
   #leaderState: LeaderState | null = null;
-  /** Where this broker's part of the log ends, as far as it counts. */
+  /** This broker's log end offset, as far as it counts for the high watermark. */
   #safeEnd = 0;
   #leadershipId = 0;
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
@@ -154,7 +151,7 @@ export class Partition {
     return this.#log;
   }
 
-  /** Counts how often this broker began to lead it: in between, others may have written. */
+  /** Counts how often this broker became its leader: in between, other leaders may have written. */
   get leadershipId(): number {
     return this.#leadershipId;
   }
@@ -173,8 +170,8 @@ export class Partition {
   }
 
   /**
-   * Takes over what the controller said, and the log where this broker has one. A state
-   * that is older than the one known changes nothing.
+   * Applies the controller's state, and the log if this broker has one. A state that is
+   * older than the known one changes nothing.
    */
   update(leadership: Leadership, log: PartitionLog | null): void {
     const before = this.#leadership;
@@ -265,7 +262,7 @@ export class Partition {
     });
   }
 
-  /** What the log has already counts once it is as safe as what is appended. */
+  /** The log's existing records count once they are as durable as new appends. */
   #settle(log: PartitionLog): void {
     const endOffset = log.logEndOffset;
     const durable = log.settle();
@@ -276,7 +273,7 @@ export class Partition {
     }, () => {});
   }
 
-  /** The partition is gone: everyone who waits for it looks again and finds nothing. */
+  /** The partition is gone: all waiting requests recheck and find nothing. */
   close(): void {
     this.#log = null;
     this.#leaderState = null;
@@ -333,7 +330,7 @@ export class Partition {
    */
   replicaLog(currentLeaderEpoch: number): PartitionLog {
     const { leaderEpoch } = this.#leadership;
-    // Before all else: whichever broker leads now, this broker's replica is lost to it.
+    // Checked first: whichever broker leads now, this broker's replica is offline.
     if (this.#log === null && this.isReplica) {
       throw KafkaError.withoutStack(
         "KAFKA_STORAGE_ERROR",
@@ -359,8 +356,9 @@ export class Partition {
   }
 
   /**
-   * Appends what a client or a coordinator sent, and lets readers see it as soon as they may.
-   * The bytes are not used after this returns, and may be changed by it.
+   * Appends what a client or a coordinator sent, and makes it visible to readers as soon
+   * as allowed. The bytes may be modified by this call, and are not used after it
+   * returns.
    *
    * @throws {KafkaError} As `leaderLog` and the log's `append` do; with
    * `needsAll`, NOT_ENOUGH_REPLICAS.
@@ -371,16 +369,16 @@ export class Partition {
       readonly nowMs: number;
       readonly produceVersion?: number;
       readonly inspected?: InspectedAppend;
-      /** The producer asked for all in-sync replicas. */
+      /** The producer requires all in-sync replicas. */
       readonly needsAll: boolean;
-      /** The producer is acknowledged by the leader alone (acks=1). */
+      /** The producer is acknowledged by the leader only (acks=1). */
       readonly isLeaderAck?: boolean;
-      /** A client's if omitted; a mirror's batches come as a replica's do. */
+      /** A client if omitted; a mirror's batches are appended like a replica's. */
       readonly origin?: AppendOrigin;
       readonly onNewProducer?: (producerId: number) => void;
-      /** As `PartitionLog.append` takes it. */
+      /** As for `PartitionLog.append`. */
       readonly verification?: VerificationGuard | null;
-      /** The broker has just made the batch itself; it is not checked again. */
+      /** The broker has just built the batch itself; it is not checked again. */
       readonly isOwnWork?: boolean;
     },
   ): Appended {
@@ -400,7 +398,7 @@ export class Partition {
         onNewProducer: options.onNewProducer,
         isOwnWork: options.isOwnWork,
         verification: options.verification,
-        // A mirror appends several parts in a row, and counts on their offsets.
+        // A mirror appends several parts in a row, and relies on their offsets.
         mayDefer: origin !== "replica",
       }),
       options.isLeaderAck,
@@ -408,9 +406,9 @@ export class Partition {
   }
 
   /**
-   * Ends a producer's transaction, as its coordinator says, and lets readers of
-   * committed records go on. Where it has ended already, what is to be waited for
-   * is the end of the log: the marker is before that.
+   * Ends a producer's transaction as its coordinator requests, so that read_committed
+   * consumers can continue. If it has already ended, the caller waits for the log end
+   * offset, since the marker is before that.
    *
    * @throws {KafkaError} As `leaderLog` and `PartitionLog.appendMarker`;
    * NOT_ENOUGH_REPLICAS.
@@ -418,7 +416,8 @@ export class Partition {
   appendMarker(end: TransactionEnd, nowMs: number): Appended {
     const log = this.leaderLog(-1);
     if (log.config["mirror.state"] === "copy" && !isInternalTopic(this.topic)) {
-      // Its source says how transactions end, and every offset is the source's.
+      // A mirror topic's source decides how transactions end, and every offset is the
+      // source's.
       const none = nothingAppended(log.logEndOffset, log.earliestOffset);
       return this.#appended(log, { ...none, durable: log.settle() });
     }
@@ -432,7 +431,7 @@ export class Partition {
   }
 
   /**
-   * Truncates a mirror topic's partition to an offset, and has the followers do so.
+   * Truncates a mirror topic's partition to an offset, and makes the followers do so.
    * Nothing may be appended before all of them have: the leader epoch stays the same.
    *
    * @throws {KafkaError} As `leaderLog` and `PartitionLog.truncate`.
@@ -466,7 +465,7 @@ export class Partition {
     );
   }
 
-  /** A partition cannot ask for more replicas than it has; those to come do not count yet. */
+  /** A partition cannot require more replicas than it has; adding replicas do not count yet. */
   #minIsr(log: PartitionLog): number {
     const { replicas, adding = [] } = this.#leadership;
     const count = replicas.length - adding.length;
@@ -487,11 +486,11 @@ export class Partition {
   }
 
   /**
-   * Takes note of how far a follower is.
+   * Records a follower's progress.
    *
-   * @param epoch The leader epoch that the follower asked with; -1: none.
-   * @throws {KafkaError} UNKNOWN_LEADER_EPOCH where it is no replica, as far as this
-   * leader knows, NOT_LEADER_OR_FOLLOWER where it said no epoch; as `leaderLog`.
+   * @param epoch The leader epoch in the follower's request; -1 for none.
+   * @throws {KafkaError} UNKNOWN_LEADER_EPOCH if this leader does not know it as a
+   * replica, or NOT_LEADER_OR_FOLLOWER if it sent no epoch; as `leaderLog`.
    */
   followerFetched(fetch: FollowerFetch, epoch: number): void {
     const log = this.leaderLog(-1);
@@ -536,7 +535,7 @@ export class Partition {
   }
 
   /**
-   * Deletes all records before an offset here, and has the followers do so.
+   * Deletes all records before an offset here, and makes the followers do so.
    *
    * @throws {KafkaError} As `leaderLog` and `PartitionLog.deleteRecordsBefore`.
    */
@@ -547,7 +546,7 @@ export class Partition {
   }
 
   /**
-   * From where on every live replica still has records; -1 if one has not said so yet.
+   * The lowest log start offset of the live replicas; -1 if one has not reported it yet.
    *
    * @throws {KafkaError} As `leaderLog`.
    */
@@ -571,7 +570,7 @@ export class Partition {
     this.deleters.wake();
   }
 
-  /** Waits no more for replicas that have been behind for too long, and proposes to go on without them. */
+  /** Stops waiting for replicas that have lagged for too long, and proposes an ISR without them. */
   maybeShrinkIsr(): void {
     if (
       this.#leaderState === null || this.#log === null || !this.#hasFollowers
@@ -613,7 +612,7 @@ export class Partition {
     return { nowMs: monotonicMs(), lagMaxMs: lagMaxMs(), isLive, isSilent };
   }
 
-  /** Raises the high watermark as far as all that count have the log. */
+  /** Advances the high watermark as far as all replicas that count have the log. */
   #advanceHighWatermark(log: PartitionLog): void {
     const end = this.#hasFollowers
       ? this.#leaderState?.highWatermark(
@@ -625,7 +624,7 @@ export class Partition {
     if (end !== null) this.#advance(log, end);
   }
 
-  /** Lets readers see what was appended as soon as they may. */
+  /** Makes appended records visible to readers as soon as allowed. */
   #appended(
     log: PartitionLog,
     result: AppendResult,
@@ -675,21 +674,21 @@ export class Partition {
   }
 
   /**
-   * Whether readers may see all that is before an offset, and so all replicas have
-   * it; to be asked by those who wait for that.
+   * Whether the high watermark has reached an offset, so that all replicas have the
+   * records before it; for callers that wait for that.
    *
-   * @throws {KafkaError} As `leaderLog`: it will not come to that any more.
+   * @throws {KafkaError} As `leaderLog`: it never will.
    */
   isVisibleYet(endOffset: number): boolean {
     return this.leaderLog(-1).highWatermark >= endOffset;
   }
 
-  /** Whether readers may see all that is before an offset, and so all replicas have it. */
+  /** Whether the high watermark has reached an offset, so that all replicas have the records before it. */
   isVisible(endOffset: number): boolean {
     return this.#log !== null && this.#log.highWatermark >= endOffset;
   }
 
-  /** What is before an offset is as safe here as the topic asks for. */
+  /** Called when the records before an offset are as durable here as the topic requires. */
   #onDurable(log: PartitionLog, offset: number, isLeaderAck = false): void {
     if (log !== this.#log || this.#leaderState === null) return;
     const endOffset = Math.min(offset, log.writtenEndOffset);
@@ -700,7 +699,7 @@ export class Partition {
     this.#advanceHighWatermark(log);
   }
 
-  /** Raises the high watermark, never lowers it, and tells who waits for it. */
+  /** Advances the high watermark, never lowers it, and wakes the waiting requests. */
   #advance(log: PartitionLog, endOffset: number): void {
     if (endOffset <= log.highWatermark) return;
     assert(
@@ -712,7 +711,7 @@ export class Partition {
     this.#wakeAll();
   }
 
-  /** Takes over how far the leader lets readers see; this broker follows it. */
+  /** Adopts the leader's high watermark, as a follower. */
   followHighWatermark(endOffset: number): void {
     if (this.#log === null || this.#leaderState !== null) return;
     const offset = Math.min(endOffset, this.#log.writtenEndOffset);

@@ -1,4 +1,4 @@
-// What a leader makes of its followers, and of news that cross each other.
+// How a leader handles its followers, and updates that race with each other.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -30,7 +30,7 @@ Deno.test("a leader that writes nothing leaves its epoch in the log (KAFKA-7415)
     strictEqual(log.leaderEpochs.latestEpoch, 3);
   }));
 
-Deno.test("readers see what a late follower held back once it has left (KAFKA-13091)", () =>
+Deno.test("the high watermark advances once a lagging follower has left the ISR (KAFKA-13091)", () =>
   withPartition(async (scene) => {
     const { sim, partition, log } = scene;
     partition.update(LEADING, log);
@@ -42,7 +42,7 @@ Deno.test("readers see what a late follower held back once it has left (KAFKA-13
     strictEqual(log.highWatermark, 2);
   }));
 
-Deno.test("the controller's answer counts only where nothing newer is known (KAFKA-12686)", () =>
+Deno.test("the controller's response applies only if no newer state is known (KAFKA-12686)", () =>
   withPartition((scene) => {
     const { partition, log, proposals } = scene;
     partition.update({ ...LEADING, partitionEpoch: 5 }, log);
@@ -74,7 +74,7 @@ const from = (fetchOffset: number, lastFetchedEpoch = -1) => ({
   lastFetchedEpoch,
 });
 
-Deno.test("a broker that may have lost what it led tells no reader where the log ends", () =>
+Deno.test("a broker that may have lost its leadership does not report the log end to readers", () =>
   withPartition(({ partition, log }) => {
     const read = () =>
       readPartition(partition, from(5), { ...READ, fromAnyReplica: true });
@@ -84,7 +84,7 @@ Deno.test("a broker that may have lost what it led tells no reader where the log
     throws(read, { errorName: "OFFSET_OUT_OF_RANGE" });
   }));
 
-Deno.test("a follower that is before the log's start hears that, and of no other epoch (KAFKA-12996)", () =>
+Deno.test("a follower below the log start offset gets OFFSET_OUT_OF_RANGE, not a diverging epoch (KAFKA-12996)", () =>
   withPartition((scene) => {
     const { partition, log } = scene;
     partition.update({ ...LEADING, isr: [1] }, log);

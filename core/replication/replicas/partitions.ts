@@ -39,7 +39,7 @@ export class Partitions {
     return count;
   }
 
-  /** Those that there are now. */
+  /** The current partitions. */
   [Symbol.iterator](): IterableIterator<Partition> {
     this.#all ??= [...this.#byName.values()]
       .flatMap(({ partitions }) => [...partitions.values()]);
@@ -114,7 +114,7 @@ export class Partitions {
     return this.#byName.keys();
   }
 
-  /** Forgets a topic; gives the partitions that it had. */
+  /** Removes a topic; returns its partitions. */
   removeTopic(name: string): Partition[] {
     const topic = this.#byName.get(name);
     if (topic === undefined) return [];

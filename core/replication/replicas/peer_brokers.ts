@@ -2,7 +2,7 @@
 // inter-broker listener, with one connection to each, opened on demand and kept open.
 //
 //   none ─► connecting ─► open ─► none      closed, or the broker's registration ended
-//              └──► resting ─► none         a moment in which nobody tries again
+//              └──► resting ─► none         a short backoff without retries
 
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { ClusterMembership } from "../controller/cluster.ts";
@@ -30,7 +30,7 @@ export interface PeerBrokersOptions {
   readonly host: Host;
   readonly cluster: Pick<ClusterMembership, "brokerId" | "image" | "onChange">;
   readonly config: () => BrokerConfig;
-  /** What connections begin with. */
+  /** The security of connections. */
   readonly security: LinkSecurity;
   /** How long to wait for a response; `request.timeout.ms` if omitted. */
   readonly timeoutMs?: () => number;
@@ -41,11 +41,11 @@ export interface PeerBrokersOptions {
 }
 
 const CONNECT_TIMEOUT_MS = 5000;
-/** After a connection that could not be made. */
+/** The backoff after a failed connection attempt. */
 const REST_MS = 100;
 
 interface Peer {
-  /** Of the registration: a broker that is back may be elsewhere, and has forgotten what it was asked. */
+  /** The broker epoch: a restarted broker may have another address, and has lost its pending requests. */
   readonly brokerEpoch: number;
   readonly connecting: Promise<KafkaConnection>;
   /** `null` until there is one. */
@@ -72,10 +72,10 @@ export class PeerBrokers {
   }
 
   /**
-   * Sends a request in the highest version that both sides know; requests to the same
-   * broker leave in the order of the calls.
+   * Sends a request in the highest common version; requests to the same broker are sent
+   * in the order of the calls.
    *
-   * @throws {KafkaError} BROKER_NOT_AVAILABLE where there is no such broker now; as
+   * @throws {KafkaError} BROKER_NOT_AVAILABLE if there is no such broker now; as
    * `KafkaConnection.send`.
    * @throws {HostError} If it cannot be reached.
    */
@@ -88,7 +88,7 @@ export class PeerBrokers {
     return await connection.send(api, request, this.#limits());
   }
 
-  /** As `ask`, where what a request says depends on its version. */
+  /** As `ask`, for a request whose content depends on its version. */
   async askInVersion<Q extends MessageSchema, R extends MessageSchema>(
     brokerId: number,
     api: Exchange<Q, R>,
@@ -109,7 +109,7 @@ export class PeerBrokers {
     return { timeoutMs: timeoutMs?.() ?? config()["request.timeout.ms"] };
   }
 
-  /** Ends all connections; requests that wait fail, and so do new ones. */
+  /** Closes all connections; pending and new requests fail. */
   close(): void {
     this.#isClosed = true;
     this.#stopFollowing();
@@ -182,10 +182,7 @@ export class PeerBrokers {
   }
 }
 
-/**
- * Where brokers reach one of them; `null` if it has no such listener that is spoken
- * here.
- */
+/** A broker's inter-broker endpoint; `null` if it has no such listener that this broker supports. */
 export function endpointBetweenBrokers(
   broker: BrokerImage,
   config: BrokerConfig,

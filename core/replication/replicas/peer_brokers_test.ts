@@ -1,4 +1,4 @@
-// Connections to other brokers, made and left as these come and go.
+// Connections to other brokers, opened and closed as those join and leave.
 
 import { equal, notEqual, rejects } from "node:assert/strict";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -41,7 +41,7 @@ function peersOf(world: BrokerWorld) {
   return { peers, connects, ask: () => peers.ask(2, DESCRIBE, REQUEST) };
 }
 
-Deno.test("one connection serves all questions to a broker, until it is back in a new life", () =>
+Deno.test("one connection serves all requests to a broker, until it re-registers", () =>
   withBrokers(2, async (world) => {
     const { peers, connects, ask } = peersOf(world);
     const { clusterId } = world.broker(1).broker;
@@ -66,11 +66,11 @@ Deno.test("one connection serves all questions to a broker, until it is back in 
     await rejects(ask, { errorName: "BROKER_NOT_AVAILABLE" });
   }));
 
-Deno.test("who waits for a broker is let go when its registration ends", () =>
+Deno.test("pending requests to a broker fail when its registration ends", () =>
   withBrokers(2, async (world) => {
     const { peers, ask } = peersOf(world);
     await ask();
-    // Nothing comes through, and nobody says so.
+    // Packets are dropped silently.
     world.zk.net.partition("b1", "b2");
     const startMs = world.zk.loop.nowMs;
     const asked = rejects(ask, { errorName: "NETWORK_EXCEPTION" });
@@ -83,7 +83,7 @@ Deno.test("who waits for a broker is let go when its registration ends", () =>
     await sleep(world.zk.host.clock, 10_000);
   }));
 
-Deno.test("a broker that refuses connections is left in peace for a moment", () =>
+Deno.test("a broker that refuses connections is retried only after a backoff", () =>
   withBrokers(2, async (world) => {
     const { peers, connects, ask } = peersOf(world);
     world.kill(2);
@@ -96,7 +96,7 @@ Deno.test("a broker that refuses connections is left in peace for a moment", () 
     peers.close();
   }));
 
-Deno.test("brokers talk over the listener that is named for it", () =>
+Deno.test("brokers use the inter-broker listener", () =>
   withBrokers(2, async (world) => {
     const { peers, connects, ask } = peersOf(world);
     await ask();

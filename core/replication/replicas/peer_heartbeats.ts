@@ -9,7 +9,7 @@
 // comes from the ISR. Three rules keep wrong guesses rare:
 //
 // - Silence is counted in this broker's own timer ticks, so its own pause adds one tick.
-// - A broker that hears fewer than half of the cluster accuses nobody.
+// - A broker that reaches fewer than half of the cluster suspects no other broker.
 // - A broker that came back twice within a minute gets a longer timeout.
 
 import { INFO, type Logger, WARN } from "../../platform/base/logger.ts";
@@ -131,7 +131,7 @@ export class PeerHeartbeats {
 
   /**
    * Whether a broker is silent, or cannot reach this one. The second counts one timeout
-   * later, so that the controller can first replace a leader that nobody reaches.
+   * later, so that the controller can first replace a leader that no broker reaches.
    */
   isCut(brokerId: number): boolean {
     const peer = this.#peers.get(brokerId);

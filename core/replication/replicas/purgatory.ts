@@ -7,14 +7,14 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
-/** Deadlines are met late by less than this. */
+/** Waiters expire less than this long after their deadline. */
 export const TICK_MS = 10;
 
 const RESOLVED = Promise.resolve();
 
 /** Something that waits. */
 interface Waiter {
-  /** Something happened; returns true where the wait is over. */
+  /** Called after an event; returns true if the wait is over. */
   wake(): boolean;
   /** The deadline has come; the wait is over. */
   expire(): void;
@@ -37,7 +37,7 @@ export class WaitList {
     this.#waiters.delete(entry);
   }
 
-  /** Tells all that wait here that something happened. */
+  /** Notifies all waiters of an event. */
   wake(): void {
     if (this.#waiters.size === 0) return;
     for (const entry of [...this.#waiters]) entry.wake();
@@ -104,7 +104,7 @@ export class Purgatory {
     this.#clock = clock;
   }
 
-  /** How many wait now. */
+  /** The number of waiters. */
   get waitingCount(): number {
     let count = 0;
     for (const bucket of this.#buckets.values()) count += bucket.size;
@@ -114,7 +114,7 @@ export class Purgatory {
   /**
    * Lets `waiter` wait for a wake of any of `lists`.
    *
-   * @param delayMs How long at most; it expires at the latest a tick after that.
+   * @param delayMs The timeout; the waiter expires at most one tick after it.
    * @returns A way to wake this waiter alone.
    */
   add(

@@ -2,7 +2,7 @@ import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import type { Clock } from "../../platform/host/host.ts";
 import { Purgatory, TICK_MS, WaitList } from "./purgatory.ts";
 
-/** A clock that goes only when told. */
+/** A clock that is advanced manually. */
 class HandClock implements Clock {
   nowMs = 5;
   readonly timers: { atMs: number; run: () => void }[] = [];
@@ -95,7 +95,7 @@ Deno.test("Purgatory.expireAll() ends every wait", () => {
   strictEqual(clock.timers.length, 0);
 });
 
-Deno.test("A waiter may wait anew when it expires", () => {
+Deno.test("A waiter may wait again when it expires", () => {
   const clock = new HandClock();
   const purgatory = new Purgatory(clock);
   let rounds = 0;

@@ -26,7 +26,7 @@ interface ReplicaManagerOptions {
   readonly partitions: Partitions;
   readonly followerReads: FollowerReads;
   readonly config: () => BrokerConfig;
-  /** What connections to other brokers begin with. */
+  /** The security of connections to other brokers. */
   readonly security: LinkSecurity;
   readonly metrics: ReplicationMetrics;
   /** Whether some log directory is at `log.dirs.min.free.bytes`. */
@@ -37,7 +37,7 @@ interface ReplicaManagerOptions {
 }
 
 export class ReplicaManager {
-  /** What the partitions that this broker leads are given. */
+  /** The context of the partitions that this broker leads. */
   readonly surroundings: LeaderContext;
   readonly heartbeats: PeerHeartbeats;
   readonly #options: ReplicaManagerOptions;
@@ -167,7 +167,7 @@ export class ReplicaManager {
     this.#scheduleIsrCheck();
   }
 
-  /** A partition is as the cluster says now. */
+  /** Called when a partition has been updated from the cluster metadata. */
   updated(partition: Partition): void {
     this.#fetchers.update(partition);
     if (partition.isLeader) {
@@ -202,7 +202,7 @@ export class ReplicaManager {
     this.#controller.close();
   }
 
-  /** Looks for replicas that are behind, twice in the time that they may be. */
+  /** Checks for lagging replicas, twice per allowed lag time. */
   #scheduleIsrCheck(): void {
     const { host, config, partitions } = this.#options;
     this.#cancelLook = host.clock.after(

@@ -1,5 +1,5 @@
-// Partitions with several replicas, on brokers of their own: who follows, what is
-// acknowledged, and what becomes of it when brokers end.
+// Replicated partitions on separate brokers: followers, acknowledgements, and what
+// survives when brokers stop.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -21,7 +21,7 @@ import {
 
 const FETCH = [fetchRequest, fetchResponse] as const;
 
-/** Three brokers, of which two have to have what is acknowledged. */
+/** Three brokers, two of which must have each acknowledged record. */
 const withThree = (test: (world: BrokerWorld) => Promise<void>) =>
   withBrokers(3, test, { overridesOf: () => ({ "min.insync.replicas": 2 }) });
 
@@ -34,7 +34,7 @@ function stateOf({ broker }: TestBroker, topic: string) {
   return { leaderId, isr: [...isr].sort() };
 }
 
-Deno.test("what is acknowledged by all is on all replicas, and outlives its leader", () =>
+Deno.test("records acknowledged with acks=all are on all replicas, and survive their leader", () =>
   withThree(async (world) => {
     const { brokers } = world;
     await brokers[0].createTopic("t", { replicationFactor: 3 });
@@ -118,7 +118,7 @@ Deno.test("brokers that share partitions stop in time without a coordinator", ()
     await Promise.all([1, 2, 3].map((id) => world.start(id)));
   }));
 
-Deno.test("another broker leads what lies on a log directory that was lost", () =>
+Deno.test("another broker takes over the partitions of a lost log directory", () =>
   withBrokers(3, async (world) => {
     const [one, ...others] = world.brokers;
     await one.createTopic("t", { partitionCount: 6, replicationFactor: 3 });
@@ -169,7 +169,7 @@ Deno.test("an acknowledgement waits for the disks of followers, not for their ne
     ok(tookMs < 10 * 50, `${tookMs} ms`);
   }, { overridesOf: () => ({ "log.flush.interval.messages": 1 }) }));
 
-Deno.test("a follower whose log has parted from its leader's is not taken for further than before (KAFKA-13141)", () =>
+Deno.test("a fetch from a diverged follower does not advance its progress (KAFKA-13141)", () =>
   withBrokers(2, async (world) => {
     const [one] = world.brokers;
     await one.createTopic("t", { replicationFactor: 2 });
@@ -208,7 +208,7 @@ Deno.test("a follower whose log has parted from its leader's is not taken for fu
     await world.start(followerId);
   }));
 
-Deno.test("a new leader's first write does not wait for fetches that were asked before it led", () =>
+Deno.test("a new leader's first write does not wait for fetches that were sent before it led", () =>
   withThree(async (world) => {
     const [first] = world.brokers;
     const { clock } = world.host(1);

@@ -1,6 +1,6 @@
-// Makes fsync fail in a real process: a library for LD_PRELOAD, compiled where
-// there is a C compiler, that answers EIO for files whose path contains what
-// stands in a file, for as long as that file is there.
+// Makes fsync fail in a real process: a library for LD_PRELOAD, compiled if there is a C
+// compiler. While a control file exists, it returns EIO for files whose path contains
+// that file's content.
 
 import { fileURLToPath } from "node:url";
 
@@ -42,14 +42,14 @@ int fdatasync(int fd) {
 }
 `;
 
-/** A broker of its own process, from source. */
+/** A broker in its own process, run from source. */
 export interface BrokerProcess {
   readonly process: Deno.ChildProcess;
   /** Where it listens. */
   readonly address: { readonly host: string; readonly port: number };
-  /** What it has said so far. */
+  /** Its standard error so far. */
   stderr(): string;
-  /** Ends it cleanly; gives its exit code. */
+  /** Stops it cleanly; returns its exit code. */
   stop(): Promise<number>;
 }
 
@@ -63,7 +63,7 @@ export function canRun(command: string, ...args: string[]): boolean {
   }
 }
 
-/** Compiles the library into a folder; gives its path. */
+/** Compiles the library into a folder; returns its path. */
 export async function compileSyncShim(folder: string): Promise<string> {
   const source = `${folder}/failing_syncs.c`;
   const library = `${folder}/failing_syncs.so`;

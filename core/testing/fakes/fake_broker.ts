@@ -1,6 +1,6 @@
-// A broker for tests of clients: it speaks Kafka's protocol on a simulated
-// network, answers from memory, keeps a list of what it was asked, and
-// misbehaves as a test tells it to.
+// A broker for tests of clients: it speaks Kafka's protocol on a simulated network,
+// responds from memory, records the requests that it receives, and misbehaves as a test
+// scripts it.
 //
 //   const cluster = fakeCluster(sim, 2);
 //   await sim.run(() => cluster.start());
@@ -34,7 +34,7 @@ import type { FakeContext, FakeHandler } from "./fake_context.ts";
 import { defaultHandlers } from "./fake_handlers.ts";
 import { type SimHost, simHost } from "../sim/host.ts";
 
-/** One request as it came. */
+/** One request as it was received. */
 export interface SeenRequest {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -44,8 +44,8 @@ export interface SeenRequest {
 }
 
 /**
- * What happens to one request in place of its normal treatment: the connection
- * ends before or after the work is done, no answer comes, or an answer is given.
+ * What happens to one request instead of its normal handling: the connection closes
+ * before or after the work is done, no response is sent, or a given response is sent.
  */
 export type ScriptedAction =
   | "close"
@@ -53,7 +53,7 @@ export type ScriptedAction =
   | "silence"
   | "pass"
   | { readonly delayMs: number }
-  /** Does what was asked at once, and says so later. */
+  /** Handles the request at once, and responds later. */
   | { readonly respondAfterMs: number }
   | { readonly respond: (request: SeenRequest) => unknown };
 
@@ -63,7 +63,7 @@ export class FakeBroker {
   readonly port: number;
   readonly state: FakeClusterState;
   readonly requests: SeenRequest[] = [];
-  /** Versions that are served, by API key; what is missing is not. */
+  /** The supported versions, by API key; missing APIs are not supported. */
   readonly ranges = new Map<number, readonly [number, number]>();
   /** Finalised features, by name. */
   readonly features = new Map<string, number>();
@@ -96,7 +96,7 @@ export class FakeBroker {
     return `${this.sim.name}:${this.port}`;
   }
 
-  /** Serves an API by a function of the test's own. */
+  /** Serves an API with the test's own handler. */
   serve<Q extends MessageSchema, R extends MessageSchema>(
     request: Q,
     _response: R,
@@ -110,14 +110,14 @@ export class FakeBroker {
     this.ranges.set(key, [request.versions[0], request.versions[1]]);
   }
 
-  /** Says what happens to the next requests of an API, one action each. */
+  /** Scripts what happens to the next requests of an API, one action each. */
   script(apiKey: number, ...actions: ScriptedAction[]): void {
     const list = this.#scripts.get(apiKey);
     if (list === undefined) this.#scripts.set(apiKey, actions);
     else list.push(...actions);
   }
 
-  /** Requests of one API, in the order in which they came. */
+  /** The requests of one API, in arrival order. */
   seen(apiKey: number): SeenRequest[] {
     return this.requests.filter((request) => request.apiKey === apiKey);
   }
@@ -129,7 +129,7 @@ export class FakeBroker {
     );
   }
 
-  /** Ends the broker: it accepts nothing, and its connections close. */
+  /** Stops the broker: it accepts nothing, and its connections close. */
   stop(): void {
     this.#listener?.close();
     this.#listener = null;
@@ -165,7 +165,7 @@ export class FakeBroker {
     if (!isServed && apiKey === API_VERSIONS_KEY) {
       return this.#encode(header, 0, this.#apiVersions(35));
     }
-    // As in Kafka, what is not served ends the connection.
+    // As in Kafka, an unsupported request closes the connection.
     if (!isServed) return "close";
     const api = apis.get(apiKey)!;
     const body = codecFor(api.request, apiVersion).decode(reader);
@@ -228,12 +228,12 @@ export class FakeBroker {
   }
 }
 
-/** A struct without what the version lacks: handlers answer as the newest would. */
+/** A struct without the fields that the version lacks: handlers respond as for the newest version. */
 function fitted(fields: Fields, version: number, value: unknown): unknown {
   if (value === null || value === undefined) return value;
   const struct: Record<string, unknown> = {};
   for (const [name, part] of Object.entries(value)) {
-    // Tests give one answer for several APIs, with more fields than each has.
+    // Tests use one response for several APIs, with more fields than each has.
     if (!(name in fields)) continue;
     const field = fullField(fields[name]);
     if (!hasField(field, version)) continue;
@@ -250,7 +250,7 @@ function fitted(fields: Fields, version: number, value: unknown): unknown {
 const API_VERSIONS_KEY = 18;
 const PORT = 9092;
 
-/** Some fake brokers that answer from the same state. */
+/** Some fake brokers that respond from the same state. */
 export class FakeCluster {
   readonly state = new FakeClusterState();
   readonly brokers: FakeBroker[] = [];

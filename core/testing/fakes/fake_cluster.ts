@@ -29,7 +29,7 @@ interface WrittenBatch {
 interface ProducerState {
   epoch: number;
   nextSequence: number;
-  /** The last five, which may come again. */
+  /** The last five batches, which may be retried. */
   readonly last: WrittenBatch[];
 }
 
@@ -40,7 +40,7 @@ export class FakePartition {
   leaderEpoch = 0;
   logStartOffset = 0;
   endOffset = 0;
-  /** Where transactions are still open; the end where it is `null`. */
+  /** The start of the open transactions; `null` means the log end offset. */
   lastStableOffset: number | null = null;
   readonly batches: Uint8Array[] = [];
   readonly aborted: { producerId: number; firstOffset: number }[] = [];
@@ -83,8 +83,8 @@ export class FakePartition {
   }
 
   /**
-   * The batches from the one with `offset` on, the first whatever its size, none
-   * from `endOffset` on.
+   * The batches from the one that contains `offset` up to `endOffset`, exclusive; the
+   * first is returned whatever its size.
    */
   read(offset: number, maxBytes: number, endOffset = Infinity): Uint8Array {
     const found: Uint8Array[] = [];
@@ -138,7 +138,7 @@ export class FakePartition {
     }
     const isNewEpoch = known === undefined || epoch > known.epoch;
     const expected = isNewEpoch ? 0 : known.nextSequence;
-    // A producer that is not known may start anywhere, as in Kafka.
+    // An unknown producer may start at any sequence, as in Kafka.
     if (known !== undefined && written.baseSequence !== expected) {
       return rejected(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
@@ -164,14 +164,14 @@ export interface FakeTopic {
   readonly partitions: FakePartition[];
 }
 
-/** The state that all fake brokers of a cluster answer from. */
+/** The state from which all fake brokers of a cluster respond. */
 export class FakeClusterState {
   readonly clusterId = "fake-cluster-000000000";
   controllerId = 1;
   readonly brokers = new Map<number, { host: string; port: number }>();
   readonly topics = new Map<string, FakeTopic>();
   autoCreates = false;
-  /** What a leader has checked before it appends: an error code. */
+  /** A leader's check before it appends; returns an error code. */
   checkProduced: (
     partition: FakePartition,
     batch: Uint8Array,
@@ -180,7 +180,7 @@ export class FakeClusterState {
   #nextProducerId = 1000;
   #nextTopic = 1;
 
-  /** Makes a topic, its partitions led by the brokers in turn. */
+  /** Creates a topic whose partitions are led by the brokers in turn. */
   createTopic(name: string, partitionCount = 1): FakeTopic {
     const ids = [...this.brokers.keys()];
     const topicId = `${this.#nextTopic++}`.padStart(21, "T") + "A";

@@ -1,4 +1,4 @@
-// How a fake broker answers one kind of request.
+// How a fake broker responds to one kind of request.
 
 import type { Host } from "../../platform/host/host.ts";
 import type { FakeClusterState } from "./fake_cluster.ts";
@@ -10,7 +10,7 @@ export interface FakeContext {
   readonly apiVersion: number;
 }
 
-/** Answers a request; `null` answers nothing. */
+/** Responds to a request; `null` sends no response. */
 export type FakeHandler = (
   // deno-lint-ignore no-explicit-any -- one table for all messages
   request: any,

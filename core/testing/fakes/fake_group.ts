@@ -46,7 +46,7 @@ interface FakeMember {
 
 const NO_BYTES = new Uint8Array();
 
-/** One group. A rebalance ends when all members of before have joined again. */
+/** One group. A rebalance ends when all previous members have rejoined. */
 export class FakeGroup {
   readonly members = new Map<string, FakeMember>();
   /** Committed offsets by `topic-partition`. */
@@ -62,7 +62,7 @@ export class FakeGroup {
     return `member-${this.#nextId++}`;
   }
 
-  /** Forgets a member, as when its session has ended. */
+  /** Removes a member, as when its session has expired. */
   expel(memberId: string): void {
     this.members.delete(memberId);
     if (this.members.size === 0) {
@@ -165,7 +165,7 @@ export class FakeGroup {
   }
 }
 
-/** Has one broker of a fake cluster coordinate groups, which are made when they are met. */
+/** Makes one broker of a fake cluster the group coordinator; groups are created on first use. */
 export function serveGroups(
   cluster: FakeCluster,
   coordinator: FakeBroker,
@@ -197,7 +197,7 @@ export function serveGroups(
   return groups;
 }
 
-/** Why a member is none, or not of this generation; 0 if it is. */
+/** The error code if a member is unknown, or not of this generation; otherwise 0. */
 function membershipError(
   group: FakeGroup,
   { memberId, generationId }: { memberId: string; generationId: number },

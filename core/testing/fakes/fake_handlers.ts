@@ -1,4 +1,4 @@
-// How a fake broker answers, unless a test says otherwise.
+// How a fake broker responds, unless a test overrides it.
 
 import { downConvert, upConvert } from "../../platform/record/convert.ts";
 import {
@@ -112,7 +112,7 @@ function handleProduce(
     name,
     partitionResponses: partitionData.map(({ index, records }) => {
       const partition = led(context, { topic: name, partition: index });
-      // A log of the newest format, whatever the client speaks.
+      // The log has the newest format, whatever the client's version.
       const batch = context.apiVersion < BATCH_PRODUCE_VERSION
         ? upConvert(readMessages(records!).flatMap((m) => recordsOfMessage(m)))
         : records!;

@@ -9,7 +9,7 @@ import {
 
 export interface FakeProcessOptions {
   readonly stdin?: string | Uint8Array;
-  /** Standard input does not end after what it gives. */
+  /** Standard input stays open after its content. */
   readonly stdinStaysOpen?: boolean;
   readonly env?: { readonly [name: string]: string };
   readonly workingDirectory?: string;
@@ -78,12 +78,12 @@ export class FakeProcess implements Process {
     this.#stdinEnd.resolve(null);
   }
 
-  /** Takes no more of standard output, and does not refuse it either. */
+  /** Blocks writes to standard output, without failing them. */
   holdStdout(): void {
     this.#isHeld = true;
   }
 
-  /** Ends the reader of standard output. */
+  /** Closes the reader of standard output. */
   loseReader(): void {
     this.#hasReader = false;
   }
@@ -132,7 +132,7 @@ export class FakeProcess implements Process {
     throw new HostError("other", "This process signals no others");
   }
 
-  /** Sends a signal to whoever listens. */
+  /** Sends a signal to its listeners. */
   signal(name: SignalName): void {
     for (const run of [...this.#listeners.get(name) ?? []]) run();
   }

@@ -1,6 +1,6 @@
-// The transactions of a fake cluster: enough of a coordinator's rules to find a
-// producer's mistakes, by the older protocol and by the newer one, in which each
-// transaction has an epoch of its own.
+// The transactions of a fake cluster: enough of a transaction coordinator's rules to find
+// a producer's mistakes, in the older protocol and in transaction version 2, in which
+// each transaction has its own epoch.
 
 import {
   batchIsTransactional,
@@ -19,20 +19,20 @@ import type { FakeBroker, FakeCluster } from "./fake_broker.ts";
 import type { FakePartition } from "./fake_cluster.ts";
 import { FakeGroup, serveGroups } from "./fake_group.ts";
 
-/** Which protocol the cluster has decided on. */
+/** The cluster's transaction protocol version. */
 export type TransactionVersion = 0 | 2;
 
 /** What the coordinator knows of one transactional id. */
 export class FakeTransaction {
   producerId: number;
   producerEpoch = -1;
-  /** Of which another epoch was asked for last: the question may come again. */
+  /** The epoch for which a bump was last requested: that request may be retried. */
   renewedEpoch = -1;
   isOpen = false;
   lastResult: "commit" | "abort" | null = null;
-  /** What it wrote to, with the offset of its first record there; -1 before that. */
+  /** The partitions that it wrote to, with the offset of its first record in each; -1 before that. */
   readonly partitions = new Map<FakePartition, number>();
-  /** Offsets that wait for the end, by group. */
+  /** The offsets that wait for the transaction's end, by group. */
   readonly offsets = new Map<string, Map<string, number>>();
   readonly groups = new Set<string>();
 
@@ -41,7 +41,7 @@ export class FakeTransaction {
   }
 }
 
-/** Some fake brokers' transactions, of which one coordinates all. */
+/** The transactions of some fake brokers, one of which coordinates them all. */
 export class FakeTransactions {
   readonly byId = new Map<string, FakeTransaction>();
   readonly groups: Map<string, FakeGroup>;
@@ -65,7 +65,7 @@ export class FakeTransactions {
     this.#serve(coordinator);
   }
 
-  /** Ends a transaction whose time is up, as the coordinator does. */
+  /** Ends a transaction that has timed out, as the coordinator does. */
   expire(transactionalId: string): void {
     const transaction = this.byId.get(transactionalId)!;
     transaction.producerEpoch++;
@@ -283,7 +283,7 @@ export class FakeTransactions {
       : ErrorCode.PRODUCER_FENCED;
   }
 
-  /** What a leader asks before the first append. */
+  /** A leader's verification before the first append. */
   #checkProduced(
     partition: FakePartition,
     batch: Uint8Array,
@@ -319,7 +319,7 @@ function rejected(errorCode: number) {
   return { throttleTimeMs: 0, errorCode };
 }
 
-/** Has one broker of a fake cluster coordinate transactions and groups. */
+/** Makes one broker of a fake cluster the transaction and group coordinator. */
 export function serveTransactions(
   cluster: FakeCluster,
   coordinator: FakeBroker,

@@ -1,9 +1,9 @@
-// A proxy in front of a broker that holds requests back: for as long as a draw says,
-// and delivers them even where their client has given up meanwhile. What a client sends
-// again, on another connection, overtakes what is held.
+// A proxy in front of a broker that holds requests back for a random time, and delivers
+// them even if their client has given up meanwhile. A client's retry on another
+// connection overtakes the held request.
 //
-// Within a connection nothing overtakes anything: what is behind a held request
-// waits with it, as behind a lost segment.
+// Within a connection, order is preserved: requests behind a held one wait with it, as
+// behind a lost segment.
 
 import { readInt16, writeInt32 } from "../../platform/base/big_endian.ts";
 import { MIB } from "../../platform/base/units.ts";
@@ -21,7 +21,7 @@ import {
 
 const FRAME_MAX_BYTES = 100 * MIB;
 const READ_BYTES = 64 * 1024;
-/** How long a broker is left with what was delivered last before its connection ends. */
+/** How long a broker's connection stays open after the last delivery. */
 const LAST_WORDS_MS = 3000;
 
 interface HoldingProxyOptions {
@@ -29,11 +29,11 @@ interface HoldingProxyOptions {
   readonly target: Address;
   /** How long a request is held, in milliseconds; 0 lets it pass. */
   readonly holdMs: (apiKey: number) => number;
-  /** Notified of each request when it goes on. */
+  /** Called for each request when it is forwarded. */
   readonly onDelivered?: (request: DeliveredRequest) => void;
 }
 
-/** A request that goes on to the broker. */
+/** A request that is forwarded to the broker. */
 export interface DeliveredRequest {
   /** Header and body. */
   readonly frame: Uint8Array;
@@ -109,7 +109,7 @@ export class HoldingProxy {
         this.#open.delete(far);
       }
     } catch {
-      // The broker is down, or has closed: so does the proxy.
+      // The broker is down, or has closed the connection: the proxy closes too.
     } finally {
       near.close();
       this.#open.delete(near);
@@ -173,7 +173,7 @@ export class HoldingProxy {
   }
 }
 
-/** Takes frames for as long as they come, whoever waits for them; `null` is the end. */
+/** Reads frames as they arrive, whether or not anything waits for them; `null` is the end. */
 async function collect(
   near: Connection,
   take: (frame: Uint8Array | null) => void,
@@ -182,12 +182,12 @@ async function collect(
   try {
     for (let frame; (frame = await frames.next()) !== null;) take(frame);
   } catch {
-    // It has left in the middle of a frame, which nobody can deliver.
+    // The client left in the middle of a frame, which cannot be delivered.
   }
   take(null);
 }
 
-/** Hands on what one says to another, who may have stopped listening; resolves at its end. */
+/** Forwards bytes from one connection to another, which may have closed; resolves at the end of the input. */
 async function pipe(from: Connection, to: Connection): Promise<void> {
   const bytes = new Uint8Array(READ_BYTES);
   let isHeard = true;

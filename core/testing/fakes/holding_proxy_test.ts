@@ -20,7 +20,7 @@ function requestOf(apiKey: number): Uint8Array {
   return bytes;
 }
 
-/** Answers each request with its API key; notes what comes, and when. */
+/** Responds to each request with its API key; records what arrives, and when. */
 async function serve(host: Host, seen: string[]): Promise<void> {
   await host.net.listen(BROKER, async (connection) => {
     const frames = new FrameStream(connection, { frameMaxBytes: 100 });
@@ -49,7 +49,7 @@ async function proxied(
   });
 }
 
-Deno.test("HoldingProxy hands requests and answers on", async () => {
+Deno.test("HoldingProxy forwards requests and responses", async () => {
   const proxy = await proxied(async (host, connect) => {
     await serve(host, []);
     const connection = await connect();
@@ -89,7 +89,7 @@ Deno.test("HoldingProxy delivers what it held after its client has gone, and let
   });
 });
 
-Deno.test("HoldingProxy closes where there is no broker", async () => {
+Deno.test("HoldingProxy closes the connection if there is no broker", async () => {
   await proxied(async (_, connect) => {
     const connection = await connect();
     strictEqual(await connection.read(new Uint8Array(1)), null);

@@ -4,7 +4,7 @@ import { type ApiName, apiRows } from "../../platform/wire/kafka/api_keys.ts";
 import { kafkaReleases } from "../../platform/wire/kafka/releases.ts";
 import type { FakeBroker } from "./fake_broker.ts";
 
-/** Takes from a broker what its release has not, such as "0.10.2" or "2.3". */
+/** Removes from a broker what a release, such as "0.10.2" or "2.3", does not support. */
 export function limitToRelease(broker: FakeBroker, release: string): void {
   const last = kafkaReleases.findIndex(([name]) => name === release);
   if (last < 0) throw new Error(`There is no release ${release}`);
@@ -17,7 +17,7 @@ export function limitToRelease(broker: FakeBroker, release: string): void {
   for (const key of [...broker.ranges.keys()]) {
     if (!highest.has(key)) broker.ranges.delete(key);
   }
-  // What nobody answers for here is named all the same, as a real one does.
+  // APIs without a handler here are still advertised, as by a real broker.
   for (const [key, known] of highest) {
     const [min, max] = broker.ranges.get(key) ?? [0, known];
     broker.ranges.set(key, [Math.min(min, known), Math.min(max, known)]);

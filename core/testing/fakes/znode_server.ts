@@ -1,4 +1,4 @@
-// A server of ZooKeeper's protocol for tests of its clients: alone, on any host,
+// A server of ZooKeeper's protocol for tests of its clients: standalone, on any host,
 // without configuration.
 
 import { KIB } from "../../platform/base/units.ts";
@@ -15,7 +15,7 @@ export interface ZnodeServerOptions {
   readonly port: number;
   readonly directory: string;
   readonly tickMs?: number;
-  /** With times to live if omitted. */
+  /** TTL nodes are enabled if omitted. */
   readonly rules?: Rules;
   readonly superDigest?: string;
   /** Requests of one connection that may wait; 1000 if omitted. */
@@ -28,12 +28,12 @@ export interface ZnodeServer {
   readonly connect: string;
   readonly service: ClientService;
   readonly replica: StandaloneReplica;
-  /** Lines about connections that were refused or ended. */
+  /** Log lines about connections that were rejected or closed. */
   readonly lines: readonly string[];
   stop(): Promise<void>;
 }
 
-/** Starts a server on what the directory has. */
+/** Starts a server on the directory's existing data. */
 export async function startZnodeServer(
   host: Host,
   options: ZnodeServerOptions,

@@ -1,22 +1,22 @@
-// A history of operations: what clients of a cluster asked for, the responses they got,
-// and what they saw, as lines of JSON that survive a kill of their writer.
+// An operation history: the clients' requests, the responses, and the records they saw,
+// as JSON lines that survive a kill of their writer.
 //
 //   {"id":"c1:7","kind":"send","process":"c1","atMs":12.5,"outcome":"info",…}
 //   {"id":"c1:7","outcome":"ok","endMs":14.1,"offsets":[40,41]}
 //
-// A line is written before an operation begins, and one when its outcome is known,
-// which adds to the first. An operation with a first line only has an unknown outcome:
-// it may have happened, or may happen yet. A value is sent once in a history, so that a
-// client that sees it knows where it is from.
+// One line is written before an operation begins, and a second one adds the outcome once
+// it is known. An operation with only the first line has an unknown outcome: it may have
+// happened, or may still happen. Each value is sent once per history, so any value that
+// is read can be traced to its send.
 //
 // Source: the histories of Jepsen's Kafka workload.
 
-/** `fail`: has not happened, and never will. `info`: nobody knows. */
+/** `fail`: has not happened, and never will. `info`: unknown. */
 export type Outcome = "ok" | "fail" | "info";
 
 interface Common {
   readonly id: string;
-  /** One life of a client: calls of one process follow each other. */
+  /** One run of a client; the calls of one process are sequential. */
   readonly process: string;
   /** When it began, in milliseconds of a clock that all processes share. */
   readonly atMs: number;
@@ -33,49 +33,49 @@ interface Place {
 /** Values for one partition, in order. */
 export interface Send extends Common, Place {
   readonly kind: "send";
-  /** `null` if each send stands for itself. */
+  /** `null` outside a transaction. */
   readonly transaction: string | null;
   readonly values: readonly string[];
   /** As acknowledged, in the order of `values`; empty if they are not known. */
   readonly offsets: readonly number[];
 }
 
-/** A transaction is asked to end. One that nobody asked to commit is an aborted one. */
+/** A request to end a transaction. A transaction whose commit was never requested counts as aborted. */
 export interface End extends Common {
   readonly kind: "end";
   readonly transaction: string;
   readonly isCommit: boolean;
 }
 
-/** Records of one partition that a reader was given. */
+/** Records of one partition that a reader received. */
 export interface Poll extends Common, Place {
   readonly kind: "poll";
   readonly isolation: "read_committed" | "read_uncommitted";
-  /** Another one begins where the reader's position is set, or its partitions change. */
+  /** A new session begins when the reader seeks or its assignment changes. */
   readonly session: string;
-  /** The group it reads for; `null` if it reads for itself. */
+  /** The reader's group; `null` if it has none. */
   readonly group: string | null;
   readonly offsets: readonly number[];
   readonly values: readonly string[];
 }
 
-/** A group's offset is to be moved. */
+/** An offset commit of a group. */
 export interface Commit extends Common, Place {
   readonly kind: "commit";
   readonly group: string;
-  /** `null` if it stands for itself. */
+  /** `null` outside a transaction. */
   readonly transaction: string | null;
   readonly offset: number;
 }
 
-/** A group's offset was asked for; -1 for none. */
+/** A fetch of a group's committed offset; -1 for none. */
 export interface Committed extends Common, Place {
   readonly kind: "committed";
   readonly group: string;
   readonly offset: number;
 }
 
-/** The ends of a partition at one moment; -1 for one that was not asked for. */
+/** The end offsets of a partition at one moment; -1 for one that was not requested. */
 export interface Ends extends Common, Place {
   readonly kind: "ends";
   readonly lastStable: number;
@@ -86,7 +86,7 @@ export interface Ends extends Common, Place {
 export type Operation = Send | End | Poll | Commit | Committed | Ends;
 
 type WithoutCommon<T> = T extends Common ? Omit<T, keyof Common> : never;
-/** An operation as its writer tells it. */
+/** An operation as its writer reports it. */
 export type NewOperation = WithoutCommon<Operation>;
 
 /** Writes the history of one process. */
@@ -96,7 +96,7 @@ export class HistoryWriter {
   readonly #write: (line: string) => void;
   #nextNumber = 0;
 
-  /** @param write Takes a line without its end; what it was given outlives the process. */
+  /** @param write Receives a line without its newline; the line must outlive the process. */
   constructor(
     process: string,
     nowMs: () => number,
@@ -107,12 +107,12 @@ export class HistoryWriter {
     this.#write = write;
   }
 
-  /** Notes that an operation begins; gives its id. */
+  /** Records the start of an operation, and returns its id. */
   begin(operation: NewOperation): string {
     return this.#put({ atMs: this.#nowMs(), ...operation }, "info");
   }
 
-  /** Notes what has become of it. */
+  /** Records the outcome of an operation. */
   end(
     id: string,
     outcome: Outcome,
@@ -121,7 +121,7 @@ export class HistoryWriter {
     this.#write(JSON.stringify({ id, outcome, endMs: this.#nowMs(), ...more }));
   }
 
-  /** Notes an operation that is done, and began just now unless `atMs` is given. */
+  /** Records a completed operation, which began just now unless `atMs` is given. */
   note(operation: NewOperation & { readonly atMs?: number }): void {
     const endMs = this.#nowMs();
     this.#put({ atMs: endMs, endMs, ...operation }, "ok");
@@ -136,8 +136,8 @@ export class HistoryWriter {
 }
 
 /**
- * Reads a history, of one process or of many. A last line that a kill has cut is
- * left out.
+ * Reads the history of one or more processes. Skips a last line that a kill has
+ * truncated.
  *
  * @returns Operations in the order in which they began.
  */

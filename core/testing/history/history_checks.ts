@@ -1,20 +1,20 @@
-// The checkers over a history: each looks for one thing that must never be.
+// History checkers. Each looks for one kind of anomaly.
 //
-//   lost write            a committed record that readers have gone past, unseen
-//   unseen write          one that nobody has seen although all was read
+//   lost write            a committed record that readers passed without seeing
+//   unseen write          one that no reader saw although the whole log was read
 //   duplicate             one value at two offsets
 //   inconsistent offset   one offset with two values
 //   aborted read          a value of a failed send, or of an aborted transaction
-//   precommitted read     a value seen before its transaction was asked to commit
+//   precommitted read     a value seen before its transaction's commit was requested
 //   torn transaction      one part of it was seen, another was not
-//   invented value        one that nobody has sent
-//   poll order, poll skip a reader went back, or past a record it had to be given
+//   invented value        one that was never sent
+//   poll order, poll skip a reader went back, or skipped a record it had to receive
 //   send order            a later send has a lower offset
-//   offset regress        a group's offset went back behind what was acknowledged
-//   offset ahead          a group's offset went past a record it was not given
-//   end order             LSO ≤ HW ≤ LEO does not hold, or one of them went back
+//   offset regress        a group's offset fell below an acknowledged commit
+//   offset ahead          a group's offset passed a record it did not receive
+//   end order             LSO ≤ HW ≤ LEO does not hold, or one of them decreased
 //
-// Writes of two transactions that mix in one partition are no fault in Kafka.
+// Interleaved writes of two transactions in one partition are allowed in Kafka.
 
 import type { Operation } from "./history.ts";
 import { HistoryIndex } from "./history_index.ts";
@@ -27,30 +27,30 @@ import {
 } from "./history_value_checks.ts";
 import { CheckerName, Report } from "./history_report.ts";
 
-/** What was found: how often, and the first few in words. */
+/** The anomalies found: their counts, and descriptions of the first few. */
 interface HistoryVerdict {
   readonly counts: ReadonlyMap<CheckerName, number>;
   readonly examples: readonly string[];
   readonly tally: HistoryTally;
 }
 
-/** How much a history shows: one without anything proves nothing. */
+/** How much a history covers; an empty one proves nothing. */
 interface HistoryTally {
   readonly committedCount: number;
   readonly abortedCount: number;
-  /** Transactions whose end nobody was told. */
+  /** Transactions with an unknown outcome. */
   readonly unknownCount: number;
   readonly sentCount: number;
-  /** Values given to readers of committed data, each time that they were. */
+  /** Values delivered to read_committed readers, counting each delivery. */
   readonly readCount: number;
 }
 
 const EXAMPLE_MAX = 5;
 
 /**
- * Judges a history.
+ * Checks a history.
  *
- * @param isComplete True where readers have, at last, read all there is.
+ * @param isComplete True if readers have read all records by the end.
  */
 export function judgeHistory(
   operations: readonly Operation[],

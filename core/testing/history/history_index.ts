@@ -1,9 +1,9 @@
-// What the checkers of a history look things up in: who sent a value, where it was
-// seen, what became of its transaction, what an offset holds.
+// Indexes for the history checkers: the sender of a value, where it was read, the outcome
+// of its transaction, and the value at an offset.
 
 import type { End, Operation, Poll, Send } from "./history.ts";
 
-/** What became of a transaction, or of a send that stands for itself. */
+/** The outcome of a transaction, or of a non-transactional send. */
 type Fate = "committed" | "aborted" | "unknown";
 
 interface TransactionFacts {
@@ -11,15 +11,15 @@ interface TransactionFacts {
   readonly ends: End[];
 }
 
-/** A history, by what its checkers ask. */
+/** A history, indexed for its checkers. */
 export class HistoryIndex {
   readonly operations: readonly Operation[];
   readonly transactions = new Map<string, TransactionFacts>();
-  /** Who sent a value. */
+  /** The send of each value. */
   readonly #senders = new Map<string, Send>();
-  /** By partition, what an offset holds, as polls and acknowledgements have it. */
+  /** By partition, the value at each offset according to polls and acknowledgements. */
   readonly #contents = new Map<string, Map<number, string>>();
-  /** What readers of committed data saw. */
+  /** Values that read_committed readers saw. */
   readonly #seen = new Map<string, Poll>();
   /** By partition, the highest offset that such a reader saw. */
   readonly #highest = new Map<string, number>();
@@ -48,12 +48,12 @@ export class HistoryIndex {
     return this.#senders.get(value);
   }
 
-  /** The first reader of committed data that saw it. */
+  /** The first read_committed poll that returned a value. */
   readerOf(value: string): Poll | undefined {
     return this.#seen.get(value);
   }
 
-  /** The highest offset that a reader of committed data saw; -1 for none. */
+  /** The highest offset that a read_committed reader saw; -1 for none. */
   highestSeen(key: string): number {
     return this.#highest.get(key) ?? -1;
   }
@@ -62,7 +62,7 @@ export class HistoryIndex {
     return this.#contents.get(key) ?? new Map();
   }
 
-  /** What became of the records of a send. */
+  /** The outcome of a send's records. */
   fateOf(send: Send): Fate {
     return send.transaction === null
       ? FATES[send.outcome]
@@ -70,8 +70,8 @@ export class HistoryIndex {
   }
 
   /**
-   * The offset of a record within `[from, to)` that a reader of committed data has to
-   * be given; -1 if there is none.
+   * The offset of a record within `[from, to)` that a read_committed reader must receive;
+   * -1 if there is none.
    */
   requiredWithin(key: string, from: number, to: number): number {
     if (to <= from) return -1;
@@ -87,7 +87,7 @@ export class HistoryIndex {
     return -1;
   }
 
-  /** What became of a transaction: nobody else commits it than who was asked to. */
+  /** The outcome of a transaction. It can commit only if its commit was requested. */
   fateOfTransaction(transaction: string): Fate {
     const asked = this.#facts(transaction).ends.filter((each) => each.isCommit);
     if (asked.some(({ outcome }) => outcome === "ok")) return "committed";
@@ -150,7 +150,7 @@ const FATES = {
   info: "unknown",
 } as const;
 
-/** Names a partition. */
+/** The map key of a partition. */
 export function placeKey({ topic, partition }: {
   readonly topic: string;
   readonly partition: number;

@@ -1,10 +1,10 @@
-// Checkers of a group's offsets, and of the ends of partitions.
+// Checkers for a group's offsets and for partition end offsets.
 
 import type { Commit, Committed, Ends, Poll } from "./history.ts";
 import type { Report } from "./history_report.ts";
 import { type HistoryIndex, placeKey } from "./history_index.ts";
 
-/** A group's offsets keep what was acknowledged, and pass nothing by: regress, ahead. */
+/** A group's offsets keep acknowledged commits and skip no record: regress, ahead. */
 export function checkGroupOffsets(index: HistoryIndex, report: Report): void {
   const groups = new Map<string, GroupFacts>();
   const factsOf = (
@@ -47,7 +47,7 @@ interface GroupFacts {
   readonly reads: Committed[];
 }
 
-/** When a commit was known to hold; `Infinity` if that is not known. */
+/** The time at which a commit was known to be in effect; `Infinity` if unknown. */
 function heldMs(index: HistoryIndex, commit: Commit): number {
   if (commit.transaction === null) {
     return commit.outcome === "ok" ? commit.endMs : Infinity;
@@ -72,7 +72,7 @@ function checkRegress(
   let next = 0;
   let least = -1;
   for (const { atMs, offset } of reads) {
-    // What held before the question was asked is in the answer.
+    // The response must reflect commits that took effect before the request.
     while (next < holds.length && holds[next].atMs < atMs) {
       least = Math.max(least, holds[next++].offset);
     }
@@ -105,7 +105,7 @@ function checkAhead(
   }
 }
 
-/** LSO ≤ HW ≤ LEO, and each of them only rises. */
+/** LSO ≤ HW ≤ LEO, and none of them decreases. */
 export function checkEnds(index: HistoryIndex, report: Report): void {
   const lasts = new Map<string, Ends>();
   for (const ends of index.operations) {

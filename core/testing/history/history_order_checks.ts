@@ -1,10 +1,10 @@
-// Checkers of order: what a reader is given follows its position, and a producer's
-// acknowledgements follow its sends.
+// Order checkers: a reader's records follow its position, and a producer's
+// acknowledgements follow its send order.
 
 import type { Report } from "./history_report.ts";
 import { type HistoryIndex, placeKey } from "./history_index.ts";
 
-/** Within a session a reader never goes back, and passes nothing by: poll order, poll skip. */
+/** Within a session a reader never goes back and skips no record: poll order, poll skip. */
 export function checkPolls(index: HistoryIndex, report: Report): void {
   const lasts = new Map<string, number>();
   for (const poll of index.polls) {
@@ -30,7 +30,7 @@ export function checkPolls(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Sends of one process to one partition are acknowledged in rising offsets. */
+/** Sends of one process to one partition are acknowledged with increasing offsets. */
 export function checkSendOrder(index: HistoryIndex, report: Report): void {
   const lasts = new Map<string, number>();
   for (const send of index.sends) {

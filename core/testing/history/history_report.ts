@@ -1,4 +1,4 @@
-// What the checkers of a history tell.
+// The anomalies that history checkers report.
 
 export type CheckerName =
   | "lost write"
@@ -16,5 +16,5 @@ export type CheckerName =
   | "offset ahead"
   | "end order";
 
-/** Notified of something that must not be. */
+/** Called for each anomaly. */
 export type Report = (checker: CheckerName, message: string) => void;

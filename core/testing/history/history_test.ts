@@ -10,7 +10,7 @@ import { type CheckerName } from "./history_report.ts";
 
 const GROUP = "copiers";
 
-/** A history in the making, on a clock that ticks with each line. */
+/** Builds a history, on a clock that ticks with each line. */
 class Story {
   readonly lines: string[] = [];
   #nowMs = 0;
@@ -137,16 +137,16 @@ class Story {
     return judgeHistory(readHistory(this.lines), { isComplete });
   }
 
-  /** What was found, without how often. */
+  /** The anomalies found, without their counts. */
   found(isComplete = true): CheckerName[] {
     return [...this.verdict(isComplete).counts.keys()].sort();
   }
 }
 
-Deno.test("judgeHistory() finds nothing in what transactions may do", () => {
+Deno.test("judgeHistory() finds no anomaly in valid transactional behavior", () => {
   const story = new Story()
     .committed("x", 0)
-    // Control records leave gaps; aborted values are passed by.
+    // Control records leave gaps; aborted values are skipped.
     .send(["n1", "n2"], { at: 2, transaction: "y" })
     .end("y", false)
     .send(["m"], { transaction: "killed", outcome: "info" })
@@ -174,7 +174,7 @@ Deno.test("judgeHistory() finds nothing in what transactions may do", () => {
   });
 });
 
-Deno.test("judgeHistory() lets a transaction of unknown end be there or not, and a reader be behind", () => {
+Deno.test("judgeHistory() allows either result for a transaction with an unknown outcome, and a lagging reader", () => {
   const story = new Story()
     .send(["a"], { transaction: "x", outcome: "info" })
     .end("x", true, "info")
@@ -185,7 +185,7 @@ Deno.test("judgeHistory() lets a transaction of unknown end be there or not, and
   deepStrictEqual(story.found(false), []);
 });
 
-/** A fault that was planted, and what has to find it. */
+/** Injected faults, each with the checkers that must find it. */
 const FAULTS: readonly (readonly [
   string,
   readonly CheckerName[],
@@ -337,7 +337,7 @@ const FAULTS: readonly (readonly [
 for (const [name, checkers, plant] of FAULTS) {
   Deno.test(`judgeHistory() finds ${name}`, () => {
     deepStrictEqual(plant(new Story()).found(), checkers.toSorted());
-    // Beside what is right it is found as well.
+    // It is also found among valid operations.
     const among = plant(new Story().committed("w", 100, 2)).found();
     strictEqual(checkers.every((each) => among.includes(each)), true);
   });
@@ -348,7 +348,7 @@ Deno.test("judgeHistory() allows an aborted transaction's offset to be gone", ()
   deepStrictEqual(story.found(), []);
 });
 
-Deno.test("readHistory() puts the lines of an operation together, and leaves out a line that a kill has cut", () => {
+Deno.test("readHistory() merges the lines of an operation, and skips a line truncated by a kill", () => {
   const story = new Story();
   const writer = story.process("p");
   const send = {

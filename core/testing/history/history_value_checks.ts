@@ -1,10 +1,10 @@
-// Checkers of values: what was written is seen, once and whole, and nothing else.
+// Value checkers: every write is read once and completely, and nothing else is read.
 
 import type { Poll, Send } from "./history.ts";
 import type { Report } from "./history_report.ts";
 import { type HistoryIndex, placeKey } from "./history_index.ts";
 
-/** What is committed is there: lost write, unseen write. */
+/** Every committed record is present: lost write, unseen write. */
 export function checkWrites(
   index: HistoryIndex,
   { isComplete, report }: {
@@ -36,7 +36,7 @@ export function checkWrites(
   }
 }
 
-/** What is seen was committed, and all of it is: aborted, precommitted, torn, invented. */
+/** Only committed transactions are read, and completely: aborted, precommitted, torn, invented. */
 export function checkReads(
   index: HistoryIndex,
   { isComplete, report }: {
@@ -108,7 +108,8 @@ function checkWhole(
     for (const [position, value] of send.values.entries()) {
       const poll = index.readerOf(value);
       if (poll !== undefined) seen ??= `${value} of ${key}`;
-      // Readers need not be equally far in all partitions before all is read.
+      // Until everything is read, readers may be further ahead in some partitions than in
+      // others.
       else if (isComplete || isPassed(index, send, position)) {
         missing ??= `${value} of ${key}`;
       }
@@ -124,7 +125,7 @@ function isPassed(index: HistoryIndex, send: Send, position: number): boolean {
   return offset !== undefined && offset <= index.highestSeen(placeKey(send));
 }
 
-/** Values and offsets belong together: duplicate, inconsistent offset. */
+/** Values and offsets map one to one: duplicate, inconsistent offset. */
 export function checkContents(index: HistoryIndex, report: Report): void {
   const places = new Map<string, { readonly key: string; offset: number }>();
   for (const operation of index.operations) {

@@ -1,6 +1,5 @@
-// A reader of committed data that notes all it is given in a history. At times it
-// begins again, somewhere before, as another session: what an offset held once it
-// has to hold still.
+// A read_committed reader that records everything it receives in a history. Sometimes it
+// rewinds and starts a new session, to check that the value at an offset never changes.
 
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { asError } from "../../client/client_error.ts";
@@ -22,7 +21,7 @@ interface RecordedReaderOptions {
   readonly history: HistoryWriter;
   readonly random: SimRandom;
   readonly logger: (line: string) => void;
-  /** How far a session may go back behind the last one. */
+  /** How far a new session may rewind. */
   readonly backMax: number;
   /** The mean length of a session. */
   readonly sessionMs: number;
@@ -33,7 +32,7 @@ const REST_MS = 200;
 
 export class RecordedReader {
   readonly #options: RecordedReaderOptions;
-  /** The next offset of each partition, by its place in the options. */
+  /** The next offset of each partition, by its index in the options. */
   readonly #next: number[];
   #sessionCount = 0;
 
@@ -46,7 +45,7 @@ export class RecordedReader {
     return this.#sessionCount;
   }
 
-  /** Reads until it is over, whatever the brokers go through. */
+  /** Reads until `isOver` returns true, despite broker failures. */
   async run(isOver: () => boolean): Promise<void> {
     const { host, random, sessionMs, backMax } = this.#options;
     while (!isOver()) {
@@ -61,7 +60,7 @@ export class RecordedReader {
     }
   }
 
-  /** Reads all that is committed by now, from the first record on. */
+  /** Reads everything committed so far, from the first record. */
   async readAll(): Promise<void> {
     const { partitions } = this.#options;
     await this.#session(partitions.map(() => 0), async (consumer) => {
@@ -124,7 +123,7 @@ export class RecordedReader {
   }
 }
 
-/** True if a reader may hope that the next call is answered. */
+/** True if the error is transient, so the next call may succeed. */
 function isPassing(error: unknown): boolean {
   return error instanceof HostError ||
     (error instanceof KafkaError && error.retriable);

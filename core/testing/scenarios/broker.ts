@@ -1,11 +1,10 @@
-// A whole broker that crashes again and again, under an idempotent producer that
-// never gives up: power cuts in the middle of disk calls, kills, failing calls,
-// connections that break and links that let nothing through. Then all faults
-// end, and a consumer reads everything.
+// A whole broker that crashes repeatedly under an idempotent producer that retries
+// forever: power failures during disk calls, kills, failing calls, broken connections and
+// blocked links. Then all faults end, and a consumer reads everything.
 //
-//   acknowledged → read, at the offset that was told, once
+//   acknowledged → read once, at the acknowledged offset
 //   read         → was sent, in the order in which it was sent
-//   made         → a topic whose creation was acknowledged is there
+//   created      → a topic whose creation was acknowledged exists
 
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
 import { createProducer, type Producer } from "../../client/producer.ts";
@@ -27,7 +26,7 @@ const TOPIC = "t";
 const PARTITION_COUNT = 2;
 const RECORD_COUNT = 400;
 const TROUBLE_COUNT = 12;
-/** Virtual time within which all must have ended. */
+/** The limit on virtual time for the whole run. */
 const LIMIT_MS = 3_600_000;
 const BROKER = {
   "log.flush.interval.messages": 1,
@@ -35,7 +34,7 @@ const BROKER = {
   "auto.create.topics.enable": "false",
 };
 
-/** What a producer may say without having done wrong: it has given up. */
+/** Errors that a correct producer may report when it gives up. */
 const ALLOWED_ERRORS = new Set([
   "REQUEST_TIMED_OUT",
   "NETWORK_EXCEPTION",
@@ -66,7 +65,7 @@ export const brokerScenario: Scenario = {
   },
 };
 
-/** What was sent to one partition, and what was heard of it. */
+/** The values sent to one partition, and their results. */
 class History {
   /** Values, in the order in which they were sent. */
   readonly sent: string[] = [];
@@ -179,7 +178,7 @@ function checkPartition(
       } is`,
     );
   }
-  // In the order sent, so also none twice and none from nowhere.
+  // Values must be in send order, which also rules out duplicates and invented values.
   let next = 0;
   for (const [offset, value] of values.entries()) {
     const index = sent.indexOf(value, next);

@@ -1,5 +1,5 @@
-// A broker of a simulation, across all its restarts: what brings it down, what starts
-// it again, and what has to be there at the end.
+// A simulated broker across all its restarts: crashes it, restarts it, and checks what
+// must survive.
 
 import { HostError, sleep } from "../../platform/host/host.ts";
 import { TestBroker } from "../fixtures/broker_fixture.ts";
@@ -8,22 +8,22 @@ import { SimCrash } from "../sim/process.ts";
 import type { SimNet } from "../sim/net.ts";
 import { check, type ScenarioRun } from "./scenario.ts";
 
-/** After the faults, everything must have come to its end within this. */
+/** After the faults end, everything must finish within this time. */
 const HEALING_MS = 120_000;
 
-/** A machine with a broker, `broker:9092`, and one of clients. */
+/** A broker machine, `broker:9092`, and a client machine. */
 export interface BrokerStage extends ScenarioRun {
   readonly server: SimHost;
   readonly client: SimHost;
   readonly net: SimNet;
 }
 
-/** Starts the broker whenever it is down, and brings it down. */
+/** Crashes the broker, and restarts it whenever it is down. */
 export class BrokerSupervisor {
   readonly #stage: BrokerStage;
   readonly #overrides: { readonly [key: string]: string | number };
   readonly #topicsMade: string[] = [];
-  /** Why no broker is started any more. */
+  /** The error that stopped further restarts. */
   failure: unknown = null;
   #running: TestBroker | null = null;
   #isEnding = false;
@@ -38,12 +38,12 @@ export class BrokerSupervisor {
     this.#overrides = overrides;
   }
 
-  /** The broker that runs now, as far as anybody knows. */
+  /** The running broker, as far as is known. */
   get running(): TestBroker | null {
     return this.#stage.server.isCrashed ? null : this.#running;
   }
 
-  /** The first life, without faults at its start. */
+  /** Starts the broker for the first time, without faults during startup. */
   async begin(
     prepare: (broker: TestBroker) => Promise<unknown>,
   ): Promise<void> {
@@ -55,7 +55,7 @@ export class BrokerSupervisor {
     });
   }
 
-  /** Crashes and cuts, with rests between; ends with all faults gone. */
+  /** Injects crashes and outages with pauses in between, then clears all faults. */
   async makeTrouble(count: number): Promise<void> {
     const { random, server, client, net, logger } = this.#stage;
     for (let i = 0; i < count; i++) {
@@ -74,7 +74,7 @@ export class BrokerSupervisor {
     net.heal();
   }
 
-  /** Stops the broker cleanly; what it made must be there still. */
+  /** Stops the broker cleanly; everything it created must still exist. */
   async end(): Promise<void> {
     const { image } = this.#running!.broker.cluster;
     for (const topic of this.#topicsMade) {
@@ -99,8 +99,8 @@ export class BrokerSupervisor {
         if (this.#isEnding) return;
         for (const line of broker.lines) logger(`broker: ${line}`);
       }
-      // A broker that gave up after a failed sync takes the machine with it: no
-      // process can tell what of the page cache is on the disk.
+      // If a broker stopped after a failed sync, crash the machine too: no process can
+      // tell which parts of the page cache are on disk.
       server.crash("power");
       this.#running = null;
       await sleep(client.host.clock, random.between(10, 2000));
@@ -127,7 +127,7 @@ export class BrokerSupervisor {
     const crashed = server.crashed.then(() => {
       throw new SimCrash("The broker crashed while it started");
     });
-    starting.catch(() => {}); // Of a dead one nobody hears.
+    starting.catch(() => {}); // Ignore errors from a crashed broker.
     return Promise.race([starting, crashed]);
   }
 
@@ -150,7 +150,7 @@ export class BrokerSupervisor {
   }
 }
 
-/** @throws {SimFailure} If a promise waits for longer than healing may take. */
+/** @throws {SimFailure} If a promise stays pending for longer than recovery may take. */
 export async function within<T>(
   { client }: BrokerStage,
   promise: Promise<T>,

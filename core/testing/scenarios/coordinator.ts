@@ -1,6 +1,5 @@
-// The embedded coordinator under power cuts and kills: what it acknowledged is there
-// after any crash, and what was in progress is there up to some point of the order in
-// which it was asked for, and not beyond.
+// The embedded coordinator under power failures and kills. Acknowledged changes survive
+// any crash. Of the in-flight changes, only a prefix in request order survives.
 
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import {
@@ -15,10 +14,10 @@ const DIRECTORY = "/data/coordinator";
 const KEY_COUNT = 8;
 const LIFE_COUNT = 25;
 
-/** A key's value; `null` if its znode is not there. */
+/** A key's value; `null` if its znode does not exist. */
 type Value = string | null;
 
-/** A change that was asked for and is not yet answered. */
+/** A requested change that has no response yet. */
 interface Pending {
   readonly key: number;
   readonly value: Value;
@@ -42,7 +41,7 @@ export const coordinatorScenario: Scenario = {
       const entry = { key, value };
       pending.push(entry);
       await apply(znodes, key, { isThere, value });
-      if (!isAlive()) return; // What the dead hear is not acknowledged.
+      if (!isAlive()) return; // A response that arrives after the crash does not count as acknowledged.
       pending = pending.filter((other) => other !== entry);
       confirmed[key] = value;
     };
@@ -107,7 +106,7 @@ async function readAll(znodes: ZnodeClient): Promise<Value[]> {
   return values;
 }
 
-/** Some first part of what was in progress has happened, and nothing else. */
+/** Checks that a prefix of the in-flight changes was applied, and nothing else. */
 function checkFound(
   found: readonly Value[],
   confirmed: readonly Value[],

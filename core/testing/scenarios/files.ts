@@ -1,4 +1,4 @@
-// Small files that are replaced whole, under power cuts and failing calls.
+// Small files that are replaced atomically, under power failures and failing calls.
 
 import { readWhole, replaceFile } from "../../log/replace_file.ts";
 import { HostError } from "../../platform/host/host.ts";
@@ -24,7 +24,8 @@ export const fileScenario: Scenario = {
         found >= confirmed && found <= attempted,
         `Found generation ${found}, confirmed was ${confirmed}, attempted ${attempted}`,
       );
-      // After a power cut what is there is on the disk; after a kill it may be in the page cache.
+      // After a power failure, the content found is on disk; after a kill it may be only
+      // in the page cache.
       if (isDurable) confirmed = found;
       const crashAt = 1 + random.below(30);
       sim.disk.crashAtCall(crashAt);
@@ -41,7 +42,7 @@ export const fileScenario: Scenario = {
           } catch (error) {
             if (!(error instanceof HostError)) throw error;
             logger(error.message);
-            return; // A failed disk ends the life; nothing is retried.
+            return; // A disk failure ends the process; nothing is retried.
           }
           confirmed = attempted;
         }
@@ -54,7 +55,7 @@ export const fileScenario: Scenario = {
   },
 };
 
-/** A generation's number, over and over: a mixture of two shows. */
+/** Repeats the generation number, so that a mix of two generations is detectable. */
 function contentOf(generation: number, count: number): Uint8Array {
   const numbers = new Uint32Array(count).fill(generation);
   return new Uint8Array(numbers.buffer);

@@ -34,13 +34,13 @@ export interface MemberStage {
   readonly world: GroupWorld;
   readonly host: Host;
   readonly random: SimRandom;
-  /** True once members are to do no more. */
+  /** True once members should stop. */
   readonly isOver: () => boolean;
 }
 
-/** A stage as one member has it. */
+/** One member's view of the stage. */
 interface MemberOnStage extends MemberStage {
-  /** The end of its last transaction; meanwhile it commits outside of one. */
+  /** Resolves when its last transaction ends; until then it commits outside a transaction. */
   ending: Promise<void>;
 }
 
@@ -54,14 +54,14 @@ const SUBSCRIPTION = encodeSubscription({
   rackId: null,
 });
 
-/** Who a member is to the coordinator now. */
+/** A member's current identity at the coordinator. */
 interface Identity {
   readonly memberId: string;
   readonly generation: number;
   readonly partitions: readonly number[];
 }
 
-/** Commits for some of a member's partitions, in a transaction of its own periodically. */
+/** Commits offsets for some of a member's partitions, sometimes in a transaction. */
 async function commit(
   stage: MemberOnStage,
   groupId: string,
@@ -118,7 +118,7 @@ async function commit(
         offset: offsets[i] ?? -1,
       }));
       stage.ending = endTransaction(stage, producerId, isTaken, written);
-      // It is met at the latest when the member is done.
+      // It is awaited at the latest when the member finishes.
       stage.ending.catch(() => {});
     }
   }
@@ -129,7 +129,7 @@ async function commit(
   );
 }
 
-/** As a transaction's coordinator does, which does not give up. */
+/** Retries forever, as a transaction coordinator does. */
 async function endTransaction(
   { world, host, random }: MemberStage,
   producerId: number,
@@ -155,7 +155,7 @@ async function endTransaction(
   }
 }
 
-/** Reads what is committed; what is read is promised from then on. */
+/** Fetches the committed offsets; an offset that was read must never be lost afterwards. */
 export async function readOffsets(
   { world }: MemberStage,
   groupId: string,
@@ -181,7 +181,7 @@ export async function readOffsets(
   }
 }
 
-/** What a member does between two heartbeats. @returns False if it goes. */
+/** A member's work between two heartbeats. @returns False if it leaves. */
 async function live(
   stage: MemberOnStage,
   groupId: string,
@@ -202,7 +202,7 @@ function isExpected(error: unknown): boolean {
   return error instanceof NoResponse || error instanceof KafkaError;
 }
 
-/** A member of the classic protocol, over all its lives. */
+/** Runs a classic protocol member, across all its restarts. */
 export async function runClassicMember(
   given: MemberStage,
   groupId: string,
@@ -297,7 +297,7 @@ async function liveClassic(
   while (!isOver()) {
     if (!await live(stage, groupId, identity)) {
       member.memberId = "";
-      // Or it crashes, and says nothing.
+      // Otherwise it crashes silently.
       if (random.chance(0.5)) {
         await world.call((coordinator) =>
           leaveGroup(coordinator, groupId, [{
@@ -322,7 +322,7 @@ async function liveClassic(
   }
 }
 
-/** A member of the newer protocol, over all its lives. */
+/** Runs a KIP-848 consumer protocol member, across all its restarts. */
 export async function runConsumerMember(
   given: MemberStage,
   groupId: string,

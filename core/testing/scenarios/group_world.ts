@@ -1,11 +1,11 @@
-// A group coordinator on a log of a simulated disk that crashes, as its members
-// see it, and what has to hold of it at every moment:
+// A group coordinator whose log is on a simulated disk that crashes, as its members see
+// it. Its invariants:
 //
-//   one owner     no two members of a generation are given one partition
-//   generations   never go back
-//   offsets       never go back, and none that was acknowledged or read is lost;
-//                 of those in transactions and outside the last in the log holds
-//   the log       read anew, it gives the state that is there
+//   one owner     no partition is assigned to two members of a generation
+//   generations   never decrease
+//   offsets       never decrease, and none that was acknowledged or read is lost;
+//                 transactional or not, the last one in the log wins
+//   the log       a replay reproduces the in-memory state
 
 import { NO_SHARE_STATE } from "../fixtures/group_fixture.ts";
 import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
@@ -40,7 +40,7 @@ export const SHARED_PARTITION_COUNT = 5;
 /** The group whose members speak both protocols. */
 export const MIXED_GROUP = "mixed";
 
-/** No answer came: the coordinator is down, or the answer was lost. */
+/** The coordinator is down, or the response was lost. */
 export class NoResponse extends Error {
   override readonly name = "NoResponse";
 }
@@ -55,14 +55,14 @@ const VIEW = {
   topicsById: new Map([[SHARED_TOPIC_ID, TOPIC_FACTS]]),
 };
 
-/** Longer than any answer should take. */
+/** Longer than any response should take. */
 const CALL_TIMEOUT_MS = 20_000;
 
-/** What was promised of one partition of one group. */
+/** The bounds on one group's committed offset for one partition. */
 interface Promised {
-  /** Committed, or more. */
+  /** The committed offset is at least this. */
   least: number;
-  /** Nobody sent more. */
+  /** The highest offset sent. */
   most: number;
 }
 
@@ -73,7 +73,7 @@ export interface WrittenOffset {
   readonly offset: number;
 }
 
-/** The server of a scenario, over all its lives. */
+/** The server of a scenario, across all its restarts. */
 export class GroupWorld {
   readonly #server: SimHost;
   readonly #client: SimHost;
@@ -82,21 +82,21 @@ export class GroupWorld {
   readonly #promised = new Map<string, Promised>();
   /** Offsets of transactions that are to be aborted, by group and partition. */
   readonly #aborted = new Map<string, Set<number>>();
-  /** Highest generation that anybody was told, by group. */
+  /** The highest generation returned to any member, by group. */
   readonly #generations = new Map<string, number>();
-  /** Who was given a partition, by group, generation and partition. */
+  /** The assigned member, by group, generation and partition. */
   readonly #owners = new Map<string, string>();
-  /** Offsets as of the last look in this life, by group and partition. */
+  /** Offsets at the last check since the server started, by group and partition. */
   readonly #seen = new Map<string, number>();
   #coordinator: GroupCoordinator | null = null;
   #logDirs: LogDirs | null = null;
   #log: PartitionLog | null = null;
-  /** Markers that are in the log, while the groups have not been told. */
+  /** Markers that are in the log but not yet applied to the groups. */
   #markersInFlight = 0;
   #nextProducerId = 0;
-  /** How likely a commit of the log is late, as from slow replicas. */
+  /** The probability that a log commit is delayed, as with slow replicas. */
   lateness = 0;
-  /** What the run has seen, for the trace. */
+  /** Statistics of the run, for its log. */
   readonly counts = {
     calls: 0,
     commits: 0,
@@ -117,7 +117,7 @@ export class GroupWorld {
     this.#logger = given.logger;
   }
 
-  /** Whether its log directory has failed in this life. */
+  /** Whether its log directory has failed since the last start. */
   get hasFailed(): boolean {
     return this.#logDirs?.directories.some(({ state }) => !state.isOnline) ??
       false;
@@ -169,7 +169,7 @@ export class GroupWorld {
     this.checkState();
   }
 
-  /** Stops cleanly, where it is up. */
+  /** Stops cleanly if it is running. */
   async stop(): Promise<void> {
     this.#coordinator?.close();
     this.#coordinator = null;
@@ -213,17 +213,17 @@ export class GroupWorld {
   }
 
   /**
-   * Asks the coordinator; the state is checked before and after.
+   * Calls the coordinator, and checks the state before and after.
    *
-   * @throws {NoResponse} If it crashed, or the answer was lost.
-   * @throws {KafkaError} What it says.
+   * @throws {NoResponse} If it crashed, or the response was lost.
+   * @throws {KafkaError} The coordinator's error.
    */
   async call<T>(
     ask: (coordinator: GroupCoordinator) => T | Promise<T>,
   ): Promise<T> {
     const coordinator = this.#coordinator;
     if (coordinator === null || !this.isUp) throw new NoResponse("down");
-    // As a broker does that has lost the directory.
+    // As a broker does when its log directory fails.
     if (this.hasFailed) coordinator.resign(0);
     this.counts.calls++;
     const isAlive = this.#server.lifeTeller;
@@ -254,12 +254,12 @@ export class GroupWorld {
     }
   }
 
-  /** For one transaction alone. */
+  /** Each producer id is used for one transaction only. */
   nextProducerId(): number {
     return this.#nextProducerId++;
   }
 
-  /** An offset belongs to a transaction that will not be committed: nobody may see it. */
+  /** Marks an offset as part of a transaction that will abort; it must never be visible. */
   willAbort({ groupId, partition, offset }: WrittenOffset): void {
     const key = `${groupId} ${partition}`;
     const aborted = this.#aborted.get(key) ?? new Set();
@@ -267,8 +267,8 @@ export class GroupWorld {
   }
 
   /**
-   * Writes the marker that ends a producer's transaction, and tells the groups; to be
-   * repeated until it succeeds.
+   * Writes the marker that ends a producer's transaction, and notifies the groups. Retry
+   * until it succeeds.
    *
    * @throws {NoResponse}
    * @throws {KafkaError}
@@ -294,7 +294,7 @@ export class GroupWorld {
     });
   }
 
-  /** A commit is about to be sent; gives the offset to send. */
+  /** Returns the offset for the next commit. */
   nextOffset(groupId: string, partition: number): number {
     return ++this.#of(groupId, partition).most;
   }
@@ -309,12 +309,12 @@ export class GroupWorld {
     promised.least = Math.max(promised.least, offset);
   }
 
-  /** What a reader that asks now has to get at least. */
+  /** The lowest offset that an offset fetch may return now. */
   promisedOf(groupId: string, partition: number): number {
     return this.#of(groupId, partition).least;
   }
 
-  /** A member of a classic generation was given partitions. */
+  /** Records the assignment of a member of a classic generation. */
   heardAssignment(
     groupId: string,
     generation: number,
@@ -334,13 +334,13 @@ export class GroupWorld {
     }
   }
 
-  /** Somebody was told a generation, or a member epoch. */
+  /** Records a generation or member epoch that a member received. */
   heardGeneration(groupId: string, generation: number): void {
     const highest = this.#generations.get(groupId) ?? 0;
     this.#generations.set(groupId, Math.max(highest, generation));
   }
 
-  /** What has to hold of the state now, whatever has happened. */
+  /** Checks the invariants of the current state. */
   checkState(): void {
     const shard = this.#coordinator?.findShard(0);
     if (shard === undefined || !shard.isActive) return;
@@ -373,7 +373,7 @@ export class GroupWorld {
     const generation = group instanceof ClassicGroup
       ? group.generation
       : (group as ConsumerGroup).groupEpoch;
-    // One that all have left starts over where members of the other kind come.
+    // An empty group starts over when members of the other protocol join.
     check(
       generation >= least || groupId === MIXED_GROUP,
       `${groupId} is in generation ${generation}, after ${least}`,
@@ -381,13 +381,13 @@ export class GroupWorld {
     if (group instanceof ConsumerGroup) checkHolders(group);
   }
 
-  /** Reads the log again, and compares. */
+  /** Replays the log, and compares the result with the in-memory state. */
   async checkReplay(): Promise<void> {
     const shard = this.#coordinator?.findShard(0);
     const log = this.#log;
     if (this.hasFailed) return;
     if (log === null || shard === undefined || !shard.isActive) return;
-    // Nothing may come between: what is compared is one moment.
+    // Nothing may run in between: both states must be from the same moment.
     const before = describeState(shard.state);
     const state = new ShardState();
     const endOffset = log.logEndOffset;
@@ -445,7 +445,7 @@ function checkHolders(group: ConsumerGroup): void {
   }
 }
 
-/** Texts of what has to survive; `null` for what is between two stored points. */
+/** Describes the state that must survive, as text; `null` for state between two persisted points. */
 function describeState(state: ShardState): Map<string, string | null> {
   const texts = new Map<string, string | null>();
   for (const groupId of state.offsets.groupIds()) {

@@ -1,9 +1,9 @@
-// Groups whose members come and go while their coordinator crashes: power cuts in
-// the middle of disk calls, kills, failing calls, answers that get lost, appends
-// that become durable too late. One group speaks the classic protocol, one the
-// newer one, one both.
+// Groups whose members join and leave while their coordinator crashes: power failures
+// during disk calls, kills, failing calls, lost responses, and appends that become
+// durable too late. One group uses the classic protocol, one the KIP-848 consumer
+// protocol, and one both.
 //
-// What is checked after each call is in group_world.ts.
+// The invariants checked after each call are in group_world.ts.
 
 import { HostError, sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -29,7 +29,7 @@ import {
 const LIFE_COUNT = 10;
 const GROUPS = ["classic", "newer", MIXED_GROUP];
 const LIMIT_MS = 3_600_000;
-/** After the faults, members have settled within this. */
+/** Members must settle within this time after the faults end. */
 const HEALING_MS = 30_000;
 
 export const groupScenario: Scenario = {
@@ -75,7 +75,7 @@ async function story(
   const running = Promise.all(members);
   const lives = liveAll(run, { world, server, client });
   await Promise.race([lives, running]);
-  // Without faults, all that was promised is there, and members go on.
+  // Once the faults end, all acknowledged offsets exist, and members make progress.
   await sleep(host.clock, HEALING_MS);
   await Promise.race([
     running,
@@ -102,7 +102,7 @@ async function story(
   await world.stop();
 }
 
-/** Some answers are lost on purpose. */
+/** Some responses are dropped on purpose. */
 async function untilResponse(
   { host }: MemberStage,
   ask: () => Promise<void>,
@@ -119,7 +119,7 @@ async function untilResponse(
   }
 }
 
-/** The lives of the coordinator; the last one has no faults. */
+/** Runs and restarts the coordinator; the last run has no faults. */
 async function liveAll(
   { random, logger }: ScenarioRun,
   { world, server, client }: {
@@ -146,7 +146,8 @@ async function liveAll(
         await Promise.race([world.stop().catch(ignoreFault), server.crashed]);
       }
     }
-    // A failed sync leaves nobody sure of the page cache: the machine goes down.
+    // After a failed sync the state of the page cache is unknown, so the machine goes
+    // down.
     const cause = random.chance(0.7) ? "power" : "kill";
     logger(
       `life ${life} ends at ${Math.round(client.loop.nowMs)} ms: ${cause}`,

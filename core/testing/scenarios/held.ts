@@ -1,11 +1,11 @@
-// Transactions whose requests are held back for up to 30 s, past the start of the next
-// transaction, of the next producer, of their time-out: a proxy delivers them at last,
-// after what their clients have sent again. Some writers share a transactional id, and
-// fence each other.
+// Transactions whose requests are delayed for up to 30 s: past the start of the next
+// transaction, past the next producer, or past their timeout. A proxy finally delivers
+// them, after their clients' retries. Some writers share a transactional id, and fence
+// each other.
 //
 //   lost, torn, aborted   the checkers of core/testing/history/history_checks.ts find nothing
-//   hanging               no last stable offset stands still for longer than the
-//                         time-out of a transaction, and what the coordinator takes
+//   hanging               no last stable offset stalls for longer than the
+//                         transaction timeout plus the coordinator's grace period
 
 import { sleep } from "../../platform/host/host.ts";
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
@@ -28,10 +28,10 @@ const WRITER_COUNT = 3;
 const STORY_MS = 90_000;
 const LIMIT_MS = 3_600_000;
 const HOLD_MAX_MS = 30_000;
-/** What the coordinator may take beyond the time-out of a transaction. */
+/** How long the coordinator may take beyond the transaction timeout. */
 const GRACE_MS = 10_000;
 
-/** What is held: all that changes a transaction. */
+/** The APIs to delay: all that change a transaction. */
 export const HELD_APIS: ReadonlySet<number> = new Set([
   apiKeys.Produce,
   apiKeys.InitProducerId,
@@ -42,7 +42,7 @@ export const HELD_APIS: ReadonlySet<number> = new Set([
   apiKeys.WriteTxnMarkers,
 ]);
 
-/** Draws for how long a request is held. */
+/** Picks a random delay for a request. */
 export function drawHold(
   random: SimRandom,
   { chance, maxMs }: { readonly chance: number; readonly maxMs: number },
@@ -116,7 +116,7 @@ async function story(stage: Stage): Promise<void> {
   await broker.stop();
 }
 
-/** Writers, a reader, and who looks at the ends. */
+/** Writers, a reader, and a monitor of the end offsets. */
 class Workload {
   readonly #stage: Stage;
   readonly #transactionTimeoutMs: number;
@@ -207,7 +207,7 @@ class Workload {
     await Promise.race([writing, watching, sleep(clock, STORY_MS)]);
     this.#isWritten = true;
     await Promise.race([writing, watching]);
-    // What is held still comes, and may begin what nobody ends.
+    // Delayed requests still arrive, and may begin a transaction that no client ends.
     await Promise.race([watching, sleep(clock, HOLD_MAX_MS + graceMs)]);
     check(this.#watch.isSettled, "A transaction hangs at the end");
     check(

@@ -1,6 +1,6 @@
-// The logs of a broker under power cuts, kills and failing calls: what was
-// flushed is there after any crash, with the same offsets, without gaps and
-// without duplicates, and the producer goes on where the log says.
+// A broker's logs under power failures, kills and failing calls. Flushed records survive
+// any crash with the same offsets, without gaps or duplicates, and the producer resumes
+// from the state in the log.
 
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { HostError, sleep } from "../../platform/host/host.ts";
@@ -23,13 +23,13 @@ const PARTITION_COUNT = 2;
 const LIFE_COUNT = 20;
 const START_MS = 1_735_689_600_000;
 
-/** What must be there: record `n` of a partition has offset `n`, sequence `n` and value `v<n>`. */
+/** The expected content: record `n` of a partition has offset `n`, sequence `n` and value `v<n>`. */
 class Expected {
-  /** Records below survive a crash. */
+  /** Records below this offset survive a crash. */
   #durableEnd = 0;
-  /** No record at or above was ever asked for. */
+  /** No append at or above this offset was ever attempted. */
   attemptedEnd = 0;
-  /** The log may start anywhere up to here. */
+  /** The highest allowed log start offset. */
   startMax = 0;
   /** The batch that was appended last. */
   last: { first: number; count: number } | null = null;
@@ -38,7 +38,7 @@ class Expected {
     return this.#durableEnd;
   }
 
-  /** What a process says after its crash, it has not said. */
+  /** A flush that is reported after the process has crashed does not count. */
   flushed(end: number, isAlive: () => boolean): void {
     if (isAlive()) this.#durableEnd = Math.max(this.#durableEnd, end);
   }
@@ -99,8 +99,8 @@ export const logScenario: Scenario = {
         const isClean = await sim.run(() => opened.dirs?.close());
         logger(`closed ${isClean ? "cleanly" : "and must recover"}`);
       }
-      // After a failed sync the page cache shows what the disk does not have, and
-      // no process can tell; so the machine goes down with it.
+      // After a failed sync the page cache has data that the disk lacks, and no process
+      // can detect that, so the machine goes down too.
       const cause = mayFail || random.chance(0.7) ? "power" : "kill";
       logger(`${sim.isCrashed ? "crashed" : cause} after ${sim.loop.nowMs} ms`);
       sim.crash(cause);
@@ -122,7 +122,10 @@ function openOrCreate(
   });
 }
 
-/** The log holds what it must, and nothing that nobody wrote; what it holds is now expected. */
+/**
+ * Checks that the log has all required records and none that was never written. Its
+ * content becomes the new expectation.
+ */
 function checkLog(
   log: PartitionLog,
   expected: Expected,
@@ -160,7 +163,7 @@ function checkLog(
   });
   log.highWatermark = logEndOffset;
   expected.attemptedEnd = logEndOffset;
-  // What was found may still be in the page cache only: it is not yet durable.
+  // Recovered records may be only in the page cache, so they are not durable yet.
   repeat(log, expected);
 }
 
@@ -175,7 +178,7 @@ async function write(
   const isAlive = sim.lifeTeller;
   const flushing: Promise<void>[] = [];
   const start = (promise: Promise<void>) => {
-    promise.catch(() => {}); // It is waited for later.
+    promise.catch(() => {}); // It is awaited later.
     flushing.push(promise);
   };
   try {
@@ -217,7 +220,7 @@ async function append(
     batchAt(first, count),
     { leaderEpoch: 0, nowMs: START_MS, origin: "client" },
   );
-  durable?.catch(() => {}); // A check may come first.
+  durable?.catch(() => {}); // A check may fail first.
   check(!isDuplicate, `${log.name} calls records ${first}.. a duplicate`);
   check(baseOffset === first, `${log.name} put ${first} at ${baseOffset}`);
   log.highWatermark = log.logEndOffset;
@@ -227,7 +230,7 @@ async function append(
   expected.flushed(first + count, isAlive);
 }
 
-/** A producer that did not hear of its last batch sends it again. */
+/** Resends the last batch, as a producer does that got no response. */
 function repeat(log: PartitionLog, { last }: Expected): void {
   if (last === null || last.first < log.logStartOffset) return;
   if (last.first + last.count !== log.logEndOffset) return; // It was lost.
@@ -235,7 +238,7 @@ function repeat(log: PartitionLog, { last }: Expected): void {
     batchAt(last.first, last.count),
     { leaderEpoch: 0, nowMs: START_MS, origin: "client" },
   );
-  durable?.catch(() => {}); // Nobody waits for this answer.
+  durable?.catch(() => {}); // This result is never awaited.
   check(
     isDuplicate && baseOffset === last.first,
     `${log.name} took records ${last.first}.. again, at ${baseOffset}`,

@@ -1,26 +1,26 @@
-// What a simulation scenario is: a story with crashes and faults drawn from a
-// seed, and checks that hold whatever the seed. `scripts/sim.ts` runs them.
+// A simulation scenario: a workload with crashes and faults drawn from a seed, and checks
+// that must hold for every seed. `scripts/sim.ts` runs them.
 
 import type { SimHost } from "../sim/host.ts";
 import { SimRandom } from "../sim/random.ts";
 
 export interface ScenarioRun {
   readonly seed: number;
-  /** For what the story draws itself, apart from what its hosts draw. */
+  /** The scenario's own random stream, separate from those of its hosts. */
   readonly random: SimRandom;
-  /** Notes one line of what happened; shown when a check fails. */
+  /** Logs one line, which is shown if a check fails. */
   readonly logger: (line: string) => void;
 }
 
 export interface Scenario {
   readonly name: string;
-  /** One line: what it shows. */
+  /** A one-line description of what it verifies. */
   readonly shows: string;
-  /** @throws {SimFailure} If a check does not hold. */
+  /** @throws {SimFailure} If a check fails. */
   readonly run: (run: ScenarioRun) => Promise<void>;
 }
 
-/** A check of a scenario did not hold: the code under test is wrong, or the check. */
+/** A scenario's check failed: either the code under test or the check is wrong. */
 export class SimFailure extends Error {
   override readonly name = "SimFailure";
 }
@@ -30,10 +30,10 @@ export function check(condition: unknown, message: string): asserts condition {
   if (!condition) throw new SimFailure(message);
 }
 
-/** The number of trace lines that a failed run keeps. */
+/** The number of log lines that a failed run keeps. */
 const TRACE_LINE_MAX = 200;
 
-/** Runs a scenario; a failure carries the end of its trace. */
+/** Runs a scenario; a failure includes the last log lines. */
 export async function runScenario(
   scenario: Scenario,
   seed: number,
@@ -53,9 +53,9 @@ export async function runScenario(
 }
 
 /**
- * Runs one life of a process: to its end, or to the crash that was planned.
+ * Runs a process until it finishes or hits the planned crash.
  *
- * @returns Whether it came to its end.
+ * @returns Whether it finished.
  */
 export async function liveOn(
   sim: SimHost,
@@ -63,13 +63,13 @@ export async function liveOn(
 ): Promise<boolean> {
   try {
     await sim.run(async () => {
-      // Some of the life may wait forever once it is over; the crash ends it.
+      // After a crash, parts of the process may wait forever, so the crash ends the wait.
       await Promise.race([life(), sim.crashed]);
       sim.host.disk.stat("/");
     });
     return true;
   } catch (error) {
-    // Once it has crashed, its code may fail in any way, but a check may not.
+    // After a crash its code may fail in any way, but a check must not.
     if (error instanceof SimFailure || !sim.isCrashed) throw error;
     return false;
   }

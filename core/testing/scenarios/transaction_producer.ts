@@ -1,7 +1,7 @@
-// A simulated transactional producer that writes its own requests, of the older
-// protocol or the newer one (KIP-890), and does what no client library would: it
-// leaves transactions open, comes back from the dead with an old epoch, and goes
-// on after its time was up. All it does is in a history.
+// A simulated transactional producer that builds its own requests, with or without
+// KIP-890. It does what no client library would: it leaves transactions open, returns as
+// a zombie with an old epoch, and continues after its timeout. All its operations are
+// recorded in a history.
 
 import { type Address, type Host, sleep } from "../../platform/host/host.ts";
 import { errorByCode, ErrorCode } from "../../platform/wire/kafka/errors.ts";
@@ -37,20 +37,20 @@ const ADD_OFFSETS = [addOffsetsToTxnRequest, addOffsetsToTxnResponse] as const;
 const COMMIT = [txnOffsetCommitRequest, txnOffsetCommitResponse] as const;
 const END = [endTxnRequest, endTxnResponse] as const;
 
-/** Another producer has this one's transactional id now, or its time was up. */
+/** Another producer has taken over the transactional id, or the transaction timed out. */
 const FENCED: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.PRODUCER_FENCED,
 ]);
 
-/** The transaction is not open any more. */
+/** The transaction is no longer open. */
 const ENDED: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_TXN_STATE,
   ErrorCode.TRANSACTION_ABORTABLE,
 ]);
 
-/** The topic whose offsets are committed; nobody reads it. */
+/** The topic whose offsets are committed; it is never read. */
 export const INPUT_TOPIC = "input";
 
 interface SimProducerOptions {
@@ -58,17 +58,17 @@ interface SimProducerOptions {
   readonly address: Address;
   readonly random: SimRandom;
   readonly transactionalId: string;
-  /** Its offsets rise by one with each transaction that has any. */
+  /** The group's offsets increase by one with each transaction that commits offsets. */
   readonly group: string;
   readonly topic: string;
   readonly partitionCount: number;
   readonly isOver: () => boolean;
-  /** Makes the history of one life. */
+  /** Creates the history writer for one producer instance. */
   readonly historyOf: (process: string) => HistoryWriter;
   readonly logger: (line: string) => void;
 }
 
-/** Something was refused for good. */
+/** A request was rejected with a fatal error. */
 class RejectedError extends Error {
   override readonly name = "RejectedError";
   readonly code: number;
@@ -79,11 +79,11 @@ class RejectedError extends Error {
   }
 }
 
-/** A transactional id, over all the lives of those who use it. */
+/** A transactional id, across all producer instances that use it. */
 export class SimTransactionProducer {
   readonly #options: SimProducerOptions;
   readonly counts = { ended: 0, left: 0, fenced: 0, haunted: 0 };
-  /** The dead who are still at work. */
+  /** Zombie producers that are still running. */
   readonly #ghosts: Promise<void>[] = [];
   #lifeCount = 0;
   #offset = 0;
@@ -104,7 +104,7 @@ export class SimTransactionProducer {
         this.counts.left += 1;
         if (random.chance(0.5)) {
           const ghost = this.#haunt(life);
-          ghost.catch(() => {}); // It is waited for at the end.
+          ghost.catch(() => {}); // It is awaited at the end.
           this.#ghosts.push(ghost);
         }
       }
@@ -121,14 +121,14 @@ export class SimTransactionProducer {
   }
 }
 
-/** One producer, from its id to its end. */
+/** One producer instance, from getting its id until it ends. */
 class Life {
   readonly #options: SimProducerOptions;
   readonly #name: string;
   readonly #nextOffset: () => number;
   readonly #caller: SimWireCaller;
   readonly #history: HistoryWriter;
-  /** What it asks twice may be acted on twice, by the protocol; so it takes its time. */
+  /** In this protocol a retried request may take effect twice, so the producer waits before it retries. */
   readonly #isOlder: boolean;
   readonly #timeoutMs: number;
   readonly #sequences = new Map<number, number>();
@@ -137,9 +137,9 @@ class Life {
   #transaction = "";
   #transactionCount = 0;
   #valueCount = 0;
-  /** When the present transaction began at the earliest. */
+  /** The earliest time at which the current transaction can have begun. */
   #begunMs = 0;
-  /** Another one may have the transactional id. */
+  /** Another producer may own the transactional id. */
   #isGhost = false;
   endedCount = 0;
 
@@ -177,7 +177,7 @@ class Life {
     }
   }
 
-  /** Goes on with what it left, long after. */
+  /** Resumes its abandoned work much later, as a zombie. */
   async haunt(): Promise<void> {
     this.#isGhost = true;
     try {
@@ -190,7 +190,7 @@ class Life {
     }
   }
 
-  /** Gets its id, or another epoch of it. */
+  /** Gets its producer id, or a new epoch for it. */
   async #init(): Promise<void> {
     const { transactionalId } = this.#options;
     const { reply, code, isFirst } = await this.#caller.ask(
@@ -204,7 +204,7 @@ class Life {
       ({ errorCode }) => errorCode,
       true,
     );
-    // A coordinator that starts again does not know who asked for the epoch.
+    // A restarted coordinator does not know which producer requested the epoch.
     if (code === ErrorCode.PRODUCER_FENCED && !isFirst) {
       throw new RejectedError("InitProducerId", code);
     }
@@ -236,7 +236,7 @@ class Life {
     this.#sequences.clear();
   }
 
-  /** One transaction; false if it was left open. */
+  /** Runs one transaction; returns false if it was left open. */
   async #transact(): Promise<boolean> {
     const { host, random } = this.#options;
     this.#transaction = `${this.#name}:${this.#transactionCount++}`;
@@ -409,7 +409,7 @@ class Life {
     }
   }
 
-  /** Checks that there was a reason. */
+  /** Checks that the rejection was justified. */
   #rejected(what: string, code: number): RejectedError {
     const { host } = this.#options;
     const tookMs = host.clock.monotonicMs() - this.#begunMs;

@@ -1,13 +1,12 @@
-// Transactions on a whole broker that crashes again and again: power cuts in the
-// middle of disk calls, kills, failing calls, broken connections. Producers of both
-// protocols write, commit offsets, end their transactions, leave them open, and
-// come back with epochs that are not theirs any more.
+// Transactions on a whole broker that crashes repeatedly: power failures during disk
+// calls, kills, failing calls, broken connections. Producers of both protocols write,
+// commit offsets, end their transactions, leave them open, and return with stale epochs.
 //
-//   the history   holds for every checker (core/testing/history/history_checks.ts)
-//   offsets       of a transaction are there if, and only if, its records are
+//   the history   passes every checker (core/testing/history/history_checks.ts)
+//   offsets       of a transaction are committed if and only if its records are
 //   the end       no transaction stays open, and no offset stays pending
 //
-// What it writes to disk is read again at the end, by another start.
+// At the end, the broker restarts and rereads what it wrote to disk.
 
 import { type Consumer, createConsumer } from "../../client/consumer.ts";
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
@@ -49,9 +48,9 @@ const PRODUCER_COUNT = 4;
 const TROUBLE_COUNT = 10;
 const ADDRESS = { host: "broker", port: 9092 };
 const LIMIT_MS = 3_600_000;
-/** Producers go on for so long after the last fault. */
+/** Producers keep running for this long after the last fault. */
 const CALM_MS = 5000;
-/** The longest transaction time-out of any producer. */
+/** The longest transaction timeout of any producer. */
 const TIMEOUT_MAX_MS = 20_000;
 
 const FETCH_OFFSETS = [offsetFetchRequest, offsetFetchResponse] as const;
@@ -164,7 +163,7 @@ class Story {
     return new SimWireCaller(client.host, ADDRESS, this.#random.fork());
   }
 
-  /** Reads what is committed, from the start, for as long as producers are at work. */
+  /** Reads committed records from the beginning, for as long as producers are running. */
   async #read(process: string): Promise<void> {
     const random = this.#random.fork();
     const history = this.#historyOf(process);
@@ -205,7 +204,7 @@ class Story {
     return consumer;
   }
 
-  /** Looks at the ends of partitions again and again. */
+  /** Polls the end offsets of the partitions. */
   async #watchEnds(process: string): Promise<void> {
     const caller = this.#caller();
     const history = this.#historyOf(process);
@@ -234,7 +233,7 @@ class Story {
     while (!this.#haveReadersEnded) {
       const group = groupOf(name);
       const atMs = this.#stage.client.loop.nowMs;
-      // Who does not ask for stable offsets may be told one from before.
+      // A request that does not require stable offsets may get an older one.
       const isStable = random.chance(0.5);
       const offset = await offsetOf(caller, group, isStable);
       const committed = {
@@ -272,7 +271,7 @@ class Story {
     caller.close();
   }
 
-  /** The committed offset of each producer's group, pending ones being waited for. */
+  /** The committed offset of each producer's group, after waiting for pending offsets. */
   async #offsets(): Promise<ReadonlyMap<string, number>> {
     const caller = this.#caller();
     const offsets = new Map<string, number>();
@@ -305,7 +304,7 @@ class Story {
     checkOffsets(operations, offsets, this.#seenOffsets);
   }
 
-  /** What the last life has left is what the next one finds. */
+  /** Checks that a restart recovers the state that the previous run left. */
   async #startAgain(): Promise<void> {
     const supervisor = new BrokerSupervisor(this.#stage, BROKER);
     const before = this.#lines.length;
@@ -346,7 +345,7 @@ async function makeTopics(broker: TestBroker): Promise<void> {
   );
 }
 
-/** Waits for no result: only for a failure. */
+/** Never resolves; rejects if the promise fails. */
 async function never(running: Promise<unknown>): Promise<never> {
   await running;
   return new Promise(() => {});
@@ -416,7 +415,7 @@ async function offsetOf(
   return Number(reply.groups[0].topics[0].partitions[0].committedOffset);
 }
 
-/** A transaction's offset holds if, and only if, its records can be read. */
+/** A transaction's offset is committed if and only if its records can be read. */
 function checkOffsets(
   operations: readonly Operation[],
   offsets: ReadonlyMap<string, number>,

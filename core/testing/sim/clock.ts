@@ -1,21 +1,21 @@
-// The clock of one simulated node: virtual time, seen through a quartz of its
-// own that may run fast or slow, and a calendar that may jump.
+// The clock of one simulated node: virtual time with its own drift, and a wall clock that
+// may jump.
 
 import type { Clock } from "../../platform/host/host.ts";
 import { SimCrash, type SimLife } from "./process.ts";
 import type { SimLoop } from "./loop.ts";
 
-/** 2025-01-01T00:00:00Z: where calendars start unless told otherwise. */
+/** 2025-01-01T00:00:00Z: the default start of the wall clock. */
 const WALL_START_MS = 1_735_689_600_000;
 
 export interface SimClockOptions {
   /** Added to the wall clock, in milliseconds. */
   readonly skewMs?: number;
-  /** Millionths by which the quartz runs fast; negative where it runs slow. */
+  /** Drift in parts per million; negative if the clock runs slow. */
   readonly driftPpm?: number;
 }
 
-/** What a node's clocks show; it outlives the node's crashes, as hardware does. */
+/** A node's clocks. They survive the node's crashes, as hardware does. */
 export class SimClock {
   readonly #loop: SimLoop;
   readonly #rate: number;
@@ -52,7 +52,7 @@ export class SimClock {
     return virtualMs;
   }
 
-  /** The clock as one life of the node sees it: its timers end with it. */
+  /** The clock for one run of the node's process; its timers end with that run. */
   during(life: SimLife): Clock {
     const clock: Clock = {
       monotonicMs: () => this.monotonicMs(),

@@ -1,8 +1,8 @@
 // One end of a simulated TCP connection.
 //
-//   open ──close()──▶ closed           bytes that still arrive are met by a reset
-//   open ──reset arrives──▶ failed     what was not read is lost
-//   open ──its process ends──▶ dead    nothing asked of it is ever answered
+//   open ──close()──▶ closed           bytes that still arrive cause a reset
+//   open ──reset arrives──▶ failed     unread bytes are lost
+//   open ──its process ends──▶ dead    its calls never complete
 
 import { type Connection, HostError } from "../../platform/host/host.ts";
 import { never, type SimLife } from "./process.ts";
@@ -16,14 +16,14 @@ interface Reader {
 
 export interface EndOptions {
   readonly node: string;
-  /** The node that it was made to; left out for the end that was accepted there. */
+  /** The node that it connected to; omitted for the accepting end. */
   readonly madeTo?: string;
   readonly peer: string;
   readonly local: string;
   readonly life: SimLife;
-  /** Of the direction that this end writes. */
+  /** The link for the direction that this end writes. */
   readonly link: SimLink;
-  /** Whether the machine is there to answer for a process that is not. */
+  /** Whether the machine is up, so that it can respond for a dead process. */
   readonly isNodeUp: () => boolean;
 }
 
@@ -36,7 +36,7 @@ export class SimConnection implements Connection {
   readonly life: SimLife;
   readonly outgoing: SimStream;
   readonly #options: EndOptions;
-  /** The other end; set once both are made. */
+  /** The other end; set once both are created. */
   #other: SimConnection | null = null;
   readonly #arrived: Uint8Array[] = [];
   #hasEnded = false;
@@ -63,12 +63,12 @@ export class SimConnection implements Connection {
     b.#other = a;
   }
 
-  /** Whether neither close nor failure nor crash has ended it. */
+  /** Whether it has not been closed, failed or crashed. */
   get isLive(): boolean {
     return this.#isOpen && this.#failure === null && !this.life.isOver;
   }
 
-  /** Whether both ends are done with it, so that nothing can arrive any more. */
+  /** Whether both ends have ended, so that nothing more can arrive. */
   get isForgotten(): boolean {
     return !this.isLive && !(this.#other?.isLive ?? false) &&
       this.outgoing.isEmpty && (this.#other?.outgoing.isEmpty ?? true);
@@ -115,7 +115,7 @@ export class SimConnection implements Connection {
     this.#reader?.resolve(null);
     this.#reader = null;
     if (this.#failure !== null) return;
-    // As Linux does: who closes with bytes unread tells the peer by a reset.
+    // As on Linux, closing with unread bytes sends the peer a reset.
     this.outgoing.send(this.#arrived.length > 0 ? "reset" : "end");
   }
 
@@ -135,7 +135,7 @@ export class SimConnection implements Connection {
     }
   }
 
-  /** Ends it from outside: reads and writes in progress and to come throw. */
+  /** Fails the connection from outside: pending and future reads and writes throw. */
   fail(kind: "reset" | "timedOut", reason: string): void {
     if (!this.isLive) return;
     this.outgoing.cut();
@@ -150,7 +150,10 @@ export class SimConnection implements Connection {
     this.#rejectWrite = null;
   }
 
-  /** Its process has ended: by a kill the kernel tells the peer, by a power cut nobody does. */
+  /**
+   * Called when its process ends. After a kill the kernel notifies the peer; after a
+   * power failure nothing does.
+   */
   die(cause: "kill" | "power"): void {
     if (!this.#isOpen || this.#failure !== null) return;
     if (cause === "kill") this.outgoing.send("reset");

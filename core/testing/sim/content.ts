@@ -1,12 +1,11 @@
-// The bytes of one simulated file, and which of them a crash may take back.
+// The bytes of one simulated file, and which of them a crash may lose.
 //
-// Bytes live in pages of 4 KiB that exist once something was written there, so a
-// file may have holes. What was written since the last sync can be undone by
-// sectors of 512 bytes, the unit that a disk writes whole: a layer holds the old
-// bytes of each sector that was touched, one layer from each sync to the next.
-// When a sync ends well its layers are dropped; when it fails they are doomed:
-// the kernel has forgotten that these pages are dirty, so no later sync brings
-// them to the disk (fsyncgate).
+// Bytes are stored in pages of 4 KiB that are allocated on first write, so a file may
+// have holes. Writes since the last sync can be undone in sectors of 512 bytes, the
+// disk's atomic unit. A layer holds the old bytes of each modified sector, with one layer
+// from each sync to the next. When a sync succeeds its layers are dropped. When it fails
+// they are doomed: the kernel no longer considers these pages dirty, so no later sync
+// writes them to disk (fsyncgate).
 
 import { assert } from "../../platform/base/assert.ts";
 import type { SimRandom } from "./random.ts";
@@ -17,18 +16,18 @@ const PAGE_BYTES = 4096;
 interface Layer {
   /** Size of the file when the layer began. */
   sizeBefore: number;
-  /** What each touched sector held when the layer began. */
+  /** The content of each modified sector when the layer began. */
   readonly oldSectors: Map<number, Uint8Array>;
   isDoomed: boolean;
 }
 
-/** A sync in progress: what it will make durable. */
+/** A sync in progress, and the layers that it will make durable. */
 export interface SyncMark {
   readonly layers: readonly Layer[];
   readonly sizeBytes: number;
 }
 
-/** What a crash leaves of writes that no sync has confirmed. */
+/** The effect of a crash on unsynced writes. */
 export type Unsynced = "kept" | "lost" | "random";
 
 export class SimContent {
@@ -40,12 +39,12 @@ export class SimContent {
     return this.#sizeBytes;
   }
 
-  /** What the file takes of the disk: holes take nothing. */
+  /** The file's disk usage; holes use no space. */
   get allocatedBytes(): number {
     return this.#pages.size * PAGE_BYTES;
   }
 
-  /** How many bytes more the file will take once `count` are written at `position`. */
+  /** The additional bytes that the file will use once `count` bytes are written at `position`. */
   growthOf(position: number, count: number): number {
     let pageCount = 0;
     const end = position + count;
@@ -55,7 +54,7 @@ export class SimContent {
     return pageCount * PAGE_BYTES;
   }
 
-  /** Reads what is there, as the page cache shows it; returns the bytes read. */
+  /** Reads from the page cache; returns the bytes read. */
   read(target: Uint8Array, position: number): number {
     const count = Math.max(
       0,
@@ -80,14 +79,14 @@ export class SimContent {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** A sync begins: it covers what was written until now. */
+  /** Begins a sync, which covers all writes so far. */
   beginSync(): SyncMark {
     const layers = this.#layers.filter((layer) => !layer.isDoomed);
     this.#layers.push(newLayer(this.#sizeBytes));
     return { layers, sizeBytes: this.#sizeBytes };
   }
 
-  /** The sync has reached the disk, or failed. */
+  /** Ends a sync, which has succeeded or failed. */
   endSync(mark: SyncMark, isDone: boolean): void {
     if (!isDone) {
       for (const layer of mark.layers) layer.isDoomed = true;
@@ -95,7 +94,7 @@ export class SimContent {
     }
     const confirmed = new Set(mark.layers);
     this.#layers = this.#layers.filter((layer) => !confirmed.has(layer));
-    // A sector goes to the disk whole, with what doomed layers left in it.
+    // A sector is written whole, including the changes of doomed layers.
     for (const layer of this.#layers) {
       if (!layer.isDoomed) continue;
       layer.sizeBefore = mark.sizeBytes;
@@ -105,9 +104,9 @@ export class SimContent {
     }
   }
 
-  /** Takes back what the crash takes; after a power cut, what is left is on the disk. */
+  /** Undoes the writes that the crash loses; after a power failure, the rest is on disk. */
   crash(unsynced: Unsynced, random: SimRandom): void {
-    if (unsynced === "kept") return; // And a later crash may still take it.
+    if (unsynced === "kept") return; // A later crash may still lose the writes.
     const keepProbability = unsynced === "lost"
       ? 0
       : random.pick([0, 1, random.next()]);
@@ -164,7 +163,7 @@ export class SimContent {
     }
   }
 
-  /** Makes all from `sizeBytes` on read as zero. */
+  /** Zeroes everything from `sizeBytes` on. */
   #cut(sizeBytes: number): void {
     const edge = pageOf(sizeBytes);
     for (const page of [...this.#pages.keys()]) {

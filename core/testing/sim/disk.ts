@@ -1,6 +1,6 @@
-// A simulated disk: what was written but not synced is volatile, names as well
-// as bytes, and any call can be made to fail or to be the last one before a
-// crash. Every fault comes from the seed or from the test.
+// A simulated disk. Unsynced writes are volatile, directory entries as well as bytes, and
+// any call can be made to fail or to be the last one before a crash. Every fault comes
+// from the seed or from the test.
 
 import type { Disk, HostErrorKind } from "../../platform/host/host.ts";
 import type { Unsynced } from "./content.ts";
@@ -18,13 +18,13 @@ import type { SimRandom } from "./random.ts";
 import { rejection, SimDirectory, SimFileNode, SimTree } from "./tree.ts";
 
 export interface SimDiskOptions {
-  /** What the disk holds; may be changed later. Unlimited if omitted. */
+  /** The disk's capacity; may be changed later. Unlimited if omitted. */
   readonly capacityBytes?: number;
-  /** Virtual time that a sync takes: a number, or drawn between two. */
+  /** Virtual time that a sync takes: a fixed number, or a random one in a range. */
   readonly syncDelayMs?: number | readonly [low: number, high: number];
-  /** Directories that are there, durably, from the start. */
+  /** Directories that exist durably from the start. */
   readonly directories?: readonly string[];
-  /** The number of the process, for the error of a lock that is held. */
+  /** The process id, for the error message of a held lock. */
   readonly processId?: number;
   /** See `SimWriters`. */
   readonly writeDelayMs?: SimWriters["delayMs"];
@@ -37,9 +37,9 @@ interface Surroundings {
   /** For writer threads; without it there are none. */
   readonly threadRandom?: SimRandom;
   readonly wallMs: () => number;
-  /** Runs what a sync brings about once the event loop of its process goes on. */
+  /** Runs a sync's completion once the process's event loop resumes. */
   readonly whenAwake?: (run: () => void) => void;
-  /** Called when a crash ends the life of whoever uses the disk. */
+  /** Called when a crash ends the process that uses the disk. */
   readonly onCrash?: () => void;
 }
 
@@ -50,7 +50,7 @@ export class SimDisk {
   readonly writers: SimWriters | null;
   capacityBytes: number;
   syncDelayMs: number | readonly [low: number, high: number];
-  /** Changes with each power cut; `null` stands for a system that does not tell. */
+  /** Changes with each power failure; `null` simulates a system without a boot id. */
   bootId: string | null = "boot 1";
   #bootCount = 1;
   readonly #surroundings: Surroundings;
@@ -82,17 +82,17 @@ export class SimDisk {
     this.#callCount = 0;
   }
 
-  /** Calls made so far, by all lives. */
+  /** The number of calls so far, across all restarts. */
   get callCount(): number {
     return this.#callCount;
   }
 
-  /** Whether a crash has ended the life that was, and none has begun since. */
+  /** Whether the process has crashed and not been restarted. */
   get isCrashed(): boolean {
     return this.#life.isOver;
   }
 
-  /** Whether all faults planned by number have happened. */
+  /** Whether all faults scheduled by call number have fired. */
   get isFaultSpent(): boolean {
     return this.#faults.isSpent;
   }
@@ -101,7 +101,7 @@ export class SimDisk {
     return this.#usedBytes;
   }
 
-  /** The disk as the present life sees it; of no use after the next crash. */
+  /** The disk for the current run of the process; unusable after the next crash. */
   mount(): Disk {
     return new SimMount(this, this.#life);
   }
@@ -109,7 +109,7 @@ export class SimDisk {
   /**
    * Fails the nth call from now (the next is 1), once.
    *
-   * @param matching Counts only such calls.
+   * @param matching Counts only matching calls.
    */
   failNthCall(
     n: number,
@@ -138,10 +138,9 @@ export class SimDisk {
   }
 
   /**
-   * Ends the life of whoever uses the disk: its calls throw `SimCrash` from now
-   * on. A power cut takes what was not synced, in whole or in part (`random`,
-   * `lost`); a killed process leaves it all to the kernel (`kept`), where a power
-   * cut may still take it.
+   * Ends the process that uses the disk: its calls throw `SimCrash` from now on. A power
+   * failure loses some or all unsynced writes (`random`, `lost`). A killed process leaves
+   * them all in the kernel (`kept`), where a power failure may still lose them.
    */
   crash(unsynced: Unsynced = "random"): void {
     if (this.#life.isOver) return;
@@ -155,13 +154,13 @@ export class SimDisk {
     this.#surroundings.onCrash?.();
   }
 
-  /** Begins the next life: take `mount()` again. Crashes first where nobody did. */
+  /** Begins the next run; call `mount()` again. Crashes first if it has not crashed yet. */
   restart(): void {
     this.crash();
     this.#life = new SimLife();
   }
 
-  /** Damages one bit of a file, behind everybody's back. */
+  /** Silently flips one bit of a file. */
   flipBit(path: string, position?: number, bit?: number): void {
     const { content } = this.#file(path);
     const { random } = this.#surroundings;
@@ -171,7 +170,7 @@ export class SimDisk {
     );
   }
 
-  /** The whole of a file, without a call of the disk. */
+  /** Reads a whole file without a disk call. */
   readFile(path: string): Uint8Array {
     const { content } = this.#file(path);
     const bytes = new Uint8Array(content.sizeBytes);
@@ -179,7 +178,7 @@ export class SimDisk {
     return bytes;
   }
 
-  /** Puts a file there, durably, without a call of the disk; its directory must be there. */
+  /** Writes a file durably without a disk call; its directory must exist. */
   writeFile(path: string, bytes: Uint8Array): void {
     const place = this.tree.place(path);
     const file = new SimFileNode(this.#surroundings.wallMs());
@@ -204,9 +203,9 @@ export class SimDisk {
   }
 
   /**
-   * Counts a call and lets it meet what was planned for it.
+   * Counts a call and applies any fault scheduled for it.
    *
-   * @param breakOff What a call that is broken off half-way leaves behind.
+   * @param breakOff Applies the partial effect of an interrupted call.
    */
   enter(life: SimLife, call: DiskCall, breakOff: () => void = () => {}): void {
     life.mustGoOn();
@@ -221,7 +220,7 @@ export class SimDisk {
     );
   }
 
-  /** @throws {HostError} `noSpace` where that much more does not fit. */
+  /** @throws {HostError} `noSpace` if the additional bytes do not fit. */
   allocate(call: DiskCall, bytes: number): void {
     if (bytes > 0 && this.#usedBytes + bytes > this.capacityBytes) {
       throw diskError("noSpace", call);
@@ -247,7 +246,7 @@ export class SimDisk {
     life.mustGoOn();
   }
 
-  /** How much of a call that is broken off was done: from nothing to all of it. */
+  /** How much of an interrupted call completed: anything from none to all of it. */
   partOf(count: number): number {
     return this.#surroundings.random.below(count + 1);
   }
@@ -256,7 +255,7 @@ export class SimDisk {
     return this.#surroundings.wallMs();
   }
 
-  /** Whether the lock could be taken. */
+  /** Returns whether the lock was acquired. */
   takeLock(path: string): boolean {
     if (this.#locks.has(path)) return false;
     this.#locks.add(path);

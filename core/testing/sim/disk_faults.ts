@@ -1,4 +1,4 @@
-// Which calls of a simulated disk go wrong, and how.
+// Decides which calls of a simulated disk fail, and how.
 
 import { HostError, type HostErrorKind } from "../../platform/host/host.ts";
 
@@ -25,7 +25,7 @@ export interface DiskCall {
   readonly path: string;
 }
 
-/** Which calls a fault counts or meets; all if it is left out. */
+/** Selects the calls that a fault counts or affects; all if omitted. */
 export type CallFilter = (call: DiskCall) => boolean;
 
 type Fault = { readonly kind: "crash" } | {
@@ -34,7 +34,7 @@ type Fault = { readonly kind: "crash" } | {
 };
 
 interface Plan {
-  /** Calls still to come until the fault; the next call is 1. */
+  /** Calls remaining until the fault; the next call is 1. */
   remainingCount: number;
   readonly matching: CallFilter;
   readonly effect: HostErrorKind | "crash";
@@ -71,18 +71,18 @@ export class SimDiskFaults {
     this.#chances.push({ probability, matching, effect });
   }
 
-  /** Calls off all that is planned. */
+  /** Cancels all scheduled faults. */
   clear(): void {
     this.#plans = [];
     this.#chances = [];
   }
 
-  /** Whether all that was planned by number has happened. */
+  /** Whether all faults scheduled by call number have fired. */
   get isSpent(): boolean {
     return this.#plans.length === 0;
   }
 
-  /** What happens to this call; `null` if nothing does. */
+  /** The fault for this call; `null` if there is none. */
   meet(call: DiskCall): Fault | null {
     let effect: HostErrorKind | "crash" | null = null;
     for (const plan of this.#plans) {

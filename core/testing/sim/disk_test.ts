@@ -17,7 +17,7 @@ function write(disk: Disk, path: string, value: string | Uint8Array) {
   return file;
 }
 
-Deno.test("SimDisk.crash() forgets a name that no directory sync confirmed", async () => {
+Deno.test("SimDisk.crash() loses a directory entry that was not synced", async () => {
   const sim = simHost(1);
   await write(sim.host.disk, "/data/synced", "abc").sync();
   await sim.host.disk.syncDirectory("/data");
@@ -28,7 +28,7 @@ Deno.test("SimDisk.crash() forgets a name that no directory sync confirmed", asy
   deepStrictEqual(sim.disk.readFile("/data/synced"), text("abc"));
 });
 
-Deno.test("SimDisk.crash() takes back bytes that no sync confirmed", async () => {
+Deno.test("SimDisk.crash() loses bytes that were not synced", async () => {
   const sim = simHost(1);
   const file = write(sim.host.disk, "/data/a", "first");
   await file.sync();
@@ -49,7 +49,7 @@ Deno.test("SimDisk.crash() of a killed process keeps all it wrote", () => {
   deepStrictEqual(sim.disk.readFile("/data/b"), text("first"));
 });
 
-Deno.test("SimDisk.crash() forgets renames and removals that were not synced", async () => {
+Deno.test("SimDisk.crash() loses renames and removals that were not synced", async () => {
   const sim = simHost(1);
   const { disk } = sim.host;
   for (const name of ["a", "b", "c"]) {
@@ -80,7 +80,7 @@ Deno.test("SimDisk.crash() keeps changes of a directory in order", async () => {
   ok(lastKept.size >= 4, `only saw ${[...lastKept]}`);
 });
 
-Deno.test("SimDisk.crash() keeps or loses a move between directories whole", async () => {
+Deno.test("SimDisk.crash() keeps or loses a move between directories atomically", async () => {
   const seen = new Set<string>();
   for (let seed = 0; seed < 60; seed++) {
     const sim = simHost(seed, { disk: { directories: ["/a", "/b"] } });
@@ -98,7 +98,7 @@ Deno.test("SimDisk.crash() keeps or loses a move between directories whole", asy
   strictEqual(seen.size, 2);
 });
 
-Deno.test("SimDisk.crash() tears by whole sectors", async () => {
+Deno.test("SimDisk.crash() tears writes at sector boundaries", async () => {
   const seen = { old: 0, new: 0, torn: 0 };
   for (let seed = 0; seed < 80; seed++) {
     const sim = simHost(seed);
@@ -141,7 +141,7 @@ Deno.test("SimDisk.crash() may leave an append at any size, with zeroes in it", 
   ok(sizes.size > 8, `only saw ${[...sizes]}`);
 });
 
-Deno.test("File.sync() confirms what was written before it, not after", async () => {
+Deno.test("File.sync() covers writes before it, but not later ones", async () => {
   const sim = simHost(1, { disk: { syncDelayMs: 10 } });
   await sim.run(() => sim.host.disk.syncDirectory("/"));
   const file = write(sim.host.disk, "/data/a", "before");
@@ -155,7 +155,7 @@ Deno.test("File.sync() confirms what was written before it, not after", async ()
   deepStrictEqual(sim.disk.readFile("/data/a"), text("before"));
 });
 
-Deno.test("File.sync() that failed is final: a later one does not help", async () => {
+Deno.test("a failed File.sync() is final: a later sync does not recover the data", async () => {
   const sim = simHost(1);
   const { disk } = sim.host;
   const file = write(disk, "/data/a", new Uint8Array(1024).fill(1));
@@ -168,13 +168,13 @@ Deno.test("File.sync() that failed is final: a later one does not help", async (
   await file.sync();
   sim.crash("power");
   const bytes = sim.disk.readFile("/data/a");
-  // The sector that was written again went to the disk whole; the other is lost.
+  // The rewritten sector reached the disk whole; the other one is lost.
   strictEqual(bytes[0], 1);
   strictEqual(bytes[512], 2);
   strictEqual(bytes[600], 3);
 });
 
-Deno.test("SimDisk.failNthCall() fails that call, once, with a part of it done", () => {
+Deno.test("SimDisk.failNthCall() fails that call once, after a partial write", () => {
   const partCounts = new Set<number>();
   for (let seed = 0; seed < 20; seed++) {
     const sim = simHost(seed);
@@ -193,7 +193,7 @@ Deno.test("SimDisk.failNthCall() fails that call, once, with a part of it done",
   ok(partCounts.size > 8, `only saw ${[...partCounts]}`);
 });
 
-Deno.test("SimDisk.crashAtCall() ends the process for good, until restart()", async () => {
+Deno.test("SimDisk.crashAtCall() keeps the process dead until restart()", async () => {
   const sim = simHost(3);
   const { disk, clock, net } = sim.host;
   const file = disk.open("/data/a", "create");
@@ -221,7 +221,7 @@ Deno.test("SimDisk.crashAtCall() ends the process for good, until restart()", as
   strictEqual(hasResponse, false, "nobody answers the dead");
 });
 
-Deno.test("SimDisk ends locks with the process that held them", () => {
+Deno.test("SimDisk releases locks when their process ends", () => {
   const sim = simHost(1);
   const lock = sim.host.disk.lock("/data/.lock");
   throws(() => sim.host.disk.lock("/data/.lock"), { kind: "locked" });
@@ -233,7 +233,7 @@ Deno.test("SimDisk ends locks with the process that held them", () => {
   next.release();
 });
 
-Deno.test("SimDisk fills up, and removing makes room", () => {
+Deno.test("SimDisk fills up, and removing a file frees space", () => {
   const sim = simHost(1, { disk: { capacityBytes: 64 * 1024 } });
   const { disk } = sim.host;
   const file = write(disk, "/data/a", new Uint8Array(40_000));
@@ -242,16 +242,16 @@ Deno.test("SimDisk fills up, and removing makes room", () => {
     kind: "noSpace",
     message: /\/data\/b/,
   });
-  file.writeAt(new Uint8Array(40_000), 0); // Overwriting takes nothing more.
+  file.writeAt(new Uint8Array(40_000), 0); // Overwriting uses no more space.
   ok(disk.space("/data").freeBytes < 40_000);
-  other.truncate(10_000_000); // A hole takes nothing.
+  other.truncate(10_000_000); // A hole uses no space.
   disk.remove("/data/a");
   other.writeAt(new Uint8Array(40_000), 0);
   sim.disk.capacityBytes = Infinity;
   other.writeAt(new Uint8Array(400_000), 0);
 });
 
-Deno.test("SimDisk.flipBit() damages one bit behind everybody's back", async () => {
+Deno.test("SimDisk.flipBit() silently corrupts one bit", async () => {
   const sim = simHost(5);
   const file = write(sim.host.disk, "/data/a", new Uint8Array(9000));
   await file.sync();
@@ -264,7 +264,7 @@ Deno.test("SimDisk.flipBit() damages one bit behind everybody's back", async () 
   strictEqual(sim.disk.readFile("/data/a")[8999] & 0x80, 0x80);
 });
 
-Deno.test("SimDisk.failRandomly() fails about as many as asked", () => {
+Deno.test("SimDisk.failRandomly() fails calls at about the given rate", () => {
   const sim = simHost(5);
   const { disk } = sim.host;
   sim.disk.failRandomly(0.3, "io", (call) => call.action === "stat");

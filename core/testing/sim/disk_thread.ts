@@ -18,11 +18,11 @@ import type { SimRandom } from "./random.ts";
 export class SimWriters {
   /** Virtual time until a thread runs its next calls. */
   delayMs: readonly [low: number, high: number] = [0, 0.05];
-  /** The probability that the main thread waits for a call in vain. */
+  /** The probability that the main thread's wait for a call times out. */
   lateChance = 0;
   /** The number of calls that fit into a thread's queue. */
   capacity = 4096;
-  /** No call on a path that starts with this finishes. */
+  /** Calls on paths with this prefix never finish. */
   hungPath: string | null = null;
   readonly threads = new Set<SimDiskThread>();
 

@@ -1,6 +1,6 @@
-// Valid requests by chance, for fuzzing: any API in any version, filled from its
-// schema with values that lead somewhere (names of topics that are there, record
-// batches that hold), with odd ones among them.
+// Random valid requests for fuzzing: any API in any version, filled from its schema with
+// meaningful values (names of existing topics, valid record batches) and some unusual
+// ones.
 
 import {
   BATCH_HEADER_BYTES,
@@ -23,12 +23,12 @@ import {
 import { Writer } from "../../platform/wire/writer.ts";
 import type { SimRandom } from "./random.ts";
 
-/** What makes values fit the broker that they are sent to. */
+/** Hints that make the values fit the target broker. */
 export interface FrameHints {
   readonly topics: readonly string[];
   readonly topicIds: readonly string[];
   readonly configKeys: readonly string[];
-  /** Of members that groups have now. */
+  /** The ids of current group members. */
   readonly memberIds?: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export interface RequestFrame {
   readonly bytes: Uint8Array;
 }
 
-/** An API's key and its request's schema, as a row of a table of APIs has them. */
+/** An API's key and request schema, as in a row of an API table. */
 interface RequestApi {
   readonly key: number;
   readonly request: MessageSchema;
@@ -49,7 +49,7 @@ interface RequestApi {
 const NAME_CHARACTERS = "abcXYZ019._-é토\0/ ";
 const ARRAY_COUNTS = [0, 1, 1, 1, 2, 3];
 
-/** Writes a header and a body of chance. */
+/** Writes a header and a random body. */
 export function randomRequest(
   { key, request }: RequestApi,
   version: number,
@@ -176,7 +176,7 @@ function randomInt32(name: string, random: SimRandom): number {
   if (/partition/i.test(name) && !/count|max/i.test(name)) {
     return random.pick([0, 0, 0, 1, 2, 3, -1, 99]);
   }
-  // A wait may not last forever, or the fuzzer would.
+  // Waits must be finite, or the fuzzer would hang.
   if (/ms$/i.test(name)) return random.pick([0, 1, 100, 5000]);
   return random.pick([
     0,
@@ -218,7 +218,7 @@ function randomName(random: SimRandom, length: number): string {
   ).join("");
 }
 
-/** A batch that holds, two of them, or one whose checksum alone is right. */
+/** A valid batch, two of them, or a corrupt one with a correct checksum. */
 function randomBatch(random: SimRandom): Uint8Array {
   const records: RecordInput[] = Array.from(
     { length: 1 + random.below(4) },
@@ -251,7 +251,7 @@ function randomBatch(random: SimRandom): Uint8Array {
   return twice;
 }
 
-/** Damage that the checksum covers up: behind it, in the header or in the records. */
+/** Corrupts the header after the checksum, or the records, and keeps the checksum valid. */
 function damagedInside(batch: Uint8Array, random: SimRandom): Uint8Array {
   const CRC_END = 21;
   const damaged = batch.slice();

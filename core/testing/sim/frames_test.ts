@@ -21,7 +21,7 @@ function* allVersions() {
   }
 }
 
-Deno.test("randomRequest() makes frames that decode, of every API and version", () => {
+Deno.test("randomRequest() generates decodable frames for every API and version", () => {
   const random = new SimRandom(1);
   for (const { key, request, version } of allVersions()) {
     const { bytes } = randomRequest({ key, request }, version, random, HINTS);
@@ -33,7 +33,7 @@ Deno.test("randomRequest() makes frames that decode, of every API and version", 
   }
 });
 
-Deno.test("decoders meet any damage with a DecodeError, and soon", () => {
+Deno.test("decoders fail fast with a DecodeError on any corruption", () => {
   const random = new SimRandom(2);
   let last: Uint8Array = new Uint8Array(8);
   let rejectedCount = 0;
@@ -64,7 +64,7 @@ Deno.test("decoders meet any damage with a DecodeError, and soon", () => {
   ok(tookMs < 20_000, `${mutatedCount} frames took ${tookMs} ms`);
 });
 
-Deno.test("mutate() leaves the frame alone, and finds many ways", () => {
+Deno.test("mutate() does not modify its input, and produces many kinds of mutation", () => {
   const random = new SimRandom(3);
   const frame = random.bytes(50);
   const before = frame.slice();

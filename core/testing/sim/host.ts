@@ -1,5 +1,5 @@
-// A whole simulated machine: clock, disk and network from one seed. Code written
-// for `Host` runs on it as it is, in virtual time, and replays from the seed.
+// A whole simulated machine: clock, disk and network from one seed. Code written for
+// `Host` runs on it unchanged, in virtual time, and replays from the seed.
 //
 //   const sim = simHost(7);
 //   await sim.run(() => work(sim.host));
@@ -32,8 +32,8 @@ export interface SimHostOptions {
   readonly threads?: SimThreadOptions;
 }
 
-// What a crashed process still had on its stack ends with it: nobody is left to
-// catch it, and it is no failure of a test.
+// Work left pending by a crashed process ends with it. Nothing is left to catch its
+// errors, and they do not fail a test.
 globalThis.addEventListener("unhandledrejection", (event) => {
   for (let error = event.reason; error instanceof Error; error = error.cause) {
     if (error instanceof SimCrash) return event.preventDefault();
@@ -68,7 +68,7 @@ export class SimHost {
         threadRandom: new SimRandom(seed + 1).fork(),
         wallMs: () => this.clock.wallMs(),
         whenAwake: (run) => this.#life.whenAwake(this.loop, run),
-        // A crash in a call of the disk ends the whole process.
+        // A crash in a disk call ends the whole process.
         onCrash: () => this.#end("power"),
       },
       options.disk,
@@ -82,10 +82,7 @@ export class SimHost {
       );
   }
 
-  /**
-   * The machine as the present life of its process sees it: take it again after
-   * `restart`.
-   */
+  /** The host for the current run of the process; read it again after `restart`. */
   get host(): Host {
     return this.#host ??= {
       clock: this.clock.during(this.#life),
@@ -99,16 +96,16 @@ export class SimHost {
   }
 
   /**
-   * Ends the process. `kill`: the kernel lives on, so what was written stays and
-   * peers are told. `power`: what was not synced is lost in part or in whole
-   * (`unsynced` says which), and peers are told nothing.
+   * Ends the process. `kill`: the kernel survives, so writes are kept and peers are
+   * notified. `power`: some or all unsynced writes are lost (see `unsynced`), and peers
+   * are not notified.
    */
   crash(cause: "kill" | "power", unsynced: Unsynced = "random"): void {
     this.#end(cause);
     this.disk.crash(cause === "kill" ? "kept" : unsynced);
   }
 
-  /** Holds the event loop up: timers, what arrives and the disk's answers wait so long. */
+  /** Stalls the event loop: timers, incoming data and disk completions wait for this long. */
   stall(durationMs: number): void {
     this.#life.stalledUntilMs = Math.max(
       this.#life.stalledUntilMs,
@@ -116,23 +113,23 @@ export class SimHost {
     );
   }
 
-  /** Whether the process has ended and was not started again. */
+  /** Whether the process has ended and has not been restarted. */
   get isCrashed(): boolean {
     return this.#life.isOver;
   }
 
-  /** Tells whether the life that it was asked in still goes on; take it at its start. */
+  /** Returns a function that reports whether the current run is still alive; get it when the run starts. */
   get lifeTeller(): () => boolean {
     const life = this.#life;
     return () => !life.isOver;
   }
 
-  /** Resolves when the present life of the process ends by a crash. */
+  /** Resolves when the current run of the process crashes. */
   get crashed(): Promise<void> {
     return this.#crashed.promise;
   }
 
-  /** Starts the machine again; crashes it by a power cut first, where nothing did. */
+  /** Restarts the machine, after a power failure if it has not crashed yet. */
   restart(): void {
     this.crash("power");
     this.disk.restart();
@@ -175,10 +172,10 @@ export class SimHost {
   }
 
   /**
-   * Runs a job in virtual time; gives what it gives, or throws.
+   * Runs a job in virtual time, and returns its result or throws its error.
    *
-   * @throws {StuckError} If it waits for what never happens, or for longer than
-   *   `limitMs` of virtual time (default 1 hour).
+   * @throws {StuckError} If it waits for something that never happens, or for longer than
+   * `limitMs` of virtual time (default 1 hour).
    */
   run<T>(
     job: () => T | Promise<T>,

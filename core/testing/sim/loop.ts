@@ -1,8 +1,8 @@
-// The simulator's time: one event, then every promise that it settles, then the
-// next event, at once, however much virtual time lies between.
+// The simulator's event loop. It runs one event, then every promise that the event
+// settles, then the next event immediately, however much virtual time lies between them.
 //
-// Within one isolate promises are settled in a fixed order, so code that waits
-// for nothing but its host runs the same way each time.
+// Within one isolate promises settle in a fixed order, so code that waits only for its
+// host is deterministic.
 
 import { setImmediate } from "node:timers";
 import { assert } from "../../platform/base/assert.ts";
@@ -14,19 +14,19 @@ interface SimEvent {
   run: (() => void) | null;
 }
 
-/** Nothing more can happen, or not in the time allowed, and a promise still waits. */
+/** A promise is still pending, but no event is left, or none within the time limit. */
 export class StuckError extends Error {
   override readonly name = "StuckError";
 }
 
-/** Virtual time, and the events that wait for it in a binary heap. */
+/** Virtual time, and the pending events in a binary heap. */
 export class SimLoop {
   #nowMs = 0;
   #sequence = 0;
   #eventCount = 0;
   readonly #heap: SimEvent[] = [];
 
-  /** Virtual milliseconds since the loop was made. */
+  /** Virtual milliseconds since the loop was created. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -39,7 +39,7 @@ export class SimLoop {
   /**
    * Adds an event; those due at the same time run in the order added.
    *
-   * @returns How to call it off.
+   * @returns A function that cancels the event.
    */
   schedule(delayMs: number, run: () => void): () => void {
     assert(delayMs >= 0, `Cannot schedule in the past: ${delayMs} ms`);
@@ -54,7 +54,7 @@ export class SimLoop {
     };
   }
 
-  /** Runs what is due within `durationMs`, with `check` after each event. */
+  /** Runs the events due within `durationMs`, and calls `check` after each. */
   async run(durationMs: number, check: () => void = () => {}): Promise<void> {
     const untilMs = this.#nowMs + durationMs;
     await settlePromises();
@@ -63,17 +63,17 @@ export class SimLoop {
   }
 
   /**
-   * Runs events until `promise` is settled; gives what it gives, or throws.
+   * Runs events until `promise` settles, and returns its result or throws its error.
    *
    * @throws {StuckError} If no event is left, or none within `limitMs` of virtual time,
-   *   while the promise still waits.
+   * while the promise is still pending.
    */
   async settle<T>(
     promise: Promise<T>,
     { limitMs = Infinity, check = () => {}, isOver = () => false }: {
       limitMs?: number;
       check?: () => void;
-      /** Nobody is left who could load a module. */
+      /** Whether no code is left that could load a module. */
       isOver?: () => boolean;
     } = {},
   ): Promise<T> {
@@ -86,7 +86,7 @@ export class SimLoop {
     await settlePromises();
     while (!isSettled) {
       if (!await this.#step(untilMs)) {
-        // Modules are loaded in real time, when they are first asked for.
+        // Modules are loaded in real time, on first import.
         const goesOn = () => isSettled || this.#isDue(untilMs);
         if (!isOver() && await hasLoadedMore(goesOn)) continue;
         throw new StuckError(
@@ -104,13 +104,13 @@ export class SimLoop {
     return this.#heap.length > 0 && this.#heap[0].atMs <= untilMs;
   }
 
-  /** Runs the next event, if one is due until `untilMs`. */
+  /** Runs the next event, if one is due by `untilMs`. */
   async #step(untilMs: number): Promise<boolean> {
     for (;;) {
       const event = this.#heap[0];
       if (event === undefined || event.atMs > untilMs) return false;
       this.#pop();
-      if (event.run === null) continue; // It was called off.
+      if (event.run === null) continue; // It was canceled.
       this.#nowMs = event.atMs;
       this.#eventCount += 1;
       event.run();
@@ -157,7 +157,7 @@ function isBefore(a: SimEvent, b: SimEvent): boolean {
 /** How long a module may take to load on a busy machine. */
 const LOAD_MS_MAX = 3000;
 
-/** Waits in real time for something to go on. @returns Whether it has. */
+/** Waits in real time for progress. @returns Whether there was any. */
 async function hasLoadedMore(goesOn: () => boolean): Promise<boolean> {
   const endMs = performance.now() + LOAD_MS_MAX;
   while (!goesOn()) {
@@ -167,7 +167,7 @@ async function hasLoadedMore(goesOn: () => boolean): Promise<boolean> {
   return true;
 }
 
-/** One turn of the real event loop: it runs every reaction of a promise first. */
+/** One turn of the real event loop, which runs all pending promise callbacks first. */
 function settlePromises(): Promise<void> {
   return new Promise((done) => setImmediate(() => done()));
 }

@@ -20,7 +20,7 @@ import {
   type SimTree,
 } from "./tree.ts";
 
-/** The disk behind all lives. */
+/** The underlying disk, shared by all runs of the process. */
 export interface SimDevice {
   readonly tree: SimTree;
   readonly processId: number;
@@ -29,12 +29,12 @@ export interface SimDevice {
   readonly usedBytes: number;
   readonly writers: SimWriters | null;
   nowMs(): number;
-  /** Counts a call, which may fail or be the last; `breakOff` leaves it half done. */
+  /** Counts a call, which may fail or crash the process; `breakOff` applies its partial effect. */
   enter(life: SimLife, call: DiskCall, breakOff?: () => void): void;
   allocate(call: DiskCall, bytes: number): void;
   release(bytes: number): void;
   waitForSync(life: SimLife): Promise<void>;
-  /** How many of so many bytes a call that breaks off has written. */
+  /** How many of `count` bytes an interrupted call has written. */
   partOf(count: number): number;
   takeLock(path: string): boolean;
   releaseLock(path: string): void;
@@ -127,7 +127,7 @@ export class SimMount implements Disk {
     const node = this.#disk.tree.find(path);
     if (node === undefined) return;
     if (node.kind === "directory") {
-      // Each name goes by itself, so a crash may leave some.
+      // Each entry is removed separately, so a crash may leave some.
       for (const name of [...node.entries.keys()]) {
         this.removeTree(`${path}/${name}`);
       }
@@ -278,14 +278,14 @@ class SimFile implements File {
     this.#node.modifiedMs = this.#disk.nowMs();
   }
 
-  // Not `async`, so that the call meets its fault at once, like any other; the
-  // promise then carries it.
+  // Not `async`, so that the fault is applied at once, as for any other call; the promise
+  // then rejects with it.
   sync(): Promise<void> {
     const { content } = this.#node;
     try {
       this.#enter("sync");
     } catch (error) {
-      // What a failed sync had to write is forgotten; a crash decides for itself.
+      // The data of a failed sync is dropped; a crash makes its own decision.
       if (this.#isOpen && !(error instanceof SimCrash)) {
         content.endSync(content.beginSync(), false);
       }

@@ -1,5 +1,5 @@
-// Corrupts frames: what a faulty client, a hostile one, or a broken wire makes of a
-// valid request.
+// Corrupts valid request frames, as a faulty client, a hostile client or a broken network
+// would.
 
 import type { SimRandom } from "./random.ts";
 
@@ -18,7 +18,7 @@ const INTERESTING_INT16 = [-1, -2, 0, 1, 32767, -32768];
 
 interface Mutation {
   readonly name: string;
-  /** Changes `bytes` in place, or gives others. `other` is another valid frame. */
+  /** Changes `bytes` in place, or returns new ones. `other` is another valid frame. */
   readonly apply: (
     bytes: Uint8Array,
     random: SimRandom,
@@ -71,7 +71,7 @@ const mutations: readonly Mutation[] = [
         [0xff, 0xff, 0xff, 0xff, 0xff, 0xff], // never ends
         [0xff, 0xff, 0xff, 0xff, 0x7f], // overflows
         [0x80, 0x80, 0x80, 0x80, 0x08], // 2^31
-        [0x80, 0x00], // longer than it need be
+        [0x80, 0x00], // longer than necessary
       ]);
       return splice(bytes, anywhere(bytes, random), random.below(2), long);
     },
@@ -129,10 +129,10 @@ const mutations: readonly Mutation[] = [
 ];
 
 /**
- * Damages a frame in one to three ways, or, periodically, in none.
+ * Applies one to three mutations to a frame, or sometimes none.
  *
  * @param other Another valid frame, for splicing.
- * @returns New bytes, and which ways it was.
+ * @returns The new bytes, and the mutations applied.
  */
 export function mutate(
   frame: Uint8Array,
@@ -150,7 +150,7 @@ export function mutate(
   return { bytes, how: how.join("+") || "none" };
 }
 
-/** Mostly in the body: of what is corrupt in the header little is left to see. */
+/** Mostly in the body, because a corrupt header exercises little code. */
 function anywhere(bytes: Uint8Array, random: SimRandom): number {
   return bytes.length > HEADER_BYTES && random.chance(0.95)
     ? HEADER_BYTES + random.below(bytes.length - HEADER_BYTES)

@@ -1,6 +1,6 @@
-// A simulated network of named nodes: TCP-like connections that are split anywhere,
-// arrive late, break, hang half-open, and links that let nothing through, one way or
-// both. Within a connection nothing is ever reordered.
+// A simulated network of named nodes. Its TCP-like connections split data anywhere, delay
+// it, break, or hang half-open, and links can be blocked in one or both directions. Data
+// within a connection is never reordered.
 //
 // A node is reached by its name; `localhost`, `127.0.0.1`, `::1` and `""` are the
 // node itself.
@@ -19,16 +19,16 @@ import type { SimRandom } from "./random.ts";
 import type { SimLink } from "./stream.ts";
 
 export interface SimNetOptions {
-  /** Drawn for each segment, in milliseconds. */
+  /** Chosen at random for each segment, in milliseconds. */
   readonly latencyMs?: readonly [low: number, high: number];
-  /** What a sender may be ahead of its reader. */
+  /** How far a sender may be ahead of its reader. */
   readonly windowBytes?: number;
   readonly segmentMaxBytes?: number;
-  /** How many of the writes arrive in pieces; all that can if omitted. */
+  /** The fraction of writes that arrive in pieces; all that can if omitted. */
   readonly splitProbability?: number;
 }
 
-/** Linux gives up a connect after as long. */
+/** The same connect timeout as on Linux. */
 const CONNECT_TIMEOUT_MS = 127_000;
 const CONNECT_RETRY_MS = 1000;
 const LOOPBACK = new Set(["", "localhost", "127.0.0.1", "::1"]);
@@ -51,13 +51,13 @@ export class SimNet {
   readonly #nodes = new Map<string, { isUp: boolean }>();
   readonly #listening = new Map<string, Listening>();
   #connections: SimConnection[] = [];
-  /** Directions that let nothing through, as `from>to`. */
+  /** Blocked directions, as `from>to`. */
   readonly #blocked = new Set<string>();
   /** Ports that a node cannot reach, as `from>to:port`. */
   readonly #blockedPorts = new Set<string>();
   /** Directions in which no connection is accepted, as `from>to`. */
   readonly #refusedConnections = new Set<string>();
-  /** Added to what passes a direction, in milliseconds, as `from>to`. */
+  /** Extra latency per direction, in milliseconds, by `from>to`. */
   readonly #slowMs = new Map<string, number>();
   #nextPort = 40_000;
 
@@ -70,17 +70,17 @@ export class SimNet {
     this.splitProbability = options.splitProbability ?? 1;
   }
 
-  /** Ends of connections that neither side has given up. */
+  /** The number of connection ends that are still live. */
   get liveCount(): number {
     return this.#connections.filter((end) => end.isLive).length;
   }
 
-  /** Adds a machine, or switches it on again: it answers, if only by refusing. */
+  /** Adds a machine, or powers it on again. It then responds, if only by refusing connections. */
   startNode(name: string): void {
     this.#nodes.set(name, { isUp: true });
   }
 
-  /** The network as one life of a node sees it. */
+  /** The network for one run of a node's process. */
   node(name: string, life: SimLife): Net {
     return {
       ownName: () => Promise.resolve(name),
@@ -91,7 +91,7 @@ export class SimNet {
     };
   }
 
-  /** Lets nothing through from one node to another, and back unless `isOneWay`. */
+  /** Blocks traffic from one node to another, and back unless `isOneWay`. */
   partition(from: string, to: string, { isOneWay = false } = {}): void {
     this.#blocked.add(`${from}>${to}`);
     if (!isOneWay) this.#blocked.add(`${to}>${from}`);
@@ -103,20 +103,20 @@ export class SimNet {
   }
 
   /**
-   * Breaks connections that one node has made to another, and refuses new ones, as
-   * something between them may do: it looks as if nobody listened there.
+   * Breaks one node's connections to another, and refuses new ones, as a middlebox may.
+   * It looks as if nothing were listening.
    */
   refuseConnections(from: string, to: string): void {
     this.#refusedConnections.add(`${from}>${to}`);
     this.#reset((end) => end.node === from && end.madeTo === to);
   }
 
-  /** Makes all that goes from one node to another take longer; 0 ends that. */
+  /** Adds latency to all traffic from one node to another; 0 removes it. */
   slow(from: string, to: string, byMs: number): void {
     this.#slowMs.set(`${from}>${to}`, byMs);
   }
 
-  /** Ends all partitions, refusals and slowness; what was held up goes on its way. */
+  /** Ends all partitions, refusals and extra latency; blocked data is then delivered. */
   heal(): void {
     this.#blocked.clear();
     this.#blockedPorts.clear();
@@ -125,7 +125,7 @@ export class SimNet {
     for (const end of this.#connections) end.outgoing.pump();
   }
 
-  /** Breaks connections that have an end on `node`; all if it is left out. */
+  /** Breaks connections that have an end on `node`; all if it is omitted. */
   resetConnections(node?: string): void {
     this.#reset((end) => node === undefined || end.node === node);
   }
@@ -140,9 +140,9 @@ export class SimNet {
   }
 
   /**
-   * Ends the process on a node, whose life is over by now. After a kill its
-   * peers are told; after a power cut their connections hang, half-open, until
-   * the machine is up again and refuses what they send.
+   * Handles the end of a node's process. After a kill its peers are notified. After a
+   * power failure their connections hang half-open until the machine is up again and
+   * resets them when they send.
    */
   crashNode(name: string, cause: "kill" | "power"): void {
     for (const [key, { node }] of this.#listening) {
@@ -250,7 +250,7 @@ export class SimNet {
     });
   }
 
-  /** Makes both ends, and hands the listener its own. */
+  /** Creates both ends, and passes one to the listener. */
   #join(
     { node, life, target, address, listening }: {
       node: string;
@@ -321,13 +321,13 @@ export class SimNet {
     return this.#nodes.get(name)?.isUp ?? false;
   }
 
-  /** The node that a host means to one of the nodes; `null` if nobody knows it. */
+  /** Resolves a host name to a node, as seen from `self`; `null` if it is unknown. */
   #resolve(self: string, host: string): string | null {
     if (LOOPBACK.has(host) || ANY.has(host)) return self;
     return this.#nodes.has(host) ? host : null;
   }
 
-  /** Forgets connections that nobody holds any more. */
+  /** Drops connections that both ends have finished with. */
   #sweep(): void {
     if (this.#connections.length < 64) return;
     this.#connections = this.#connections.filter((end) => !end.isForgotten);

@@ -28,7 +28,7 @@ async function join(
 
 const one = new Uint8Array(1);
 
-Deno.test("SimNet cuts a stream at many places, and loses nothing", async () => {
+Deno.test("SimNet splits a stream at many positions, and loses nothing", async () => {
   const { a, b } = twoNodes(4);
   await a.run(async () => {
     const { client, server } = await join(a.host, b.host);
@@ -50,7 +50,7 @@ Deno.test("SimNet cuts a stream at many places, and loses nothing", async () => 
   });
 });
 
-Deno.test("SimNet.partition() holds data up until heal()", async () => {
+Deno.test("SimNet.partition() holds data back until heal()", async () => {
   const { a, b, net } = twoNodes(5);
   await a.run(async () => {
     const { client, server } = await join(a.host, b.host);
@@ -68,7 +68,7 @@ Deno.test("SimNet.partition() holds data up until heal()", async () => {
   });
 });
 
-Deno.test("SimNet.partition() of one way lets the other way through", async () => {
+Deno.test("a one-way SimNet.partition() lets the other direction through", async () => {
   const { a, b, net } = twoNodes(6);
   await a.run(async () => {
     const { client, server } = await join(a.host, b.host);
@@ -85,7 +85,7 @@ Deno.test("SimNet.partition() of one way lets the other way through", async () =
   });
 });
 
-Deno.test("SimNet lets a connect through a partition time out", async () => {
+Deno.test("SimNet times out a connect across a partition", async () => {
   const { a, b, net } = twoNodes(7);
   await a.run(async () => {
     await b.host.net.listen({ host: "", port: 7 }, () => {});
@@ -119,7 +119,7 @@ Deno.test("SimNet.refuse() breaks and refuses one node's connections to another"
   });
 });
 
-Deno.test("SimNet tells the peers of a killed process", async () => {
+Deno.test("SimNet notifies the peers of a killed process", async () => {
   const { a, b } = twoNodes(8);
   await a.run(async () => {
     const { client } = await join(a.host, b.host);
@@ -132,7 +132,7 @@ Deno.test("SimNet tells the peers of a killed process", async () => {
   });
 });
 
-Deno.test("SimNet leaves connections half-open after a power cut", async () => {
+Deno.test("SimNet leaves connections half-open after a power failure", async () => {
   const { a, b } = twoNodes(9);
   await a.run(async () => {
     const { client } = await join(a.host, b.host);
@@ -167,7 +167,7 @@ Deno.test("SimNet.resetConnections() breaks both ends", async () => {
   });
 });
 
-Deno.test("SimNet keeps a loopback listener to its own node", async () => {
+Deno.test("SimNet makes a loopback listener reachable only from its own node", async () => {
   const { a, b } = twoNodes(11);
   await a.run(async () => {
     await b.host.net.listen({ host: "127.0.0.1", port: 7 }, () => {});
@@ -182,14 +182,14 @@ Deno.test("SimNet keeps a loopback listener to its own node", async () => {
   });
 });
 
-Deno.test("SimLoop.settle() says when a promise waits for nothing", async () => {
+Deno.test("SimLoop.settle() reports a promise that can never settle", async () => {
   const sim = simHost(1);
   await rejects(() => sim.run(() => new Promise(() => {})), StuckError);
   const late = () => sleep(sim.host.clock, 5000);
   await rejects(() => sim.run(late, { limitMs: 4000 }), StuckError);
 });
 
-Deno.test("SimLoop runs by time, then in the order added", async () => {
+Deno.test("SimLoop runs events by time, then in the order added", async () => {
   const loop = new SimLoop();
   const random = new SimRandom(3);
   const ran: [atMs: number, index: number][] = [];
@@ -240,7 +240,7 @@ Deno.test("a timer of a drifting SimClock is never early", async () => {
   });
 });
 
-Deno.test("SimClock drifts, and its calendar jumps alone", async () => {
+Deno.test("SimClock drifts, and a wall clock jump does not move the monotonic clock", async () => {
   const sim = simHost(1, { clock: { driftPpm: 100_000, skewMs: 5000 } });
   const wallMs = sim.host.clock.wallMs();
   await sim.run(() => sleep(sim.host.clock, 1100));

@@ -90,7 +90,7 @@ export class SimObjectStore {
     Object.assign(this.faults, NO_FAULTS);
   }
 
-  /** @param clock Of the machine that sends the requests: they end when it crashes. */
+  /** @param clock The clock of the machine that sends the requests; they end when it crashes. */
   connect(clock: Clock): ObjectStore {
     const closed = Promise.withResolvers<void>();
     let isClosed = false;

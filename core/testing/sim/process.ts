@@ -4,24 +4,24 @@
 
 import type { SimLoop } from "./loop.ts";
 
-/** The process has crashed: no error to recover from, but the end of what ran. */
+/** The process has crashed. This ends the running code; it is not an error to recover from. */
 export class SimCrash extends Error {
   override readonly name = "SimCrash";
 }
 
 export class SimLife {
   isOver = false;
-  /** Until then its event loop is held up: what happens meanwhile it learns afterwards. */
+  /** Its event loop is stalled until then; events in the meantime are delivered afterwards. */
   stalledUntilMs = 0;
 
-  /** Runs `run` at once, or when the event loop goes on. */
+  /** Runs `run` at once, or when the event loop resumes. */
   whenAwake(loop: SimLoop, run: () => void): void {
     const waitMs = this.stalledUntilMs - loop.nowMs;
     if (waitMs <= 0) run();
     else loop.schedule(waitMs, () => this.whenAwake(loop, run));
   }
 
-  /** @throws {SimCrash} If this life is over. */
+  /** @throws {SimCrash} If this run has ended. */
   mustGoOn(): void {
     if (this.isOver) {
       throw new SimCrash(
@@ -31,7 +31,7 @@ export class SimLife {
   }
 }
 
-/** What a dead process waits for: it never comes. */
+/** A promise that never settles, for a dead process to wait on. */
 export function never<T>(): Promise<T> {
   return new Promise(() => {});
 }

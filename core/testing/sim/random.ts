@@ -1,22 +1,22 @@
-// Chance that repeats: the simulator draws every number from a seed, so that a
+// Deterministic randomness: the simulator derives every number from a seed, so that a
 // seed replays a run.
 //
 // Source: Bob Jenkins' small fast counting generator (sfc32), whose period is
 // at least 2^32 from any seed; chosen because it needs 32-bit arithmetic only.
 
-/** A stream of numbers that its seed decides. */
+/** A stream of pseudorandom numbers, determined by its seed. */
 export class SimRandom {
   #a: number;
   #b: number;
   #c: number;
   #counter = 1;
 
-  /** @param seed Any number; its lower 53 bits count. */
+  /** @param seed Any number; its lower 53 bits are used. */
   constructor(seed: number) {
     this.#a = seed | 0;
     this.#b = Math.floor(seed / 2 ** 32) | 0;
     this.#c = 0x9e3779b9 | 0;
-    // The first numbers still show the seed; later ones do not.
+    // Discard the first numbers, which still correlate with the seed.
     for (let i = 0; i < 15; i++) this.#next();
   }
 
@@ -51,7 +51,7 @@ export class SimRandom {
     return bytes;
   }
 
-  /** Another stream, so that what one part draws does not shift what others draw. */
+  /** Creates an independent stream, so that one component's draws do not shift another's. */
   fork(): SimRandom {
     return new SimRandom(this.#next() * 2 ** 21 + (this.#next() >>> 11));
   }

@@ -1,31 +1,31 @@
 // One direction of a simulated TCP connection: bytes that arrive in order, late, and
 // split at positions that have nothing to do with how they were written.
 //
-// A write is copied, as a kernel does, as far as the window has room: what was
-// accepted and not yet read. Beyond that it waits, so a peer that never reads
-// holds its sender up.
+// As in a kernel, a write is copied as far as the window allows; the window holds bytes
+// accepted but not yet read. The rest waits, so a peer that never reads blocks its
+// sender.
 
 import type { SimLoop } from "./loop.ts";
 import type { SimRandom } from "./random.ts";
 
-/** What a stream needs to know of the link that it runs over. */
+/** The properties of the link that a stream runs over. */
 export interface SimLink {
   readonly loop: SimLoop;
   readonly random: SimRandom;
   readonly windowBytes: number;
-  /** The most that one segment carries, in bytes. */
+  /** The maximum segment size, in bytes. */
   readonly segmentMaxBytes: number;
-  /** How many of the writes arrive in pieces. */
+  /** The fraction of writes that arrive in pieces. */
   readonly splitProbability: number;
   latencyMs(): number;
-  /** Whether nothing gets through now; `pump` goes on when that ends. */
+  /** Whether the link is blocked; `pump` resumes delivery afterwards. */
   isBlocked(): boolean;
 }
 
-/** What arrives: bytes, an orderly end, or a reset. */
+/** A delivered unit: bytes, an orderly end, or a reset. */
 export type Segment = Uint8Array | "end" | "reset";
 
-/** How many of the segments are a few bytes only: where framing breaks. */
+/** The fraction of segments with only a few bytes, which expose framing bugs. */
 const TINY_PROBABILITY = 0.25;
 const TINY_MAX_BYTES = 16;
 
@@ -45,18 +45,18 @@ export class SimStream {
   #unreadBytes = 0;
   #writer: Writer | null = null;
 
-  /** @param deliver Gets the segments, one event each, in order. */
+  /** @param deliver Receives the segments in order, one per event. */
   constructor(link: SimLink, deliver: (segment: Segment) => void) {
     this.#link = link;
     this.#deliver = deliver;
   }
 
-  /** Whether nothing is on its way. */
+  /** Whether nothing is in flight. */
   get isEmpty(): boolean {
     return this.#segments.length === 0;
   }
 
-  /** Resolves once all is accepted; never, if the stream is cut before. */
+  /** Resolves once all bytes are accepted; never, if the stream is broken first. */
   write(source: Uint8Array): Promise<void> {
     return new Promise((done) => {
       this.#writer = { source, position: 0, done };
@@ -64,25 +64,25 @@ export class SimStream {
     });
   }
 
-  /** Sends what follows the bytes accepted so far; what waits is dropped. */
+  /** Sends an end or a reset after the bytes accepted so far; a waiting write is dropped. */
   send(segment: "end" | "reset"): void {
     this.#writer = null;
     this.#enqueue(segment);
   }
 
-  /** The reader took so many bytes: there is room for as many more. */
+  /** Called when the reader has consumed bytes, which frees as much of the window. */
   taken(count: number): void {
     this.#unreadBytes -= count;
     this.#accept();
   }
 
-  /** Forgets all that is on its way. */
+  /** Drops everything in flight. */
   cut(): void {
     this.#writer = null;
     this.#segments.length = 0;
   }
 
-  /** Goes on delivering, after the link was blocked. */
+  /** Resumes delivery after the link was blocked. */
   pump(): void {
     const next = this.#segments[0];
     if (this.#isPumping || next === undefined || this.#link.isBlocked()) return;

@@ -1,7 +1,7 @@
-// The names of a simulated file system. Making, renaming and removing a name
-// are changes of directories that a crash may forget until the directory is
-// synced. Within a directory the disk keeps them in order, so what a crash keeps
-// is the first so many; a rename between two directories is kept or lost whole.
+// The directory tree of a simulated file system. Creates, renames and removals are
+// directory changes that a crash may lose until the directory is synced. Within a
+// directory the disk keeps them in order, so a crash keeps a prefix of them. A rename
+// between two directories is kept or lost atomically.
 
 import { HostError, type HostErrorKind } from "../../platform/host/host.ts";
 import { SimContent, type Unsynced } from "./content.ts";
@@ -36,10 +36,10 @@ interface Step {
   readonly after: SimNode | undefined;
 }
 
-/** Steps that a crash keeps or forgets together. */
+/** Steps that a crash keeps or loses together. */
 type Change = readonly Step[];
 
-/** A place in the tree; `node` is what is there, if anything. */
+/** A location in the tree; `node` is its entry, if any. */
 export interface Place {
   readonly directory: SimDirectory;
   readonly name: string;
@@ -51,7 +51,7 @@ export class SimTree {
   #changes: Change[] = [];
   readonly #inodes = new Map<SimNode, number>();
 
-  /** What is at a path; `undefined` if nothing is. */
+  /** The node at a path; `undefined` if there is none. */
   find(path: string): SimNode | undefined {
     let node: SimNode | undefined = this.root;
     for (const name of parts(path)) {
@@ -61,14 +61,14 @@ export class SimTree {
     return node;
   }
 
-  /** A number of its own. */
+  /** A unique number for a node. */
   inodeOf(node: SimNode): number {
     const inode = this.#inodes.get(node) ?? this.#inodes.size + 1;
     this.#inodes.set(node, inode);
     return inode;
   }
 
-  /** @throws {HostError} `notFound` where the directory that should hold it is missing. */
+  /** @throws {HostError} `notFound` if the parent directory is missing. */
   place(path: string): Place {
     const names = parts(path);
     const name = names.pop();
@@ -80,12 +80,12 @@ export class SimTree {
     return { directory, name, node: directory.entries.get(name) };
   }
 
-  /** Puts `node` at a place, or takes away what is there. */
+  /** Puts `node` at a location, or removes the entry there. */
   put(place: Place, node: SimNode | undefined): void {
     this.#change([{ ...stepAt(place), after: node }]);
   }
 
-  /** @throws {HostError} As rename(2): nothing to move, or a directory in the way. */
+  /** @throws {HostError} As rename(2): if the source is missing, or a directory is in the way. */
   rename(from: string, to: string): void {
     const source = this.place(from);
     const target = this.place(to);
@@ -106,10 +106,10 @@ export class SimTree {
     ]);
   }
 
-  /** Which changes a sync of this directory that begins now will make durable. */
+  /** The changes that a sync of this directory will make durable if it begins now. */
   beginSync(directory: SimDirectory): ReadonlySet<Change> {
-    // A rename ties two directories together: what came before it, in either,
-    // reaches the disk no later than it.
+    // A rename links two directories: earlier changes in either reach the disk no later
+    // than the rename.
     const directories = new Set([directory]);
     const covered = new Set<Change>();
     for (const change of this.#changes.toReversed()) {
@@ -124,14 +124,14 @@ export class SimTree {
     this.#changes = this.#changes.filter((change) => !covered.has(change));
   }
 
-  /** Makes all names durable. */
+  /** Makes all directory entries durable. */
   syncAll(): void {
     this.#changes = [];
   }
 
-  /** Forgets names, then what was written to files, as far as the crash takes it. */
+  /** Undoes the directory changes, then the file writes, that the crash loses. */
   crash(unsynced: Unsynced, random: SimRandom): void {
-    if (unsynced === "kept") return; // The kernel lives on, with all it was told.
+    if (unsynced === "kept") return; // The kernel survives, with all unsynced changes.
     const before = new Set(this.files());
     this.#forgetNames(unsynced, random);
     this.#changes = [];
@@ -140,7 +140,7 @@ export class SimTree {
     }
   }
 
-  /** All files that have a name. */
+  /** All linked files. */
   *files(directory: SimDirectory = this.root): Generator<SimFileNode> {
     for (const node of directory.entries.values()) {
       if (node.kind === "file") yield node;
@@ -148,14 +148,14 @@ export class SimTree {
     }
   }
 
-  /** Bytes that all files with a name take. */
+  /** The disk usage of all linked files, in bytes. */
   allocatedBytes(): number {
     let sum = 0;
     for (const file of this.files()) sum += file.content.allocatedBytes;
     return sum;
   }
 
-  /** Carries out steps that a crash will keep or forget together. */
+  /** Applies steps that a crash will keep or lose together. */
   #change(change: Change): void {
     for (const { directory, name, after } of change) {
       if (after === undefined) directory.entries.delete(name);
@@ -190,7 +190,7 @@ function stepAt({ directory, name, node }: Place): Omit<Step, "after"> {
   return { directory, name, before: node };
 }
 
-/** The names along a path, with `.` and `..` resolved. */
+/** The components of a path, with `.` and `..` resolved. */
 function parts(path: string): string[] {
   const names: string[] = [];
   for (const name of path.split("/")) {

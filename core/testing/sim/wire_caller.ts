@@ -1,5 +1,5 @@
-// A simulated client that asks a broker one thing after another, by the wire, and is
-// never sure of a response: connections break, brokers crash, links are cut.
+// A simulated client that sends a broker one wire request at a time and can never count
+// on a response: connections break, brokers crash, links are blocked.
 
 import {
   type Address,
@@ -18,7 +18,7 @@ import type { SimRandom } from "./random.ts";
 
 type Keyed = MessageSchema & { readonly key: number };
 
-/** Codes that say: ask again. What was asked may have been done all the same. */
+/** Retriable error codes. The request may still have taken effect. */
 const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -33,7 +33,7 @@ const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.UNSTABLE_OFFSET_COMMIT,
 ]);
 
-/** Codes of which nothing has been done for certain. */
+/** Error codes which guarantee that the request had no effect. */
 const CERTAIN: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -44,13 +44,13 @@ const CERTAIN: ReadonlySet<number> = new Set([
 
 const TIMEOUT_MS = 3000;
 
-/** A question that was not answered in time is lost, or dealt with, after this. */
+/** After this time, a request that timed out is either lost or fully processed. */
 const FORGOTTEN_MS = 15_000;
 
-/** No answer came in time, or none can come any more. */
+/** No response arrived in time, or none can arrive any more. */
 class NoResponse extends Error {
   override readonly name = "NoResponse";
-  /** Whether what was asked may be in progress still. */
+  /** Whether the request may still be in progress. */
   readonly isInFlight: boolean;
 
   constructor(message: string, isInFlight: boolean) {
@@ -59,11 +59,11 @@ class NoResponse extends Error {
   }
 }
 
-/** An answer, after as many questions as it took. */
+/** A response, after any number of retries. */
 interface TimedResponse<T> {
   readonly reply: T;
   readonly code: number;
-  /** False if an earlier question may have been acted on. */
+  /** False if an earlier attempt may have taken effect. */
   readonly isFirst: boolean;
 }
 
@@ -80,10 +80,10 @@ export class SimWireCaller {
   }
 
   /**
-   * Asks until there is an answer that is more than "ask again".
+   * Retries a request until the response is not a retriable error.
    *
-   * @param isPatient Waits, before it asks again, until an earlier question cannot
-   * come late and be acted on after the answer to the later one.
+   * @param isPatient Before a retry, waits until an earlier attempt can no longer arrive
+   * late and take effect after the retry's response.
    */
   async ask<const Q extends Keyed, const R extends Keyed>(
     pair: readonly [Q, R],
@@ -134,7 +134,7 @@ export class SimWireCaller {
         if (!isLate) this.#client = client;
         return await client.call(pair, version, body);
       })();
-      asked.catch(() => {}); // Of a late one nobody hears.
+      asked.catch(() => {}); // Ignore a late failure.
       return await Promise.race([asked, late.promise]);
     } catch (error) {
       this.close();

@@ -1,6 +1,6 @@
-// What is in the folder of a partition after it was compacted: all that a cleaner
-// decides, batch by batch, but nothing that may differ between two that are right
-// (positions, checksums, how well a codec compressed).
+// The content of a partition directory after compaction: everything that a cleaner
+// decides, batch by batch, but nothing that may differ between two correct cleaners
+// (positions, checksums, compression ratio).
 
 import { encodeBase64 } from "../../platform/base/bytes.ts";
 import type { Disk } from "../../platform/host/host.ts";
@@ -16,14 +16,14 @@ type RecordFact = readonly [
   headers: readonly (readonly [string, string | null])[],
 ];
 
-/** A batch: its header, and what is in it. */
+/** A batch's header and records. */
 interface BatchFact {
-  /** What its header says, as text. */
+  /** The header fields, as text. */
   readonly header: string;
   readonly records: readonly RecordFact[];
 }
 
-/** A partition's folder. */
+/** The content of a partition directory. */
 export interface CompactionFacts {
   /** Base offsets of the segments. */
   readonly segments: readonly number[];
@@ -66,7 +66,7 @@ function recordFact(row: RecordRow): RecordFact {
 }
 
 /**
- * Reads a partition's folder.
+ * Reads a partition directory.
  *
  * @throws {Error} If a batch is corrupt.
  */
@@ -88,7 +88,7 @@ export function compactionFacts(disk: Disk, folder: string): CompactionFacts {
   return { segments: logs.map((name) => parseInt(name, 10)), batches };
 }
 
-/** The first thing that differs, in words; `null` if nothing does. */
+/** Describes the first difference; `null` if there is none. */
 export function factsDifference(
   kq: CompactionFacts,
   kafka: CompactionFacts,

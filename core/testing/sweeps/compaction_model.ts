@@ -1,8 +1,8 @@
-// A compacted log with a simple model beside it: which records must be in it after
-// any number of runs of the cleaner, and which may be.
+// A compacted log and a simple model of it: which records must remain after any number of
+// cleaner runs, and which may.
 //
-// Batches are appended as a follower appends them, so that all that ever was in a
-// log can be in it: keys missing, several producers, transactions, old formats.
+// Batches are appended as on a follower, so that the log can contain anything a log ever
+// could: null keys, several producers, transactions, old message formats.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -36,7 +36,7 @@ interface ModelInput {
   readonly value: string | null;
 }
 
-/** How a batch is made. */
+/** Options for building a batch. */
 interface ModelBatchOptions {
   readonly magic?: 0 | 1 | 2;
   readonly compression?: CompressionName;
@@ -57,7 +57,7 @@ interface ModelRecord extends ModelInput {
   readonly batch: ModelBatch;
 }
 
-/** What one line of a comparison says. */
+/** One line of a comparison. */
 type Shown = readonly [
   offset: number,
   key: string | null,
@@ -65,7 +65,7 @@ type Shown = readonly [
   timestampMs: number,
 ];
 
-/** Cleans what may be cleaned, as the cleaner's manager would. */
+/** Cleans the cleanable range, as the cleaner manager would. */
 export function cleanNow(
   host: Host,
   log: PartitionLog,
@@ -83,7 +83,7 @@ export function cleanNow(
   });
 }
 
-/** What a compacted log must hold. */
+/** The expected content of a compacted log. */
 export class CompactionModel {
   records: ModelRecord[] = [];
   readonly #host: Host;
@@ -143,7 +143,7 @@ export class CompactionModel {
       : null;
     const lastOffset = log.logEndOffset - 1;
     const batch = { lastOffset, transaction, horizonMs: null };
-    // Only compression holds messages of the old formats together.
+    // In the old formats, only compression groups messages into a batch.
     const areApart = magic < 2 && (compression ?? "none") === "none";
     inputs.forEach((input, i) =>
       this.records.push({
@@ -179,10 +179,10 @@ export class CompactionModel {
   }
 
   /**
-   * What a run left, out of what was there.
+   * Updates the model after a cleaner run.
    *
-   * @param endOffset Clean below.
-   * @param segmentEnd The end of the last segment that was written again.
+   * @param endOffset The log is clean below this offset.
+   * @param segmentEnd The end of the last rewritten segment.
    */
   cleaned(
     endOffset: number,
@@ -210,7 +210,7 @@ export class CompactionModel {
       return value !== null || batch.horizonMs === null ||
         nowMs < batch.horizonMs;
     });
-    // Of the log's last batch something stays, or a reader never comes to the end.
+    // Part of the log's last batch must remain, or a reader never reaches the end.
     const isGone = !this.records.some(({ batch }) =>
       batch === lastBatch[0]?.batch
     );
@@ -221,7 +221,7 @@ export class CompactionModel {
     }
   }
 
-  /** Cleans, and takes the model along. */
+  /** Cleans the log, and updates the model. */
   async clean(
     log: PartitionLog,
     options: Partial<CleanOptions> = {},
@@ -243,7 +243,7 @@ export class CompactionModel {
     return result;
   }
 
-  /** The log holds what it must, and a reader of committed records gets just that. */
+  /** Checks that the log has the expected records, and that a read_committed consumer gets exactly those. */
   check(log: PartitionLog): void {
     const expected = this.records.map(shownOfModel);
     deepEqual(allRecords(log).map(shownOf), expected);
@@ -288,7 +288,7 @@ function shownOf(record: Record): Shown {
   ];
 }
 
-/** All records of all segments, markers left out; offsets rise. */
+/** All records of all segments in offset order, without markers. */
 export function allRecords(log: PartitionLog): Record[] {
   const records: Record[] = [];
   let nextOffset = 0;
@@ -314,7 +314,7 @@ export function allRecords(log: PartitionLog): Record[] {
   return records;
 }
 
-/** What a consumer with `read_committed` gets from the start of the log on. */
+/** The records that a `read_committed` consumer gets from the log start offset on. */
 export function readCommitted(log: PartitionLog): Record[] {
   const found: Record[] = [];
   let offset = log.logStartOffset;

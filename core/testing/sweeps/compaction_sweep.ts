@@ -1,7 +1,6 @@
-// Two runs of the cleaner over a log with transactions and tombstones, and what
-// must be left of it whatever disk call fails or is the last: the newest value of
-// each key is there, nothing else has come back, and the next run leaves what the
-// model says. Used by the sweeps of the log.
+// A log sweep workload: two cleaner runs over a log with transactions and tombstones.
+// Whichever disk call fails or crashes, the newest value of each key survives, nothing
+// else reappears, and the next run's result matches the model.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -33,7 +32,7 @@ const CONFIG = testTopicConfig({
   "file.delete.delay.ms": 5,
 });
 
-/** Says what is being done. */
+/** Names the current step. */
 interface Step {
   step: string;
 }
@@ -42,11 +41,11 @@ interface Appended {
   readonly offset: number;
   readonly key: string;
   readonly value: string | null;
-  /** How it ends; `null` outside of transactions. */
+  /** The transaction's outcome; `null` outside a transaction. */
   readonly transaction: { isAborted: boolean; markerOffset: number } | null;
 }
 
-/** What was appended, and how much of it was made durable. */
+/** The appended records, and how many of them are durable. */
 class Written implements Step {
   step = "create";
   readonly records: Appended[] = [];
@@ -89,7 +88,7 @@ class Written implements Step {
     append(log, bytes);
   }
 
-  /** Three batches in a transaction, and its end. */
+  /** Appends three batches in a transaction, and its marker. */
   appendTransaction(log: PartitionLog, isAborted: boolean): void {
     const transaction = { isAborted, markerOffset: Infinity };
     this.append(log, ["a", "t"], transaction);
@@ -115,7 +114,7 @@ class Written implements Step {
     this.durableEnd = end;
   }
 
-  /** Checks what a reader of committed records gets, in any state of cleaning. */
+  /** Checks what a read_committed consumer gets, at any stage of cleaning. */
   check(log: PartitionLog): void {
     const end = log.logEndOffset;
     ok(end >= this.durableEnd, `ends at ${end}, not ${this.durableEnd}`);
@@ -134,14 +133,14 @@ class Written implements Step {
       const sameKey = this.records.filter((each) =>
         each.key === key && found.has(each.offset)
       );
-      // A tombstone may be gone, but not before what it deletes.
+      // A tombstone may be removed, but not before the records that it deletes.
       const isThere = value === null && sameKey.length === 0 ||
         sameKey.some((each) => each.offset >= offset);
       ok(isThere, `offset ${offset} is lost`);
     }
   }
 
-  /** The last record of each key below an offset, of those that are there. */
+  /** The last remaining record of each key below an offset. */
   latest(end: number, offsets?: ReadonlySet<number>): Appended[] {
     const latest = new Map<string, Appended>();
     for (const each of this.records) {
@@ -203,7 +202,7 @@ async function clean(
   const result = await cleanNow(host, log, {
     turnMs: 0,
     pause: () => {
-      // Nothing is dropped for a record that is not durable.
+      // No record is dropped in favor of one that is not durable.
       written.durableEnd = log.recoveryPoint;
       return sleep(host.clock, 1);
     },
@@ -217,7 +216,7 @@ async function openAndClose(host: Host): Promise<void> {
   await dirs.close();
 }
 
-/** Starts after a crash, checks, and lets the cleaner do all again. */
+/** Restarts after a crash, checks the log, and reruns the cleaner. */
 async function checkNextLife(host: Host, written: Written): Promise<void> {
   const dirs = await openTestLogs(host, { topicConfig: CONFIG });
   const log = dirs.log("t", 0);
@@ -249,7 +248,7 @@ async function checkNextLife(host: Host, written: Written): Promise<void> {
   }
   log.roll();
   await clean(host, log, written);
-  // Tombstones may go now, or later.
+  // Tombstones may be removed now or later.
   deepEqual(
     allRecords(log).filter((record) => record.value !== null)
       .map((record) => [record.offset, textOf(record.value)]),

@@ -1,8 +1,7 @@
-// Two log directories: a log that is truncated below its recovery point, and a
-// topic that is deleted and made again, in the other directory or in the same.
-// What must be left of them whatever disk call fails or is the last: nothing that
-// was flushed is lost, what was deleted does not come back as what was made after
-// it, and no files are left over. Used by the sweeps of the log.
+// A log sweep workload with two log directories: a log is truncated below its recovery
+// point, and a topic is deleted and recreated in the same or the other directory.
+// Whichever disk call fails or crashes, no flushed record is lost, the deleted log does
+// not reappear as the new one, and no files are left over.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
@@ -31,12 +30,12 @@ const CONFIG = testTopicConfig({
 const OLD_ID = "AAAAAAAAQQCBrn_DbywMUA";
 const NEW_ID = "BBBBBBBBQQCBrn_DbywMUA";
 
-/** The topic that is deleted and made again. */
+/** The topic that is deleted and recreated. */
 class Renewed {
-  /** What the cluster says of it; `null` if there is no such topic. */
+  /** The topic id in the cluster metadata; `null` if the topic does not exist. */
   topicId: string | null = null;
   values: string[] = [];
-  /** How many of them a killed process leaves behind. */
+  /** How many of them survive a kill. */
   writtenCount = 0;
   durableEnd = 0;
   #count = 0;
@@ -66,9 +65,9 @@ class World {
   step = "start";
   readonly model = new LogModel(CONFIG);
   readonly renewed = new Renewed();
-  /** Whether a crash that keeps all may not bring the deleted log back. */
+  /** Whether the deleted log must stay deleted after a crash that keeps all writes. */
   isOldGone = false;
-  /** Whether a power cut may not either. */
+  /** Whether it must also stay deleted after a power failure. */
   isOldDurablyGone = false;
 }
 
@@ -138,7 +137,7 @@ async function live(host: Host, world: World): Promise<void> {
     world.step = "start";
     dirs = await openLogs(host, world);
     const [again, other] = [dirs.log("renewed", 0), dirs.log("t", 0)];
-    // Else their directory has failed.
+    // Otherwise their directory has failed.
     if (again !== undefined) renewed.append(again);
     if (other === undefined) return;
     model.append(other, 3);
@@ -186,7 +185,7 @@ async function check(
   dirs.abandon();
 }
 
-/** As the broker does: what the cluster does not know is deleted, what is missing is made. */
+/** As the broker does, deletes logs that the cluster does not know, and creates missing ones. */
 function checkRenewed(
   dirs: LogDirs,
   { renewed, isOldGone, isOldDurablyGone }: World,
@@ -212,7 +211,7 @@ function checkRenewed(
   const values = valuesOf(readAll(log));
   ok(logEndOffset >= renewed.durableEnd, `ends at ${logEndOffset}`);
   ok(!isAllKept || logEndOffset >= renewed.writtenCount, "records are lost");
-  // An empty log may go on where the one before it started.
+  // An empty log may continue from the start offset of the previous one.
   const mayBeEmpty = !isAllKept || renewed.writtenCount === 0;
   const isEmpty = logStartOffset === logEndOffset && mayBeEmpty;
   if (renewed.topicId === NEW_ID && !isEmpty) strictEqual(logStartOffset, 0);
@@ -221,7 +220,7 @@ function checkRenewed(
   return log;
 }
 
-/** Truncation, and a topic that is deleted and made again, in two directories. */
+/** Truncation, and a topic that is deleted and recreated, in two directories. */
 export const directoriesWorkload: SweepWorkload = {
   name: "two directories",
   begin: (sim): SweepLife => {

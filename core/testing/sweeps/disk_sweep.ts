@@ -1,10 +1,8 @@
-// Tries every disk call of a piece of work as the last one before a crash, or as
-// the one that fails, and looks at what the next start makes of it. The same
-// number gives the same run. The test suite tries some of them, others in each way
-// of ending; scripts/thorough tries all.
+// Crashes at, or fails, each disk call of a workload in turn, and checks what the next
+// start recovers. The same call number gives the same run. The test suite tries a sample,
+// different for each kind of failure; scripts/thorough tries all.
 //
-// A workload names the step that it is in, so that the calls can be counted by
-// what they belong to.
+// A workload names its current step, so that calls can be counted by step.
 
 import { HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -12,45 +10,45 @@ import { type SimHost, simHost } from "../sim/host.ts";
 import { SimCrash } from "../sim/process.ts";
 import { caseStride } from "../thoroughness.ts";
 
-/** Every so many-th call is tried; a prime, so that no rhythm of a workload hides from it. */
+/** Every nth call is tried. The stride is prime, so that it does not align with a period of the workload. */
 const STRIDE = caseStride(11);
 
-/** A piece of work, and what must be left of it whatever happens to the disk. */
+/** A workload, and the checks on what must survive any disk failure. */
 export interface SweepWorkload {
   readonly name: string;
-  /** Directories that are there from the start, beside `/data`. */
+  /** Directories that exist from the start, besides `/data`. */
   readonly directories?: readonly string[];
   readonly begin: (sim: SimHost) => SweepLife;
 }
 
-/** One run of a workload; `sim.host` is taken again in each of its parts. */
+/** One run of a workload; each of its phases reads `sim.host` again. */
 export interface SweepLife {
-  /** What it is doing. */
+  /** The current step. */
   readonly step: string;
   readonly live: () => Promise<void>;
-  /** Starts after the end of `live`, and stops again. */
+  /** Restarts after `live` has ended, and stops again. */
   readonly recover: () => Promise<void>;
   /**
-   * Starts, holds what is there against what must be, and goes on to a clean
-   * stop and another start.
+   * Starts, checks the recovered state against the expected one, then continues through a
+   * clean stop and another start.
    */
   readonly check: (end: LifeEnd) => Promise<void>;
 }
 
-/** How a run ended, for what may be asked of the next. */
+/** How a run ended, which determines what the next one must recover. */
 export interface LifeEnd {
-  /** Whether all that was written is still there: the process was killed, nothing failed. */
+  /** Whether all writes survived: the process was killed, and no call failed. */
   readonly isAllKept: boolean;
 }
 
 /**
- * How a process ends: killed, or by a power cut that takes all that was not
- * synced, or some of it: sectors, names and whole files, by one seed or another.
+ * How a process ends: by a kill, or by a power failure that loses all unsynced data or a
+ * seeded part of it (sectors, directory entries and whole files).
  */
 export const ENDINGS = ["kill", "lost", "torn", "torn otherwise"] as const;
 type Ending = typeof ENDINGS[number];
 
-/** How a call fails, a write half-way; then the process is killed, or the power fails as well. */
+/** How a call fails (a write fails halfway); then the process is killed, or the power fails as well. */
 export const FAULTS = [
   { kind: "io", ending: "kill" },
   { kind: "io", ending: "power" },
@@ -82,16 +80,16 @@ export class PointCount {
 }
 
 /**
- * The first call to try in one way of many: each begins at another.
+ * The first call to try for one failure mode; each mode starts at a different call.
  *
- * @param way Names it.
+ * @param way The name of the failure mode.
  */
 function firstCall(way: string): number {
   const sum = [...way].reduce((sum, char) => sum + char.charCodeAt(0), 0);
   return 1 + sum % STRIDE;
 }
 
-/** Ends the process at the calls of a workload. @returns How many were tried. */
+/** Crashes the process at each call of a workload. @returns How many calls were tried. */
 export async function sweepCrashes(
   workload: SweepWorkload,
   ending: Ending,
@@ -117,7 +115,7 @@ export async function sweepCrashes(
   }
 }
 
-/** Fails the calls of a workload, once each. @returns How many were tried. */
+/** Fails each call of a workload once. @returns How many calls were tried. */
 export async function sweepFaults(
   workload: SweepWorkload,
   { kind, ending }: Fault,
@@ -148,17 +146,17 @@ export async function sweepFaults(
 }
 
 /**
- * Ends or fails a start at the calls of it, after a first end in the middle of
- * the work.
+ * Crashes or fails a restart at each of its calls, after a first crash in the middle of
+ * the workload.
  *
- * @param end The call of the first end.
+ * @param end The call at which the first crash happens.
  * @returns How many calls were tried.
  */
 export async function sweepStarts(
   workload: SweepWorkload,
   { end, ending, first = ending === "fail" ? "torn" : ending }: {
     readonly end: number;
-    /** How the first life ends; as the start does if omitted. */
+    /** How the first run ends; the same as the restart if omitted. */
     readonly first?: Ending;
     readonly ending: Ending | "fail";
   },

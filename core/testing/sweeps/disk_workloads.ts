@@ -1,5 +1,5 @@
-// All that a log does on its disk, as workloads of the sweeps: each step of each
-// of them is tried as the last before a crash, and as the one that fails.
+// All disk operations of a log, as sweep workloads. Each step is tried both as the last
+// one before a crash and as the one that fails.
 
 import { compactionWorkload } from "./compaction_sweep.ts";
 import { directoriesWorkload } from "./directories_sweep.ts";

@@ -1,9 +1,9 @@
-// A sequence of operations on two partitions, and what must be left of it whatever disk
-// call fails or is the last: used by the sweeps of the log.
+// A log sweep workload: a sequence of operations on two partitions, and what must survive
+// whichever disk call fails or crashes.
 //
-// Every record of `t-0` says its epoch and a number of its own, and producer 7
-// writes each with its offset as sequence number, so the log can be held against
-// the model, and the producers' state and the epochs against the log.
+// Every record of `t-0` contains its epoch and a unique number, and producer 7 writes
+// each with its offset as the sequence number. So the log can be checked against the
+// model, and the producer state and epochs against the log.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
@@ -23,7 +23,7 @@ import {
 
 const DIRECTORY = "/data/logs";
 
-/** How logs are lived: rolled again and again, or so small that a start reads them whole. */
+/** Log configs: one that rolls often, and one whose log is so small that startup reads all of it. */
 const SWEEP_CONFIGS = {
   rolled: sweepConfig(420),
   small: sweepConfig(1_000_000),
@@ -38,24 +38,24 @@ function sweepConfig(segmentBytes: number): TopicConfig {
   });
 }
 
-/** What the log may hold, and what it must. */
+/** What the log may contain, and what it must. */
 export class LogModel {
-  /** What is being done. */
+  /** The current step. */
   step = "start";
   /** Values by offset, as the running log has them. */
   current: string[] = [];
   /** Values that a crash may bring back, by offset. */
   readonly possible: Set<string>[] = [];
-  /** Offsets below were flushed since they were written. */
+  /** Offsets below this were flushed after they were written. */
   durableEnd = 0;
-  /** Offsets below are there after the process is killed. */
+  /** Offsets below this survive a kill. */
   writtenEnd = 0;
-  /** The start that was asked for. */
+  /** The requested log start offset. */
   startAsked = 0;
-  /** The start that the checkpoint has. */
+  /** The checkpointed log start offset. */
   durableStart = 0;
   wasCreatedDurably = false;
-  /** The end of `empty-0`, which is flushed only after a stop and a start. */
+  /** The end offset of `empty-0`, which is flushed only after a restart. */
   emptyDurableEnd = 0;
   #count = 0;
 
@@ -95,13 +95,13 @@ export class LogModel {
     log.deleteRecordsBefore(offset);
   }
 
-  /** The running log has what was appended, no more and no less. */
+  /** Checks that the running log has exactly the appended records. */
   checkRunning(log: PartitionLog): void {
     strictEqual(log.logEndOffset, this.current.length);
     deepEqual(valuesOf(readAll(log)), this.current.slice(log.logStartOffset));
   }
 
-  /** What a start found after a crash. */
+  /** Checks the log recovered after a crash. */
   checkRecovered(log: PartitionLog): void {
     ok(
       log.logEndOffset >= this.durableEnd,
@@ -137,7 +137,7 @@ function openSweepLogs(host: Host, model: LogModel): Promise<LogDirs> {
   });
 }
 
-/** Makes, fills, flushes, cuts and deletes, closes and opens again. */
+/** Creates, fills, flushes, truncates and deletes logs, then closes and reopens them. */
 async function liveLife(host: Host, model: LogModel): Promise<void> {
   let dirs = await openSweepLogs(host, model);
   const create = (topic: string, partition: number) =>
@@ -197,7 +197,10 @@ async function liveLife(host: Host, model: LogModel): Promise<void> {
   }
 }
 
-/** Starts after a crash, and holds what is found against the model; then goes on, stops cleanly, and looks again. */
+/**
+ * Restarts after a crash and checks the recovered log against the model; then continues,
+ * stops cleanly, and checks again.
+ */
 async function checkNextLife(
   host: Host,
   model: LogModel,
@@ -212,7 +215,7 @@ async function checkNextLife(
   }
   checkTopicId(log, model.wasCreatedDurably);
   model.checkRecovered(log);
-  // The cluster knows the id where a crash has torn the file.
+  // If a crash has torn the file, the cluster still knows the topic id.
   for (const each of dirs.logs()) {
     if (each.topicId === null) each.assignTopicId(TOPIC_ID);
   }
@@ -240,7 +243,7 @@ function checkTopicId(log: PartitionLog, isDurable: boolean): void {
   ok(log.topicId === TOPIC_ID || (log.topicId === null && !isDurable));
 }
 
-/** Of a log that was empty at the stop, a crash may take all; what is there is whole. */
+/** A crash may lose all of a log that was empty at the stop; whatever remains is intact. */
 function checkEmpty(log: PartitionLog | undefined, model: LogModel): void {
   ok((log?.logEndOffset ?? 0) >= model.emptyDurableEnd, "empty-0 is lost");
   if (log === undefined) return;
@@ -269,7 +272,7 @@ function workload(name: keyof typeof SWEEP_CONFIGS): SweepWorkload {
   };
 }
 
-/** A log of many segments, and beside it one that is empty and one that is deleted. */
+/** A log with many segments, plus an empty log and one that is deleted. */
 export const rolledWorkload = workload("rolled");
-/** The same in one segment, so small that a start reads it whole. */
+/** The same in one segment, so small that startup reads all of it. */
 export const smallWorkload = workload("small");

@@ -1,6 +1,5 @@
-// A log that moves to another directory while it is appended to, as a workload of
-// the sweeps: whatever the last step was, the log is there once, with all that
-// was flushed.
+// A sweep workload: a log moves to another directory during appends. Whatever the last
+// step was, the log exists exactly once, with all flushed records.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { type Host, sleep } from "../../platform/host/host.ts";
@@ -27,12 +26,12 @@ const BEFORE = 5;
 const DURING = 2;
 const STARTS_AT = 3;
 
-/** What must be there, and what may. */
+/** What must survive, and what may. */
 class Model {
   step = "start";
   attempted: string[] = [];
   durableEnd = 0;
-  /** Whether deleted records may not come back. */
+  /** Whether deleted records must stay deleted. */
   isStartDurable = false;
 }
 
@@ -104,7 +103,7 @@ async function check(host: Host, model: Model): Promise<void> {
   deepEqual(valuesOf(readAll(log)), expected(log.logEndOffset));
   const end = log.logEndOffset;
   appendTest(log, ["one more"], { leaderEpoch: 2 });
-  // A move that was not done goes on, and ends.
+  // An unfinished move resumes and completes.
   for (let i = 0; i < 500 && isInFlight(dirs); i++) {
     await sleep(host.clock, 5);
   }

@@ -1,6 +1,6 @@
-// A log that moves from one directory to another and back while it is written to,
-// and what must be left of it whatever disk call fails or is the last: one log,
-// with all that was flushed, and no folder beside it. Used by the sweeps of the log.
+// A log sweep workload: a log moves to another directory and back during appends.
+// Whichever disk call fails or crashes, one log remains, with all flushed records and no
+// leftover folder.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { ConfigError } from "../../platform/config/config_error.ts";
@@ -31,7 +31,7 @@ function openLogs(host: Host): Promise<LogDirs> {
   });
 }
 
-/** Until it has moved, and what it left behind is gone. */
+/** Waits until the log has moved and its old files are deleted. */
 async function untilMoved(host: Host, dirs: LogDirs): Promise<void> {
   for (let i = 0; [...dirs.moves.inFlight()].length > 0; i++) {
     ok(i < 1000, "the move does not end");
@@ -100,8 +100,8 @@ async function live(host: Host, world: World): Promise<void> {
 }
 
 /**
- * Where a directory fails just as its log has moved, it may come back with the old
- * one: then a start says so, and the operator does as it is told.
+ * If a directory fails just after its log has moved, it may return with the old log.
+ * Startup then reports that, and the operator follows the instructions.
  */
 async function openAsOperator(host: Host, world: World): Promise<LogDirs> {
   try {

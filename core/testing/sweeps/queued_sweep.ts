@@ -1,5 +1,5 @@
-// Workloads of the sweeps on disks with writer threads, where a crash or a failure can
-// come after a call has returned: an offset is assigned, but its record is not written.
+// Sweep workloads on disks with writer threads, where a crash or a failure can come after
+// a call has returned: an offset is assigned, but its record is not written.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import type { Host } from "../../platform/host/host.ts";
@@ -56,7 +56,7 @@ export function onSlowDisk(workload: SweepWorkload): SweepWorkload {
         },
         check: () => {
           queued = null;
-          // What was still queued is lost with the process.
+          // Queued writes are lost with the process.
           return life.check({ isAllKept: false });
         },
       };
@@ -68,7 +68,7 @@ export function onSlowDisk(workload: SweepWorkload): SweepWorkload {
 export const deferredAppendsWorkload: SweepWorkload = {
   name: "deferred appends",
   begin: (sim) => {
-    /** Of each partition: records below were acknowledged, and flushed. */
+    /** Per partition: records below this offset were acknowledged and flushed. */
     const acknowledged = [0, 0];
     const flushed = [0, 0];
     const open = (host: Host) => openTestLogs(host, { topicConfig: CONFIG });

@@ -1,7 +1,6 @@
-// Deletions by retention, and what must be left whatever disk call fails or is the
-// last: the start of the log never moves beyond what was asked, never back once
-// its files are gone, what is left has no hole, and nothing that was flushed is
-// lost. Used by the sweeps of the log.
+// A log sweep workload: deletion by retention. Whichever disk call fails or crashes, the
+// log start offset never passes the requested one and never moves back once its files are
+// deleted, the remaining log has no gap, and no flushed record is lost.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
@@ -29,14 +28,14 @@ const FOLDER = "/data/logs/t-0";
 const openLogs = (sim: SimHost) =>
   openTestLogs(sim.host, { topicConfig: CONFIG });
 
-/** What the log must hold, by offset, and may no longer hold. */
+/** The offsets that the log must contain, and those that it must no longer contain. */
 class Story {
   step = "append and roll";
   readonly values: string[] = [];
   durableEnd = 0;
   startMax = 0;
   startMin = 0;
-  /** Whether a new segment could not be made, and records stayed for that. */
+  /** Whether records were retained because a new segment could not be created. */
   hadNoRoom = false;
 
   append(log: PartitionLog, sim: SimHost, isOld: boolean): void {
@@ -59,7 +58,7 @@ class Story {
     this.durableEnd = end;
   }
 
-  /** Deletes what is old up to an offset; less only where a full disk has no room for a new segment. */
+  /** Deletes expired records up to an offset; fewer only if the disk has no space for a new segment. */
   retain(log: PartitionLog, sim: SimHost, startExpected: number): void {
     this.startMax = startExpected;
     const starts = [
@@ -73,7 +72,7 @@ class Story {
     this.hadNoRoom = start !== startExpected;
   }
 
-  /** What a start found. */
+  /** Checks the recovered log. */
   check(log: PartitionLog): void {
     const { logStartOffset: start, logEndOffset: end } = log;
     ok(end >= this.durableEnd, `ends at ${end}, flushed to ${this.durableEnd}`);
@@ -95,14 +94,14 @@ class Story {
   }
 }
 
-/** Ages out a part, then all of it, then goes on after a stop and a start. */
+/** Expires part of the log, then all of it, then continues after a restart. */
 async function live(sim: SimHost, story: Story): Promise<void> {
   let dirs = await openLogs(sim);
   try {
     const identity = { topic: "t", partition: 0, topicId: TOPIC_ID };
     let log = dirs.createLog({ ...identity, config: CONFIG });
     for (let i = 0; i < 9; i++) story.append(log, sim, true);
-    // Nothing of this is flushed by hand: rolls flush in the background.
+    // No explicit flush here: segment rolls flush in the background.
     story.append(log, sim, false);
     story.step = "retention";
     const start = log.segments.active.baseOffset;
@@ -110,7 +109,7 @@ async function live(sim: SimHost, story: Story): Promise<void> {
     for (let i = 0; i < 3; i++) story.append(log, sim, false);
     await story.flush(log);
     await sleep(sim.host.clock, 100);
-    // The new start is in the checkpoint, and the old files are gone.
+    // The new log start offset is checkpointed, and the old files are deleted.
     if (log.isOnline) story.startMin = start;
     story.step = "retention of the last segment";
     log.updateConfig({ ...CONFIG, "retention.bytes": 0 });
@@ -144,7 +143,7 @@ async function checkNext(sim: SimHost, story: Story): Promise<void> {
   story.check(log);
   const start = log.logStartOffset;
   story.values.length = log.logEndOffset;
-  // The cluster knows the id where a crash has torn the file.
+  // If a crash has torn the file, the cluster still knows the topic id.
   if (log.topicId === null) log.assignTopicId(TOPIC_ID);
   story.append(log, sim, false);
   await story.flush(log);

@@ -1,5 +1,5 @@
-// A log with transactions and a simple model beside it: what every reader must get, and
-// what must be known of the producers, computed from a list of all batches.
+// A log with transactions and a simple model of it. The records that each consumer must
+// get and the expected producer state are computed from a list of all batches.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
@@ -14,7 +14,7 @@ import { allRecords, readCommitted } from "./compaction_model.ts";
 interface ModelEntry {
   readonly baseOffset: number;
   readonly lastOffset: number;
-  /** None in a marker. */
+  /** Empty for a marker. */
   readonly values: readonly string[];
   /** -1 for none. */
   readonly producerId: number;
@@ -24,7 +24,7 @@ interface ModelEntry {
   readonly marker: "commit" | "abort" | null;
 }
 
-/** What a log must know of a producer. */
+/** The expected state of a producer. */
 interface ModelProducer {
   readonly producerEpoch: number;
   /** -1 if no batch of the epoch is known. */
@@ -33,7 +33,7 @@ interface ModelProducer {
   readonly firstOffset: number;
 }
 
-/** Who writes, and how. */
+/** A producer and its behavior. */
 export interface Writer {
   readonly producerId: number;
   /** Each of its transactions has an epoch of its own. */
@@ -50,18 +50,18 @@ const FRESH: ModelProducer = {
 
 export class TransactionModel {
   entries: ModelEntry[] = [];
-  /** Offsets below were deleted; a crash may bring some back. */
+  /** Offsets below this were deleted; a crash may bring some back. */
   start = 0;
   highWatermark = 0;
-  /** Offsets below survive a crash. */
+  /** Offsets below this survive a crash. */
   durableEnd = 0;
-  /** Offsets below survive the end of the process that comes. */
+  /** Offsets below this survive the upcoming end of the process. */
   writtenEnd = 0;
-  /** Aborted records below may be gone. */
+  /** Aborted records below this may have been removed. */
   cleanedEnd = 0;
   #count = 0;
 
-  /** Where the log ends at least, after the end of the process. */
+  /** The minimum log end offset after the process ends. */
   get leastEnd(): number {
     return Math.max(this.durableEnd, this.writtenEnd);
   }
@@ -70,12 +70,12 @@ export class TransactionModel {
     return (this.entries.at(-1)?.lastOffset ?? -1) + 1;
   }
 
-  /** How many records were written in all. */
+  /** The total number of records written. */
   get writtenCount(): number {
     return this.#count;
   }
 
-  /** Appends records outside of transactions; of no producer if omitted. */
+  /** Appends non-transactional records; without a producer id if `writer` is omitted. */
   plain(log: PartitionLog, count: number, writer?: Writer): void {
     const producer = writer === undefined ? null : this.producerOf(writer);
     const entry = this.#begin(count, {
@@ -89,7 +89,7 @@ export class TransactionModel {
     strictEqual(this.send(log, entry).baseOffset, entry.baseOffset);
   }
 
-  /** Appends records in a writer's transaction, verified as a leader does it. */
+  /** Appends records in a writer's transaction, with the leader's verification. */
   inside(log: PartitionLog, writer: Writer, count: number): void {
     const before = this.producerOf(writer);
     const entry = this.#begin(count, this.#nextOf(writer));
@@ -155,7 +155,7 @@ export class TransactionModel {
     });
   }
 
-  /** Moves the high watermark to the last end of a batch up to an offset, in the log too. */
+  /** Advances the high watermark to the last batch boundary up to an offset, in the model and in the log. */
   replicate(log: PartitionLog, offset: number): void {
     for (const { lastOffset } of this.entries) {
       if (lastOffset < offset && lastOffset >= this.highWatermark) {
@@ -165,7 +165,7 @@ export class TransactionModel {
     log.highWatermark = this.highWatermark;
   }
 
-  /** The log ends here now. */
+  /** Truncates the model to an end offset. */
   cut(endOffset: number): void {
     this.entries = this.entries.filter((each) => each.lastOffset < endOffset);
     strictEqual(this.end, endOffset, "whole batches go");
@@ -174,7 +174,7 @@ export class TransactionModel {
     this.cleanedEnd = Math.min(this.cleanedEnd, endOffset);
   }
 
-  /** Holds what a start has found against what must be there, and takes it over. */
+  /** Checks the recovered log against the model, and updates the model to match. */
   recovered(log: PartitionLog): void {
     const { logEndOffset: end, logStartOffset: start } = log;
     ok(end >= this.leastEnd, `ends at ${end}, not ${this.leastEnd}`);
@@ -188,7 +188,7 @@ export class TransactionModel {
     this.check(log);
   }
 
-  /** What the log must know of a producer. */
+  /** The expected state of a producer. */
   producerOf({ producerId }: Pick<Writer, "producerId">): ModelProducer {
     return this.producers().get(producerId) ?? FRESH;
   }
@@ -216,7 +216,7 @@ export class TransactionModel {
     return producers;
   }
 
-  /** First offset of what is undecided, or decided above the high watermark. */
+  /** The first offset of a transaction that is open, or whose marker is above the high watermark. */
   get lastStableOffset(): number {
     const open = new Map<number, number>();
     const unstable: number[] = [];
@@ -254,7 +254,7 @@ export class TransactionModel {
     return aborted;
   }
 
-  /** Both views, the last stable offset and the producers are as they must be. */
+  /** Checks both isolation levels, the last stable offset and the producer state. */
   check(log: PartitionLog): void {
     strictEqual(log.logEndOffset, this.end, "end");
     strictEqual(log.highWatermark, this.highWatermark, "high watermark");
@@ -283,7 +283,7 @@ export class TransactionModel {
     this.#checkProducers(log);
   }
 
-  /** Deleted records may take what was known with them; what is known is right. */
+  /** Deleting records may drop producer state; the remaining state must be correct. */
   #checkProducers(log: PartitionLog): void {
     const known = new Map(
       log.activeProducers().map((each) => [each.producerId, {
@@ -336,7 +336,7 @@ export class TransactionModel {
   }
 }
 
-/** Every record has a key of its own: compaction takes only what was aborted. */
+/** Every record has a unique key, so compaction removes only aborted records. */
 function bytesOf(entry: ModelEntry): Uint8Array {
   return encodeBatch({
     records: entry.values.map((value, i) => ({

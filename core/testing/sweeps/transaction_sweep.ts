@@ -1,5 +1,5 @@
-// Transactions that begin, end and are truncated again, and what both kinds of readers
-// must get whatever disk call fails or is the last. Used by the sweeps of the log.
+// A log sweep workload: transactions that begin, end and are truncated. Checks what
+// consumers get at both isolation levels, whichever disk call fails or crashes.
 
 import { deepEqual, ok, strictEqual } from "node:assert/strict";
 import type { Host } from "../../platform/host/host.ts";
@@ -52,7 +52,7 @@ class Story {
     this.model.durableEnd = end;
   }
 
-  /** Transactions of two producers, one inside of the other, with others between. */
+  /** Transactions of two producers, one nested in the other, with other records in between. */
   interleave(log: PartitionLog, isCommit: boolean): void {
     const { model } = this;
     model.inside(log, NEWER, 2);
@@ -67,7 +67,7 @@ class Story {
   }
 }
 
-/** Goes on after a stop with an abort, the first in its segment, and cuts one off. */
+/** Continues after a stop with an abort, the first in its segment, and truncates one. */
 async function live(host: Host, story: Story): Promise<void> {
   const { model } = story;
   let dirs = await story.open(host);
@@ -112,7 +112,7 @@ async function checkNext(host: Host, story: Story): Promise<void> {
   if (log === undefined) return dirs.abandon();
   if (log.topicId === null) log.assignTopicId(TOPIC_ID);
   model.recovered(log);
-  // Coordinators end what they find open, and find no trouble in it.
+  // Coordinators end the open transactions without errors.
   for (const writer of [NEWER, OLDER]) {
     model.finish(log, writer, false);
   }
@@ -142,7 +142,7 @@ function workload(name: string, segmentBytes: number): SweepWorkload {
           await (await story.open(sim.host)).close();
         },
         check: ({ isAllKept }) => {
-          // A batch that was on its way may be missing.
+          // A batch that was in flight may be missing.
           const { model } = story;
           if (isAllKept) {
             model.writtenEnd = model.entries.at(-1)?.baseOffset ?? 0;
@@ -156,7 +156,7 @@ function workload(name: string, segmentBytes: number): SweepWorkload {
 
 /** Transactions over many segments. */
 export const transactionsWorkload = workload("transactions", 420);
-/** The same in a log so small that a start reads it whole. */
+/** The same in a log so small that startup reads all of it. */
 export const smallTransactionsWorkload = workload(
   "small transactions",
   1_000_000,

@@ -1,13 +1,12 @@
-// A conversation with a ZooKeeper server, frame by frame, kept as lines of text
-// that come out the same on every server that behaves the same.
+// An exchange with a ZooKeeper server, frame by frame, recorded as lines of text that are
+// identical for servers that behave the same.
 //
 //   a: create {"path":"/x"} -> +2 ok {"path":"/x"}
 //   b! NodeCreated /x
 //
-// What differs from run to run is left out of the lines: zxids count from the
-// first one seen (`+2`), times are `t`, sessions have the names of those who
-// began them. Names of children and ephemerals are sorted: their order means
-// nothing.
+// Values that vary between runs are normalized: zxids count from the first one seen
+// (`+2`), times are `t`, and sessions are named after the clients that created them.
+// Names of children and ephemerals are sorted, because their order is undefined.
 //
 // Source: ZooKeeper's published jute files (3.8).
 
@@ -43,7 +42,7 @@ interface ConnectOptions {
   readonly resumes?: string;
   readonly sessionId?: bigint;
   readonly password?: Uint8Array;
-  /** Zxids after the first one that the client claims to have seen; nothing by default. */
+  /** The last zxid that the client claims to have seen, relative to the first one; none by default. */
   readonly seenZxids?: bigint;
   readonly readOnly?: boolean | null;
   readonly protocolVersion?: number;
@@ -90,12 +89,12 @@ class Speaker {
     await this.send(frame);
   }
 
-  /** Bytes as they are; a peer that has gone shows when it is read from. */
+  /** Sends raw bytes; a closed connection shows up on the next read. */
   async send(bytes: Uint8Array): Promise<void> {
     await this.#io.write(bytes).catch(() => {});
   }
 
-  /** `null` if the server has ended the connection. */
+  /** `null` if the server has closed the connection. */
   async frame(): Promise<Reader | null> {
     const chunk = new Uint8Array(64 * 1024);
     for (;;) {
@@ -135,7 +134,7 @@ export class Dialogue {
   readonly #sessionNames = new Map<bigint, string>();
   #firstZxid: bigint | null = null;
 
-  /** @param addresses Servers of one ensemble: clients take turns, by the order they come in. */
+  /** @param addresses Servers of one ensemble; clients are assigned round-robin as they connect. */
   constructor(net: Net, addresses: readonly Address[]) {
     this.#net = net;
     this.#addresses = addresses;
@@ -145,7 +144,7 @@ export class Dialogue {
     return this.#addresses.length;
   }
 
-  /** Opens a connection without saying anything on it. */
+  /** Opens a connection without sending anything. */
   async open(name: string): Promise<void> {
     const turn = this.#speakers.size % this.#addresses.length;
     const io = await this.#net.connect(this.#addresses[turn]);
@@ -206,7 +205,7 @@ export class Dialogue {
     }
   }
 
-  /** Asks, and waits for the answer; then every other client shows what it was told. */
+  /** Sends a request and waits for the response; then records the events of every other client. */
   async ask<O extends Operation>(
     name: string,
     operation: O,
@@ -216,7 +215,7 @@ export class Dialogue {
     await this.askAll(name, [[operation, asked, xid]]);
   }
 
-  /** Asks what ends the connection. */
+  /** Sends a request that ends the connection. */
   async askLast<O extends Operation>(
     name: string,
     operation: O,
@@ -226,7 +225,7 @@ export class Dialogue {
     await this.expectEnd(name);
   }
 
-  /** Asks all at once, without waiting between. */
+  /** Sends all requests at once, without waiting for responses in between. */
   async askAll(
     name: string,
     all: readonly (readonly [Operation, Asked[Operation], number?])[],
@@ -265,7 +264,7 @@ export class Dialogue {
     }
   }
 
-  /** Every client shows what it was told up to now. */
+  /** Records the events that each client has received so far. */
   async settle(): Promise<void> {
     for (const speaker of this.#speakers.values()) {
       if (!speaker.isOpen || speaker.sessionId === 0n) continue;
@@ -275,13 +274,13 @@ export class Dialogue {
     }
   }
 
-  /** Sends bytes as they are. */
+  /** Sends raw bytes. */
   async sendBytes(name: string, bytes: Uint8Array): Promise<void> {
     this.lines.push(`${name}: ${bytes.length} bytes`);
     await this.#speaker(name).send(bytes);
   }
 
-  /** What comes next: an answer's header, or the end. */
+  /** Records the next response header, or the end of the connection. */
   async expectAny(name: string): Promise<void> {
     const reply = await this.#reply(this.#speaker(name));
     this.lines.push(
@@ -291,14 +290,14 @@ export class Dialogue {
     );
   }
 
-  /** Waits until the server ends the connection. */
+  /** Waits until the server closes the connection. */
   async expectEnd(name: string): Promise<void> {
     const speaker = this.#speaker(name);
     while (speaker.isOpen && await this.#reply(speaker) !== null);
     this.lines.push(`${name} was sent away`);
   }
 
-  /** Ends a connection, the session stays. */
+  /** Closes a connection but keeps its session. */
   drop(name: string): void {
     this.#speaker(name).close();
     this.lines.push(`${name} goes`);
@@ -312,7 +311,7 @@ export class Dialogue {
     return this.#speaker(name).password;
   }
 
-  /** Ends all sessions: one that expired later would be in the way of another conversation. */
+  /** Closes all sessions, because one that expired later would disturb another dialogue. */
   async end(): Promise<void> {
     const names = [...this.#speakers].filter(([, { sessionId }]) =>
       sessionId !== 0n
@@ -320,7 +319,7 @@ export class Dialogue {
     for (const name of names) {
       let speaker = this.#speaker(name);
       if (!speaker.isOpen) {
-        // Its session is still there, unless it was closed.
+        // Its session still exists, unless it was closed.
         await this.connect("undertaker", { resumes: name });
         this.lines.pop();
         speaker = this.#speaker("undertaker");
@@ -345,10 +344,10 @@ export class Dialogue {
     return speaker;
   }
 
-  /** @returns The zxid of the answer; `null` if the connection has ended. */
+  /** @returns The zxid of the response; `null` if the connection has ended. */
   async #ping(speaker: Speaker): Promise<bigint | null> {
     const writer = new Writer();
-    // With several servers it has to have come through to this one.
+    // With several servers, the change must have reached this one.
     const isShared = this.#addresses.length > 1;
     const type = isShared ? OpCode.sync : OpCode.ping;
     juteCodec(requestHeader).encode(writer, { xid: PING_XID, type });
@@ -362,7 +361,7 @@ export class Dialogue {
     return reply.zxid;
   }
 
-  /** The next answer; events before it become lines. */
+  /** The next response; events before it are recorded as lines. */
   async #reply(speaker: Speaker): Promise<Reply | null> {
     for (;;) {
       const frame = await speaker.frame();
@@ -428,7 +427,7 @@ function timesOf({ ctime, mtime }: Stat): string {
   return mtime < ctime ? "backwards" : text(ctime) + text(mtime);
 }
 
-/** As JSON, with bytes as text and long texts cut. */
+/** As JSON, with bytes as text and long strings truncated. */
 function asText(value: unknown): string {
   return JSON.stringify(value, (_key, each) => {
     if (typeof each === "bigint") return each.toString();
@@ -439,5 +438,5 @@ function asText(value: unknown): string {
   });
 }
 
-/** A session's password that is not the right one. */
+/** A wrong session password. */
 export const WRONG_PASSWORD: Uint8Array = encodeUtf8("not the password");

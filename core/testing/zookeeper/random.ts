@@ -1,6 +1,5 @@
-// Conversations made up from a seed: a few clients, a few paths, every operation.
-// What is asked does not depend on what was answered, so that two servers are
-// asked the same.
+// Dialogues generated from a seed: a few clients, a few paths, every operation. Requests
+// do not depend on responses, so two servers get the same requests.
 
 import type { Scenario } from "./scenarios.ts";
 import type { Asked, Operation, Step } from "./requests.ts";
@@ -18,7 +17,7 @@ const LISTS = [
 ];
 const CLIENTS = 3;
 
-/** One conversation. */
+/** One dialogue. */
 export function randomScenario(seed: number, askCount = 150): Scenario {
   return async (dialogue) => {
     const random = new SimRandom(seed);
@@ -102,15 +101,15 @@ export function randomScenario(seed: number, askCount = 150): Scenario {
     const ask = (): Step => {
       const kind = below(10);
       const step = kind < 5 ? change() : kind < 8 ? read() : other();
-      // Alone it is no request that clients make.
+      // Clients never send a check outside a multi.
       return step[0] === "check" ? read() : step;
     };
     for (let client = 0; client < CLIENTS; client++) {
       await dialogue.connect(`c${client}`);
     }
     await dialogue.ask("c1", "auth", { scheme: "digest", auth: "bob:secret" });
-    // Who watches for good watches nothing else: ZooKeeper 3.8 lets the one
-    // replace the other.
+    // A client with persistent watches sets no others, because in ZooKeeper 3.8 one kind
+    // replaces the other.
     await dialogue.connect("watcher");
     await dialogue.ask("watcher", "addWatch", { path: top, mode: below(2) });
     await dialogue.ask("c0", "create", { path: top });
@@ -119,7 +118,7 @@ export function randomScenario(seed: number, askCount = 150): Scenario {
       const steps: [Operation, Asked[Operation]][] = Array.from(
         { length: below(4) === 0 ? 4 : 1 },
         () => ask() as [Operation, Asked[Operation]],
-        // ZooKeeper itself does not see a list that is on its way.
+        // ZooKeeper itself does not see an ACL change that is still in flight.
       ).filter(([operation], _, all) =>
         operation !== "setAcl" || all.length === 1
       );

@@ -1,4 +1,4 @@
-// Requests to a ZooKeeper server as plain values, and answers as text.
+// Requests to a ZooKeeper server as plain values, and responses as text.
 //
 // Source: ZooKeeper's published jute files (3.8).
 
@@ -25,9 +25,9 @@ interface Creating {
   readonly path: string;
   /** `null` for no data at all. */
   readonly data?: string | Uint8Array | null;
-  /** `scheme:id:permissions` each, separated by blanks. */
+  /** `scheme:id:permissions` entries, separated by spaces. */
   readonly acl?: string;
-  /** 0 persistent, 1 ephemeral, 2 and 3 the same with a counter, 4 container, 5 and 6 with a time to live. */
+  /** 0 persistent, 1 ephemeral, 2 and 3 their sequential variants, 4 container, 5 and 6 with a TTL. */
   readonly flags?: number;
   readonly ttlMs?: bigint;
 }
@@ -46,7 +46,7 @@ interface Rearming {
   readonly recursive?: readonly string[];
 }
 
-/** What each operation is asked with. */
+/** The request fields of each operation. */
 export interface Asked {
   create: Creating;
   create2: Creating;
@@ -77,19 +77,19 @@ export interface Asked {
   addWatch: { readonly path: string; readonly mode: number };
   whoAmI: Record<string, never>;
   closeSession: Record<string, never>;
-  /** Any operation by its number, with any bytes. */
+  /** Any operation by its opcode, with any bytes. */
   raw: { readonly opCode: number; readonly hex: string };
 }
 
 export type Operation = keyof Asked;
-/** One part of a multi. */
+/** One operation of a multi. */
 export type Step = { readonly [O in Operation]: readonly [O, Asked[O]] }[
   Operation
 ];
 
 const OPEN_ACL = "world:anyone:31";
 
-/** The number of an operation. */
+/** The opcode of an operation. */
 export function opCodeOf(
   operation: Operation,
   asked: Asked[Operation],
@@ -98,7 +98,7 @@ export function opCodeOf(
   return OpCode[operation];
 }
 
-/** Reads `scheme:id:permissions`, separated by blanks; the id may have colons. */
+/** Parses `scheme:id:permissions` entries, separated by spaces; the id may contain colons. */
 function parseAcl(text: string): Acl[] {
   return text.split(" ").filter((each) => each !== "").map((each) => {
     const [scheme, ...rest] = each.split(":");
@@ -257,7 +257,7 @@ function writeRearming(asked: Rearming, writer: Writer, count: number): void {
 
 type StatText = (reader: Reader) => string;
 
-/** The text of an answer without an error. */
+/** Formats a successful response as text. */
 export function readReply(
   operation: Operation,
   body: Reader,

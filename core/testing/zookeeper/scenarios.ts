@@ -1,20 +1,19 @@
-// What clients say to a ZooKeeper server, so that the answers of two servers can
-// be laid side by side: each operation with what it does, what it refuses and in
-// which order, and who hears of it.
+// Client requests for comparing the responses of two ZooKeeper servers: each operation's
+// effect, its errors and their precedence, and the watches that it triggers.
 //
-// The scenarios of one list run on one server, one after another; each keeps to
-// znodes of its own.
+// The scenarios of one list run on one server, one after another; each uses its own
+// znodes.
 
 import type { Dialogue } from "./dialogue.ts";
 import { WRONG_PASSWORD } from "./dialogue.ts";
 import type { Asked, Operation, Step } from "./requests.ts";
 
-/** What one scenario says. */
+/** The requests of one scenario. */
 export type Scenario = (dialogue: Dialogue) => Promise<void>;
 
 const BOB = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=:31"; // bob:secret
 const BOB_READS = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=:1";
-/** A name that is longer than any that somebody chose. */
+/** A name that is longer than any realistic one. */
 const LONG = "x".repeat(1000);
 
 async function each(
@@ -290,7 +289,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await each(d, "b", [
       ["getData", { path: "/once/c", watch: true }],
       ["getChildren", { path: "/once", watch: true }],
-      // One's own watches, too.
+      // The client's own watches fire too.
       ["setData", { path: "/once/c", data: "own" }],
     ]);
     await d.ask("b", "getData", { path: "/once/c", watch: true });
@@ -373,7 +372,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
         ],
       }],
     ]);
-    // Another mode over the first one.
+    // A second watch mode on top of the first.
     await each(d, "b", [
       ["removeWatches", { path: "/", type: 3 }],
       ["addWatch", { path: "/stay", mode: 1 }],
@@ -530,7 +529,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       [["create", { path: "/multi/u", flags: 1 }], ["create", {
         path: "/multi/u/v",
       }]],
-      // What was taken back must not count.
+      // Operations that were rolled back must not count.
       [["create", { path: "/multi/s-", flags: 2 }], ["check", {
         path: "/absent",
       }]],
@@ -599,7 +598,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   async "sessions resumed"(d) {
     await d.connect("a", { timeoutMs: 12_345 });
     await d.connect("again", { resumes: "a", timeoutMs: 6_000 });
-    // Another server hears of it only once the session ends.
+    // Another server learns of it only when the session ends.
     if (d.serverCount === 1) await d.expectEnd("a");
     else d.drop("a");
     await d.ask("again", "create", { path: "/resumed", flags: 1 });

@@ -43,7 +43,7 @@ export const brokerConfigFlags = {
   },
 } as const satisfies FlagRows;
 
-/** Who sets one of these has thought of how the broker is reached. */
+/** A user who sets one of these has chosen how the broker is reached. */
 const OF_ADDRESSES =
   /^\s*(listeners|advertised\.[^=]*|host\.name|port|zookeeper\.connect)\s*(=|$)/;
 
@@ -59,7 +59,7 @@ export interface NamedBrokerConfig extends LoadedBrokerConfig {
 }
 
 /**
- * @throws {ConfigError} For the first mistake, with its place.
+ * @throws {ConfigError} For the first error, with its location.
  * @throws {UsageError} If the file cannot be read.
  */
 export function namedBrokerConfig(
@@ -105,13 +105,13 @@ function machineConfig(
   );
   const variables = container?.settings ?? [];
   const fallbacks = new Map([["log.dirs", DEFAULT_DATA]]);
-  // Whoever configures a broker means it to be reached, as with Kafka.
+  // As with Kafka, a broker with an explicit configuration is meant to be reachable.
   if (file !== undefined || isFromEnv) {
     fallbacks.set("listeners", container?.listeners ?? "PLAINTEXT://:9092");
   }
   const hasAddresses = [...variables.map(({ key }) => key), ...overrides]
     .some((text) => OF_ADDRESSES.test(text));
-  // A container's own name means nothing outside; its port is published there.
+  // A container's host name does not resolve outside it, where its port is published.
   if (isFromEnv && file === undefined && !hasAddresses) {
     fallbacks.set("advertised.listeners", "PLAINTEXT://localhost:9092");
   }
@@ -156,7 +156,7 @@ function machineConfig(
   return { ...loaded, doubts, container };
 }
 
-/** A path that the user may not look at counts, so that reading it reports the reason. */
+/** A path that the user may not access counts as existing, so that reading it reports the reason. */
 function exists({ disk }: Host, path: string): boolean {
   try {
     return disk.stat(path) !== null;

@@ -3,9 +3,9 @@
 import { UsageError } from "../cli/usage_error.ts";
 
 /**
- * Reads `1,2,3`; each id once.
+ * Parses `1,2,3` and removes duplicates.
  *
- * @throws {UsageError} That names the flag or argument.
+ * @throws {UsageError} The message names the flag or argument.
  */
 export function parseBrokerIds(flag: string, text: string): number[] {
   const ids = text.split(",").map((id) => {

@@ -8,13 +8,13 @@ import type { Traffic } from "../../broker/features/console/rows.ts";
 import { sumOf } from "./groups.ts";
 import { ifAvailable } from "./replica_status.ts";
 
-/** One broker that hangs must not hide the others for long. */
+/** One hanging broker must not delay the others' results for long. */
 export const ONE_BROKER = { timeoutMs: 3000 };
 
 export const TRAFFIC_MBEANS = ["BytesIn", "BytesOut", "MessagesIn"]
   .map((name) => `kafka.server:type=BrokerTopicMetrics,name=${name}PerSec`);
 
-/** None if the broker does not tell them; `error` where it does not respond. */
+/** Empty if the broker does not expose MBeans; `error` if it does not respond. */
 export async function mbeansOf(
   admin: Admin,
   brokerId: number,
@@ -32,7 +32,7 @@ export async function mbeansOf(
   }
 }
 
-/** Those of a name, or of a type that has no names. */
+/** The MBeans with a name, or of a type that has no names. */
 export function called(
   mbeans: readonly MbeanValues[],
   name: string,
@@ -40,7 +40,7 @@ export function called(
   return mbeans.filter(({ keys }) => (keys.name ?? keys.type) === name);
 }
 
-/** An attribute summed over MBeans, to three places; `null` if none has a number for it. */
+/** An attribute summed over MBeans, to three decimal places; `null` if none has a numeric value. */
 export function figureOf(
   mbeans: readonly MbeanValues[],
   attribute: string,
@@ -53,7 +53,7 @@ export function figureOf(
   return sum === null ? null : Number(sum.toFixed(3));
 }
 
-/** @param idle What stands for a meter that is not there. */
+/** @param idle The value for a missing meter. */
 export function trafficOf(
   mbeans: readonly MbeanValues[],
   idle: 0 | null = null,

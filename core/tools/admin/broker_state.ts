@@ -15,7 +15,7 @@ import {
   trafficOf,
 } from "./broker_metrics.ts";
 
-/** A figure that should stay at or below its limit. */
+/** Metrics that should stay at or below their limits. */
 const ALERTS = [
   {
     mbean: "kafka.log:type=LogManager,name=OfflineLogDirectoryCount",
@@ -60,7 +60,7 @@ const ALERTS = [
 
 const CERTIFICATE_NOTICE_MS = 30 * DAY_MS;
 
-/** What `brokerState` reads. */
+/** The MBeans that `brokerState` reads. */
 export const STATE_MBEANS = [
   ...TRAFFIC_MBEANS,
   ...ALERTS.map(({ mbean }) => `${mbean},*`),

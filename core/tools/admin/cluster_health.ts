@@ -28,9 +28,9 @@ export interface ClusterHealth {
   readonly tolerance: FaultTolerance;
   readonly topicCount: number;
   readonly partitions: readonly DescribedPartition[];
-  /** Brokers that have replicas and are not there. */
+  /** Brokers that host replicas and are offline. */
   readonly missingBrokers: readonly number[];
-  /** Partitions by what is wrong with them; `atMinIsr` is no illness. */
+  /** Partitions by problem; `atMinIsr` does not count as unhealthy. */
   readonly troubled: Readonly<Record<Trouble, readonly DescribedPartition[]>>;
   /** One line each; none if the cluster is healthy. */
   readonly problems: readonly string[];
@@ -39,7 +39,7 @@ export interface ClusterHealth {
   readonly badReplicas: readonly BadReplica[];
 }
 
-/** Asks for all topics, internal ones as well. */
+/** Requests all topics, including internal ones. */
 export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const topics = await admin.listTopics({ includeInternal: true });
   const names = topics.map(({ name }) => name);
@@ -155,7 +155,7 @@ export function someNames(partitions: readonly DescribedPartition[]): string {
   return `${count} partitions, ${names} …`;
 }
 
-/** Lines on redundancy. They are no problems, and a single broker has none. */
+/** Output lines about redundancy. They are not problems, and a single broker has none. */
 export function toleranceLines(
   { tolerance, brokers }: ClusterHealth,
 ): string[] {

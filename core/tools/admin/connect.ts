@@ -8,7 +8,7 @@ import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { type Admin, createAdmin } from "../../client/admin.ts";
 import { sayingWaits } from "./wait_reporter.ts";
 
-/** Runs `use` with an admin client, and ends its connections. */
+/** Runs `use` with an admin client, and closes its connections. */
 export async function withAdmin<T>(
   context: CommandContext,
   flags: ConnectionFlags,
@@ -31,14 +31,14 @@ export async function withAdminOf<T>(
   }
 }
 
-/** An item's error as a field of JSON; nothing if there is none. */
+/** An item's error as a JSON field; omitted if there is none. */
 export function errorField(
   error: Error | null,
 ): { readonly error?: string } {
   return error === null ? {} : { error: errorText(error) };
 }
 
-/** An error with its name of the protocol, which scripts look for. */
+/** An error message with its protocol error name, which scripts match on. */
 export function errorText(error: Error): string {
   return "errorName" in error && !error.message.includes(`${error.errorName}`)
     ? `${error.message} (${error.errorName})`
@@ -60,7 +60,7 @@ export function reportItems(
   return exitCodeOfItems(items.map(({ error }) => error));
 }
 
-/** Reads `KEY=VALUE` items of a flag, in their order. */
+/** Parses a flag's `KEY=VALUE` items, in order. */
 export function parsePairs(
   flag: string,
   items: readonly string[],
@@ -77,7 +77,7 @@ export function parsePairs(
   });
 }
 
-/** Reads `KEY=VALUE` items of a flag; the last of a key wins. */
+/** Parses a flag's `KEY=VALUE` items; if a key appears twice, the last value wins. */
 export function parseKeyValues(
   flag: string,
   items: readonly string[],
@@ -85,7 +85,7 @@ export function parseKeyValues(
   return new Map(parsePairs(flag, items));
 }
 
-/** Names of topics, each checked, each once. */
+/** Validates and deduplicates topic names. */
 export function topicNames(args: readonly string[]): string[] {
   for (const name of args) checkTopicName(name);
   return [...new Set(args)];

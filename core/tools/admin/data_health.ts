@@ -19,7 +19,7 @@ export const DATA_HEALTH_MBEANS: readonly string[] = [
 const TIERED_OUTAGE = "kq:type=TieredOutage";
 
 interface DataHealth {
-  /** One line each: what keeps the cluster from working until it is repaired. */
+  /** One line for each problem that keeps the cluster from working until it is repaired. */
   readonly problems: string[];
   /** One line each: lost records and logs set aside. Waiting does not repair these. */
   readonly dataProblems: string[];
@@ -33,7 +33,7 @@ export interface BadReplica {
   readonly partition: number;
 }
 
-/** Brokers that are not kq's report nothing. One that does not respond is a problem. */
+/** Brokers other than kq report nothing. A broker that does not respond is a problem. */
 export async function dataHealth(
   admin: Admin,
   brokerIds: Iterable<number>,
@@ -50,7 +50,7 @@ export async function dataHealth(
   return health;
 }
 
-/** What a broker has reported of `DATA_HEALTH_MBEANS`. */
+/** A broker's values for `DATA_HEALTH_MBEANS`. */
 type BrokerReport =
   & { readonly id: number }
   & Awaited<ReturnType<typeof mbeansOf>>;

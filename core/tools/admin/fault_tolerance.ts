@@ -1,7 +1,8 @@
 // How many more failures a cluster survives, and which replicas would fail together. Pure.
 //
-// To survive means that every partition still takes `acks=all`, and the metadata quorum
-// keeps its majority. The failure domains are racks, or machines if some broker has no rack.
+// To survive means that every partition still accepts `acks=all`, and the metadata quorum
+// keeps its majority. The failure domains are racks, or machines if some broker has no
+// rack.
 
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import type { ClusterNode } from "../../client/metadata.ts";
@@ -28,7 +29,7 @@ export interface FaultTolerance {
   readonly sharingDomain: readonly DescribedPartition[];
 }
 
-/** Something that works while enough of its members do. */
+/** A set that stays available while enough of its members are. */
 interface Group {
   readonly name: string;
   readonly members: readonly number[];

@@ -1,5 +1,5 @@
-// Where groups of any type stand: the committed offsets of consumer groups, and the start
-// offsets of share groups.
+// The positions of groups of any type: the committed offsets of consumer groups, and the
+// start offsets of share groups.
 
 import type { Admin, GroupDescription } from "../../client/admin.ts";
 import type { ShareCounts } from "../../client/admin/types.ts";
@@ -11,7 +11,7 @@ export const SHARE = "share";
 
 export interface GroupPosition extends CommittedOffset {
   /**
-   * Only of share groups, which finish records out of order: the unfinished records, or
+   * Only for share groups, which finish records out of order: the unfinished records, or
    * `null` if the broker does not report them.
    */
   readonly lag?: number | null;

@@ -19,7 +19,7 @@ import { checkListing } from "./visibility.ts";
 import { errorText } from "./connect.ts";
 import { selectNames } from "./name_patterns.ts";
 
-/** How groups are named: the flags of every command that takes several. */
+/** The flags that select groups, for every command that accepts several. */
 export const groupFlags = {
   group: { kind: "text", many: true, doc: "A group; same as GROUP" },
   regex: {
@@ -33,13 +33,13 @@ export const groupFlags = {
 /** States of a group that holds no partitions, in lower case. */
 const IDLE_STATES = ["empty", "dead"];
 
-/** True while a group has members, so that its offsets are theirs. */
+/** True while a group has members, which then own its offsets. */
 export function isActive(group: GroupDescription): boolean {
   return group.members.length > 0 ||
     !IDLE_STATES.includes(group.state.toLowerCase());
 }
 
-/** A label that identifies a member: client and host, and its fixed name. */
+/** A label that identifies a member: its client id, host and static instance id. */
 export function memberLabel(member: GroupMemberDescription): string {
   const { clientId, host, instanceId, memberId } = member;
   const name = instanceId ?? (clientId === "" ? memberId : clientId);
@@ -47,9 +47,9 @@ export function memberLabel(member: GroupMemberDescription): string {
 }
 
 /**
- * The groups meant: as they stand, all whose whole name a pattern matches, or all.
+ * The selected groups: those named, all whose whole name matches a pattern, or all.
  *
- * @throws {UsageError} If none are named, or a pattern is none.
+ * @throws {UsageError} If no group is named, or a pattern is invalid.
  */
 export async function chosenGroups(
   context: CommandContext,
@@ -61,7 +61,7 @@ export async function chosenGroups(
     readonly "all-groups": boolean;
     readonly "if-exists"?: boolean;
   },
-  /** Which of the groups that a pattern finds: all, those that commit offsets, or share groups. */
+  /** Which matches of a pattern to keep: all groups, those that commit offsets, or share groups. */
   kind: "any" | "committing" | "share" = "any",
 ): Promise<string[]> {
   const names = [...args, ...flags.group];
@@ -86,18 +86,18 @@ export async function chosenGroups(
   })];
 }
 
-/** A partition of a group: where it stands, how far that is from the end. */
+/** A group's position and lag in one partition. */
 export interface PartitionLag extends TopicPartition {
-  /** `null` if nothing is committed. Of a share group, its start offset. */
+  /** `null` if nothing is committed. For a share group, its start offset. */
   readonly committed: Int64 | null;
   readonly metadata: string;
-  /** First offset there is; `null` if the leader did not tell. */
+  /** The log start offset; `null` if the leader did not report it. */
   readonly start: number | null;
   readonly end: number | null;
-  /** Records to the end; `null` if either is not known. */
+  /** Records from the position to the end; `null` if either is unknown. */
   readonly lag: number | null;
   readonly member: GroupMemberDescription | null;
-  /** Only of share groups on kq. */
+  /** Only for share groups on kq. */
   readonly counts?: ShareCounts;
   /** Why the lag is unknown although the topic exists. */
   readonly error?: Error;
@@ -109,16 +109,17 @@ export interface GroupLag {
   readonly partitions: readonly PartitionLag[];
 }
 
-/** A group that could not be looked at. */
+/** A group that could not be described. */
 export interface FailedGroup {
   readonly name: string;
   readonly error: Error;
 }
 
 /**
- * Groups with their members and how far they are behind, in as few requests as may be.
+ * Groups with their members and lag, in as few requests as possible.
  *
- * @param leaderless `skip` leaves the lag of partitions without a leader unknown at once.
+ * @param leaderless `skip` reports the lag of leaderless partitions as unknown without
+ * waiting.
  */
 export async function groupLags(
   admin: Admin,
@@ -268,11 +269,11 @@ export function deletedUnread(partitions: readonly PartitionLag[]): number {
 export interface Bounds {
   readonly start: number | null;
   readonly end: number | null;
-  /** Why one of them is not known. */
+  /** The error that left one of the offsets unknown. */
   readonly error: Error | null;
 }
 
-/** First and last offsets by `partitionKey`; `null` for what is not there any more. */
+/** Start and end offsets by `partitionKey`; `null` for partitions that no longer exist. */
 export async function boundsOf(
   admin: Admin,
   partitions: readonly TopicPartition[],
@@ -296,7 +297,7 @@ export async function boundsOf(
   }));
 }
 
-/** Sums what is known; `null` if nothing is. */
+/** Sums the known values; `null` if none is known. */
 export function sumOf(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null);
   return known.length === 0

@@ -2,7 +2,7 @@
 
 import { UsageError } from "../cli/usage_error.ts";
 
-/** @throws {UsageError} That names the file, where that is no object. */
+/** @throws {UsageError} If the text is not a JSON object; the message names the file. */
 export function parseObject(
   text: string,
   name: string,

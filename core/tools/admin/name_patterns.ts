@@ -11,9 +11,9 @@ interface Selection {
   /** Names, or with `isRegex` patterns for the whole name. None selects everything. */
   readonly args: readonly string[];
   readonly isRegex: boolean;
-  /** What is selected, such as `topic`. */
+  /** The kind of item selected, such as `topic`. */
   readonly noun: string;
-  /** What an argument without a match causes. */
+  /** How to handle an argument that matches nothing. */
   readonly unmatched: "error" | "warning" | "ignore";
 }
 
@@ -45,7 +45,7 @@ export function selectNames(
 }
 
 /**
- * The topics meant: as they are named, or all whose whole name a pattern matches.
+ * The selected topics: those named, or all whose whole name matches a pattern.
  *
  * @throws {UsageError} If a name or pattern is invalid.
  * @throws {ExitError} If a pattern matches nothing, unless `--if-exists` is given.

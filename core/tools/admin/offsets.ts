@@ -10,7 +10,7 @@ import type { TopicPartition } from "../../client/metadata.ts";
 
 interface ResolveOptions {
   readonly isolationLevel: IsolationLevel;
-  /** Where the group stands; -1 if it has never been. */
+  /** The group's committed offsets; -1 if there is none. */
   readonly stored?: (
     partitions: readonly TopicPartition[],
   ) => Promise<number[]>;
@@ -20,9 +20,9 @@ const NEEDS_EARLIEST = ["earliest", "beforeEnd", "afterStart", "stored"];
 const NEEDS_LATEST = ["latest", "beforeEnd", "afterStart", "time"];
 
 /**
- * The offset that an expression means for each partition, in their order.
+ * Resolves an expression to an offset for each partition, in the same order.
  *
- * @throws {KafkaError} What a leader said of any of them.
+ * @throws {KafkaError} A leader's error for any of the partitions.
  */
 export async function resolveOffsets(
   admin: Admin,

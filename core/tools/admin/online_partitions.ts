@@ -1,4 +1,4 @@
-// Lets a reader go on with the partitions that have a leader.
+// Lets a reader continue with the partitions that have a leader.
 
 import type { WaitContext } from "../cli/command.ts";
 import type { Admin } from "../../client/admin.ts";
@@ -54,7 +54,7 @@ export function skippedPartitions(
   return all.filter((each) => !keys.has(partitionKey(each)));
 }
 
-/** Filters later listings: a partition that was skipped must not pass for a new one. */
+/** Filters later listings, so that a skipped partition is not mistaken for a new one. */
 export function withoutSkipped(
   all: readonly TopicPartition[],
   online: readonly TopicPartition[],

@@ -10,9 +10,9 @@ import { resolveOffsets } from "./offsets.ts";
 import { storedOffsets } from "./stored_offsets.ts";
 import type { OffsetRange } from "../../client/range_reader.ts";
 
-/** One partition's part: offsets `from` up to, and without, `to`. */
+/** One partition's range: from `from` (inclusive) to `to` (exclusive). */
 export interface Reading extends OffsetRange {
-  /** Where the fetches begin: `from`, or the nearest offset that there is. */
+  /** The first offset to fetch: `from`, or the nearest existing offset. */
   readonly position: number;
 }
 
@@ -20,15 +20,15 @@ interface ReadingRequest {
   readonly partitions: readonly TopicPartition[];
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;
-  /** Stops at the end as it is now; so does a reading with a `to` beyond it. */
+  /** Stops at the current end offset; so does a range whose `to` is beyond it. */
   readonly untilEnd: boolean;
   readonly group: string | undefined;
-  /** Where the last so many records begin. */
+  /** The offsets at which the last `count` records begin. */
   readonly startsOfLast: (count: number) => Promise<number[]>;
   readonly isolationLevel: IsolationLevel;
 }
 
-/** @throws {UsageError} If stored offsets are asked for without a group. */
+/** @throws {UsageError} If committed offsets are requested without a group. */
 export async function planReading(
   admin: Admin,
   request: ReadingRequest,
@@ -45,7 +45,7 @@ export async function planReading(
   const nowhere = partitions.map(() => Infinity);
   const hasEnd = untilEnd || to !== null;
   const needsBounds = from.kind === "offset" || hasEnd;
-  // Ends are looked up later than what counts back from them.
+  // End offsets are looked up after the start offsets that are relative to them.
   const counted = from.kind === "beforeEnd"
     ? await request.startsOfLast(from.count)
     : null;
@@ -59,7 +59,7 @@ export async function planReading(
     ...partition,
     topicId: admin.cluster.metadata.topics.get(partition.topic)?.topicId,
     from: starts[index],
-    // What has been deleted, or is still to be written, cannot be fetched.
+    // Offsets that are deleted or not written yet cannot be fetched.
     position: from.kind === "offset"
       ? Math.min(Math.max(starts[index], earliest[index]), latest[index])
       : starts[index],
@@ -67,7 +67,7 @@ export async function planReading(
   }));
 }
 
-/** Where partitions end, records of open transactions included, by `partitionKey`. */
+/** The end offsets of partitions, including records of open transactions, by `partitionKey`. */
 export async function uncommittedEnds(
   admin: Admin,
   partitions: readonly TopicPartition[],
@@ -82,10 +82,10 @@ export async function uncommittedEnds(
 }
 
 /**
- * Says where readings end before what open transactions hold back.
+ * Reports ranges that end early because open transactions hold records back.
  *
- * @param ends As they were before `readings` were planned, so that what has been
- * committed since then is not taken for held back.
+ * @param ends The end offsets from before `readings` were planned, so that records
+ * committed since then do not count as held back.
  */
 export function noteHeldBack(
   context: CommandContext,
@@ -104,7 +104,7 @@ export function noteHeldBack(
   }
 }
 
-/** Says so where all partitions end before the offset that was to be the end. */
+/** Reports if all partitions end before the requested end offset. */
 export function noteEarlyEnds(
   context: CommandContext,
   to: OffsetExpression | null,
@@ -122,7 +122,7 @@ export function noteEarlyEnds(
   );
 }
 
-/** Warns where the start offset is not in the log. */
+/** Warns if the start offset is not in the log. */
 export function noteStartsOutside(
   context: CommandContext,
   readings: readonly Reading[],

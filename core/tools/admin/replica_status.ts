@@ -21,18 +21,18 @@ export type Trouble =
    */
   | "atMinIsr";
 
-/** What a partition's own description does not say. */
+/** Facts that a partition's description does not include. */
 export interface ReplicaFacts {
   /** -1 if there is none. */
   readonly controllerId: number;
   readonly liveBrokers: ReadonlySet<number>;
-  /** `min.insync.replicas` by topic; a broker that does not tell leaves it out. */
+  /** `min.insync.replicas` by topic; omitted if the broker does not report it. */
   readonly minInSync: ReadonlyMap<string, number>;
   /** How many replicas a reassignment adds, by `TOPIC:PARTITION`. */
   readonly adding: ReadonlyMap<string, number>;
 }
 
-/** Asks for the facts about some topics. */
+/** Requests the facts for some topics. */
 export async function replicaFacts(
   admin: Admin,
   topics: readonly string[],
@@ -40,7 +40,7 @@ export async function replicaFacts(
   const { nodes, controllerId } = await admin.describeCluster();
   const [minInSync, moves] = await Promise.all([
     minInSyncOf(admin, topics),
-    // Only a controller knows; where there is none, nothing moves.
+    // Only the controller knows about reassignments; without one, none makes progress.
     controllerId < 0 ? [] : ifAvailable(admin.listPartitionReassignments()),
   ]);
   return {
@@ -72,7 +72,7 @@ async function minInSyncOf(
   return found;
 }
 
-/** Nothing from brokers that lack the call, or deny it to this user. */
+/** Returns an empty list if the broker lacks the API, or denies it to this user. */
 export async function ifAvailable<T>(response: Promise<T[]>): Promise<T[]> {
   try {
     return await response;
@@ -84,7 +84,7 @@ export async function ifAvailable<T>(response: Promise<T[]>): Promise<T[]> {
   }
 }
 
-/** All that is wrong with a partition. */
+/** All problems of a partition. */
 export function troublesOf(
   partition: DescribedPartition,
   { liveBrokers, minInSync, adding }: ReplicaFacts,

@@ -21,7 +21,7 @@ function partition(
   };
 }
 
-Deno.test("troublesOf() judges partitions as kafka-topics.sh does", () => {
+Deno.test("troublesOf() classifies partitions as kafka-topics.sh does", () => {
   const facts = {
     controllerId: 1,
     liveBrokers: new Set([1, 2, 3]),
@@ -46,6 +46,6 @@ Deno.test("troublesOf() judges partitions as kafka-topics.sh does", () => {
     "atMinIsr",
   ]);
   deepEqual(of(partition(4, [4, 1, 2], [4, 1, 2])), ["unavailable"]);
-  // What a move adds has yet to copy everything, which is no trouble.
+  // A replica added by a reassignment is still catching up, which is not a problem.
   deepEqual(of(partition(1, [1, 2, 3], [1, 2]), 1), ["atMinIsr"]);
 });

@@ -25,7 +25,7 @@ const OFFSET_RESET = "share.auto.offset.reset";
 const REPORT_LAG_MS = 10_000;
 /** How long no record must have arrived before the lag is checked. */
 const QUIET_MS = 500;
-/** A partition without a start offset after so long has no records for the group. */
+/** A partition that has no start offset after this long has no records for the group. */
 const NO_START_MS = 5000;
 
 export interface ShareReading {
@@ -44,7 +44,7 @@ export class ShareReader {
   readonly #context: CommandContext;
   readonly #reading: ShareReading;
   readonly #admin: Admin;
-  /** Since when partitions are assigned and no record has arrived. */
+  /** The time since which partitions have been assigned and no record has arrived. */
   #quietSinceMs: number;
   /** Since when the cluster cannot tell whether records are left. */
   #blockedSinceMs: number | null = null;
@@ -117,7 +117,7 @@ export class ShareReader {
     });
   }
 
-  /** As the consumer's `poll`, but it outlasts an unavailable cluster. */
+  /** Like the consumer's `poll`, but it tolerates an unavailable cluster. */
   async poll(timeoutMs: number, maxRecords: number): Promise<ShareRecord[]> {
     let records: ShareRecord[] = [];
     try {

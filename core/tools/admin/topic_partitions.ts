@@ -7,7 +7,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 
 /**
- * The partitions of some topics, in the order named, each once.
+ * The partitions of some topics, in the order named, without duplicates.
  *
  * @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION for a topic that is missing.
  * @throws {ExitError} For a partition that its topic does not have.

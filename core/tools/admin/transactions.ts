@@ -10,7 +10,7 @@ import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { requireVisible } from "./visibility.ts";
 
-/** Those with a transaction that has begun and not ended. */
+/** The states of a transaction that has started and not ended. */
 export const OPEN_STATES: ReadonlySet<string> = new Set([
   "Ongoing",
   "PrepareCommit",
@@ -23,10 +23,10 @@ export interface OpenTransaction extends TopicPartition {
   readonly producer: ProducerDescription;
 }
 
-/** Partitions that are asked for at once. */
+/** The number of partitions requested at once. */
 const BATCH_COUNT = 500;
 
-/** The producers of partitions, however many those are. */
+/** The producers of any number of partitions. */
 export async function producersOf(
   admin: Admin,
   partitions: readonly TopicPartition[],
@@ -54,13 +54,13 @@ export function openTransactions(
 /** A transaction, and the transactional id under which its coordinator will end it. */
 interface OwnedTransaction {
   readonly transaction: OpenTransaction;
-  /** `null`: no coordinator knows of it, so it hangs. */
+  /** `null` if no coordinator knows of it, so that it is hanging. */
   readonly owner: TransactionDescription | null;
 }
 
 /**
- * Finds who will end each transaction: a coordinator that has an id of the same
- * producer, and the partition among those that still wait for a marker.
+ * Finds each transaction's owner: a transactional id with the same producer id, whose
+ * coordinator still has to write a marker to the partition.
  */
 export async function findOwners(
   admin: Admin,

@@ -1,4 +1,4 @@
-// Finds the topics that `kq backup restore` has begun and not finished.
+// Finds the topics that `kq backup restore` has started and not finished.
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import { ifAvailable } from "./replica_status.ts";

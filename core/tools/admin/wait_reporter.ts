@@ -8,18 +8,18 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { Obstacle } from "../../client/stall_reason.ts";
 import type { StallLimits } from "../../client/range_reader.ts";
 
-/** What passes sooner is not worth a word; groups let their first members wait for 3 s. */
+/** Shorter waits are not reported; groups delay their first members by 3 s. */
 const WORD_AFTER_MS = { cluster: 3000, others: 5000 };
 
 const LOOK_MS = 1000;
 
-/** How long failures of the cluster may last, and what other clients are at. */
+/** How long to wait for cluster failures, and for other clients. */
 export type WaitLimits = StallLimits;
 
 /**
- * The limits of a command: `--timeout` holds for all that it waits for. Without it a
- * command that has an end gives the cluster ten seconds, as others do, and one that
- * goes on forever waits forever.
+ * A command's wait limits. `--timeout` applies to all its waits. Without it, a bounded
+ * command waits ten seconds for the cluster, as other commands do, and an unbounded one
+ * waits forever.
  */
 export function waitLimits(
   timeoutMs: number | undefined,
@@ -34,7 +34,7 @@ export function waitLimits(
 export class WaitReporter {
   readonly #context: WaitContext;
   readonly #limits: WaitLimits;
-  /** Places that are waited for, as far as that has been said. */
+  /** The waits that have already been reported. */
   #said = new Set<string>();
 
   constructor(context: WaitContext, limits: WaitLimits) {
@@ -43,9 +43,9 @@ export class WaitReporter {
   }
 
   /**
-   * Looks at what is in the way now.
+   * Checks the current obstacles.
    *
-   * @throws {ExitError} If something has been for longer than the limit.
+   * @throws {ExitError} If one has lasted longer than the limit.
    */
   look(obstacles: readonly Obstacle[]): void {
     const nowMs = this.#context.host.clock.monotonicMs();
@@ -68,9 +68,9 @@ export class WaitReporter {
 }
 
 /**
- * Says what is waited for while `use` runs, as far as it lasts.
+ * Reports long waits while `use` runs.
  *
- * @param obstacles What is in the way of more than single calls; these count first.
+ * @param obstacles Obstacles that block more than single calls; these take precedence.
  */
 export async function sayingWaits<T>(
   context: WaitContext,
@@ -103,11 +103,11 @@ export async function sayingWaits<T>(
   }
 }
 
-/** How long a command that was interrupted waits for what is on its way. */
+/** How long an interrupted command waits for in-flight requests. */
 export const LAST_WAIT_MS = 3000;
 
 /**
- * The same for what a command looks up before its work begins.
+ * The same for the lookups that precede a command's work.
  *
  * @throws {ExitError} If the user interrupts it.
  */
@@ -119,7 +119,7 @@ export function lookingUp<T>(
   return untilInterrupted(context, sayingWaits(context, cluster, use));
 }
 
-/** Waits for something. @throws {ExitError} If the user interrupts it. */
+/** Waits for a promise. @throws {ExitError} If the user interrupts it. */
 export async function untilInterrupted<T>(
   { interrupted }: WaitContext,
   something: Promise<T>,
@@ -132,7 +132,7 @@ export async function untilInterrupted<T>(
     return await Promise.race([something, cut.promise]);
   } finally {
     interrupted.removeEventListener("abort", end);
-    // Nobody waits for it any more, and it may fail.
+    // It is no longer awaited, and may fail.
     something.catch(() => {});
   }
 }
@@ -149,7 +149,7 @@ function placeOf({ partition }: Obstacle): string {
   return partition === null ? "" : `${partition.topic}:${partition.partition}`;
 }
 
-/** The first one, and how many others there are. */
+/** Describes the first obstacle, and counts the others. */
 function textOf(obstacles: readonly Obstacle[]): string {
   const [first] = obstacles;
   const place = placeOf(first);

@@ -38,7 +38,7 @@ export function describeChange({ action, kind, name, detail }: Change): string {
   return printable(`${action} ${kind} ${name}${detail && ` (${detail})`}`);
 }
 
-/** @throws {ConfigError} If the cluster cannot have what the file asks for. */
+/** @throws {ConfigError} If the cluster cannot reach the state that the file defines. */
 export async function readPlan(
   admin: Admin,
   file: Definition,

@@ -21,7 +21,7 @@ quotas:
   - {user: billing, producer_byte_rate: 10MB/s}
 `;
 
-Deno.test("mistakes in a file are reported with their line", async () => {
+Deno.test("errors in a file are reported with their line", async () => {
   const cases: [string, RegExp][] = [
     [FILE.replace("partitions", "partitons"), /f:3 partitons: .*"partitions"/],
     [FILE.replace("    partitions", "\tpartitions"), /f:3 a tab/],

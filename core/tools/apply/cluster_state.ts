@@ -1,4 +1,4 @@
-// Reads what a cluster has, with a number of requests that does not depend on its size.
+// Reads a cluster's state, with a number of requests that does not depend on its size.
 
 import {
   type Admin,

@@ -89,7 +89,7 @@ const QUOTAS = [
 ] as const;
 const MECHANISMS = { "SCRAM-SHA-256": 0, "SCRAM-SHA-512": 1 } as const;
 
-/** @throws {ConfigError} For the first mistake, with its line. */
+/** @throws {ConfigError} For the first error, with its line. */
 export function parseDefinition(
   text: string,
   source: string,

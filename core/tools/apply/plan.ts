@@ -52,9 +52,9 @@ export interface Change<S extends Step = Step> {
   readonly kind: "topic" | "group" | "user" | "acl" | "quota";
   readonly name: string;
   readonly detail: string;
-  /** Absent for what the file does not mention. */
+  /** Absent for items that the file does not mention. */
   readonly position?: ConfigPosition;
-  /** True if it deletes something, be it one setting. */
+  /** True if it deletes anything, even a single setting. */
   readonly prunes?: boolean;
   readonly step: S;
 }
@@ -64,7 +64,7 @@ export interface PlanOptions {
   readonly updatePasswords?: boolean;
 }
 
-/** @throws {ConfigError} If a topic has more partitions than the file asks for. */
+/** @throws {ConfigError} If a topic has more partitions than the file specifies. */
 export function plan(
   file: Definition,
   state: ClusterState,

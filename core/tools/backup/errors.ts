@@ -1,4 +1,4 @@
-// The errors of backups, and the retry policy for those that may pass.
+// Backup errors, and the retry policy for transient ones.
 
 import { backoffMs } from "../../platform/base/backoff.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";

@@ -54,7 +54,7 @@ export async function openSnapshot(
     ? await retrying(job, () => repository.listBackups())
     : [choice.id];
   if (ids.length === 0) {
-    // Tiered storage is neither encrypted nor of one moment.
+    // Tiered storage is neither encrypted nor a point-in-time snapshot.
     const tiered = repository.key === null && untilMs === undefined
       ? await openTieredSnapshot(job, repository.store)
       : null;

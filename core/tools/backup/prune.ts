@@ -50,7 +50,7 @@ interface PruneResult {
   readonly deletedIds: readonly string[];
   readonly deletedPacks: number;
   readonly rewrittenPacks: number;
-  /** With what the rewrites have freed. */
+  /** Includes the bytes freed by rewrites. */
   readonly deletedBytes: number;
 }
 
@@ -126,7 +126,7 @@ export async function prune(
   }
   await retry(() => usage.addDocuments(doomed));
   const sizes = await retry(() => repository.listPackSizes());
-  // Only these are older than the second look at the manifests.
+  // Only these are older than the second read of the manifests.
   const moved = moves.objects;
   for (const pack of usage.ranges.packs()) {
     if (sizes.has(moves.keyOf(pack))) continue;

@@ -30,7 +30,7 @@ const OBJECTS_PER_TABLE = 32;
 /** Another prune deletes an object that has had no table for a day. */
 const TABLE_WITHIN_MS = 12 * HOUR_MS;
 
-/** An object of which little is used. */
+/** An object that is mostly unused. */
 export interface SparseObject {
   readonly key: string;
   readonly sizeBytes: number;
@@ -48,7 +48,7 @@ export class Repacker {
   #filledBytes = 0;
   /** Reused buffers keep the garbage of a long rewrite small. */
   readonly #memory = new FrameMemory();
-  /** Of the next table. */
+  /** The content of the next table. */
   #batch = {
     moves: [] as PackMove[],
     sources: [] as string[],

@@ -35,7 +35,7 @@ export interface SnapshotPartition {
    * @param memory Provides the buffers. The caller may give each run back.
    */
   read(fromOffset: number, memory?: FrameMemory): AsyncIterable<Uint8Array>;
-  /** Says that it is read after the partitions announced so far, which saves requests. */
+  /** Announces that it will be read after the partitions announced so far, which saves requests. */
   announce?(): Promise<void>;
   /** The aborted transactions, and those that are still open at `endOffset`. */
   aborted(): Promise<readonly AbortedRange[]>;
@@ -122,7 +122,7 @@ export async function firstRecordAt(
   return null;
 }
 
-/** The aborted transactions that a reader of the offsets from `from` to before `to` meets. */
+/** The aborted transactions that overlap the offsets from `from` to before `to`. */
 export function abortedBetween(
   aborted: readonly AbortedRange[],
   from: number,

@@ -7,7 +7,7 @@ interface BuildInfo {
   readonly version: string;
   /** `source`, or as the build names it: `deno compile`, `self-extracting file`. */
   readonly kind: string;
-  /** `""` where it is not known. */
+  /** `""` if unknown. */
   readonly commit: string;
 }
 

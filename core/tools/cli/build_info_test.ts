@@ -1,7 +1,7 @@
 import { equal } from "node:assert/strict";
 import { buildInfo } from "./build_info.ts";
 
-Deno.test("buildInfo() tells what the bundle was marked with, else source", () => {
+Deno.test("buildInfo() returns the bundle's build info, or else source", () => {
   const marked = globalThis as { KQ_BUILD?: unknown };
   equal(buildInfo().kind, "source");
   marked.KQ_BUILD = { kind: "deno compile", commit: "abc1234" };

@@ -1,4 +1,4 @@
-// What a command is: rows for its flags and arguments, one function to run.
+// The definition of a command: rows for its flags and arguments, and a function to run.
 //
 // Commands are listed in a table (`commands/mod.ts`) and imported only when
 // they are called, so that the program starts as fast as its smallest command.
@@ -7,11 +7,11 @@ import type { Host, Process } from "../../platform/host/host.ts";
 import type { ArgumentRow, FlagRows, FlagValues } from "./args/flags.ts";
 import type { Output } from "./output.ts";
 
-/** What a command is given besides its flags. */
+/** The context that a command receives besides its flags. */
 export interface CommandContext {
   readonly host: Host;
   readonly process: Process;
-  /** All commands, for those that tell of the others. */
+  /** All commands, for commands that describe the others. */
   readonly table: CommandTable;
   /** Standard output: data, and nothing else. */
   readonly out: Output;
@@ -29,7 +29,7 @@ export interface CommandContext {
   readonly allowsHidden?: boolean;
   /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */
   readonly interrupted: AbortSignal;
-  /** Asks a question on the terminal; `false` without asking where there is none. */
+  /** Asks for confirmation on the terminal; returns `false` without asking if there is no terminal. */
   confirm(question: string): Promise<boolean>;
 }
 
@@ -39,37 +39,37 @@ interface Command<T extends FlagRows = FlagRows> {
   readonly details?: string;
   readonly args: readonly ArgumentRow[];
   readonly flags: T;
-  /** Whole command lines, each to be typed as it is. */
+  /** Complete command lines that can be typed as they are. */
   readonly examples: readonly string[];
-  /**
-   * True if the command itself ends in good order when interrupted; others are left
-   * where they stand.
-   */
+  /** True if the command shuts down cleanly by itself when interrupted; others are abandoned. */
   readonly finishesItself?: boolean;
   /** True if the command listens for signals itself; no signal then ends it. */
   readonly handlesSignals?: boolean;
-  /** How long it goes on after the process that started it has died: others may need it to end well. */
+  /**
+   * How long it keeps running after its parent process has died; other processes may need
+   * it to shut down cleanly.
+   */
   readonly outlivesParentMs?: number;
   /**
    * With this flag, the command is part of its parent's service, and a second SIGTERM does not
    * end it: systemd signals every process of a service, and then the parent does so again.
    */
   readonly supervisedFlag?: string;
-  /** @returns The exit code; nothing for 0. */
+  /** @returns The exit code; `undefined` means 0. */
   readonly run: (
     context: CommandContext,
     input: {
       readonly flags: FlagValues<T>;
       readonly args: readonly string[];
-      /** The words after the command's name, where the order of flags matters. */
+      /** The words after the command's name, for commands where flag order matters. */
       readonly argv?: readonly string[];
     },
   ) => Promise<number | void>;
 }
 
 /**
- * A command of any flags, as the table holds it. The parser makes the flags by
- * the same rows that type the function, so their type may be forgotten here.
+ * A command with any flags, as stored in the table. The parser builds the flags from the
+ * same rows that type the function, so their type can be erased here.
  */
 export interface AnyCommand extends Omit<Command, "run"> {
   readonly run: (
@@ -77,13 +77,13 @@ export interface AnyCommand extends Omit<Command, "run"> {
     input: {
       readonly flags: { readonly [name: string]: unknown };
       readonly args: readonly string[];
-      /** The words after the command's name, where the order of flags matters. */
+      /** The words after the command's name, for commands where flag order matters. */
       readonly argv?: readonly string[];
     },
   ) => Promise<number | void>;
 }
 
-/** Gives a command its types. */
+/** Defines a command and infers its types. */
 export function command<const T extends FlagRows>(
   definition: Command<T>,
 ): AnyCommand {
@@ -94,7 +94,7 @@ export function command<const T extends FlagRows>(
 export interface CommandEntry {
   /** As typed, such as `topic create`. */
   readonly name: string;
-  /** One line on what it does. */
+  /** A one-line description. */
   readonly summary: string;
   readonly load: () => Promise<{ readonly default: AnyCommand }>;
 }

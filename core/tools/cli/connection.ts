@@ -35,14 +35,14 @@ export interface ConnectionFlags {
 
 const DEFAULT_SERVER = "127.0.0.1:9092";
 
-/** How long a command waits for a cluster that does not respond, unless told. */
+/** How long a command waits by default for a cluster that does not respond. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**
- * The configuration of a command's clients, by Kafka's own key names.
+ * The client configuration of a command, with Kafka's setting names.
  *
  * @throws {UsageError} For an unknown key or profile.
- * @throws {ConfigError} For a value that does not fit, with its place.
+ * @throws {ConfigError} For an invalid value, with its location.
  */
 export async function clientConfig(
   context: CommandContext,
@@ -62,7 +62,7 @@ export async function clientConfig(
     }),
     ...given,
   ]);
-  // What is not asked for cannot be misspelt.
+  // The environment is checked for misspellings only if it is used.
   const server = named.has("bootstrap.servers")
     ? undefined
     : serversOfEnvironment(context.process, "KQ_BOOTSTRAP_SERVER");
@@ -74,17 +74,17 @@ export async function clientConfig(
   for (const [key, text] of profile) config.set(key, text);
   if (server !== undefined) config.set("bootstrap.servers", server);
   for (const [key, text] of named) config.set(key, text);
-  // Java's clients look there where the configuration does not say.
+  // Java clients fall back to the JAAS file if the configuration has no credentials.
   if (asksForLogin(config)) {
     const [entry] = javaLogins(context).get("KafkaClient") ?? [];
     if (entry !== undefined) config.set("sasl.jaas.config", jaasLine(entry));
   }
-  // Lists that a program puts together often end in a comma.
+  // Generated lists often end in a comma.
   const servers = config.get("bootstrap.servers")!.replace(/,\s*$/, "");
   return config.set("bootstrap.servers", servers);
 }
 
-/** True if a login is asked for, and nobody is named. */
+/** True if authentication is configured but no credentials are given. */
 function asksForLogin(config: ReadonlyMap<string, string>): boolean {
   return /^SASL_/i.test(config.get("security.protocol") ?? "") &&
     !config.has("sasl.jaas.config") && !config.has("sasl.username");
@@ -113,9 +113,9 @@ function readKeyValues(items: readonly string[]): Map<string, string> {
   return config;
 }
 
-// A file is often shared with programs of other makers, so that keys which no
-// client of kq knows are only remarked on, unless the command would go to another
-// cluster without them.
+// The file is often shared with other vendors' programs, so settings that no kq client
+// knows cause only a warning, unless ignoring them would send the command to another
+// cluster.
 function readCommandConfig(
   context: CommandContext,
   path: string | undefined,
@@ -133,7 +133,7 @@ function readCommandConfig(
     if (!isClientKey(key)) {
       const isServers = needsServers && !texts.has("bootstrap.servers") &&
         namesServers(key);
-      // Quotes, or a blank that is none of Java's.
+      // The name has quotes, or whitespace that Java does not recognize.
       const isDressed = isClientKey(key.replaceAll(/[^\w.-]/g, ""));
       if (isServers || isDressed) {
         throw new ConfigError(
@@ -156,7 +156,7 @@ function readCommandConfig(
   return texts;
 }
 
-/** The profile asked for, or the current one; empty if there is none. */
+/** The requested profile, or the current one; empty if there is none. */
 async function readProfile(
   context: CommandContext,
   name: string | undefined,
@@ -190,8 +190,8 @@ async function readProfile(
   return chosen;
 }
 
-// Everything in a profile is kq's own, so that an unknown key is a slip: without
-// it the command would go to another cluster, or with other rights.
+// Only kq reads profiles, so an unknown setting is a typo. Ignoring it could send the
+// command to another cluster, or run it with other permissions.
 function checkProfile(
   profile: ReadonlyMap<string, string>,
   position: ConfigPosition,

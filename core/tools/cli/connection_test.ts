@@ -95,7 +95,7 @@ Deno.test("clientConfig() takes the server from flag, file, profile, environment
   }
 });
 
-Deno.test("clientConfig() carries other keys, and the timeout", async () => {
+Deno.test("clientConfig() passes on other settings, and the timeout", async () => {
   const { context } = world({ [PATH]: PROFILES });
   const config = await clientConfig(
     context,
@@ -109,7 +109,7 @@ Deno.test("clientConfig() carries other keys, and the timeout", async () => {
   );
 });
 
-Deno.test("clientConfig() refuses wrong keys, values, files and profiles", async () => {
+Deno.test("clientConfig() rejects invalid settings, values, files and profiles", async () => {
   const files = { [PATH]: PROFILES, "/bad.properties": "a.b=1\nacks=maybe\n" };
   const cases: [Partial<ConnectionFlags>, RegExp][] = [
     [
@@ -143,7 +143,7 @@ Deno.test("clientConfig() refuses wrong keys, values, files and profiles", async
   );
 });
 
-Deno.test("clientConfig() stops where a misspelt name would lead to another cluster", async () => {
+Deno.test("clientConfig() fails if a misspelled name would select another cluster", async () => {
   const profile = (line: string) => ({
     [PATH]: `[profiles.far]\n${line}\n`,
   });
@@ -192,7 +192,7 @@ Deno.test("clientConfig() stops where a misspelt name would lead to another clus
   }
 });
 
-Deno.test("clientConfig() leaves names alone that decide nothing", async () => {
+Deno.test("clientConfig() tolerates unknown names that have no effect", async () => {
   const env = {
     KQ_BROKER_PORT: "tcp://10.0.0.1:9092",
     KQ_BROKER_SERVICE_HOST: "10.0.0.1",

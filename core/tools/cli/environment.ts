@@ -5,21 +5,22 @@ import { nearestName } from "../../platform/config/did_you_mean.ts";
 import type { Process } from "../../platform/host/host.ts";
 import { UsageError } from "./usage_error.ts";
 
-/** What kq reads, and what people call it otherwise. */
+/** The variables that kq reads, and common wrong names for them. */
 const ALIASES = {
   KQ_BOOTSTRAP_SERVER:
     /^KQ_(BOOTSTRAP|BROKERS?|SERVERS?|PROFILE|CLUSTER)(_(BROKERS?|SERVERS?|LIST))?$/,
   KQ_ZOOKEEPER: /^KQ_(ZOO|ZK)(_?\w+)?$/,
 } as const;
 
-/** Those of kq's own scripts, and of services that Kubernetes tells of: KQ_BROKER_PORT. */
+/** Variables of kq's own scripts, and Kubernetes service variables such as KQ_BROKER_PORT. */
 const OTHERS = /^KQ_(TEST|BENCH)_|_(SERVICE|PORT)(_|$)/;
 
 /**
  * The servers that a variable names.
  *
  * @returns `undefined` if it is not set.
- * @throws {UsageError} If it is empty, or if it is not set and another looks like it.
+ * @throws {UsageError} If it is empty, or if it is not set and a similarly named variable
+ * is.
  */
 export function serversOfEnvironment(
   process: Process,

@@ -42,7 +42,7 @@ const MISSING: ReadonlySet<string> = new Set([
   "NO_NODE",
 ]);
 
-/** The code for an error of the protocol, by its name. */
+/** The exit code for a protocol error, by its name. */
 export function exitCodeOfName(errorName: string): number {
   if (MISSING.has(errorName)) return ExitCode.NOT_FOUND;
   if (REJECTIONS.has(errorName)) return ExitCode.REFUSED;
@@ -50,7 +50,7 @@ export function exitCodeOfName(errorName: string): number {
   return ExitCode.FAILED;
 }
 
-/** The code that a thrown error ends the program with. */
+/** The exit code for a thrown error. */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof ExitError) return error.exitCode;
   if (error instanceof BrokenPipeError) return ExitCode.DONE;
@@ -68,10 +68,10 @@ export function exitCodeOf(error: unknown): number {
 }
 
 /**
- * The code after several items: theirs where all failed alike, else 1 where
+ * The exit code for several items: their own if all failed the same way, otherwise 1 if
  * any failed.
  *
- * @param errors One entry an item; `null` if it was done.
+ * @param errors One entry per item; `null` if it succeeded.
  */
 export function exitCodeOfItems(errors: readonly unknown[]): number {
   const codes = errors.map((error) =>

@@ -50,7 +50,7 @@ export function jvmFlags(
   );
 }
 
-/** As `jvmFlags`, with those that zkServer.sh makes of its own variables. */
+/** Like `jvmFlags`, plus the flags that zkServer.sh derives from its own variables. */
 export function zookeeperJvmFlags(
   context: Pick<CommandContext, "process">,
 ): JvmFlags {
@@ -75,7 +75,7 @@ export function zookeeperProperties(
   );
 }
 
-/** Where the scripts of ZooKeeper look for Java's options, and those of Apache Kafka. */
+/** The variables from which ZooKeeper's and Apache Kafka's scripts read Java options. */
 export const ZOOKEEPER_VARIABLES = [
   "KAFKA_OPTS",
   "EXTRA_ARGS",
@@ -84,9 +84,9 @@ export const ZOOKEEPER_VARIABLES = [
 ];
 
 /**
- * Its sections by name; none if there is no such file.
+ * The JAAS file's sections by name; empty if there is no such file.
  *
- * @param variables Of the environment; the last that names a file counts.
+ * @param variables Environment variables; the last one that names a file wins.
  * @throws {UsageError} If it cannot be read.
  * @throws {ConfigError} If it is malformed.
  */
@@ -97,7 +97,7 @@ export function javaLogins(
   const property = systemProperties(context, variables)
     .findLast(({ key }) => key === JAAS_PROPERTY);
   if (property === undefined) return new Map();
-  // Java also takes "==FILE" and a file URL.
+  // Java also accepts "==FILE" and a file URL.
   const path = property.text.replace(/^=?(file:(\/\/)?)?/, "");
   return parseJaasFile(textOf(readNamedFile(context, path), path), path);
 }
@@ -110,7 +110,7 @@ export const PASSWORD_MODULES = /\.(Digest|Plain|Scram)LoginModule$/;
  * The credentials with which Java clients authenticate to a coordinator: section
  * `Client`, or another.
  *
- * @throws {UsageError} If they do so by something that is not spoken.
+ * @throws {UsageError} If they use an unsupported mechanism.
  */
 export function coordinatorLogin(
   sections: JaasSections,

@@ -9,19 +9,19 @@ import {
 import { ExitCode } from "./exit_code.ts";
 import { BrokenPipeError, ExitError } from "./usage_error.ts";
 
-/** What is collected before it is written. */
+/** The number of bytes buffered before a write. */
 const BUFFER_BYTES = 64 * 1024;
-/** A write that takes longer is worth a word. */
+/** A write that takes longer is reported. */
 const SLOW_MS = 3000;
 /** How long an interrupted command still waits for its reader. */
 const LAST_WRITE_MS = 1000;
 
-/** What it takes to wait for a slow reader. */
+/** Dependencies for waiting on a slow reader. */
 export interface OutputPatience {
   readonly clock: Clock;
-  /** Says one line on standard error. */
+  /** Prints one line on standard error. */
   readonly note: (line: string) => void;
-  /** Aborted where the command is to end. */
+  /** Aborted when the command must end. */
   readonly interrupted: AbortSignal;
 }
 
@@ -42,7 +42,7 @@ export class Output {
   #hasSaidSlow = false;
   #isClosed = false;
 
-  /** @param patience `null` waits for as long as it takes, without a word. */
+  /** @param patience `null` waits silently and without a limit. */
   constructor(
     process: Process,
     patience: OutputPatience | null = null,
@@ -53,7 +53,7 @@ export class Output {
     this.#patience = patience;
   }
 
-  /** True if a person looks at it. */
+  /** True if standard output is a terminal. */
   get isTerminal(): boolean {
     return this.#process.stdoutIsTerminal;
   }
@@ -63,7 +63,7 @@ export class Output {
     return this.#isClosed;
   }
 
-  /** Adds text and the end of the line. */
+  /** Adds text and a newline. */
   async line(text: string): Promise<void> {
     await this.bytes(this.#encoder.encode(`${text}\n`));
   }
@@ -73,10 +73,10 @@ export class Output {
   }
 
   /**
-   * Adds bytes, and writes what has come together once it is much.
+   * Adds bytes, and flushes once the buffer is full.
    *
-   * @throws {BrokenPipeError} If the reader has gone.
-   * @throws {ExitError} If the command is to end and the reader takes nothing.
+   * @throws {BrokenPipeError} If the reader has closed the pipe.
+   * @throws {ExitError} If the command must end and the reader is not reading.
    */
   async bytes(bytes: Uint8Array): Promise<void> {
     if (this.#sizeBytes + bytes.length > BUFFER_BYTES) await this.flush();
@@ -88,7 +88,7 @@ export class Output {
     this.#sizeBytes += bytes.length;
   }
 
-  /** Writes what has been collected; after a failure it fails again. */
+  /** Writes the buffered bytes; after a failure it fails again. */
   async flush(): Promise<void> {
     if (this.#failure !== null) throw this.#failure;
     if (this.#sizeBytes === 0) return;
@@ -97,7 +97,7 @@ export class Output {
     await this.#write(bytes);
   }
 
-  /** Like `flush`, but a closed pipe is no error, so that it cannot replace the command's own result. */
+  /** Like `flush`, but a closed pipe is not an error, so that it cannot replace the command's own result. */
   async finish(): Promise<void> {
     try {
       await this.flush();
@@ -109,7 +109,7 @@ export class Output {
   /**
    * For commands that wait while there is nothing to write.
    *
-   * @throws {BrokenPipeError} If the reader has gone.
+   * @throws {BrokenPipeError} If the reader has closed the pipe.
    */
   checkReader(): void {
     if (!this.#process.stdoutHasReader()) throw brokenPipe();
@@ -131,7 +131,7 @@ export class Output {
     }
   }
 
-  /** Waits for a write, but for an interrupted command not for long. */
+  /** Waits for a write, but only briefly if the command is interrupted. */
   async #waitFor(
     writing: Promise<void>,
     { clock, note, interrupted }: OutputPatience,

@@ -6,10 +6,10 @@
 
 const MIB = 1024 * 1024;
 
-/** Latencies that are kept; of more records, every so-manieth is. */
+/** The maximum number of latency samples; with more records, every nth is sampled. */
 const SAMPLE_COUNT_MAX = 500_000;
 
-/** Counts sent records and how long they took. */
+/** Counts sent records and their latencies. */
 export class ProducerStats {
   readonly #latencies: Uint32Array;
   readonly #sampling: number;
@@ -19,7 +19,7 @@ export class ProducerStats {
   #total = emptyWindow();
   #window = emptyWindow();
 
-  /** @param recordCount How many there will be. */
+  /** @param recordCount The expected number of records. */
   constructor(recordCount: number, startMs: number) {
     this.#latencies = new Uint32Array(Math.min(recordCount, SAMPLE_COUNT_MAX));
     this.#sampling = Math.max(1, Math.floor(recordCount / SAMPLE_COUNT_MAX));
@@ -31,7 +31,7 @@ export class ProducerStats {
     return this.#total.count;
   }
 
-  /** Takes an acknowledged record. */
+  /** Counts an acknowledged record. */
   add(latencyMs: number, sizeBytes: number): void {
     const wholeMs = Math.floor(latencyMs);
     if (
@@ -48,7 +48,7 @@ export class ProducerStats {
     }
   }
 
-  /** The line about the time since the last such line. */
+  /** The report line for the interval since the previous one. */
   windowLine(nowMs: number): string {
     const elapsedMs = nowMs - this.#windowStartMs;
     const { count, sizeBytes, latencySumMs, latencyMaxMs } = this.#window;
@@ -61,7 +61,7 @@ export class ProducerStats {
     } ms avg latency, ${fixed(latencyMaxMs, 1)} ms max latency.`;
   }
 
-  /** The last line, about everything. */
+  /** The final line, with the totals. */
   totalLine(nowMs: number): string {
     const elapsedMs = nowMs - this.#startMs;
     const { count, sizeBytes, latencySumMs, latencyMaxMs } = this.#total;
@@ -91,13 +91,13 @@ function emptyWindow(): Window {
   return { count: 0, sizeBytes: 0, latencySumMs: 0, latencyMaxMs: 0 };
 }
 
-/** Java's words for what is no number of records. */
+/** Formats non-finite values as Java does. */
 function fixed(value: number, digits: number): string {
   if (Number.isNaN(value)) return "NaN";
   return Number.isFinite(value) ? value.toFixed(digits) : "Infinity";
 }
 
-/** What a consumer read until a time of the wall clock. */
+/** A consumer's totals at a wall-clock time. */
 export interface ConsumedUpTo {
   readonly wallMs: number;
   readonly sizeBytes: number;
@@ -107,14 +107,14 @@ export interface ConsumedUpTo {
 const NEW_FIELDS =
   "rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec";
 
-/** The head of a consumer's lines: of one for all, or of one for each interval. */
+/** The header of a consumer's report: for the summary line, or for per-interval lines. */
 export function consumerHeader(isDetailed: boolean): string {
   const times = isDetailed ? "time, threadId" : "start.time, end.time";
   return `${times}, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, ` +
     `nMsg.sec, ${NEW_FIELDS}`;
 }
 
-/** The line about everything from one point to another. */
+/** The summary line for everything between two points. */
 export function consumerTotalLine(
   start: ConsumedUpTo,
   end: ConsumedUpTo,
@@ -129,7 +129,7 @@ export function consumerTotalLine(
     fixed(1000 * mib / elapsedMs, 4),
     recordCount,
     fixed(1000 * recordCount / elapsedMs, 4),
-    // No group, so no time goes into joining one.
+    // There is no group, so no time is spent joining one.
     0,
     elapsedMs,
     fixed(1000 * mib / elapsedMs, 4),
@@ -137,7 +137,7 @@ export function consumerTotalLine(
   ].join(", ");
 }
 
-/** The line about an interval. */
+/** The report line for an interval. */
 export function consumerIntervalLine(
   last: ConsumedUpTo,
   now: ConsumedUpTo,

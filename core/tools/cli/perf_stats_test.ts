@@ -34,7 +34,7 @@ Deno.test("ProducerStats samples latencies of many records evenly", () => {
   equal(/ 2\.00 ms avg latency/.test(stats.totalLine(1)), true);
 });
 
-Deno.test("a consumer's lines are those of Kafka's tool", () => {
+Deno.test("a consumer's report lines match Kafka's tool", () => {
   const wallMs = Date.UTC(2024, 4, 1, 15, 4, 5, 60);
   const start = { wallMs, sizeBytes: 0, recordCount: 0 };
   const end = { wallMs: wallMs + 500, sizeBytes: 1_048_576, recordCount: 100 };

@@ -30,7 +30,7 @@ export function parseProfiles(bytes: Uint8Array, path: string): ProfileFile {
         position: { source: path, line: error.line },
       });
     }
-    // The text that follows in the message shows the line, in several lines.
+    // The rest of the message is a multi-line excerpt of the file.
     const [reason] = String((error as Error).message).split("\n");
     const line = error instanceof TomlError ? error.line : undefined;
     throw new ConfigError(
@@ -68,7 +68,7 @@ function isTable(value: unknown): value is { [key: string]: unknown } {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-// An unquoted `bootstrap.servers` is a table in a table: the dots come back.
+// An unquoted `bootstrap.servers` parses as a nested table, so restore the dots.
 function* flatten(
   table: { [key: string]: unknown },
   prefix: string,

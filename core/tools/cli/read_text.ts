@@ -8,15 +8,15 @@ import { readWholeFile, WHOLE_FILE_BYTES_MAX } from "./read_whole_file.ts";
 import { UsageError } from "./usage_error.ts";
 import type { Provisions } from "../../platform/config/providers.ts";
 
-/** How messages call a source that a command line names. */
+/** The name of an input source in messages. */
 export function sourceName(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 
 /**
- * The text of a file or of standard input, whatever it was saved with.
+ * The text of a file or of standard input, whatever encoding it was saved in.
  *
- * @throws {UsageError} That names the file, and the line where it is no text.
+ * @throws {UsageError} Naming the file, and the line if it is not valid text.
  */
 export async function readText(
   context: CommandContext,
@@ -31,7 +31,7 @@ export async function readText(
 /**
  * The text of a file's bytes.
  *
- * @throws {UsageError} That names the file and the line.
+ * @throws {UsageError} Naming the file and the line.
  */
 export function textOf(bytes: Uint8Array, name: string): string {
   try {
@@ -78,7 +78,7 @@ async function readStandardInput(
   }
 }
 
-/** Where the `config.providers` of a command's configuration look. */
+/** The sources that the `config.providers` of a command's configuration read from. */
 export function provisionsOf(context: CommandContext): Provisions {
   return {
     readFile: (path) => readNamedFile(context, path),

@@ -9,9 +9,9 @@ export const WHOLE_FILE_BYTES_MAX = 256 * 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Reads to the end, wherever that is: a pipe does not tell its size.
+ * Reads until end of file, because a pipe does not report its size.
  *
- * @throws {HostError} That names the path.
+ * @throws {HostError} Naming the path.
  */
 export function readWholeFile(host: Host, path: string): Uint8Array {
   const file = host.disk.open(path, "read");

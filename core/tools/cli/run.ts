@@ -45,7 +45,7 @@ export async function run(
       world,
       interrupted: interruption.signal,
     });
-    // A command that is cut short may still fail later; nobody wants to know.
+    // An abandoned command may still fail later; ignore that.
     running.catch(() => {});
     return await Promise.race([running, interruption.cutShort]);
   } catch (error) {
@@ -138,7 +138,8 @@ async function runCommand(
   const note = (line: string) => printError(process, line);
   const out = new Output(process, {
     clock: host.clock,
-    // A person who pages through the output knows, and reads it there.
+    // A user who pages through the output knows why it waits, and would see the note
+    // there.
     note: process.stderrIsTerminal ? () => {} : note,
     interrupted,
     // A command that changes something must finish even if its output is not read.
@@ -190,12 +191,12 @@ function asksForHelp(argv: readonly string[]): boolean {
 
 interface Interruption {
   readonly signal: AbortSignal;
-  /** Settles with an exit code when the command is not to be waited for. */
+  /** Resolves with an exit code when the command should be abandoned. */
   readonly cutShort: Promise<number>;
   stop(): void;
 }
 
-/** The first Ctrl-C asks a command to finish, if it can; the second does not ask. */
+/** The first Ctrl-C asks a command to finish, if it can; the second ends it at once. */
 function listenForInterrupts(
   { process, host: { clock } }: World,
   command: AnyCommand,
@@ -217,7 +218,7 @@ function listenForInterrupts(
   const stops = (["SIGINT", "SIGTERM"] as const).map((name) =>
     process.onSignal(name, () => interrupt(name))
   );
-  // Whoever would have stopped it cannot do so any more.
+  // The parent that would have stopped it is gone.
   process.onParentEnded(() =>
     clock.after(command.outlivesParentMs ?? 0, () => interrupt("SIGTERM"))
   );
@@ -257,7 +258,10 @@ function oneLine(message: string): string {
   return message.trim().replaceAll(/\s*\n\s*/g, " ");
 }
 
-/** Blanks that look like another one, and marks that nobody sees: often the very mistake. Control codes in names would move the cursor. */
+/**
+ * Lookalike spaces and invisible characters, which are often the cause of the error.
+ * Control characters in names would move the cursor.
+ */
 const UNSEEN =
   /(?![\t\n])[\p{Cc}\u00a0\u00ad\u1680\u2000-\u200b\u200e\u200f\u2028-\u202f\u205f-\u2064\u3000\ufeff]/gu;
 

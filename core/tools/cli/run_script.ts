@@ -56,7 +56,7 @@ export async function runScript(
     );
     return ExitCode.DONE;
   }
-  // Kafka's parser also takes a long flag with one dash, as in -daemon.
+  // Kafka's parser also accepts a long flag with one dash, as in -daemon.
   const args = rest.map((arg, index) =>
     /^-[a-z][a-z.-]{3,}(=|$)/.test(arg) &&
       !VALUE_MAY_HAVE_DASH.test(rest[index - 1] ?? "")

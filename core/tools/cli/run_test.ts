@@ -47,7 +47,7 @@ async function runWith(
   return { exitCode, stdout: process.stdout, stderr: process.stderr };
 }
 
-Deno.test("run() maps what a command throws to a code and one line", async () => {
+Deno.test("run() maps a command's error to an exit code and one line", async () => {
   const protocolError = Object.assign(new Error("Topic 'a' is there"), {
     errorName: "TOPIC_ALREADY_EXISTS",
   });
@@ -90,13 +90,13 @@ Deno.test("run() maps what a command throws to a code and one line", async () =>
   }
 });
 
-Deno.test("run() shows a stack only when asked", async () => {
+Deno.test("run() shows a stack trace only on request", async () => {
   const body = () => Promise.reject(new Error("odd"));
   const { stderr } = await runWith(["thing", "do", "--verbose"], body);
   match(stderr, /^kq thing do: odd\nError: odd\n\s+at /);
 });
 
-Deno.test("run() helps: all commands, a group, one command", async () => {
+Deno.test("run() prints help for all commands, a group, or one command", async () => {
   const all = await runWith(["help"]);
   equal(all.exitCode, 0);
   match(all.stdout, /thing do {2}Do it/);
@@ -119,7 +119,7 @@ Deno.test("run() helps: all commands, a group, one command", async () => {
   }
 });
 
-Deno.test("run() refuses unknown commands with the likely one", async () => {
+Deno.test("run() rejects an unknown command and suggests the closest one", async () => {
   const cases: [argv: string[], stderr: string][] = [
     [
       ["thong"],
@@ -137,7 +137,7 @@ Deno.test("run() refuses unknown commands with the likely one", async () => {
   }
 });
 
-Deno.test("run() ends quietly when the reader has gone", async () => {
+Deno.test("run() exits quietly when the reader closes the pipe", async () => {
   const body: Body = async ({ out }) => {
     for (;;) await out.line("x".repeat(1000));
   };
@@ -147,7 +147,7 @@ Deno.test("run() ends quietly when the reader has gone", async () => {
   deepEqual([result.exitCode, result.stderr], [0, ""]);
 });
 
-Deno.test("run() ends with 130 on Ctrl-C, at once or when the command has finished", async () => {
+Deno.test("run() exits with 130 on Ctrl-C, at once or when the command has finished", async () => {
   const never: Body = () => new Promise(() => {});
   const finishing: Body = ({ interrupted }) =>
     new Promise((done) =>
@@ -171,7 +171,7 @@ Deno.test("run() ends with 130 on Ctrl-C, at once or when the command has finish
   }
 });
 
-Deno.test("exitCodeOfItems() is theirs where all failed alike, else 1", () => {
+Deno.test("exitCodeOfItems() returns the items' code if all failed the same way, otherwise 1", () => {
   const missing = Object.assign(new Error(), {
     errorName: "UNKNOWN_TOPIC_OR_PARTITION",
   });

@@ -8,19 +8,19 @@ import {
 } from "../../platform/base/backoff.ts";
 import type { Clock, Process } from "../../platform/host/host.ts";
 
-/** Nothing is told while one log is recovered, so each is given this long. */
+/** No notification is sent while a log is being recovered, so each log gets this long. */
 const ONE_LOG_US = 600_000_000;
 const PROGRESS_EVERY_MS = 500;
 
 export class ServiceManager {
   readonly #clock: Clock;
   readonly #send: (text: string) => boolean;
-  /** `null` if no watchdog looks at this process. */
+  /** `null` if no watchdog monitors this process. */
   readonly #aliveEveryMs: number | null;
   #progressMs = -Infinity;
   #cancel = () => {};
 
-  /** @param send Gives false where the text was not taken. */
+  /** @param send Returns false if the message was not accepted. */
   constructor(clock: Clock, process: Process, send: (text: string) => boolean) {
     this.#clock = clock;
     this.#send = send;
@@ -31,7 +31,7 @@ export class ServiceManager {
       : null;
   }
 
-  /** A start that gets on is not ended for taking long. */
+  /** Keeps a slow start from timing out while it makes progress. */
   recovering(directory: string, done: number, count: number): void {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#progressMs < PROGRESS_EVERY_MS) return;
@@ -40,7 +40,7 @@ export class ServiceManager {
     this.#send(`EXTEND_TIMEOUT_USEC=${ONE_LOG_US}\n${status(text)}`);
   }
 
-  /** Said until it is taken: the manager's queue may be full while a machine boots. */
+  /** Retried until accepted: the manager's queue may be full while a machine boots. */
   ready(line: string, retryMs = RETRY_BACKOFF_MS): void {
     if (this.#send(`READY=1\n${status(line)}`)) return this.#stayAlive();
     this.#cancel = this.#clock.after(
@@ -54,7 +54,7 @@ export class ServiceManager {
     this.#send(`STOPPING=1\n${status("stopping")}`);
   }
 
-  /** By a timer of the event loop, so that it ends where that stands still. */
+  /** Uses an event loop timer, so that the pings stop if the event loop stalls. */
   #stayAlive(): void {
     if (this.#aliveEveryMs === null) return;
     this.#cancel = this.#clock.after(this.#aliveEveryMs, () => {
@@ -64,7 +64,7 @@ export class ServiceManager {
   }
 }
 
-/** A second line would be taken for another order. */
+/** A second line would be parsed as another command. */
 function status(text: string): string {
   return `STATUS=${text.replaceAll(/[\r\n]/g, " ")}`;
 }

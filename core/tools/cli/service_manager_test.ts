@@ -4,7 +4,7 @@ import { FakeProcess } from "../../testing/fakes/fake_process.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { ServiceManager } from "./service_manager.ts";
 
-/** What is told in a life of 3.5 s; the first `rejections` texts are not taken. */
+/** The notifications of a 3.5 s run; the first `rejections` messages are rejected. */
 async function reported(env: Record<string, string>, rejections = 0) {
   const sim = simHost(1);
   const { clock } = sim.host;
@@ -30,7 +30,7 @@ async function reported(env: Record<string, string>, rejections = 0) {
 const READY = "READY=1\nSTATUS=up";
 const STOPPING = "STOPPING=1\nSTATUS=stopping";
 
-Deno.test("a service manager hears of recovery, readiness, life and the stop", async () => {
+Deno.test("the service manager is notified of recovery, readiness, liveness and shutdown", async () => {
   deepStrictEqual(await reported({ WATCHDOG_USEC: "3000000" }), [
     "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 0/3 in /a READY=1",
     "EXTEND_TIMEOUT_USEC=600000000\nSTATUS=recovering 2/3 in /a READY=1",
@@ -41,7 +41,7 @@ Deno.test("a service manager hears of recovery, readiness, life and the stop", a
   ]);
 });
 
-Deno.test("readiness is told until it is taken, and another's watchdog is left alone", async () => {
+Deno.test("readiness is retried until accepted, and another process's watchdog is ignored", async () => {
   const env = { WATCHDOG_USEC: "3000000", WATCHDOG_PID: "1" };
   deepStrictEqual(await reported(env, 4), [READY, STOPPING]);
 });

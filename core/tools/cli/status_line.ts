@@ -29,7 +29,7 @@ export class StatusLine {
     note(text);
   }
 
-  /** Makes room for other lines. */
+  /** Ends the status line, so that other output can follow. */
   end(): void {
     if (this.#isDrawn) {
       this.#context.process.writeStderr(encodeUtf8("\r\x1b[K"));

@@ -1,20 +1,20 @@
 // The error for an invalid command line.
 
-/** Wrong use of a command: one line that says what was expected. Exit code 2. */
+/** Incorrect usage of a command, with one line that states what was expected. Exit code 2. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-/** A command that has said all there is to say, and ends with a code. */
+/** Ends a command with an exit code and no further explanation. */
 export class ExitError extends Error {
   override readonly name = "ExitError";
-  /** @param message One line for stderr; `""` where nothing is left to say. */
+  /** @param message One line for stderr; `""` to print nothing. */
   constructor(readonly exitCode: number, message = "") {
     super(message);
   }
 }
 
-/** The reader of standard output has gone; nothing is wrong with the command. */
+/** The reader of standard output has closed the pipe; the command itself has not failed. */
 export class BrokenPipeError extends Error {
   override readonly name = "BrokenPipeError";
 }

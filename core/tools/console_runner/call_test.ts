@@ -17,7 +17,7 @@ const TEXT = fc.array(fc.constantFrom(..."-b=aä '\"\\$*~;\n\x1b\u202e"), {
 const load = async (name: string) =>
   (await commands.find((each) => each.name === name)!.load()).default;
 
-Deno.test("allowed flags are of the kind that their commands take", async () => {
+Deno.test("allowed flags have the kind that their commands accept", async () => {
   for (const [name, { switches = [], values = [] }] of ALLOWED_CALLS) {
     const { flags } = await load(name);
     for (const flag of [...switches, ...values]) {
@@ -30,7 +30,7 @@ Deno.test("allowed flags are of the kind that their commands take", async () => 
   }
 });
 
-Deno.test("no text of a call becomes a flag", async () => {
+Deno.test("no text in a call is parsed as a flag", async () => {
   const consume = await load("consume");
   fc.assert(
     fc.property(TEXT, fc.array(TEXT, { minLength: 1 }), (grep, args) => {
@@ -45,7 +45,7 @@ Deno.test("no text of a call becomes a flag", async () => {
   );
 });
 
-Deno.test("a shell makes the same words of the line that is shown", async () => {
+Deno.test("a shell splits the displayed line into the same words", async () => {
   const call = { command: "consume", args: fc.sample(TEXT, 300) };
   const line = commandLine(call);
   ok(line.search(UNSEEN) < 0);

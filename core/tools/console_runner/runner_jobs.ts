@@ -24,7 +24,7 @@ import {
 /** The most output that the broker handles in one turn. */
 const PIECE_BYTES = 64 * KIB;
 
-/** Follows orders until standard input ends. @returns The exit code. */
+/** Executes the broker's requests until standard input ends. @returns The exit code. */
 export async function runJobs(
   { host, process, table }: World,
 ): Promise<number> {
@@ -33,7 +33,7 @@ export async function runJobs(
   const begin = async (id: number, job: Job) => {
     const tell = (event: CallEvent) => {
       const line = encodeUtf8(`${id} ${JSON.stringify(event)}\n`);
-      // Where the broker has gone, the input ends as well.
+      // If the broker has exited, the input ends as well.
       output.run(() => process.writeStdout(line)).catch(() => {});
     };
     const own = new JobProcess(tell, job.input);
@@ -67,13 +67,13 @@ function hostOf(host: Host, { token = "" }: Job): Host {
   return {
     ...host,
     disk: NO_DISK,
-    // Besides, only the broker names one: the certificates to trust.
+    // The only other file is one that the broker names: the trusted certificates.
     readFile: (path) =>
       path === TOKEN_PATH ? encodeUtf8(token) : host.readFile(path),
   };
 }
 
-/** What one job takes for its process. */
+/** The process as one job sees it. */
 class JobProcess implements Process {
   readonly id = 0;
   readonly workingDirectory = "/";
@@ -91,7 +91,7 @@ class JobProcess implements Process {
   readonly #decoder = new TextDecoder();
   readonly #stopped = Promise.withResolvers<void>();
   #hasReader = true;
-  /** Lets the next piece of output go. */
+  /** Releases the next piece of output. */
   more = () => {};
 
   #input: Uint8Array;

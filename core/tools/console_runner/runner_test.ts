@@ -4,7 +4,7 @@ import { sleep } from "../../platform/host/host.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { Runner } from "../../broker/features/console/runner.ts";
 
-Deno.test("the runner's process lives while it is used, and is replaced when it dies", async () => {
+Deno.test("the runner's process stays alive while in use, and is replaced when it dies", async () => {
   const sim = simHost(1);
   const { clock } = sim.host;
   const children: {

@@ -13,18 +13,18 @@ import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 
 export interface Finding {
   readonly what: string;
-  /** Why it hurts. */
+  /** Why it matters. */
   readonly why: string;
   /** The command that fixes it, or else what to do. */
   readonly mend: string;
 }
 
-/** Something to know that is no problem. */
+/** Information that is not a problem. */
 interface Note {
   readonly note: string;
 }
 
-/** An error stands for a part that could not be looked at. */
+/** An error represents a part that could not be checked. */
 export type Findings = readonly (Finding | Note | Error)[];
 
 /** A broker's configuration, and the machine that is to run it. */
@@ -44,7 +44,7 @@ export interface ExaminedZooCfg extends LoadedCoordinatorConfig {
   readonly membership: Membership | null;
 }
 
-/** What there is to look at. */
+/** The inputs available to the checks. */
 export interface Examined {
   readonly file?: ExaminedFile;
   readonly zooCfg?: ExaminedZooCfg;
@@ -61,14 +61,14 @@ export interface Check {
 /** A row of the report. */
 export type Outcome = {
   readonly check: string;
-  /** `skipped`: it cannot be known here. `failed`: asking for it went wrong. */
+  /** `skipped`: it cannot be determined here. `failed`: the request for it failed. */
   readonly status: "ok" | "found" | "skipped" | "failed";
   readonly what: string | null;
   readonly why: string | null;
   readonly mend: string | null;
 };
 
-/** Runs checks at once; one that has nothing to look at gives no row. */
+/** Runs checks concurrently; a check with nothing to examine produces no row. */
 export async function examine(
   checks: readonly Check[],
   { file, zooCfg, cluster }: Examined,
@@ -85,7 +85,7 @@ export async function examine(
   return all.flat();
 }
 
-/** Each once: brokers often have the same to say. */
+/** Without duplicates, because brokers often report the same finding. */
 export function outcomesOf(check: string, findings: Findings): Outcome[] {
   const ok = {
     check,
@@ -105,7 +105,7 @@ export function outcomesOf(check: string, findings: Findings): Outcome[] {
   return [...new Map(rows.map((row) => [row.what, row])).values()];
 }
 
-/** Looks at several things at once; one that fails does not hide the others. */
+/** Checks several items concurrently; one failure does not hide the others. */
 export async function ofEach<T>(
   items: Iterable<T>,
   look: (item: T) => Findings | Promise<Findings>,
@@ -120,7 +120,7 @@ export async function ofEach<T>(
   return all.flat();
 }
 
-/** @param lines As a server says them at its start: what is so, then what to do. */
+/** @param lines As a server logs them at startup: the problem, then the fix. */
 export function openFindings(who: string, lines: readonly string[]): Findings {
   return lines.map((line) => {
     const [what, ...fix] = line.split("; ");
@@ -132,7 +132,7 @@ export function openFindings(who: string, lines: readonly string[]): Findings {
   });
 }
 
-/** A command with a name that others chose as its argument, safe to paste into a shell. */
+/** A command with an untrusted name as its argument, safe to paste into a shell. */
 export function commandOn(command: string, name: string): string {
   return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
 }
@@ -140,7 +140,8 @@ export function commandOn(command: string, name: string): string {
 function shellWord(text: string): string {
   if (/^[\w.:-]+$/.test(text)) return text;
   if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
-  // By their bytes, so that it holds in every locale and a shell without $'' runs nothing.
+  // Escaped by byte, so that it works in every locale and a shell without $'' runs
+  // nothing.
   const bytes = encodeURIComponent(text.toWellFormed()).replaceAll("'", "%27");
   return `$'${bytes.replaceAll("%", "\\x")}'`;
 }

@@ -1,4 +1,5 @@
-// Each check of kq doctor, on real brokers: silent where all is well, and then broken.
+// Each kq doctor check on real brokers: silent while they are healthy, then with a
+// problem injected.
 
 import {
   deepStrictEqual,
@@ -67,7 +68,7 @@ const zooCfg = (scene: DoctorScene, ...lines: string[]) => [
   ),
 ];
 
-/** @returns How to stop the second. */
+/** @returns A function that stops the second broker. */
 async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
   const connect = await scene.coordinator();
   await scene.broker([connect, "broker.id=1"]);
@@ -77,7 +78,7 @@ async function twoBrokers(scene: DoctorScene, ...keysOfSecond: string[]) {
   return stop;
 }
 
-/** Expects a finding, runs the command that it names, and waits for it to go. */
+/** Expects a finding, runs the command that it suggests, and waits for it to disappear. */
 async function fixed(
   scene: DoctorScene,
   found: Found,
@@ -100,7 +101,7 @@ async function groupBehind(scene: DoctorScene): Promise<void> {
   await scene.kq("offset reset g --topic t --to-earliest --execute");
 }
 
-/** What a check says of simulated brokers of these releases. */
+/** A check's findings for simulated brokers of these releases. */
 async function ofReleases(check: string, releases: string[], names = {}) {
   await loadLazyModules();
   const sim = simHost(1);
@@ -173,7 +174,7 @@ const BREAKAGES: Record<string, Breakage> = {
     match(await found(file), /fault injection is enabled/);
   },
   "open-listeners": async (scene, found) => {
-    // It believes to listen everywhere, and does on loopback.
+    // The broker believes it listens on all interfaces, but binds to loopback.
     const net = altered(real.net, {
       listen: ({ port }, ...rest) =>
         real.net.listen({ host: "127.0.0.1", port }, ...rest),
@@ -443,7 +444,7 @@ const BREAKAGES: Record<string, Breakage> = {
           sync: () => (nowMs += 5 * syncMs, sleep(real.clock, syncMs)),
         }),
     });
-    // A clock that only the disk moves, whatever else this machine does.
+    // A clock that only the disk advances, whatever else this machine does.
     const clock = altered(real.clock, { monotonicMs: () => nowMs });
     const probed = () => found(configured(scene), altered(host, { clock }));
     await scene.broker(["log.flush.interval.messages=1"], host);
@@ -531,7 +532,7 @@ const BREAKAGES: Record<string, Breakage> = {
     match(await found(zooCfg(scene, ...servers)), /2 coordinators vote/);
   },
   "open-coordinators": async (scene, found) => {
-    // Whatever the name, it leads to loopback.
+    // Every name resolves to loopback.
     const net = altered(real.net, {
       connect: ({ port }, options) =>
         real.net.connect({ host: "127.0.0.1", port }, options),
@@ -576,7 +577,7 @@ const BREAKAGES: Record<string, Breakage> = {
     }),
 };
 
-Deno.test("every check has a test that breaks it, and a row in the manual", () => {
+Deno.test("every check has a test that triggers it, and a row in the manual", () => {
   const names = CHECKS.map(({ name }) => name);
   deepStrictEqual(Object.keys(BREAKAGES), names);
   const page = Deno.readTextFileSync(
@@ -586,7 +587,7 @@ Deno.test("every check has a test that breaks it, and a row in the manual", () =
 });
 
 for (const [name, breakage] of Object.entries(BREAKAGES)) {
-  Deno.test(`doctor finds what is wrong: ${name}`, async () => {
+  Deno.test(`doctor finds the problem: ${name}`, async () => {
     await using scene = new DoctorScene();
     await breakage(scene, (words, host) => scene.found(name, words, host));
   });
@@ -635,7 +636,7 @@ Deno.test("open-coordinators reports open znodes until kq zk secure has run", as
   );
 });
 
-Deno.test("offset-retention does not take compacted records for old ones", async () => {
+Deno.test("offset-retention does not mistake compacted records for old ones", async () => {
   await using scene = new DoctorScene();
   await scene.broker(["log.cleaner.backoff.ms=50"]);
   await scene.kq(

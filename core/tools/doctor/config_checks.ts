@@ -8,7 +8,10 @@ import { configRemarks } from "../admin/config_warnings.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 
-/** Keys that are each broker's own: who and where it is, its files, its part in a move. */
+/**
+ * Settings that are specific to each broker: its identity, its addresses, its files, and
+ * its part in a reassignment.
+ */
 const OWN_KEYS = [
   /^(broker\.(id|rack)|node\.id|process\.roles|zookeeper\.connect)$/,
   /^new\.replicas\.enable$/,
@@ -60,7 +63,7 @@ async function differingKeys(cluster: ExaminedCluster): Promise<Findings> {
   });
   const found = [...Map.groupBy(reported, ({ key }) => key)].flatMap(
     ([key, all]) => {
-      // Defaults differ between versions, which another check names.
+      // Defaults differ between versions, which another check reports.
       const sides = all.some(({ isSet }) => isSet) ? disagreement(all) : null;
       return sides === null ? [] : [{
         what: `${key} is ${sides}`,

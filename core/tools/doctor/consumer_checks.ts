@@ -53,7 +53,7 @@ async function ofGroupsBehind(
   });
 }
 
-/** No broker tells since when a group pauses; its oldest unread record stands for that. */
+/** Brokers do not report how long a group has been idle, so its oldest unread record is used instead. */
 async function longPause(
   cluster: ExaminedCluster,
   { group: { group, coordinator }, partitions }: GroupLag,

@@ -68,7 +68,7 @@ export function readZooCfg(
   return { ...loaded, path, membership };
 }
 
-/** One look for a broker's file and for a running one; all of a cluster name one ensemble. */
+/** One check for both a broker's file and a running broker; all brokers of a cluster use the same ensemble. */
 function ofBrokers(
   look: (host: Host, texts: Texts) => Promise<Findings>,
 ): Omit<Check, "name"> {
@@ -117,7 +117,7 @@ function even(count: number): Findings {
   }];
 }
 
-/** Who refuses, or is not reached from here, is not open to here. */
+/** A server that rejects the client, or is unreachable from here, is not open to this machine. */
 async function letsIn(host: Host, address: Address): Promise<Findings> {
   if (isLoopback(address.host)) return [];
   const connect = serverText(address);
@@ -137,7 +137,7 @@ async function letsIn(host: Host, address: Address): Promise<Findings> {
   }];
 }
 
-/** Looks without authentication: an ensemble that rejects such clients exposes nothing. */
+/** Connects without authentication: an ensemble that rejects such clients exposes nothing. */
 async function unsecuredZnodes(host: Host, texts: Texts): Promise<Findings> {
   const connect = texts.get(CONNECT);
   if (

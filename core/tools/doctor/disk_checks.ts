@@ -24,7 +24,7 @@ const FREE_SHARE = 0.05;
 /** How a log grows, in bytes. */
 interface Growth {
   readonly perDay: number;
-  /** Until retention takes as much as comes. */
+  /** The growth until retention deletes as much as is written. */
   readonly most: number;
 }
 
@@ -57,7 +57,7 @@ export const diskCheck: Check = {
   },
 };
 
-/** A directory, or the one in which it would be made. */
+/** A directory, or the ancestor in which it would be created. */
 export function nearestFolder(host: Host, path: string): string {
   if (path === "." || host.disk.stat(path) !== null) return path;
   const end = path.lastIndexOf("/");
@@ -87,7 +87,7 @@ function isTiered(texts: Texts): boolean {
   return texts.get("remote.storage.enable") === "true";
 }
 
-/** What a compacted log comes to depends on its keys: it is taken to stay as it is. */
+/** A compacted log's final size depends on its keys, so it is assumed to stay the same. */
 function keptBytes(texts: Texts, perDay: number): number {
   if (perDay === 0 || texts.get("cleanup.policy")?.includes("compact")) {
     return 0;

@@ -26,18 +26,18 @@ import {
   isActive,
 } from "../admin/groups.ts";
 
-/** What cannot be known of this cluster, which is no fault of it. */
+/** Information that this cluster does not provide, which is not a problem. */
 export class NotAvailableError extends Error {}
 
 /** Values by key, without those that are secret or not set. */
 export type Texts = ReadonlyMap<string, string>;
 
 export class ExaminedCluster {
-  /** As it was at the beginning. */
+  /** As fetched at the start. */
   readonly metadata: ClusterMetadata;
   readonly brokers: readonly ClusterNode[];
   readonly topics: readonly TopicMetadata[];
-  /** Those with a leader: asking for the others would wait to the end of the time. */
+  /** Only partitions with a leader; requests for the others would wait until the timeout. */
   readonly partitions: readonly PartitionMetadata[];
   readonly #asked = new Map<string, Promise<unknown>>();
 
@@ -90,7 +90,7 @@ export class ExaminedCluster {
     return textsOf(entries);
   }
 
-  /** `null` from a broker that is not kq's. */
+  /** `null` if the broker is not kq. */
   beans(id: number, ...patterns: string[]): Promise<MbeanValues[] | null> {
     return this.admin.readMbeans(id, patterns).catch((error) => {
       if (isUnsupported(error)) return null;
@@ -111,7 +111,7 @@ export class ExaminedCluster {
     );
   }
 
-  /** By `partitionKey`; -1 if nothing is that young. */
+  /** By `partitionKey`; -1 if no record is that recent. */
   async offsetsAt(timestampMs: number): Promise<Map<string, number>> {
     return await this.#once(`offsets ${timestampMs}`, async () => {
       const found = await this.admin.listOffsets(

@@ -51,7 +51,7 @@ export const machineChecks: readonly Check[] = [{
     ),
 }];
 
-/** A clock was read between question and answer, so only what exceeds that time counts. */
+/** The clock was read between request and response, so only skew beyond that time counts. */
 async function clocksApart(cluster: ExaminedCluster): Promise<Findings> {
   const { clock } = cluster.host;
   const leads = [{ who: "this machine", leastMs: 0, mostMs: 0 }];
@@ -105,7 +105,7 @@ async function probe(host: Host, folder: string): Promise<number> {
   const file = disk.open(path, "secret");
   const times: number[] = [];
   try {
-    // At once, so that nothing stays however this ends.
+    // Remove it at once, so that nothing is left behind however this ends.
     disk.remove(path);
     const endMs = clock.monotonicMs() + PROBE.limitMs;
     do {

@@ -58,7 +58,7 @@ export const networkChecks: readonly Check[] = [addressCheck, {
     ),
 }];
 
-/** Asks once, by a client of its own: another cluster's answer must not be believed. */
+/** Sends one request with a separate client, because a response from another cluster must not be trusted. */
 async function wrongAt(
   { admin, host, metadata }: ExaminedCluster,
   address: Address,

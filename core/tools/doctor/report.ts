@@ -78,7 +78,7 @@ function findingLines(found: readonly Outcome[], most: number): string[] {
   );
 }
 
-/** One line a reason: a broker that does not answer is in the way of most checks. */
+/** One line per reason, because an unresponsive broker blocks most checks. */
 function reasonLines(verb: string, outcomes: readonly Outcome[]): string[] {
   return [...Map.groupBy(outcomes, ({ what }) => what)].map(([reason, rows]) =>
     `${verb} ${rows.map(({ check }) => check).join(", ")}: ${reason}`

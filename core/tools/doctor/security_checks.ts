@@ -115,7 +115,7 @@ async function openOfBroker(
       ),
     ];
   } catch (error) {
-    // One listener is known all the same: that which has let this client in.
+    // One listener is still known: the one that this client connected to.
     const { ssl, login } = cluster.admin.cluster.settings;
     if (ssl !== null || login !== null) throw error;
     const listeners = `PLAINTEXT://${formatAddress(node)}`;
@@ -123,14 +123,14 @@ async function openOfBroker(
   }
 }
 
-/** Only the keys that decide it: another release's others may be none that kq takes. */
+/** Only the relevant settings, because kq may not accept another release's other settings. */
 function listenerTexts(all: Texts, isKq: boolean): Texts {
   const texts = new Map(
     [...all].filter(([key, text]) =>
       /ssl\.client\.auth$|sasl\.enabled\.mechanisms$/.test(key) ||
       key === PROTOCOLS ||
       (isKq && key === CONTROLLERS) ||
-      // Only a controller has listeners that the role decides on.
+      // Only a controller has listeners that depend on its role.
       (isKq && key === "process.roles" && text.includes("controller"))
     ),
   );
@@ -140,9 +140,9 @@ function listenerTexts(all: Texts, isKq: boolean): Texts {
   };
   const listeners = all.get("listeners") ??
     `PLAINTEXT://${formatAddress(former)}`;
-  // The same addresses, in the form that needs no advertised.listeners beside it.
+  // The same addresses, in a form that does not require advertised.listeners.
   texts.set("listeners", listeners.replaceAll(/\/\/0\.0\.0\.0:/g, "//:"));
-  // Apache Kafka's controllers listen, too, and without encryption unless told.
+  // Apache Kafka's controllers have listeners too, unencrypted by default.
   for (const name of all.get(CONTROLLERS)?.match(/[^,\s]+/g) ?? []) {
     const known = texts.get(PROTOCOLS) ?? "";
     if (known.toUpperCase().includes(`${name.toUpperCase()}:`)) continue;
@@ -171,7 +171,7 @@ function certificatesOfFile(
   });
 }
 
-/** Of all listeners where it is kq's; else of the one that this client uses. */
+/** The certificates of all listeners on kq; otherwise that of the listener this client uses. */
 async function certificatesOfBroker(
   cluster: ExaminedCluster,
   node: ClusterNode,
@@ -214,7 +214,7 @@ function jwksOf(texts: Texts): Set<string> {
   return new Set(named.map(([, url]) => url.trim()));
 }
 
-/** Whom a broker believes to be the issuer: that is among the options of its login. */
+/** A broker's trust settings for the token issuer, which are among its JAAS options. */
 function trustOf(texts: Texts): Texts {
   return new Map(
     [...texts].filter(([key]) => key.endsWith(".oauthbearer.sasl.jaas.config"))
@@ -222,7 +222,7 @@ function trustOf(texts: Texts): Texts {
   );
 }
 
-/** @param trust `null` where it is not known: brokers keep it secret. */
+/** @param trust `null` if unknown, because brokers keep it secret. */
 async function missingKeys(
   host: Host,
   url: string,

@@ -21,12 +21,12 @@ export interface Verdict extends Span {
   /** How many records were found equal, and a checksum of their keys and values. */
   readonly equal: number;
   readonly checksum: number;
-  /** Records that retention or compaction has left on one side alone. */
+  /** Records that retention or compaction has left on only one side. */
   readonly skipped: number;
   readonly difference: string | null;
 }
 
-/** Records one by one. */
+/** Iterates over records one by one. */
 class Walk {
   readonly #chunks: AsyncIterator<RecordChunk, void>;
   #chunk: RecordChunk | null = null;
@@ -54,8 +54,8 @@ class Walk {
 }
 
 /**
- * @param wanted Offsets of the source.
- * @param position Up to where it is copied; `Infinity` if that is not known.
+ * @param wanted The range of source offsets.
+ * @param position The offset up to which it is mirrored; `Infinity` if unknown.
  */
 export async function checkPartition(
   mirrored: Mirrored,
@@ -73,7 +73,7 @@ export async function checkPartition(
   const translation = mirrored.translation(partition);
   const since = mirrored.map(partition)?.origin.since ?? [0, 0];
   const start = Math.max(wanted.start, own.start, since[0]);
-  // Open transactions are not judged yet; a source that ends too early is.
+  // Open transactions are not checked yet, but a source that ends too early is.
   const stable = Math.min(
     own.end < written.end ? own.end : Infinity,
     keepsOffsets ? copy.end : Infinity,
@@ -118,7 +118,7 @@ interface ComparisonOptions {
   readonly copies: Walk;
   readonly copyStart: number;
   readonly placeOf: (offset: number) => Found | null;
-  /** Whether the first records of both sides belong together. */
+  /** Whether the first records of both sides correspond. */
   readonly isAligned: boolean;
   readonly isCompacted: boolean;
   readonly keepsTimes: boolean;
@@ -129,7 +129,7 @@ class Comparison {
   checksum = 0;
   skipped = 0;
   readonly #options: ComparisonOptions;
-  /** Offsets by key, of what the copy lacks and no later record has excused yet. */
+  /** By key, the offsets of records that the mirror lacks and no later record has superseded yet. */
   readonly #lacking = new Map<string, number>();
   #isAligned: boolean;
 
@@ -138,7 +138,7 @@ class Comparison {
     this.#isAligned = options.isAligned;
   }
 
-  /** @param isWhole The range goes on to the last record that was copied. */
+  /** @param isWhole The range extends to the last mirrored record. */
   async run(
     originals: AsyncIterable<RecordChunk>,
     last: Found | null,
@@ -191,7 +191,7 @@ class Comparison {
     return null;
   }
 
-  /** Goes past records of the copy that the source has not. */
+  /** Skips records of the mirror topic that the source does not have. */
   async #passBefore(offset: number): Promise<string | null> {
     const { copies, isCompacted } = this.#options;
     for (

@@ -1,7 +1,7 @@
 // Mirrors a set of topics from a reader to a sink, round by round, over its own
-// connections. A topic that fails is dropped alone. Any other error ends the copier,
-// and the next one recovers its position from the target: there is no second recovery
-// path.
+// connections. If a topic fails, only that topic is dropped. Any other error ends the
+// copier, and the next one recovers its position from the target: there is no second
+// recovery path.
 
 import { Serial } from "../../platform/base/serial.ts";
 import { Alarm } from "./alarm.ts";
@@ -15,9 +15,9 @@ import { refresh } from "../../client/topic_lookups.ts";
 const VERIFY_MS = 5000;
 
 interface CopierEvents {
-  /** The topic is not copied any more. */
+  /** Called when a topic is no longer mirrored. */
   readonly onTrouble: (topic: string, error: Error) => void;
-  /** A broker of the source has responded (`null`), or has not. */
+  /** Called when a source broker has responded (`null`) or has failed to. */
   readonly onLeader?: (id: number, failure: Error | null) => void;
   /** Called and awaited before mirroring continues without some records. */
   readonly onMissed: (topic: string, what: string) => void | Promise<void>;
@@ -47,7 +47,7 @@ export class Copier<T extends Track = Track> {
     this.#verifiedMs = link.host.clock.monotonicMs();
   }
 
-  /** Their tracks are in the order of the partitions. */
+  /** Each topic's tracks are in partition order. */
   get topics(): ReadonlyMap<string, readonly Track[]> {
     return this.#topics;
   }
@@ -76,7 +76,7 @@ export class Copier<T extends Track = Track> {
     this.#topics.delete(topic);
   }
 
-  /** Copies what the source has next, or waits a while for it. */
+  /** Mirrors the source's next records, or waits a while for some. */
   async round(): Promise<void> {
     const { clock } = this.#link.host;
     const { pieces, troubles, leaders } = await this.#reader.poll();
@@ -99,7 +99,7 @@ export class Copier<T extends Track = Track> {
     }
   }
 
-  /** Ends it once what is being written is safe, or after a while. */
+  /** Stops once the in-flight writes are safe, or after a timeout. */
   async finish(longestMs: number): Promise<void> {
     const cancel = this.#link.host.clock.after(longestMs, () => this.close());
     void this.#turns.run(() => this.close());

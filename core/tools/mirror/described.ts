@@ -1,4 +1,4 @@
-// Topics with their settings, and how one is created or kept in line with another.
+// Topics with their settings, and how one is created from or kept in sync with another.
 
 import type { Admin } from "../../client/admin.ts";
 import type { NewTopic } from "../../client/admin/types.ts";
@@ -49,7 +49,7 @@ export function newCopy(
   };
 }
 
-/** Topics as they were last heard of, with their settings of now. */
+/** Topics as last seen in the metadata, with their current settings. */
 export async function describe(
   admin: Admin,
   names: readonly string[],

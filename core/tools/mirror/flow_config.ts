@@ -132,7 +132,7 @@ type Duty =
 
 const INTERVAL_MIN_MS = 100;
 
-/** How often something is done; `null` for never. */
+/** The interval of a periodic task; `null` if it is disabled. */
 export function intervalMs(config: FlowConfig, duty: Duty): number | null {
   const seconds = config[`${duty}.interval.seconds`];
   if (!config[`${duty}.enabled`] || seconds < 0) return null;

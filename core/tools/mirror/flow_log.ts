@@ -6,7 +6,7 @@ import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { isPassing } from "./topic_errors.ts";
 
-/** How long what may pass is borne in silence. */
+/** How long a transient error is tolerated before it is logged. */
 const PATIENCE_MS = 5000;
 
 export class FlowLog {
@@ -27,8 +27,8 @@ export class FlowLog {
   }
 
   /**
-   * @param isCluster The subject is a cluster: of others it is not said again that one
-   *   is unreachable.
+   * @param isCluster The subject is a cluster. An unreachable cluster is not reported
+   * again for other subjects.
    */
   failed(subject: string, thrown: unknown, isCluster = false): void {
     const error = asError(thrown), nowMs = this.#clock.monotonicMs();

@@ -17,7 +17,7 @@ import {
   spansOf,
 } from "../../client/topic_lookups.ts";
 
-/** A topic and its copy, either of which may be missing. */
+/** A source topic and its mirror topic, either of which may be missing. */
 export class Mirrored {
   readonly copyName: string;
   readonly mark: Mark;
@@ -37,12 +37,12 @@ export class Mirrored {
       from.alias === link.flow.source.alias;
   }
 
-  /** Whether what the target has is this flow's copy. */
+  /** Whether the topic on the target is this flow's mirror topic. */
   get isCopied(): boolean {
     return this.keepsOffsets || this.map(0) !== null;
   }
 
-  /** Whether the source is there, and has the very topic that was copied. */
+  /** Whether the source is reachable and has the same topic that was mirrored. */
   get hasOriginal(): boolean {
     const id = this.keepsOffsets
       ? sourceOf(this.mark).topicId
@@ -51,7 +51,7 @@ export class Mirrored {
       mayBeSameTopic(id ?? this.original.topicId, this.original.topicId);
   }
 
-  /** As `Mark.state`, of both kinds of copies. */
+  /** Like `Mark.state`, for both kinds of mirror topic. */
   get state(): Mark["state"] {
     if (this.keepsOffsets) return this.mark.state;
     if (!this.isCopied) return "none";
@@ -63,7 +63,7 @@ export class Mirrored {
       : "promoted";
   }
 
-  /** Where the copy ended when it was promoted; none before. */
+  /** The mirror topic's end offsets at its promotion; empty before that. */
   get promotedOffsets(): readonly number[] {
     return (this.keepsOffsets
       ? this.mark.promotedOffsets
@@ -80,7 +80,7 @@ export class Mirrored {
       : null;
   }
 
-  /** Up to where the partitions of the source are copied. */
+  /** The offsets up to which the source partitions are mirrored. */
   async positions(): Promise<readonly number[]> {
     const partitions = this.copy?.partitions ?? [];
     if (!this.keepsOffsets) {
@@ -92,7 +92,7 @@ export class Mirrored {
       (await spansOf(this.link.target, partitions)).map(({ end }) => end);
   }
 
-  /** How offsets of one partition are found on the other side. */
+  /** Translates one partition's offsets between the two sides. */
   translation(partition: number): Pick<OffsetMap, "inCopy" | "atSource"> {
     const plain = (offset: number): Found | null =>
       this.keepsOffsets ? { offset, isExact: true } : null;
@@ -101,13 +101,13 @@ export class Mirrored {
 }
 
 export interface FlowStatus {
-  /** Why the source was not heard; `null` if it was. */
+  /** Why the source could not be reached; `null` if it was. */
   readonly sourceError: Error | null;
   readonly topics: readonly Mirrored[];
 }
 
 /**
- * @param only Topics by their names at either cluster; none for all.
+ * @param only Topics by their names on either cluster; empty for all.
  * @throws {ClusterUnreachableError} If the target is unreachable.
  */
 export async function survey(

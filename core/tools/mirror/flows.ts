@@ -1,7 +1,7 @@
 // Reads the enabled flows from a MirrorMaker 2 configuration file.
 //
-//   clusters = a, b          a.KEY      of the clients of one cluster
-//   KEY   of all             a->b.KEY   of one flow
+//   clusters = a, b          a.KEY      for the clients of one cluster
+//   KEY   for all            a->b.KEY   for one flow
 //
 // Source: Kafka documentation, "Geo-Replication".
 
@@ -37,22 +37,22 @@ export interface Flow {
   readonly target: Site;
   readonly config: FlowConfig;
   readonly names: Names;
-  /** Whether new copies leave out what their source has already. */
+  /** Whether new mirror topics skip the source's existing records. */
   readonly startsAtEnd: boolean;
-  /** The flow the other way, whether it runs or not. */
+  /** The reverse flow, whether it runs or not. */
   readonly back: { readonly config: FlowConfig; readonly names: Names };
 }
 
-/** Keys of Kafka Connect and of MirrorMaker 2's insides, which nothing here needs. */
+/** Settings of Kafka Connect and of MirrorMaker 2's internals, which are not needed here. */
 const NOT_NEEDED =
   /^(tasks?|worker|rest|listeners|dedicated|plugin|errors|metrics?|name|offset\.(lag|flush|storage)|(config|status)\.storage|config\.providers|(key|value|header)\.converter|exactly\.once|refresh\.groups|use\.incremental|add\.source|scheduled|rebalance|connect|consumer|producer|admin|source|target)\b/;
-/** Keys that name Java classes, without which something else would be copied. */
+/** Settings that name Java classes; ignoring them would change what is mirrored. */
 const CODE = /^(transforms|(topic|group|config\.property)\.filter\.class)$/;
 const BUILT_IN = /^$|^org\.apache\.kafka\.connect\.mirror\.Default\w+Filter$/;
 
 /**
  * @param remark Called for settings that have no effect.
- * @throws {ConfigError} With the place in the file.
+ * @throws {ConfigError} With the location in the file.
  */
 export function readFlows(
   file: Properties,
@@ -126,7 +126,7 @@ function presentName(key: string): string {
   return key.replace(/\.blacklist$/, ".exclude");
 }
 
-/** The keys under some prefixes, without them; a later prefix wins. */
+/** The settings under some prefixes, with the prefix removed; a later prefix wins. */
 function under(file: Properties, prefixes: readonly string[]): Properties {
   const texts = new Map<string, string>();
   const positions = new Map<string, ConfigPosition>();
@@ -195,7 +195,7 @@ function siteOf(alias: string, { texts, positions }: Properties): Site {
     adminConfig.row(key) !== undefined
   );
   const client = new Map([["client.id", "kq-mirror"], ...given]);
-  // What is wrong is said at the start, with its place.
+  // Report invalid settings at startup, with their location.
   clientSettings(readConfig(adminConfig, client, { positions }), {
     apiTimeoutMs: 0,
   });
@@ -216,7 +216,7 @@ function flowOf(file: Properties, source: string, target: string): Flow {
   };
 }
 
-/** The flow that brings back what was written to promoted copies. */
+/** The flow that copies back records written to promoted mirror topics. */
 export function returnOf(flow: Flow): Flow {
   const config = { ...flow.config, "emit.offset-syncs.enabled": false };
   return {

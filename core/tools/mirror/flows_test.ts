@@ -21,7 +21,7 @@ function read(...lines: string[]) {
   return { ...readFlows(file, (line) => remarks.push(line))[0], remarks };
 }
 
-Deno.test("a flow's keys win over those of all, and Kafka Connect's pass in silence", () => {
+Deno.test("a flow's settings override global ones, and Kafka Connect's are silently ignored", () => {
   const { names, config, source, startsAtEnd, remarks } = read(
     "topics = none",
     "a->b.topics = (?i)o.*, \\Qx.y\\E, .*\\\\.t".replace(/\\(?=[QE])/g, "\\\\"),
@@ -83,7 +83,7 @@ Deno.test("names follow the policy and its separator", () => {
   equal(`${same.copyOf("t")} ${same.copyOf("heartbeats")}`, "t a.heartbeats");
 });
 
-Deno.test("what would be copied otherwise than the file says is refused with its line", () => {
+Deno.test("a setting that kq cannot honor when mirroring is rejected with its line", () => {
   const cases: [string, RegExp][] = [
     ["a->b.topics = *", /f:5 topics: "\*" is not a valid pattern/],
     ["groups = \\\\p{Alpha}+", /f:5 groups: .* is supported only in Java/],

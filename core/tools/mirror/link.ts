@@ -36,7 +36,7 @@ export class Link {
     this.target = connect(flow.target);
   }
 
-  /** The same, with connections of its own. */
+  /** The same link, with its own connections. */
   another(): Link {
     return new Link(this.host, this.flow, this.timeoutMs, this.memory);
   }
@@ -53,7 +53,7 @@ export class Link {
 
 const AT_ONCE = 32;
 
-/** Maps items, some at a time, so that a long way is not gone for each. */
+/** Maps several items concurrently, to avoid waiting for one round trip per item. */
 export function mapAtOnce<T, R>(
   items: readonly T[],
   use: (item: T) => Promise<R>,

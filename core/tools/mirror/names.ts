@@ -7,7 +7,7 @@ import { ConfigError } from "../../platform/config/config_error.ts";
 import type { FlowConfig } from "./flow_config.ts";
 
 export const HEARTBEATS = "heartbeats";
-/** What the group, the transactional ids and the topic of kq's mirrors begin with. */
+/** The prefix of the group, the transactional ids and the topic of kq's mirrors. */
 export const OWN_PREFIX = "kq-mirror.";
 
 const POLICY =
@@ -29,7 +29,7 @@ export class Names {
   readonly group: string;
   readonly ledger: string;
   readonly choosesGroup: (group: string) => boolean;
-  /** Those that are asked for by name, whether a cluster lists them or not. */
+  /** Groups that are requested by name, whether a cluster lists them or not. */
   readonly namedGroups: readonly string[];
   readonly choosesSetting: (key: string) => boolean;
   readonly #isWanted: (topic: string) => boolean;
@@ -37,7 +37,7 @@ export class Names {
   readonly #target: string;
   readonly #separator: string;
 
-  /** @throws {ConfigError} For a pattern that is none, or a policy that is Java's alone. */
+  /** @throws {ConfigError} For an invalid pattern, or a policy that exists only in Java. */
   constructor(source: string, target: string, config: FlowConfig) {
     this.#source = source;
     this.#target = target;
@@ -67,7 +67,7 @@ export class Names {
     this.choosesSetting = (key) => !isOwn(key) && !key.startsWith("mirror.");
   }
 
-  /** Whether a topic of the source is copied: never to where its name says that it has been. */
+  /** Whether a source topic is mirrored; never to a cluster that its name shows it came through. */
   choosesTopic(topic: string): boolean {
     const way = topic.split(this.#separator).slice(0, -1);
     if (this.isHeartbeats(topic)) {
@@ -98,7 +98,7 @@ export class Names {
       : this.#source + this.#separator + topic;
   }
 
-  /** The chosen topic whose copy would be called so; `null` if there is none. */
+  /** The selected topic whose mirror topic would have this name; `null` if there is none. */
   originalOf(copy: string): string | null {
     const rest = copy.slice(this.#source.length + this.#separator.length);
     return [copy, rest].find((topic) =>
@@ -130,7 +130,7 @@ function matcherOf(config: FlowConfig, key: PatternKey) {
   return (name: string) => all.some((pattern) => pattern.test(name));
 }
 
-/** Java's patterns; what would mean something else here is rejected. */
+/** Compiles a Java pattern; syntax that would mean something else here is rejected. */
 function patternOf(text: string, key: string): RegExp {
   const ignoresCase = text.startsWith("(?i)");
   const body = text.slice(ignoresCase ? 4 : 0)

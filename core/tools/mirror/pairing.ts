@@ -42,11 +42,11 @@ import {
 } from "../../client/topic_lookups.ts";
 import { throwFirst } from "../../client/results.ts";
 
-/** For the topics of one share. */
+/** Pairs the topics of one share. */
 export class Pairing {
   readonly #link: Link;
   readonly #ledger: Ledger;
-  /** Topics whose copies were made, and not handed on yet. */
+  /** Topics whose mirror topics were created, but are not being mirrored yet. */
   readonly #made = new Set<string>();
 
   constructor(link: Link, ledger: Ledger) {
@@ -87,7 +87,7 @@ export class Pairing {
     });
   }
 
-  /** The copy is in progress: from now on, what the source deletes too early is missed. */
+  /** Mirroring has started: from now on, records that the source deletes too early count as missed. */
   begun(topic: string): void {
     this.#made.delete(topic);
   }
@@ -111,7 +111,7 @@ export class Pairing {
       : loop("source and target are one cluster");
   }
 
-  /** @returns Why not, by the names of copies. */
+  /** @returns The errors, by mirror topic name. */
   async #makeMissing(
     originals: readonly Described[],
   ): Promise<Map<string, Error>> {
@@ -150,7 +150,7 @@ export class Pairing {
     return failures;
   }
 
-  /** What was noted is of a copy that is gone. */
+  /** Drops the ledger entries of a mirror topic that no longer exists. */
   async #forget(topic: string): Promise<void> {
     this.#made.add(topic);
     await this.#ledger.changeNote(topic, { missed: undefined });
@@ -193,7 +193,7 @@ export class Pairing {
       ? await this.#adopt(pair, original, copy)
       : this.#checked(found, pair);
     if (mark === null && !pair.isNew) {
-      // What is no copy is rejected before anything of it is changed.
+      // A topic that is not a mirror topic is rejected before anything in it is changed.
       await resumption.mapsOf({
         ...pair,
         partitionCount: Math.min(partitionCount, copy.partitions.length),
@@ -206,7 +206,7 @@ export class Pairing {
       await refresh(target, [copy.name]);
     }
     if (intervalMs(flow.config, "sync.topic.configs") !== null) {
-      // Records do not wait for that: a failure is named when settings are copied next.
+      // Records do not wait for this; a failure is reported at the next settings sync.
       await syncSettings(this.#link, original, copy).catch(() => {});
     }
     return { ...pair, mark };
@@ -252,7 +252,7 @@ export class Pairing {
     return null;
   }
 
-  /** Whether a mirror in the other direction, of whatever file, writes the original. */
+  /** Whether a mirror in the other direction, from any config file, writes to the source topic. */
   async #comesFrom(original: Described, copy: Described): Promise<boolean> {
     const { source, target } = this.#link;
     if (original.name !== copy.name) return false;
@@ -276,7 +276,7 @@ export class Pairing {
   }
 }
 
-/** A copy that cannot take records now waits outside, where it holds up no other. */
+/** A mirror topic that cannot accept records now is left out, so that it does not block others. */
 function writable(copy: Described): Described {
   const least = Number(copy.settings.all.get("min.insync.replicas") ?? 1);
   const lame = copy.partitions.find(({ leader, isr, replicas }) =>

@@ -2,7 +2,7 @@
 
 import { type Clock, sleep } from "../../platform/host/host.ts";
 
-/** How much of a pause may be made up for. */
+/** How much idle time counts as credit for a burst. */
 const CREDIT_MS = 250;
 
 export class RateLimit {
@@ -13,7 +13,7 @@ export class RateLimit {
     this.#clock = clock;
   }
 
-  /** Waits until so many more bytes are within the limit. */
+  /** Waits until this many more bytes are within the limit. */
   async pay(byteCount: number): Promise<void> {
     if (this.bytesPerSecond === Infinity || byteCount === 0) return;
     const nowMs = this.#clock.monotonicMs();

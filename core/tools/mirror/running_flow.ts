@@ -205,7 +205,8 @@ export class RunningFlow {
     );
     this.#duty("offset syncs", RETRY_MS, () => this.#syncs.emit());
     this.#beat(target, config, from.alias, to.alias);
-    // Carried on as `SOURCE.heartbeats`, these tell clients at the target of the source.
+    // Mirrored as `SOURCE.heartbeats`, these let clients on the target discover the
+    // source.
     if (!back.config.enabled) {
       this.#beat(source, back.config, to.alias, from.alias);
     }
@@ -266,7 +267,7 @@ export class RunningFlow {
     );
   }
 
-  /** Something that is done for the topics that are copied, once there are some. */
+  /** A periodic task for the mirrored topics, which runs once there are some. */
   #duty(
     subject: string,
     everyMs: number | null,

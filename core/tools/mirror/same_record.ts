@@ -11,9 +11,9 @@ function isSame(one: Uint8Array | null, other: Uint8Array | null): boolean {
 }
 
 /**
- * In what two records differ; `null` for nothing.
+ * Describes how two records differ; `null` if they are equal.
  *
- * @param hasOwnTime The copy has the time of its own broker.
+ * @param hasOwnTime The mirrored record has a timestamp from the target broker.
  */
 export function differenceOf(
   original: Record,

@@ -18,9 +18,9 @@ import type { FlowLog } from "./flow_log.ts";
 import { knownTopic } from "../../client/topic_lookups.ts";
 
 const TICK_MS = 500;
-/** After which a topic that was stopped is retried, at least. */
+/** The minimum delay before a stopped topic is retried. */
 const REST_MS = 3000;
-/** Tries of stopped topics take no more than this part of the time. */
+/** Retries of stopped topics take at most this fraction of the time. */
 const TRYING_PART = 0.1;
 const SEEN_MS = 2000;
 const FINISH_MS = 2000;
@@ -46,15 +46,15 @@ export class Share {
   readonly #ledger: Ledger;
   readonly #pairing: Pairing;
   readonly #alarm: Alarm;
-  /** By whether their copies keep offsets. */
+  /** Keyed by whether their mirror topics preserve offsets. */
   readonly #copiers = new Map<boolean, Copier>();
-  /** What has happened to topics, and is yet to be said and noted. */
+  /** Topic errors that have not been logged and recorded yet. */
   readonly #troubles = new Map<string, Error>();
   readonly #resting = new Map<
     string,
     { readonly untilMs: number; readonly why: string }
   >();
-  /** The positions that topics began with, until they are seen to go on. */
+  /** The starting positions of topics, kept until they make progress. */
   readonly #onTrial = new Map<string, readonly number[]>();
   #tryingMs = 0;
   #seenMs = -Infinity;
@@ -70,7 +70,7 @@ export class Share {
     void this.#run();
   }
 
-  /** The topics that are copied at the moment. */
+  /** The topics that are currently being mirrored. */
   get topics(): Map<string, readonly Track[]> {
     return new Map(
       [...this.#copiers.values()].flatMap(({ topics }) => [...topics]),
@@ -130,7 +130,7 @@ export class Share {
     await this.#noteSeen();
   }
 
-  /** Topics that have grown, are gone or are others now start over. */
+  /** Topics that were expanded, deleted or recreated start over. */
   #dropChanged(): void {
     const { source, target } = this.#parts.link;
     for (const copier of this.#copiers.values()) {
@@ -222,7 +222,7 @@ export class Share {
     this.#onTrial.delete(topic);
     if (isPassing(error)) return voice.failed(topic, error);
     if (error instanceof DivergedError && topic === HEARTBEATS) {
-      // The source was built again: its old heartbeats are of no use to anybody.
+      // The source was rebuilt, so its old heartbeats are useless.
       const [deleted] = await target.deleteTopics([flow.names.copyOf(topic)]);
       if (deleted.error === null) return;
     }
@@ -266,7 +266,7 @@ export class Share {
     }
   }
 
-  /** For a fail-over without the source, which has to say what is lost. */
+  /** Records the source's state, so that a failover without the source can report what is lost. */
   async #noteSeen(): Promise<void> {
     if (this.#nowMs() - this.#seenMs < SEEN_MS) return;
     const running = [...this.topics];

@@ -4,10 +4,13 @@
 import { isRetriable } from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
-/** Going on would copy wrongly. The message says what to do, and stays the same while that is so. */
+/**
+ * Continuing would mirror incorrectly. The message explains what to do, and stays the
+ * same while the problem lasts.
+ */
 export class TopicStoppedError extends Error {}
 
-/** The copy has what its source has not. */
+/** The mirror topic has records that its source does not. */
 export class DivergedError extends TopicStoppedError {
   constructor(how: string, copy: string) {
     super(
@@ -17,17 +20,17 @@ export class DivergedError extends TopicStoppedError {
   }
 }
 
-/** The copy belongs to clients until it is returned. */
+/** The mirror topic belongs to clients until failback. */
 export class Promoted extends Error {
   constructor() {
     super("its mirror topic is promoted; kq mirror return brings it back");
   }
 }
 
-/** What was known of the copy is not so any more: a new look tells how to go on. */
+/** The known state of the mirror topic is stale, and must be read again to continue. */
 export class Outdated extends Error {}
 
-/** By the name of the topic at the source. */
+/** By source topic name. */
 export type Troubles = Map<string, Error>;
 
 /** Whether the error may go away without intervention. */

@@ -11,13 +11,13 @@ import { inParts } from "../../platform/base/concurrency.ts";
 
 export const TOPICS_PER_REQUEST = 50;
 const MAX_BYTES = "max.message.bytes";
-/** The default of releases that do not tell. */
+/** The default for releases that do not report it. */
 const OLD_MAX_BYTES = 1_000_012;
 
 export interface Settings {
-  /** What is in force; nothing if the cluster is too old to tell. */
+  /** The effective settings; empty if the cluster is too old to report them. */
   readonly all: ReadonlyMap<string, string>;
-  /** The keys that the topic has itself. */
+  /** The settings that are set on the topic itself. */
   readonly own: ReadonlySet<string>;
 }
 
@@ -59,7 +59,7 @@ export function orThrow<T>(result: T | Error): T {
   return result;
 }
 
-/** `null` takes a key away. */
+/** `null` deletes a setting. */
 export async function changeSettings(
   admin: Admin,
   name: string,
@@ -90,7 +90,7 @@ export function isCompacted({ all }: Settings): boolean {
   return all.get("cleanup.policy")?.includes("compact") === true;
 }
 
-/** What a copy lacks of its source's settings, of the keys that the target knows. */
+/** The source's settings that a mirror topic lacks, among those that the target knows. */
 export function settingChanges(
   flow: Flow,
   original: Settings,

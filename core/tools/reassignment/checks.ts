@@ -11,7 +11,7 @@ import type {
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 
-/** What the cluster says of the partitions of a plan. */
+/** The cluster's state for the partitions of a plan. */
 export interface MoveFacts {
   readonly topics: readonly TopicDescription[];
   readonly moving: readonly PartitionReassignment[];
@@ -23,9 +23,9 @@ export interface MoveFacts {
 }
 
 export interface CheckOptions {
-  /** Other moves of these partitions may be given up for the plan's. */
+  /** The plan may replace other reassignments of these partitions. */
   readonly isAdditional: boolean;
-  /** Partitions may end up with fewer replicas than acks=all takes. */
+  /** Partitions may end up with fewer replicas than acks=all requires. */
   readonly isForced: boolean;
 }
 
@@ -35,7 +35,7 @@ interface Rejection {
   readonly reason: string;
 }
 
-/** @throws {ExitError} That names the first partition, and how many others there are. */
+/** @throws {ExitError} Naming the first partition, and how many others there are. */
 export function checkMoves(
   plan: readonly Reassignment[],
   facts: MoveFacts,
@@ -83,7 +83,7 @@ function rejectionOf(
           }`,
     );
   }
-  // What is there already may be on brokers that are away.
+  // Existing replicas may be on offline brokers.
   const unknown = replicas.find((id) =>
     !facts.liveBrokers.has(id) && !placed.replicas.includes(id)
   );
@@ -136,14 +136,14 @@ function missingDirectory(
   return null;
 }
 
-/** Replicas from before the move. */
+/** The replicas before the reassignment. */
 export function originOf(
   { replicas, addingReplicas }: PartitionReassignment,
 ): number[] {
   return replicas.filter((id) => !addingReplicas.includes(id));
 }
 
-/** Replicas once it has moved. */
+/** The replicas after the reassignment. */
 export function targetOf(
   { replicas, removingReplicas }: PartitionReassignment,
 ): number[] {

@@ -1,4 +1,4 @@
-// What keeps a plan of moves from being begun.
+// The checks that keep a reassignment plan from starting.
 
 import { doesNotThrow, equal, throws } from "node:assert/strict";
 import { ExitError } from "../cli/usage_error.ts";
@@ -62,7 +62,7 @@ function item(
   return { topic, partition, replicas, logDirs: replicas.map(() => logDir) };
 }
 
-Deno.test("a plan is refused as a whole, by the partition's name", () => {
+Deno.test("an invalid plan is rejected as a whole, naming the partition", () => {
   for (
     const [plan, exitCode, message] of [
       [item([1], { topic: "gone" }), 4, /^gone-0: there is no topic gone /],
@@ -102,13 +102,13 @@ Deno.test("a plan is refused as a whole, by the partition's name", () => {
   );
 });
 
-Deno.test("what is meant so is let through", () => {
+Deno.test("a plan passes the checks if its effect is intended", () => {
   const passes = (plan: ReturnType<typeof item>, options = none) =>
     doesNotThrow(() => checkMoves([plan], facts, options));
   passes(item([1, 4], { partition: 1 }));
   passes(item([2, 4], { partition: 1 }), { ...none, isAdditional: true });
   passes(item([1]), { ...none, isForced: true });
-  // A broker that is away may keep what it has.
+  // An offline broker may keep its replicas.
   doesNotThrow(() =>
     checkMoves([item([2, 4])], { ...facts, liveBrokers: new Set([4]) }, none)
   );

@@ -8,7 +8,7 @@ import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
 
 const KEY = "new.replicas.enable";
 
-/** Which of these brokers of kq get none. */
+/** Returns which of these kq brokers are cordoned. */
 export async function closedBrokers(
   admin: Admin,
   ids: readonly number[],

@@ -45,16 +45,16 @@ interface MoveRunOptions extends CheckOptions {
   readonly isDetached: boolean;
   readonly isDryRun?: boolean;
   readonly output: OutputFormat;
-  /** A command that goes on where this one was interrupted. */
+  /** A command that resumes where this one was interrupted. */
   readonly again: string;
 }
 
 const LOOK_EVERY_MS = 1000;
-/** How long a cluster may leave all questions open. */
+/** How long a cluster may leave all requests without a response. */
 const SILENCE_MAX_MS = 300_000;
 
 /**
- * Does a plan.
+ * Executes a plan.
  *
  * @returns The exit code.
  * @throws {ExitError} If it is rejected as a whole, or interrupted.
@@ -135,7 +135,7 @@ export async function runMoves(
   return reportItems(context, items);
 }
 
-/** Looks at all that is in the way before anything is changed. @throws {ExitError} */
+/** Runs all checks before anything is changed. @throws {ExitError} */
 export async function checkedPlan(
   admin: Admin,
   plan: readonly Reassignment[],
@@ -180,7 +180,7 @@ interface Following {
   readonly begin: (moves: readonly WantedMove[]) => Promise<void>;
 }
 
-/** Begins moves, as many at a time as may be, until none is left. */
+/** Starts reassignments, as many at a time as allowed, until none is left. */
 async function follow(
   context: CommandContext,
   admin: Admin,
@@ -250,7 +250,7 @@ async function follow(
   );
 }
 
-/** The order of a plan says who leads; leaders that are not in sync stay what they are. */
+/** The first replica in a plan is the preferred leader; the leader stays if that replica is not in sync. */
 async function electPreferred(
   admin: Admin,
   wanted: readonly WantedMove[],

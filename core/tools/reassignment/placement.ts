@@ -17,20 +17,20 @@ import { placesOf } from "../../replication/metadata/failure_domains.ts";
 import { targetOf } from "./checks.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
 
-/** Part of a disk that moves leave free; brokers need it for what is written meanwhile. */
+/** The fraction of a disk that reassignments leave free, for data written in the meantime. */
 const FREE_PART = 0.05;
 
 export interface Placement {
   /** A cordoned or unreachable broker does not count as live: it gets no replicas. */
   readonly brokers: readonly PlannedBroker[];
-  /** Those that are on their way count as there, and stay. */
+  /** Partitions that are being reassigned count as being at their target, and stay there. */
   readonly partitions: readonly PlacedPartition[];
   readonly moving: readonly PartitionReassignment[];
-  /** Brokers whose disks could not be asked. */
+  /** Brokers whose log directories could not be described. */
   readonly unreported: readonly number[];
 }
 
-/** Asks for all topics, internal ones as well. */
+/** Requests all topics, including internal ones. */
 export async function readPlacement(admin: Admin): Promise<Placement> {
   const topics = await admin.listTopics({ includeInternal: true });
   const [{ nodes }, moving, logDirs, described] = await Promise.all([
@@ -77,7 +77,7 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
   };
 }
 
-/** The largest replica of each partition is the whole one. */
+/** A partition's size is that of its largest replica. */
 function sizesOf(brokers: readonly BrokerLogDirs[]): Map<string, number> {
   const sizes = new Map<string, number>();
   for (
@@ -108,7 +108,7 @@ function brokersOf(
   }));
 }
 
-/** Directories of one volume tell the same numbers. */
+/** Directories on the same volume report the same numbers. */
 function roomOf(directories: readonly LogDirDescription[]): number {
   const volumes = new Map(
     directories.filter(({ error }) => error === null).map((directory) => [

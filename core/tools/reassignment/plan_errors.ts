@@ -5,10 +5,10 @@ import { ExitError } from "../cli/usage_error.ts";
 import { PlanError } from "../../replication/planner/plan_types.ts";
 
 /**
- * Makes a plan.
+ * Computes a plan.
  *
- * @param advice What to do where there is none.
- * @throws {ExitError} `REFUSED`, where there is none.
+ * @param advice What to do if no plan is possible.
+ * @throws {ExitError} `REFUSED`, if no plan is possible.
  */
 export function withPlanErrors<T>(plan: () => T, advice?: string): T {
   try {

@@ -5,7 +5,7 @@ import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import type { MoveLook } from "./progress.ts";
 import { throttledReplicas } from "./throttle.ts";
 
-/** @param isWanted Which moves to look at. */
+/** @param isWanted Selects the reassignments to sample. */
 export async function lookAtMoves(
   admin: Admin,
   isWanted: (partition: TopicPartition) => boolean = () => true,

@@ -6,7 +6,7 @@
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import type { PartitionReassignment } from "../../client/admin/types.ts";
 
-/** The cluster at one time. */
+/** One sample of the cluster. */
 export interface MoveLook {
   readonly atMs: number;
   readonly moving: readonly PartitionReassignment[];
@@ -27,12 +27,12 @@ export interface MoveProgress extends TopicPartition {
   readonly to: readonly number[];
   readonly copiedBytes: number;
   readonly totalBytes: number;
-  /** `null` before there is another look to compare with. */
+  /** `null` until there is a previous sample to compare with. */
   readonly bytesPerSecond: number | null;
   readonly whyStuck: string | null;
 }
 
-/** Each partition that moves. */
+/** The progress of each partition that is being reassigned. */
 export function progressOf(
   look: MoveLook,
   earlier: MoveLook | null,
@@ -103,7 +103,7 @@ function whyStuck(
     : `broker ${late.join(", ")} is not in sync yet`;
 }
 
-/** All moves together. */
+/** The total progress of all reassignments. */
 export interface TotalProgress {
   readonly doneCount: number;
   readonly count: number;
@@ -112,7 +112,7 @@ export interface TotalProgress {
   readonly bytesPerSecond: number | null;
 }
 
-/** Seconds that are left at this rate; `null` if that is not known. */
+/** The seconds remaining at this rate; `null` if unknown. */
 export function secondsLeft(
   { copiedBytes, totalBytes, bytesPerSecond }: Pick<
     TotalProgress,
@@ -128,14 +128,14 @@ export function secondsLeft(
 export class MoveTotals {
   readonly #seen = new Map<string, { copied: number; total: number }>();
   readonly #count: number;
-  /** What was copied at earlier looks: one second alone tells little. */
+  /** The bytes copied at earlier samples, because a single second gives a poor estimate. */
   readonly #history: { readonly atMs: number; readonly copied: number }[] = [];
 
   constructor(count: number) {
     this.#count = count;
   }
 
-  /** @param openCount Partitions that have not arrived, begun or not. */
+  /** @param openCount Partitions whose reassignment is not complete, started or not. */
   add(
     look: MoveLook,
     progress: readonly MoveProgress[],

@@ -21,7 +21,7 @@ export class ProgressLine {
     this.#line.show(text, `${barOf(progress)} ${text}`);
   }
 
-  /** Makes room for other lines. */
+  /** Ends the progress line, so that other output can follow. */
   end(): void {
     this.#line.end();
   }

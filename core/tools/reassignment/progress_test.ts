@@ -1,4 +1,4 @@
-// How far moves are: from looks at sizes on disks to a line for people.
+// Reassignment progress: from samples of on-disk sizes to a human-readable line.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
@@ -28,7 +28,7 @@ function lookAt(
   };
 }
 
-Deno.test("two looks tell how much of a partition is there, and how fast it comes", () => {
+Deno.test("two samples give a partition's progress and copy rate", () => {
   const [progress] = progressOf(lookAt(3000, 700), lookAt(1000, 100));
   deepEqual(progress, {
     topic: "t",
@@ -42,7 +42,7 @@ Deno.test("two looks tell how much of a partition is there, and how fast it come
   });
 });
 
-Deno.test("what keeps a partition is named", () => {
+Deno.test("the reason why a partition is held up is reported", () => {
   const why = (copied: number, changes: Partial<MoveLook> = {}) =>
     progressOf(lookAt(2000, copied, changes), lookAt(1000, copied))[0].whyStuck;
   equal(why(10), "broker 3 has received no data");
@@ -60,7 +60,7 @@ Deno.test("what keeps a partition is named", () => {
   }
 });
 
-Deno.test("the whole counts what has arrived, and says when the rest will", () => {
+Deno.test("the total counts completed partitions, and estimates the remaining time", () => {
   const totals = new MoveTotals(2);
   const show = (look: MoveLook, openCount: number) =>
     totals.add(look, progressOf(look, null), openCount);

@@ -23,7 +23,7 @@ export interface Reassignment extends TopicPartition {
 const ANY = "any";
 const PROPOSED = "Proposed partition reassignment configuration";
 
-/** @throws {UsageError} That names the file, and the partition. */
+/** @throws {UsageError} Naming the file and the partition. */
 export function parseReassignments(
   text: string,
   name: string,
@@ -66,7 +66,7 @@ export function parseReassignments(
   return partitions;
 }
 
-/** @throws {UsageError} If a partition is there twice. */
+/** @throws {UsageError} If a partition appears twice. */
 export function checkOnce(
   partitions: readonly TopicPartition[],
   name: string,
@@ -79,7 +79,7 @@ export function checkOnce(
   }
 }
 
-/** The list `partitions` of a file of Kafka's tools. @throws {UsageError} */
+/** The `partitions` list of a file for Kafka's tools. @throws {UsageError} */
 export function partitionsOf(
   text: string,
   name: string,
@@ -99,7 +99,7 @@ export function partitionsOf(
   return partitions;
 }
 
-/** The JSON between the lines that Kafka's tool prints; all of it elsewhere. */
+/** Extracts the JSON from the output of Kafka's tool; other text is returned whole. */
 function jsonIn(text: string): string {
   if (text.trimStart().startsWith("{")) return text;
   const proposed = text.indexOf(PROPOSED);
@@ -136,7 +136,7 @@ function directoriesOf(
   );
 }
 
-/** As kafka-reassign-partitions writes it, one partition a line. */
+/** Formats a plan as kafka-reassign-partitions does, one partition per line. */
 export function formatReassignments(
   partitions: readonly (Omit<Reassignment, "logDirs"> & {
     readonly logDirs?: Reassignment["logDirs"];

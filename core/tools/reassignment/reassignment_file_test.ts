@@ -1,5 +1,5 @@
-// Plans in the JSON of kafka-reassign-partitions: taken as that tool writes them, and
-// refused in one line that names the partition.
+// Plans in the JSON format of kafka-reassign-partitions: accepted as that tool writes
+// them, and rejected with one line that names the partition.
 
 import { deepEqual, equal, throws } from "node:assert/strict";
 import { UsageError } from "../cli/usage_error.ts";
@@ -37,7 +37,7 @@ Deno.test("plans are read as kq and Apache Kafka write them", () => {
   deepEqual(parseReassignments(short, "p"), [PLAN[1]]);
 });
 
-Deno.test("a plan that cannot be meant is refused by the partition's name", () => {
+Deno.test("an invalid plan is rejected with the partition's name", () => {
   const one = (fields: string) =>
     `{"version":1,"partitions":[{"topic":"a","partition":0${fields}}]}`;
   const row = '{"topic":"a","partition":0,"replicas":[1]}';

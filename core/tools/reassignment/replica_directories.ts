@@ -15,7 +15,7 @@ export function directoriesOf(
   });
 }
 
-/** Partitions with replicas that are not where a plan has them, and whether these are on their way. */
+/** Partitions with replicas that are not in the plan's log directories, and whether these are being moved. */
 export async function misplacedPartitions(
   admin: Admin,
   plan: readonly Reassignment[],

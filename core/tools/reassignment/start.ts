@@ -11,7 +11,7 @@ import { setThrottles, type ThrottledMove } from "./throttle.ts";
 import { directoriesOf } from "./replica_directories.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 
-/** A partition of a plan, and where it is before. */
+/** A partition of a plan, with its current assignment. */
 export interface WantedMove extends Reassignment {
   readonly before: readonly number[];
 }
@@ -45,10 +45,10 @@ export class ReassignmentStart {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** @returns Why some are rejected, by `partitionKey`. */
+  /** @returns The errors of rejected partitions, by `partitionKey`. */
   async begin(moves: readonly WantedMove[]): Promise<Map<string, Error>> {
     this.#directories.push(...moves.flatMap(directoriesOf));
-    // Brokers remember the directories of replicas that are yet to come.
+    // Brokers remember the log directories for replicas that they do not have yet.
     await this.placeReplicas();
     const results = await this.#alter(moves);
     return new Map(
@@ -79,7 +79,7 @@ export class ReassignmentStart {
     return await this.#admin.alterPartitionReassignments(moves);
   }
 
-  /** Asks brokers for the log directories of the plan, until they have the replicas. */
+  /** Requests the plan's log directories from brokers, until they have the replicas. */
   async placeReplicas(): Promise<number> {
     if (this.#directories.length === 0) return 0;
     const results = await this.#admin.alterReplicaLogDirs(this.#directories);

@@ -5,8 +5,8 @@ import { formatBytes } from "../cli/expressions/rate_expression.ts";
 import type { MovePlan } from "../../replication/planner/plan_types.ts";
 
 /**
- * @param bytesPerSecond What each broker may copy; `null` says nothing of time.
- * @param leaderOf Who sends the copies of a partition.
+ * @param bytesPerSecond Each broker's throttle; `null` omits the time estimate.
+ * @param leaderOf Returns the broker that sends a partition's data.
  */
 export function summaryOf(
   plan: MovePlan,
@@ -50,7 +50,7 @@ export function summaryOf(
   return `${parts.join(", ")}; leaders ${leaders}`;
 }
 
-/** Most that one broker sends or receives: every broker has its own throttle. */
+/** The most bytes that one broker sends or receives; every broker has its own throttle. */
 function busiestBytes({ moves }: MovePlan): number {
   const sent = new Map<number, number>();
   const received = new Map<number, number>();

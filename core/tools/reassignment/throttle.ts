@@ -41,13 +41,13 @@ export function parseThrottle(text: string | undefined): number | null {
   );
 }
 
-/** A partition whose copies are to be held back. */
+/** A partition whose replication is to be throttled. */
 export interface ThrottledMove extends TopicPartition {
   readonly sources: readonly number[];
   readonly targets: readonly number[];
 }
 
-/** Sets throttles. @returns What to say of brokers that keep another rate. */
+/** Sets throttles. @returns Messages about brokers that keep a different rate. */
 export async function setThrottles(
   admin: Admin,
   moves: readonly ThrottledMove[],
@@ -97,8 +97,8 @@ export async function setThrottles(
 }
 
 /**
- * Takes away the throttles of partitions that do not move any more, and the brokers' rates
- * where no topic lists a replica any more.
+ * Removes the throttles of partitions that are no longer being reassigned, and the
+ * brokers' rates once no topic lists a throttled replica.
  */
 export async function clearThrottles(
   admin: Admin,
@@ -149,7 +149,7 @@ export async function clearThrottles(
   );
 }
 
-/** Replicas that are held back while they copy, by topic: `P:B` each, or `*`. */
+/** The throttled replicas, by topic: `P:B` each, or `*`. */
 export async function throttledReplicas(
   admin: Admin,
   topics: readonly string[],
@@ -164,7 +164,7 @@ export async function throttledReplicas(
   ]));
 }
 
-/** Rates that brokers have of their own, by `ID KEY`. */
+/** The rates set on individual brokers, by `ID KEY`. */
 async function brokerRates(
   admin: Admin,
   ids: readonly number[],

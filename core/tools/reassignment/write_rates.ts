@@ -10,9 +10,9 @@ import type { ThrottledMove } from "./throttle.ts";
 const SAMPLE_MS = 1000;
 
 /**
- * Measures how fast the partitions of moves grow.
+ * Measures how fast the reassigned partitions grow.
  *
- * @returns What to say where that is faster than the throttle; `null` if it is not.
+ * @returns A warning if they grow faster than the throttle; otherwise `null`.
  */
 export async function tooSlowThrottle(
   admin: Admin,

@@ -24,7 +24,7 @@ type Lists =
   | Iterable<readonly TopicRecord[]>
   | AsyncIterable<readonly TopicRecord[]>;
 
-/** @param onClose Gets what releases the connections to an object store. */
+/** @param onClose Receives the function that closes the connections to an object store. */
 export async function fileInput(
   context: CommandContext,
   path: string,
@@ -114,7 +114,7 @@ async function* within(
     first ??= list[0]?.offset;
     const indexOf = (place: OffsetExpression) =>
       list.findIndex((record) => hasReached(record, place, first!));
-    // Rows that have no times are all read, as what a topic is joined with.
+    // Rows without timestamps are all read, for example to be joined with a topic.
     const start: number =
       hasBegun || from.kind === "time" && list[0]?.timestampMs === 0
         ? 0

@@ -14,7 +14,7 @@ import { printable } from "../cli/formats/rows.ts";
 
 export { registryFlags } from "../cli/args/registry_flags.ts";
 
-/** @throws {UsageError} Which does not repeat the text: it may hold a password. */
+/** @throws {UsageError} Without repeating the text, which may contain a password. */
 export function httpUrl(what: string, text: string): URL {
   const url = URL.parse(text);
   if (url !== null && /^https?:$/.test(url.protocol)) return url;
@@ -23,7 +23,10 @@ export function httpUrl(what: string, text: string): URL {
   );
 }
 
-/** For https it shows and trusts what the `ssl.` keys of the client configuration say. */
+/**
+ * For https, the client certificate and trusted CAs come from the `ssl.` settings of the
+ * client configuration.
+ */
 export async function httpAsker(
   { host }: CommandContext,
   config: ReadonlyMap<string, string>,

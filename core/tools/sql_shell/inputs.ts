@@ -67,7 +67,7 @@ import type { SqlScreen } from "./screen.ts";
 import { runInSinglePass } from "./single_pass.ts";
 import { isParquetPath } from "./parquet_location.ts";
 
-/** What the command line says of the cluster; it is connected to when a statement first needs it. */
+/** The cluster named on the command line; it is connected to when a statement first needs it. */
 export interface LocalCluster {
   topics(): Promise<SqlTopics>;
   registry(): Promise<Registry>;
@@ -82,12 +82,12 @@ export class SqlInputs {
   readonly catalog = new Catalog();
   readonly surroundings: Surroundings;
   readonly schemas: Schemas;
-  /** What opens files and subqueries, by their names. */
+  /** Functions that open files and subqueries, by name. */
   readonly #others = new Map<string, (scan?: Scan) => Input | Promise<Input>>();
   readonly #closers: (() => void)[] = [];
-  /** Sources that no statement has declared, and whether they had records to go by. */
+  /** Undeclared sources, and whether they had records to infer columns from. */
   readonly #inferred = new Map<string, boolean>();
-  /** Of the present statement. */
+  /** For the current statement. */
   readonly #asOf = new Map<string, OffsetExpression>();
   #hasEnd = false;
   /** Whether the statement writes to an existing topic, whose columns must be those of its schema. */
@@ -139,7 +139,8 @@ export class SqlInputs {
     const wasInsert = this.#isInsert;
     this.#isInsert = "into" in statement;
     this.#asOf.clear();
-    // Files and empty topics may have changed, and a declaration goes before a guess.
+    // Files and empty topics may have changed, and a declaration takes precedence over
+    // inference.
     for (const [name, isSure] of this.#inferred) {
       if (
         isSure && wasInsert === this.#isInsert &&
@@ -242,7 +243,7 @@ export class SqlInputs {
     );
   }
 
-  /** @param open Of a file or a subquery. */
+  /** @param open Opens a file or a subquery. */
   #table(
     source: Source,
     hasMetadata: boolean,
@@ -413,7 +414,7 @@ export class SqlInputs {
     }
   }
 
-  /** Whether a source's records end whatever the command line says. */
+  /** Whether a source is finite regardless of the command line. */
   readonly isFinite = ({ name }: Source): boolean =>
     this.#others.has(name) || this.#asOf.has(name);
 

@@ -43,7 +43,7 @@ import { boundedRows } from "./bounded.ts";
 interface LocalOptions {
   readonly screen: SqlScreen;
   readonly cluster: LocalCluster;
-  /** Whether records have an end; `null` if queries say it by EMIT CHANGES. */
+  /** Whether input is bounded; `null` if each query decides by EMIT CHANGES. */
   readonly hasEnd: boolean | null;
   readonly analyzes: boolean;
   readonly isShell: boolean;
@@ -75,7 +75,7 @@ export class LocalBackend implements Backend {
 
   async names(): Promise<string[]> {
     const sources = [...this.#inputs.catalog.sources.values()];
-    // Without a word where no broker is there: files need none.
+    // Stay silent if there is no broker, because files need none.
     const topics = await (await this.#options.cluster.topics()).admin
       .listTopics({ timeoutMs: 2000 }).catch(() => []);
     return [...sources, ...sources.flatMap(ownColumns), ...topics].map((
@@ -252,7 +252,7 @@ export class LocalBackend implements Backend {
     await this.#running?.follow(catalog.queries);
   }
 
-  /** A query whose results go to a topic: to the end, or until somebody interrupts. */
+  /** Runs a query whose results go to a topic, to the end or until it is interrupted. */
   async #keep(query: PersistentQuery): Promise<void> {
     const inputs = this.#inputs;
     const { copyToEnd, RunningQueries } = await import("./running_queries.ts");

@@ -1,4 +1,4 @@
-// Rows of a query on standard output, as they come.
+// Prints a query's rows on standard output as they arrive.
 
 import { csvField, withoutFormula } from "../../platform/base/csv.ts";
 import { printable } from "../cli/formats/rows.ts";
@@ -32,18 +32,18 @@ export const SQL_OUTPUTS = [
 
 export type SqlOutput = typeof SQL_OUTPUTS[number];
 
-/** Where rows are printed, and how much room there is. */
+/** Where rows are printed, and how wide they may be. */
 export interface Paper {
   text(text: string): Promise<void>;
-  /** Of the terminal; `Infinity` if there is none. */
+  /** The terminal's width; `Infinity` if there is no terminal. */
   readonly width: number;
-  /** The most for a cell; 0 leaves it to the terminal's width. */
+  /** The maximum cell width; 0 derives it from the terminal's width. */
   readonly columnWidth: number;
-  /** Whether a longer cell goes on in the next line; else it is cut. */
+  /** Whether a longer cell wraps to the next line; otherwise it is truncated. */
   readonly wraps: boolean;
 }
 
-/** Prints rows in lists; `end` makes the document whole. */
+/** Prints batches of rows; `end` completes the document. */
 interface RowPrinter {
   print(rows: readonly Row[]): Promise<void>;
   end(): Promise<void>;
@@ -77,7 +77,7 @@ export function rowPrinter(
   }
 }
 
-/** Times are text, numbers have all their digits. */
+/** Times are text; numbers keep all their digits. */
 function objectWriter(columns: readonly Field[]): (row: Row) => string {
   const writers = columns.map(({ type }) =>
     jsonWriter(type, { timesAsText: true })
@@ -110,7 +110,7 @@ function jsonPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   };
 }
 
-/** Texts as they are; what holds other values as JSON. */
+/** Strings are printed as they are, nested values as JSON. */
 function cellWriters(
   columns: readonly Field[],
 ): readonly ((value: Value) => string)[] {
@@ -170,7 +170,7 @@ function shownCells(
     );
 }
 
-/** Columns are as wide as their cells so far, as far as there is room. */
+/** Columns are as wide as their cells so far, within the available width. */
 function tablePrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   const cellsOf = shownCells(columns, "-");
   const look = {
@@ -204,7 +204,7 @@ function tablePrinter(out: Paper, columns: readonly Field[]): RowPrinter {
 
 const BOX_WIDTH = 120;
 
-/** Boxes of one width. */
+/** Prints boxes of equal width. */
 function boxPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   const cellsOf = shownCells(columns, "null");
   const room = (out.width < Infinity ? out.width : BOX_WIDTH) - columns.length -
@@ -223,7 +223,7 @@ function boxPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
   return { print, end: () => print([]) };
 }
 
-/** A list as ksqlDB's shell has it. */
+/** Formats a list as ksqlDB's shell does. */
 export function dashedList({ columns, rows }: Listing): string[] {
   const cells = [columns, ...rows].map((row) => row.map(printable));
   const widths = columns.map((_, index) =>

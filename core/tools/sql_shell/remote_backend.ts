@@ -69,7 +69,7 @@ export class RemoteBackend implements Backend {
 
   async run(statement: Statement, filled: string): Promise<void> {
     const { screen } = this.#options;
-    // Variables have their values already.
+    // Variables are already substituted.
     const text = `${filled.replaceAll(/\$\{\w+\}/g, "$$$&")}\n;`;
     const properties = Object.fromEntries(this.#settings);
     if (statement.kind === "select" || statement.kind === "print") {
@@ -114,7 +114,7 @@ export class RemoteBackend implements Backend {
     if (head?.columnNames === undefined) throw this.#foreign();
     const warning = head.warning && printable(head.warning);
     if (warning && !hasEnd) this.#context.note(warning);
-    // Times come as text.
+    // Times arrive as text.
     const types = head.columnTypes.map((text) =>
       resolveType(
         parseType(

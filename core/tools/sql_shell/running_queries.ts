@@ -42,7 +42,7 @@ export async function copyToEnd(
     }
     if (failure !== null) throw failure;
   };
-  // Aggregates write each change, in the order of time.
+  // Aggregates write each change, in time order.
   for await (
     const arrivals of await inputs.arrivals(plan, !isRecordQuery(plan))
   ) {
@@ -67,7 +67,7 @@ export class RunningQueries {
     this.#inputs = inputs;
   }
 
-  /** Has these run, and no others. */
+  /** Runs exactly these queries. */
   async follow(wanted: ReadonlyMap<string, PersistentQuery>): Promise<void> {
     for (const [query, streams] of this.#running) {
       if (wanted.get(query.id) === query) continue;
@@ -115,7 +115,7 @@ export class RunningQueries {
     );
   }
 
-  /** @throws What ends one of them. */
+  /** @throws The error that ends one of them. */
   async untilInterrupted(): Promise<void> {
     const all = [...this.#running.values()];
     if (all.length === 0) return;

@@ -58,7 +58,7 @@ export class SqlScreen implements Paper {
     );
   }
 
-  /** For the file alone. */
+  /** Writes to the SPOOL file only. */
   record(text: string): void {
     this.#spooled?.writeAt(encodeUtf8(text), this.#spooled.size());
   }
@@ -76,7 +76,7 @@ export class SqlScreen implements Paper {
     await this.#context.out.flush();
   }
 
-  /** Something that is no rows: as JSON where that is asked for. */
+  /** Prints output other than rows, as JSON if that is requested. */
   document(json: unknown, lines: readonly string[]): Promise<void> {
     return this.lines(this.isJson ? [JSON.stringify(json)] : lines);
   }
@@ -130,7 +130,7 @@ export class SqlScreen implements Paper {
     for await (const rows of lists) {
       if (rows.length === 0) continue;
       await printer.print(rows.slice(0, leftCount));
-      // Nobody waits for a full buffer where rows come one by one.
+      // Flush, because rows may arrive one by one and never fill the buffer.
       await this.#context.out.flush();
       leftCount -= rows.length;
       if (leftCount <= 0) break;

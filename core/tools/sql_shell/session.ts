@@ -22,16 +22,16 @@ import {
 import type { Statement } from "../../processing/sql/text/syntax.ts";
 import type { SqlScreen } from "./screen.ts";
 
-/** What runs statements. */
+/** Executes statements. */
 export interface Backend {
   run(statement: Statement, text: string): Promise<void>;
   /** Whether a statement ends by itself. */
   hasEnd(statement: Statement): boolean;
-  /** That statements may have now. */
+  /** The names that statements can currently use. */
   names(): Promise<string[]>;
-  /** Where they run, for people. */
+  /** A human-readable description of where statements run. */
   place(): Promise<string>;
-  /** Waits for queries that go on, until the user interrupts. */
+  /** Waits for running queries until the user interrupts. */
   linger(): Promise<void>;
   close(): Promise<void>;
 }
@@ -39,9 +39,9 @@ export interface Backend {
 interface SessionOptions {
   readonly screen: SqlScreen;
   readonly variables: Map<string, string>;
-  /** After so long, a query is ended. */
+  /** A query is ended after this time. */
   readonly timeoutMs: number | undefined;
-  /** @param url Of a server; without it, the one that the command line says. */
+  /** @param url A server's URL; by default, the one from the command line. */
   connect(context: CommandContext, url?: string): Backend;
 }
 
@@ -55,7 +55,7 @@ export class ScriptSession {
 
   constructor(context: CommandContext, readonly options: SessionOptions) {
     const signal = () => this.#current.signal;
-    // Each statement has its own end.
+    // Each statement is ended separately.
     this.#context = {
       ...context,
       get interrupted() {

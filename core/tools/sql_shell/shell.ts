@@ -101,7 +101,7 @@ export async function runShell(
   try {
     while (!context.interrupted.aborted) {
       session.backend.names().then((found) => names = found, () => {
-        // The next statement says what is in the way.
+        // The next statement reports the error.
       });
       prompt.onInterrupt = () => {};
       const run = await nextEntry(prompt, shell);
@@ -122,7 +122,7 @@ export async function runShell(
   }
 }
 
-/** Reads a command, or lines up to a semicolon. @returns What runs it; `null` at the end. */
+/** Reads a command, or lines up to a semicolon. @returns A function that runs it; `null` at the end. */
 async function nextEntry(
   prompt: Prompt,
   shell: Shell,

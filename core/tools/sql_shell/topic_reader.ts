@@ -12,7 +12,7 @@ import { readerOptions, requireComplete } from "../admin/incomplete_read.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 
 const POLL_MS = 1000;
-/** Where records never end, one that is there does not wait for long for others. */
+/** In an unbounded read, an available record waits at most this long for others. */
 const SILENCE_MS = 100;
 
 export class TopicReading implements Input {
@@ -32,7 +32,7 @@ export class TopicReading implements Input {
     { limits, release, end }: {
       readonly end: AbortSignal;
       readonly limits: WaitLimits;
-      /** Takes the consumer back. */
+      /** Releases the consumer. */
       readonly release: (isIdle: boolean) => void;
     },
   ) {
@@ -97,7 +97,7 @@ export class TopicReading implements Input {
     return null;
   }
 
-  /** Only what is waited for is fetched, so that the rest does not fill the memory. */
+  /** Fetch only the awaited partitions, so that the others do not fill memory. */
   #pauseOthers(waitedFor: readonly number[]): void {
     const wanted = new Set(waitedFor);
     const open = this.#reader.open;

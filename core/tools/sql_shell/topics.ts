@@ -34,14 +34,14 @@ import { SkippedPartitions } from "./skipped_partitions.ts";
 import { TopicReading } from "./topic_reader.ts";
 import { LAST_WAIT_MS, lookingUp, waitLimits } from "../admin/wait_reporter.ts";
 
-/** From where to where a topic is read. */
+/** The range in which a topic is read. */
 export interface Span {
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;
   readonly untilEnd: boolean;
 }
 
-/** Of the first and of the last records of some partitions, so many tell the columns. */
+/** The sample for column inference: this many of the first and of the last records of a few partitions. */
 const SAMPLE = { recordCount: 50, partitionCount: 8, sizeBytes: 32_768 };
 const SPARE_MAX = 4;
 
@@ -50,7 +50,7 @@ export class SqlTopics implements UserCluster {
   readonly #context: WaitContext;
   readonly #timeoutMs: number | undefined;
   readonly #consumers = new Set<Consumer>();
-  /** Those that readings with an end have left. */
+  /** Consumers left over from bounded reads. */
   readonly #spare: Consumer[] = [];
   #producer: Producer | null = null;
 
@@ -87,7 +87,8 @@ export class SqlTopics implements UserCluster {
   }
 
   /**
-   * The topic that a name in a query means: spelt so, or in another case.
+   * Resolves a name in a query to a topic with that spelling, or one that differs only in
+   * case.
    *
    * @throws {ExitError} If there is none, or several.
    */
@@ -128,7 +129,7 @@ export class SqlTopics implements UserCluster {
     return this.#reading(await this.#plan(topic, span));
   }
 
-  /** Some of the last records of a span and some of the first; of the whole topic where it has none. */
+  /** Some of the last and some of the first records of a span; of the whole topic if the span is empty. */
   async sample(topic: string, span: Span): Promise<TopicRecord[]> {
     const filled = async (own: Span) =>
       (await this.#plan(topic, own)).filter(hasRecords).slice(
@@ -191,7 +192,7 @@ export class SqlTopics implements UserCluster {
       createConsumer(this.#context.host, {
         "auto.offset.reset": "none",
         "max.poll.records": "2000",
-        // A fetch that waits at the end would stand in the way of the next reading.
+        // A fetch that waits at the log end would delay the next read.
         ...hasEnd ? { "fetch.max.wait.ms": "5" } : {},
         ...Object.fromEntries(this.config),
         ...isSample
@@ -247,7 +248,7 @@ export class SqlTopics implements UserCluster {
         (sum, { position, to }) => sum + to - position,
         0,
       );
-    // Not every user may ask, and a topic may be gone.
+    // The user may lack permission, and the topic may be deleted.
     const partitions = await this.#plan(topic, whole).catch(() => null);
     if (partitions === null) return { recordCount: null, sizeBytes: null };
     const recordCount = count(
@@ -271,10 +272,7 @@ export class SqlTopics implements UserCluster {
     };
   }
 
-  /**
-   * All that is done goes by these very connections, so that the cluster itself
-   * enforces the permissions.
-   */
+  /** Every operation uses these same connections, so the cluster itself enforces the permissions. */
   require(_right: TopicRight, _topic: string): Promise<void> {
     return Promise.resolve();
   }
@@ -311,7 +309,7 @@ export class SqlTopics implements UserCluster {
     if (error !== null && error.errorName !== "TOPIC_ALREADY_EXISTS") {
       throw error;
     }
-    // Brokers hear of it a little later.
+    // Brokers learn of it a little later.
     for (let tries = 0; tries < 100 && !await isThere(); tries++) {
       await sleep(this.#context.host.clock, 50);
     }

@@ -5,7 +5,7 @@ import { textOf } from "../cli/read_text.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { BrokerOptions } from "./types.ts";
 
-/** @throws {ConfigError} For the first mistake. */
+/** @throws {ConfigError} For the first error. */
 export async function definitionsOf(
   { host }: { readonly host: Host },
   { apply, topics = [] }: BrokerOptions,

@@ -45,7 +45,7 @@ export function checkOptions(options: BrokerOptions): void {
 export interface ClusterSetup {
   readonly info: ClusterInfo;
   readonly protocol: string;
-  /** Of all brokers; the user's settings take precedence. */
+  /** Defaults for all brokers; the user's settings take precedence. */
   readonly defaults: Map<string, string>;
 }
 

@@ -172,7 +172,7 @@ export class TestCluster {
       invalid(`no other broker could undo this ${action}: add --for TIME`);
     }
     if (validateOnly) return;
-    // The response has to leave first.
+    // The response must be sent first.
     this.context.host.clock.after(0, () => this.#inBackground(operation));
   }
 

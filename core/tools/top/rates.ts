@@ -8,7 +8,7 @@ import type { Offsets, Sample } from "./sample.ts";
 
 export type Activity = ReturnType<typeof activityOf>;
 
-/** @param earlier For groups, which commit only periodically: a sample from longer ago. */
+/** @param earlier An older sample for groups, which commit only periodically. */
 export function activityOf(before: Sample, now: Sample, earlier = before) {
   const { clusterId, nodes, topics } = now.metadata;
   const partitions = [...topics.values()].flatMap((each) => each.partitions);
@@ -70,7 +70,7 @@ function groupRows(earlier: Sample, before: Sample, now: Sample) {
   });
 }
 
-/** A share group finishes records out of order: it counts as being its lag behind the end. */
+/** A share group finishes records out of order, so its position counts as the end offset minus its lag. */
 function positionsOf({ groups, ends }: Sample, name: string): Offsets {
   const { committed = [], shareLags } = groups.value.get(name) ?? {};
   return new Map([...committed].map(([key, offset]) => {
@@ -101,7 +101,7 @@ function requestRows(span: Span, { beans }: Sample) {
   }));
 }
 
-/** The time between two samples. A bean is called `NAME/TOPIC` or `NAME/REQUEST`. */
+/** The interval between two samples. A bean is named `NAME/TOPIC` or `NAME/REQUEST`. */
 class Span {
   readonly #former;
   readonly #current;
@@ -124,7 +124,7 @@ class Span {
     };
   }
 
-  /** How fast a counter rises on all these brokers together; a bean begins with its first use. */
+  /** A counter's total rate on these brokers; a bean is created on first use. */
   counted(brokers: number[], bean: string, attribute: string): number | null {
     const risen = brokers.map((id) => {
       const [from, to] = [this.#former, this.#current].map((all) =>
@@ -161,7 +161,7 @@ function changes(keys: string[], from: Offsets, to: Offsets) {
   );
 }
 
-/** A counter that went back began again: a restart, a reset, a topic made again. */
+/** A counter that decreased has started over: after a restart, a reset, or a recreated topic. */
 function forward(change: number | null): number | null {
   return change !== null && change >= 0 ? change : null;
 }

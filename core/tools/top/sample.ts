@@ -11,19 +11,19 @@ import {
 } from "../../client/metadata.ts";
 import { groupPositions } from "../admin/group_positions.ts";
 
-/** By `partitionKey`; what is not known is left out. */
+/** By `partitionKey`; unknown offsets are omitted. */
 export type Offsets = ReadonlyMap<string, number>;
 
 interface GroupSample {
   readonly state: string;
   readonly memberCount: number;
-  /** Of a share group, its start offsets. */
+  /** For a share group, its start offsets. */
   readonly committed: Offsets;
   /** The unfinished records that a share group reports. */
   readonly shareLags?: Offsets;
 }
 
-/** Something, and when it was so by the monotonic clock. */
+/** A value, and its time on the monotonic clock. */
 interface Timed<T> {
   readonly atMs: number;
   readonly value: T;
@@ -35,9 +35,9 @@ export interface Sample {
   readonly starts: Offsets;
   readonly ends: Timed<Offsets>;
   readonly groups: Timed<ReadonlyMap<string, GroupSample>>;
-  /** By broker; none from those that are not kq's. */
+  /** By broker; empty for brokers other than kq. */
   readonly beans: Timed<ReadonlyMap<number, readonly MbeanValues[]>>;
-  /** What could not be asked. */
+  /** The requests that failed. */
   readonly problems: readonly string[];
 }
 
@@ -51,7 +51,7 @@ const BEANS = [
 
 type Complain = (error: unknown) => void;
 
-/** @throws {ClusterUnreachableError} All else is among the sample's problems. */
+/** @throws {ClusterUnreachableError} All other errors are listed in the sample's problems. */
 export async function takeSample(admin: Admin): Promise<Sample> {
   const { cluster } = admin;
   const { clock } = cluster.host;
@@ -65,7 +65,7 @@ export async function takeSample(admin: Admin): Promise<Sample> {
   const problems = new Map<string, string>();
   const of = (part: string): Complain => (error) =>
     problems.set(part, `${part}: ${asError(error).message}`);
-  // The time of the question: most brokers answer at once, however long one takes.
+  // Use the request time: most brokers respond at once, however long the slowest takes.
   const timed = async <T>(asked: Promise<T>) => ({
     atMs: clock.monotonicMs(),
     value: await asked,

@@ -15,7 +15,7 @@ type Sort = typeof SORTS[number];
 export interface Choice {
   readonly view: Table | "all";
   readonly sort: Sort;
-  /** A part of the names of topics and groups; in a view of one table, of its names. */
+  /** A substring of topic and group names; in a single-table view, of that table's names. */
   readonly filter: string;
   readonly internal: boolean;
 }
@@ -33,7 +33,7 @@ const FLOW: readonly Column[] = [
   ["bytesOutPerSecond", "OUT/S", formatBytes, "out"],
 ];
 
-/** The name comes after these, so that no name moves a column. */
+/** The name comes after these, so that long names do not shift a column. */
 export const COLUMNS: Readonly<Record<Table, readonly Column[]>> = {
   brokers: [
     ...FLOW,
@@ -65,7 +65,7 @@ export function tablesOf({ view }: Choice): readonly Table[] {
   return view === "all" ? TABLES : [view];
 }
 
-/** The highest first; a table that lacks the column goes by its rate. */
+/** Highest first; a table that lacks the column is sorted by its rate. */
 export function rowsOf(
   activity: Activity,
   table: Table,
@@ -83,7 +83,7 @@ export function rowsOf(
   ).sort((a, b) => size(b) - size(a) || (a.name < b.name ? -1 : 1));
 }
 
-/** The heading, then a line a row. */
+/** The heading, then one line per row. */
 export function tableLines(table: Table, rows: readonly Row[]): string[] {
   const columns = COLUMNS[table].map(([field, title, text], index) => {
     const cells = rows.map(({ [field]: cell }) =>
@@ -101,7 +101,7 @@ export function tableLines(table: Table, rows: readonly Row[]): string[] {
   );
 }
 
-/** The whole in one line, then what is wrong. */
+/** A one-line summary, then the problems. */
 export function summaryLines(activity: Activity): string[] {
   const { time, brokers, groups, unavailableCount, underReplicatedCount } =
     activity;

@@ -15,7 +15,7 @@ import {
 
 const ESCAPE = "\x1b";
 const VIEWS = ["all", ...TABLES] as const;
-/** Rows to move by, for arrows, page keys and vi's. */
+/** Rows to move by, for arrow keys, page keys and vi keys. */
 const MOVES = new Map(Object.entries({
   "\x1b[A": -1,
   "\x1b[B": 1,
@@ -25,7 +25,7 @@ const MOVES = new Map(Object.entries({
   j: 1,
 }));
 
-/** The keys in what was read at once; an arrow is several characters. */
+/** Splits one read of input into keys; an arrow key is several characters. */
 export function keysOf(text: string): string[] {
   // deno-lint-ignore no-control-regex
   return text.replaceAll("\x1bO", "\x1b[").match(/\x1b\[[\d;]*.|./gsu) ?? [];
@@ -105,7 +105,7 @@ export class TopView {
   }
 }
 
-/** Deals out lines in turn; what one table does not need goes to the others. */
+/** Distributes lines round-robin; lines that one table does not need go to the others. */
 function shares(wanted: readonly number[], room: number): number[] {
   const given = wanted.map(() => 0);
   for (let round = 0; room > 0 && round < Math.max(...wanted); round++) {

@@ -1,6 +1,6 @@
-// Ten thousand groups that commit all the time, each by a member of its own on
-// a connection of its own. Requests are encoded once, and answers are looked at
-// for their error only, so that the load leaves the broker the machine.
+// Ten thousand groups that commit continuously, each with its own member and connection.
+// Requests are encoded once, and responses are checked only for errors, so that the load
+// generator leaves the CPU to the broker.
 
 import {
   CONSUMER_PROTOCOL_TYPE,
@@ -33,7 +33,7 @@ import { Reader } from "../../../core/platform/wire/reader.ts";
 import { Writer } from "../../../core/platform/wire/writer.ts";
 
 const PREFIX_BYTES = 4;
-/** The last version that takes a member in at once, without an id first. */
+/** The last version that admits a member at once, without assigning a member id first. */
 const JOIN_VERSION = 3;
 const SYNC_VERSION = 2;
 const COMMIT_VERSION = 8;
@@ -74,7 +74,7 @@ function check(errorCode: number): void {
 
 /** The only member of a group. */
 class Committer {
-  /** Answers so far. */
+  /** Responses so far. */
   responseCount = 0;
   isWaiting = false;
   readonly #connection: Deno.TcpConn;
@@ -102,7 +102,7 @@ class Committer {
     this.#connection.close();
   }
 
-  /** Commits once; the answer is waited for, not its time. */
+  /** Commits once and waits for the response, without timing it. */
   async commit(): Promise<void> {
     this.isWaiting = true;
     const response = await this.#ask(this.#commit);
@@ -161,7 +161,7 @@ class Committer {
     });
   }
 
-  /** Sends a frame; gives the answer without its size. */
+  /** Sends a frame; returns the response without its size. */
   async #ask(frame: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
     await this.#connection.write(frame);
     const buffer = this.#buffer;
@@ -191,7 +191,7 @@ export class CommitterPool {
   #members: Committer[] = [];
   #failure: unknown = null;
 
-  /** Connects and joins them, some at a time. */
+  /** Connects and joins the members, a few at a time. */
   async open(load: CommitLoad): Promise<void> {
     const { port, topic, groupCount, partitionCount } = load;
     let next = 0;
@@ -207,11 +207,11 @@ export class CommitterPool {
   }
 
   /**
-   * Lets the groups commit in turn, evenly spread over the time; one whose answer is
-   * still out is skipped.
+   * Lets the groups commit in turn, evenly spread over time; a group whose response is
+   * still pending is skipped.
    *
-   * @param count Answers after which it ends.
-   * @param perSecond Commits of all groups together, at most.
+   * @param count The number of responses after which it ends.
+   * @param perSecond The maximum commit rate of all groups together.
    * @returns The seconds that it took.
    */
   async run(count: number, perSecond: number): Promise<number> {
@@ -222,7 +222,7 @@ export class CommitterPool {
     while (this.#responseCount() < end) {
       if (this.#failure !== null) throw this.#failure;
       const elapsedMs = performance.now() - startMs;
-      // Turns that came and went while the machine was busy are not made up for.
+      // Turns missed while the machine was busy are not made up for.
       const due = Math.floor(elapsedMs / 1000 * perSecond);
       turn = Math.max(turn, due - members.length);
       for (; turn < due; turn++) {

@@ -1,6 +1,6 @@
-// Sixteen producers that each wait for the answer to one record before they send
-// the next: what a broker makes of it that has to fsync before it answers.
-// Requests are encoded once, so that the load leaves the broker the machine.
+// Sixteen producers that each wait for one record's response before sending the next, to
+// measure a broker that must fsync before it responds. Requests are encoded once, so that
+// the load generator leaves the CPU to the broker.
 
 import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
@@ -24,7 +24,7 @@ const ACKS_ALL = -1;
 interface ProduceLoad {
   readonly port: number;
   readonly topic: string;
-  /** Producers write to the partitions in turn, each to its own. */
+  /** Producers are assigned to the partitions round-robin, one partition per producer. */
   readonly partitionCount: number;
   readonly producerCount: number;
   readonly recordBytes: number;
@@ -36,7 +36,7 @@ export interface ProduceFigures {
   readonly p99Ms: number;
 }
 
-/** A Produce request of one record with acks=all, as it goes over the wire. */
+/** A Produce request of one record with acks=all, in wire format. */
 export function encodeProduce(
   topic: string,
   partition: number,
@@ -71,7 +71,7 @@ export function encodeProduce(
   return writer.written().slice();
 }
 
-/** @throws {Error} If the broker refused the record. */
+/** @throws {Error} If the broker rejected the record. */
 export function checkResponse(response: Uint8Array): void {
   const reader = new Reader(response);
   decodeResponseHeader(reader, {
@@ -87,7 +87,7 @@ export function checkResponse(response: Uint8Array): void {
   }
 }
 
-/** Sends a request and waits for the whole answer, which lies in `buffer`. */
+/** Sends a request and reads the whole response into `buffer`. */
 export async function ask(
   connection: Deno.TcpConn,
   frame: Uint8Array<ArrayBuffer>,

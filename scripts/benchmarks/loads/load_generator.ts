@@ -20,7 +20,7 @@ export interface Target {
   readonly dataDirectory: string;
 }
 
-/** The options in the head of programs/load/main.c. */
+/** The options documented at the top of programs/load/main.c. */
 export type LoadOptions = Readonly<Record<string, string | number>>;
 
 export interface LoadResult {
@@ -29,9 +29,9 @@ export interface LoadResult {
   /** On the wire. */
   readonly bytes: number;
   readonly cpuSeconds: number;
-  /** Of the main thread of the first server. */
+  /** CPU time of the first server's main thread. */
   readonly mainCpuSeconds: number;
-  /** Of the generator. */
+  /** CPU time of the generator. */
   readonly ownCpuSeconds: number;
   readonly p50Ms?: number;
   readonly p99Ms?: number;

@@ -1,9 +1,8 @@
-// Members of groups that read nothing: they join, share a topic's partitions,
-// and say that they live. One process holds many, over kq's own connections, the
-// same for any broker, so that what is measured is how soon the coordinator
-// brings a group together.
+// Group members that consume nothing: they join, share a topic's partitions, and send
+// heartbeats. One process runs many of them over kq's own connections, the same for any
+// broker, so the measurement shows how fast the group coordinator completes a rebalance.
 //
-// A member's connection may be cut silently, as when its machine is gone.
+// A member's connection can be dropped silently, as when its machine fails.
 
 import {
   CONSUMER_PROTOCOL_TYPE,
@@ -35,12 +34,12 @@ import {
 const JOIN_GROUP = exchange(joinGroupRequest, joinGroupResponse);
 const SYNC_GROUP = exchange(syncGroupRequest, syncGroupResponse);
 const HEARTBEAT = exchange(heartbeatRequest, heartbeatResponse);
-/** What the leader does here is simpler: one partition in turn. */
+/** The leader's actual assignment is simpler: round-robin by partition. */
 const ASSIGNOR = "range";
 const REBALANCE_TIMEOUT_MS = 60_000;
-/** What tells a member to join again, as it is or as a new one. */
+/** Errors that make a member rejoin, with its member id or as a new member. */
 const REJOIN: ReadonlySet<number> = new Set([
-  // A partition of the broker's own topic that it has just made.
+  // A partition of the broker's internal topic that was just created.
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.REBALANCE_IN_PROGRESS,
@@ -57,7 +56,7 @@ interface GroupPlan {
   readonly heartbeatMs: number;
 }
 
-/** One member: where it is, as far as it has been told. */
+/** One member, with the state from its latest responses. */
 class Member {
   memberId = "";
   generation = -1;
@@ -98,7 +97,7 @@ class Member {
     }
   }
 
-  /** Joins once; says whether that went through. */
+  /** Joins once; returns whether it succeeded. */
   async #join(): Promise<boolean> {
     const { groupId, topic, sessionTimeoutMs } = this.#plan;
     const joined = await this.#connection.send(JOIN_GROUP, {
@@ -149,7 +148,7 @@ class Member {
     });
   }
 
-  /** Says that it lives until it has to join again. */
+  /** Sends heartbeats until it has to rejoin. */
   async #beat(): Promise<void> {
     const { groupId, heartbeatMs } = this.#plan;
     for (;;) {
@@ -173,7 +172,7 @@ class Member {
   }
 }
 
-/** A group whose members all live here. */
+/** A group whose members all run in this process. */
 export class MemberPool {
   readonly #plan: GroupPlan;
   readonly #members: Member[] = [];
@@ -199,12 +198,12 @@ export class MemberPool {
     });
   }
 
-  /** Cuts the first members' connections, the leader's among them. */
+  /** Drops the first members' connections, including the leader's. */
   cut(count: number): void {
     for (const member of this.#members.splice(0, count)) member.cut();
   }
 
-  /** Waits until all are of one generation and hold all partitions together. */
+  /** Waits until all members are in one generation and together own all partitions. */
   async settled(): Promise<void> {
     while (!this.#isSettled()) {
       await new Promise<void>((done) => this.#waiting = done);

@@ -1,5 +1,5 @@
-// A million committed offsets: writing them, and how soon a broker that starts
-// again knows them all.
+// Writes a million committed offsets, and measures how fast a restarted broker loads them
+// all.
 
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { KafkaConnection } from "../../../core/platform/rpc/client.ts";
@@ -27,13 +27,13 @@ const FIND_COORDINATOR = exchange(
 );
 const OFFSET_COMMIT = exchange(offsetCommitRequest, offsetCommitResponse);
 const OFFSET_FETCH = exchange(offsetFetchRequest, offsetFetchResponse);
-/** A version that asks for one group; any broker since Kafka 2.5 has it. */
+/** A version that requests one group; any broker since Kafka 2.5 has it. */
 const FETCH_VERSION = 7;
 const IN_FLIGHT_MAX = 8;
 const COMMITTED_OFFSET = 12;
 const RETRY_MS = 5;
 
-/** What says that the coordinator is not there yet. */
+/** Errors that mean the group coordinator is not ready yet. */
 const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -62,7 +62,7 @@ function connect(port: number): Promise<KafkaConnection> {
 
 const pause = () => new Promise((done) => setTimeout(done, RETRY_MS));
 
-/** Has a broker make its own topic, and waits until it coordinates groups. */
+/** Makes a broker create its internal topic, and waits until it coordinates groups. */
 export async function untilCoordinating(port: number): Promise<void> {
   const connection = await connect(port);
   for (;;) {
@@ -76,7 +76,7 @@ export async function untilCoordinating(port: number): Promise<void> {
   connection.close();
 }
 
-/** Commits every partition of a topic for every group, from outside of them. */
+/** Commits every partition of a topic for every group, as a non-member. */
 export async function commitAll(load: OffsetLoad): Promise<void> {
   const connection = await connect(load.port);
   const partitions = Array.from(
@@ -112,8 +112,8 @@ export async function commitAll(load: OffsetLoad): Promise<void> {
 }
 
 /**
- * Waits until OffsetFetch has been answered for each group, that is from every
- * partition of the broker's own topic, and has the last partition's offset.
+ * Waits until OffsetFetch returns the last partition's offset for each group, and so from
+ * every partition of the internal topic.
  */
 export async function untilLoaded(load: OffsetLoad): Promise<void> {
   const connection = await connect(load.port);

@@ -1,4 +1,4 @@
-// Fills the partitions of a topic fast: batches of 1 MiB, four requests in progress.
+// Fills the partitions of a topic fast: batches of 1 MiB, four requests in flight.
 
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
@@ -31,7 +31,7 @@ function batchOfMebibyte(): Uint8Array {
   });
 }
 
-/** Appends so many batches of 1 MiB to each partition. */
+/** Appends the given number of 1 MiB batches to each partition. */
 export async function fill(filling: Filling): Promise<void> {
   const { port, topic, partitionCount, partitionMib } = filling;
   const host = denoHost();

@@ -1,9 +1,9 @@
-// Producers that send at a bounded rate, whatever the broker does meanwhile, and
-// how long each record takes from when it was due to its answer.
+// Producers that send at a bounded rate regardless of the broker, and measure each
+// record's latency from its scheduled time to its response.
 
 import { ask, checkResponse, encodeProduce } from "./fsync_load.ts";
 
-/** Each producer has one request in progress. */
+/** Each producer has one request in flight. */
 const PRODUCERS = 4;
 const PERIOD_MS = 10;
 const RECORD_BYTES = 10_000;
@@ -16,7 +16,7 @@ export interface SteadyFigures {
 }
 
 /**
- * Sends 400 records of 10 kB a second to partition 0 of a topic.
+ * Sends 400 records of 10 kB per second to partition 0 of a topic.
  *
  * @param until Ends the load.
  */

@@ -1,5 +1,5 @@
-// What a coordinator's size costs: the CPU time of a write beside few and many other
-// znodes, and the time of `kq zk tree` over few and many.
+// The cost of a coordinator's tree size: the CPU time of a write, and the time of `kq zk
+// tree`, with few and with many znodes.
 
 import { mapConcurrently } from "../../../core/platform/base/concurrency.ts";
 import {
@@ -15,21 +15,21 @@ import {
 import { timed } from "../../harness/probe.ts";
 import type { Row } from "../report/table.ts";
 
-/** Requests on their way at once. */
+/** The number of requests in flight. */
 const AT_ONCE = 500;
 const CHILDREN_EACH = 1000;
 const FEW = 1000;
 
 interface TreeGrowthOptions {
   readonly programs: Programs;
-  /** A directory that is not there yet. */
+  /** A directory that does not exist yet. */
   readonly directory: string;
-  /** Other znodes in the end. */
+  /** The final number of other znodes. */
   readonly znodeCount: number;
   readonly writeCount: number;
 }
 
-/** Rows of kq alone: what counts is how it grows. */
+/** Rows for kq only; what matters is how the cost grows. */
 export async function treeGrowth(
   { programs, directory, znodeCount, writeCount }: TreeGrowthOptions,
 ): Promise<Row[]> {

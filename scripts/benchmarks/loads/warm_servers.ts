@@ -35,7 +35,7 @@ const KQ_SETTINGS = {
 };
 
 const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 90);
-/** A rate has stopped rising when so many windows in a row gained less than 3 %. */
+/** A rate has stopped rising when this many windows in a row gained less than 3 %. */
 const FLAT_WINDOWS = 4;
 
 interface ServerOptions {

@@ -1,4 +1,4 @@
-// A broker of 2,000 partitions and 1,000 groups, its load, and those who watch it.
+// A broker with 2,000 partitions and 1,000 groups, its load, and its monitoring tools.
 
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
@@ -10,7 +10,7 @@ import { ask, checkResponse, encodeProduce } from "./fsync_load.ts";
 import { fill, PARTITIONS, TOPICS } from "./large_broker.ts";
 
 const CONNECTIONS = 8;
-/** Holds one look of each watcher. */
+/** Long enough for one poll by each monitoring tool. */
 export const TURN_MS = 5000;
 
 const frames = TOPICS.flatMap((topic) =>
@@ -26,7 +26,7 @@ export interface WatchedBroker {
 
 /** What one broker did in a turn. */
 interface Served {
-  /** Of all requests, rising. */
+  /** The latencies of all requests, ascending. */
   readonly waitsMs: Float32Array;
   readonly cpuSeconds: number;
 }
@@ -57,7 +57,10 @@ export async function startWatched(
   return { pid: broker.process.pid, port, url, jmx };
 }
 
-/** One turn of single records to all partitions, as fast as they are answered; each broker gets the same. */
+/**
+ * One turn of single records to all partitions, as fast as they are acknowledged; each
+ * broker gets the same load.
+ */
 export async function load(
   brokers: readonly WatchedBroker[],
 ): Promise<Served[]> {
@@ -89,20 +92,20 @@ export async function load(
   }));
 }
 
-/** Has curl and Kafka's JmxTool look once each, in a turn that begins now. */
+/** Has curl and Kafka's JmxTool poll once each, in a turn that begins now. */
 export async function watch({ url, jmx }: WatchedBroker): Promise<void> {
   const scraped = timed("sh", [
     "-c",
     `sleep 1; curl -sf -o /dev/null ${url}/metrics`,
   ]);
   jmx.signal("SIGCONT");
-  // Just before its next look.
+  // Just before its next poll.
   await pause(TURN_MS - 100);
   jmx.signal("SIGSTOP");
   await scraped;
 }
 
-/** Reads all about the broker as a whole; it is stopped but for its turns. */
+/** Reads all broker-level MBeans; it is suspended except during its turns. */
 async function startJmxTool(
   port: number,
   out: string,

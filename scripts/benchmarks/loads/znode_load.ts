@@ -1,12 +1,12 @@
-// A load of ZooKeeper's own client on a coordinator: the program
-// ../programs/ZnodeLoad.java in a process of its own, which is given one load after the
-// other and keeps its sessions in between.
+// Loads a coordinator with ZooKeeper's own client. The program ../programs/ZnodeLoad.java
+// runs in its own process, receives one load after another, and keeps its sessions in
+// between.
 
 import type { Ensemble } from "../../harness/ensemble/benchmark_ensemble.ts";
 
 export interface ZnodeLoadPlan {
   readonly sessionCount: number;
-  /** How many of a hundred operations set a znode's data; the others read it. */
+  /** The percentage of operations that set a znode's data; the others read it. */
   readonly writePercent: number;
   readonly warmUpMs: number;
   readonly measuredMs: number;
@@ -14,11 +14,11 @@ export interface ZnodeLoadPlan {
 
 export interface ZnodeLoadFigures {
   readonly operationsPerSecond: number;
-  /** Processor time of all servers for one operation, in microseconds. */
+  /** CPU time of all servers per operation, in microseconds. */
   readonly cpuMicroseconds: number;
 }
 
-/** Operations on their way: so many for each session, and so many in all. */
+/** The limits on in-flight operations: per session, and in total. */
 const OUTSTANDING_EACH = 100;
 const OUTSTANDING_ALL = 2000;
 
@@ -33,7 +33,7 @@ export class ZnodeLoad {
   readonly #output: ReadableStreamDefaultReader<string>;
   #text = "";
 
-  /** @param classPath With ZooKeeper's client, and the program before it. */
+  /** @param classPath Contains the program, followed by ZooKeeper's client. */
   constructor(classPath: string, ensemble: Ensemble) {
     this.#ensemble = ensemble;
     this.#process = new Deno.Command("java", {

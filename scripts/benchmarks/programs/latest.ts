@@ -1,4 +1,4 @@
-// Keeps the latest value of each key, and answers questions for it, as
+// Keeps the latest value of each key, and serves queries for it, as
 // scripts/benchmarks/programs/StreamsLoad.java does with Kafka Streams.
 
 import { serdes, streamsBuilder } from "kq";

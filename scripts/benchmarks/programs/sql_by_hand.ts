@@ -1,4 +1,4 @@
-// Count and sum by region, as sql.ts has a server keep them, written by hand.
+// Count and sum by region: a handwritten version of the persistent query in sql.ts.
 
 import { serdes, streamsBuilder } from "kq";
 

@@ -13,14 +13,14 @@ export const CONFIG = { "bootstrap.servers": `127.0.0.1:${PORT}` };
 export const SIDES = ["kq", "java"] as const;
 
 export type Side = typeof SIDES[number];
-/** Starts an application: `words` or `latest`, after the files beside this one. */
+/** Starts an application: `words` or `latest`, named after the files in this folder. */
 export type Start = (
   side: Side,
   program: string,
   config: Record<string, string>,
 ) => Deno.ChildProcess;
 
-/** Runs a job with a broker, and ends all that it has started. */
+/** Runs a job with a broker, and stops everything that it has started. */
 export async function withPrograms(
   kq: string,
   job: (start: Start) => Promise<void>,
@@ -77,7 +77,7 @@ export async function kill(program: Deno.ChildProcess): Promise<void> {
   await program.status;
 }
 
-/** Empty topics of one partition. */
+/** Recreates topics as empty topics with one partition. */
 export async function renewTopics(...names: string[]): Promise<void> {
   const admin = createAdmin(CONFIG);
   await admin.deleteTopics(names);

@@ -1,5 +1,5 @@
-// A small picture of curves as SVG: panels side by side, two or more lines in each.
-// It is readable on a light page and on a dark one, and needs no library.
+// A small SVG line chart: panels side by side, with two or more lines in each. It is
+// readable on light and dark pages, and needs no library.
 
 interface ChartLine {
   readonly name: string;
@@ -14,7 +14,7 @@ interface ChartPanel {
 
 interface Chart {
   readonly title: string;
-  /** What the values are, and what the steps are. */
+  /** The axis labels for the values and the steps. */
   readonly valueName: string;
   readonly stepName: string;
   readonly steps: readonly string[];
@@ -28,7 +28,7 @@ const TOP = 62;
 const GAP = 40;
 const BELOW = 44;
 const GRID_COUNT = 4;
-/** Of middle brightness: they stand out from white and from black. */
+/** Medium brightness, so that they stand out on both white and black. */
 const COLORS = ["#2f81f7", "#db6d28"];
 
 /** Draws a chart; every panel has a scale of its own, from 0. */
@@ -124,7 +124,7 @@ function text(x: number, y: number, words: string, more = ""): string {
   }" ${more}>${words}</text>`;
 }
 
-/** The next of 1, 2, 4, 8 times a power of ten that holds all. */
+/** The smallest of 1, 2, 4, 8 times a power of ten that covers all values. */
 function scaleOf(values: readonly number[]): number {
   const most = Math.max(1, ...values);
   const power = 10 ** Math.floor(Math.log10(most));

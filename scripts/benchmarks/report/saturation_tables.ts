@@ -25,7 +25,7 @@ interface Throughput {
   readonly generatorCores: number;
 }
 
-/** NaN where there is nothing to measure. */
+/** NaN if there is nothing to measure. */
 type Latency = Record<"p50Ms" | "p99Ms" | "neighborRate", number>;
 
 export class SaturationTables {

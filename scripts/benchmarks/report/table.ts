@@ -1,26 +1,26 @@
-// The tables that the benchmarks print: kq beside Apache Kafka, or Apache
-// ZooKeeper, with what is wanted of the two.
+// The tables that the benchmarks print: kq compared with Apache Kafka or Apache
+// ZooKeeper, and the targets.
 
-/** How often each figure is taken; an odd count. */
+/** How often each figure is measured; an odd number. */
 export const ROUNDS = Number(Deno.env.get("KQ_BENCH_ROUNDS") ?? 3);
 
 export interface Row {
   readonly figure: string;
   readonly kq: number;
-  /** The other's; `null` if there is nothing to compare with. */
+  /** The other system's figure; `null` if there is nothing to compare with. */
   readonly kafka: number | null;
-  /** What the ratio kq/kafka should be: at most, or at least. */
+  /** The target for the ratio kq/kafka: an upper or a lower bound. */
   readonly bound?: readonly ["<=" | ">=", number];
-  /** What kq's own figure should be at most, whatever Apache Kafka's is. */
+  /** An upper bound for kq's own figure, regardless of Apache Kafka's. */
   readonly most?: number;
 }
 
-/** The middle of an odd count of figures. */
+/** The median of an odd number of figures. */
 export function middle(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1];
 }
 
-/** Three digits or all before the point. */
+/** Three significant digits, or the whole integer part. */
 function digits(value: number): string {
   return value >= 100 ? value.toFixed(0) : value.toFixed(2);
 }
@@ -29,7 +29,7 @@ function wanted({ kq, kafka, bound, most }: Row): string {
   const verdict = (isMet: boolean) => isMet ? "met" : "**not met**";
   if (most !== undefined) return `kq at most ${most}: ${verdict(kq <= most)}`;
   if (bound === undefined || kafka === null) return "";
-  // As it is printed: what differs less than that is the same.
+  // Rounded as printed; smaller differences count as equal.
   const ratio = Number((kq / kafka).toFixed(2));
   const [way, limit] = bound;
   const isMet = way === "<=" ? ratio <= limit : ratio >= limit;

@@ -40,7 +40,7 @@ async function lagOf(
   };
 }
 
-/** All features of the two tools, for the classic protocol and the newer one. */
+/** All features of the two tools, for the classic protocol and the KIP-848 consumer protocol. */
 export async function consoleConsumerFeatures(run: GroupRun): Promise<void> {
   for (const protocol of ["classic", "consumer"] as const) {
     await shareAndGoOn(run, protocol);
@@ -84,7 +84,7 @@ async function shareAndGoOn(
       await more(0);
       for (const name of names) await start(name);
       try {
-        // All is read and committed by whoever joined first; then both get half.
+        // The first member to join reads and commits everything; then each gets half.
         await waitForValue(
           () => lagOf(run, group),
           ({ rows, lag, members }) =>

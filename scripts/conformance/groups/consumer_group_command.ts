@@ -1,5 +1,5 @@
-// ConsumerGroupCommand (kafka-consumer-groups.sh), run. What it says on a broker,
-// apart from ids and addresses, is compared with what it said on Apache Kafka.
+// Runs ConsumerGroupCommand (kafka-consumer-groups.sh), and compares its output on a
+// broker, apart from ids and addresses, with its output on Apache Kafka.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import type { ToolResult } from "../../harness/java/java_tools.ts";
@@ -8,14 +8,14 @@ import { type GroupRun, same } from "./group_run.ts";
 
 const COMMAND = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 
-/** What one run of the tool said: the call, then its code and its lines, sorted. */
+/** One run of the tool: the call, then its exit code and its sorted output lines. */
 type Transcript = readonly string[];
-/** By feature: what the runs of the tool said, in turn. */
+/** By feature: the transcripts of the tool's runs, in order. */
 export type Transcripts = Record<string, Transcript[]>;
 
 /**
- * The tables of resets and deletions come as one line from the tool of 3.9: a row
- * each, and the names of several groups in order.
+ * The 3.9 tool prints the tables of resets and deletions as one line. Splits them into
+ * rows, and sorts the names of several groups.
  */
 function unfolded(line: string): string[] {
   if (/^GROUP TOPIC PARTITION NEW-OFFSET/.test(line)) {
@@ -48,13 +48,13 @@ export function normalised(text: string): string[] {
     .flatMap(unfolded);
 }
 
-/** The scenarios of one run, in order: some need what others have left. */
+/** The scenarios of one run, in order; some depend on the state that others leave. */
 export class CommandRun {
   readonly #run: GroupRun;
   readonly #expected: Transcripts | null;
   readonly #transcripts: Transcripts;
   #feature = "";
-  /** Groups that other features have left. */
+  /** Groups left over from other features. */
   #foreign: ReadonlySet<string> = new Set();
 
   constructor(
@@ -67,7 +67,7 @@ export class CommandRun {
     this.#transcripts = transcripts;
   }
 
-  /** One feature: fails where its check does, or where a run says other things than on Apache Kafka. */
+  /** Runs one feature; it fails if its check does, or if a run's output differs from that on Apache Kafka. */
   async feature(name: string, check: () => Promise<void>): Promise<void> {
     const feature = `group command: ${name} (ConsumerGroupCommand)`;
     await this.#run.feature(javaTools.name, feature, async () => {
@@ -85,9 +85,9 @@ export class CommandRun {
   }
 
   /**
-   * Runs the tool and keeps what it says.
+   * Runs the tool and records its output.
    *
-   * @param wanted What must be in it, on any broker.
+   * @param wanted Patterns that the output must match on any broker.
    */
   async says(
     args: readonly string[],
@@ -97,7 +97,7 @@ export class CommandRun {
     const ours = lines.filter((line) => !this.#isForeign(line));
     const isFailure = ours.some((line) => line.startsWith("* Group"));
     const rows = [...new Set(ours)].toSorted().filter((line) =>
-      // Of others' groups alone.
+      // That error concerns only other features' groups.
       isFailure || !line.startsWith("Error: Deletion of some")
     );
     const call = args.map((arg) => normalised(arg).join(" ")).join(" ");
@@ -109,7 +109,7 @@ export class CommandRun {
     return rows;
   }
 
-  /** Waits until the tool says something; keeps nothing. */
+  /** Waits until the tool's output matches; records nothing. */
   async until(args: readonly string[], wanted: readonly RegExp[]) {
     await waitForValue(
       async () => (await this.#call(args)).lines,
@@ -118,7 +118,7 @@ export class CommandRun {
     );
   }
 
-  /** From now on, rows of the groups that exist do not count. */
+  /** From now on, ignores the rows of the groups that exist now. */
   async ignoreOthers(): Promise<void> {
     const { lines } = await this.#call(["--list"]);
     this.#foreign = new Set(lines);
@@ -129,7 +129,7 @@ export class CommandRun {
     return this.#foreign.has(name);
   }
 
-  /** Runs the tool; keeps nothing. */
+  /** Runs the tool; records nothing. */
   raw(args: readonly string[]): Promise<ToolResult> {
     const command = ["--bootstrap-server", this.#run.bootstrap, ...args];
     return this.#run.tools.respond(COMMAND, command);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { normalised } from "./consumer_group_command.ts";
 
-Deno.test("ids, addresses, times and spaces do not count", () => {
+Deno.test("ids, addresses, times and spaces are ignored", () => {
   assert.deepEqual(
     normalised(
       "\ng   c-0a1b2c3d-0000-1111-2222-333344445555 /127.0.0.1 \n" +
@@ -19,7 +19,7 @@ Deno.test("ids, addresses, times and spaces do not count", () => {
   );
 });
 
-Deno.test("tables that come as one line are taken apart", () => {
+Deno.test("tables printed as one line are split into rows", () => {
   assert.deepEqual(
     normalised("GROUP  TOPIC  PARTITION  NEW-OFFSET  g t 1 7   g t 0 7  "),
     ["GROUP TOPIC PARTITION NEW-OFFSET", "g t 1 7", "g t 0 7"],

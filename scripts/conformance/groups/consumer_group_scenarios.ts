@@ -1,5 +1,5 @@
-// The scenarios of ConsumerGroupCommand, all of them: list, describe, reset, export,
-// import, delete. Topics and groups of theirs have names that start with `cmd-`.
+// All ConsumerGroupCommand scenarios: list, describe, reset, export, import, delete.
+// Their topic and group names start with `cmd-`.
 
 import { CommandRun, type Transcripts } from "./consumer_group_command.ts";
 import { fill, type GroupRun, makeTopic, same } from "./group_run.ts";
@@ -35,7 +35,7 @@ async function prepare(run: GroupRun, nowMs: number): Promise<void> {
   }
 }
 
-/** Members, of the classic protocol (static ones) and of the newer one. */
+/** Members of the classic protocol (static ones) and of the KIP-848 consumer protocol. */
 const MEMBERS = [
   ["live", "first", ["group.instance.id=first", "session.timeout.ms=6000"]],
   ["live", "second", ["group.instance.id=second", "session.timeout.ms=6000"]],
@@ -176,7 +176,7 @@ async function rejections(command: CommandRun): Promise<void> {
   });
 }
 
-/** A reset shown, done, and looked at; `rows` are partition and offset. */
+/** Previews, executes and verifies a reset; `rows` are partition and offset. */
 async function resets(
   command: CommandRun,
   spec: readonly string[],
@@ -315,8 +315,8 @@ async function deleteFeatures(command: CommandRun): Promise<void> {
       /^cmd-a 1 Successful$/,
     );
     await command.says(describe("one"), /^cmd-one cmd-a 0 2 /);
-    // Not the last one: with that, one of 3.9's two coordinators ends the group
-    // at once, as kq does, and the other one only later.
+    // Not the last one: then one of 3.9's two group coordinators deletes the group at
+    // once, as kq does, and the other only later.
     await command.says(
       offsets(...one, "--topic", "cmd-b", "--topic", "cmd-a:1"),
       /^cmd-b 0 Successful$/,

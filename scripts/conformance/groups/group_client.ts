@@ -1,9 +1,9 @@
-// What the suite asks of a client about groups: members that poll by themselves
-// until they are told to leave, and a look at groups from outside.
+// The group operations that the suite needs from a client: members that poll in the
+// background until told to leave, and inspection of groups from outside.
 
-/** How a member takes part. */
+/** A member's options. */
 export interface MemberOptions {
-  /** Names the member towards its client, for all other calls. */
+  /** Identifies the member to its client in all other calls. */
   readonly member: string;
   readonly group: string;
   readonly topic: string;
@@ -12,27 +12,27 @@ export interface MemberOptions {
   readonly instanceId: string | null;
   /** Whether the client commits by itself. */
   readonly autoCommit: boolean;
-  /** Newest version of ConsumerGroupHeartbeat that the broker has; -1 for none. */
+  /** The highest ConsumerGroupHeartbeat version that the broker supports; -1 for none. */
   readonly heartbeatVersion: number;
 }
 
-/** What a member has come to since the last look. */
+/** A member's state and progress since the last check. */
 export interface MemberView {
-  /** Partitions that it holds now. */
+  /** The currently assigned partitions. */
   readonly assigned: readonly number[];
   readonly records: readonly (readonly [
     partition: number,
     offset: number,
     value: string,
   ])[];
-  /** Each assignment that it was told of; generation -1 where the client hides it. */
+  /** Each assignment that it received; generation -1 if the client hides it. */
   readonly assignments: readonly (readonly [
     generation: number,
     partitions: readonly number[],
   ])[];
 }
 
-/** Every operation with its argument and its answer. */
+/** Every operation with its argument and its result. */
 export interface GroupOperations {
   /** Returns at once; the member joins on its own. Reads from the first offset on. */
   join: [MemberOptions, null];

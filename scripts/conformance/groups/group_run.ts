@@ -1,15 +1,14 @@
-// What the features of groups of kcat and Java's tools share: topics with numbered
-// records.
+// Shared by the group features of kcat and Java's tools: topics with numbered records.
 
 import type { JavaTools } from "../../harness/java/java_tools.ts";
 import type { Cell } from "../report/cell.ts";
 
-/** What the features of one run have at hand. */
+/** The context for the features of one run. */
 export interface GroupRun {
   readonly bootstrap: string;
-  /** Makes topics and fills them, whoever reads them. */
+  /** Creates and fills topics, whichever client reads them. */
   readonly tools: JavaTools;
-  /** Runs one feature: what it throws is its cell. */
+  /** Runs one feature; any error becomes its cell. */
   feature(
     client: string,
     name: string,
@@ -35,13 +34,13 @@ export function featuresInto(
   };
 }
 
-/** Fails with both where two values are not the same. */
+/** Fails with both values if they differ. */
 export function same(got: unknown, wanted: unknown, what: string): void {
   const [left, right] = [JSON.stringify(got), JSON.stringify(wanted)];
   if (left !== right) throw new Error(`${what}: ${left}, expected ${right}`);
 }
 
-/** Makes a topic with as many partitions as it has counts, filled with numbers from 0 on. */
+/** Creates a topic with one partition per count, filled with numbers from 0 on. */
 export async function makeTopic(
   { tools, bootstrap }: GroupRun,
   topic: string,

@@ -1,8 +1,8 @@
-// The features of groups, for every client whose members poll by themselves: what
-// is read and committed, who holds which partitions, what an operator sees.
+// Group features, for every client whose members poll in the background: records read and
+// committed, partition assignment, and the operator's view.
 //
-// The clients run at once, each with topics and groups of its own. Topics are made
-// and filled by kq's own client, whatever the broker is.
+// The clients run concurrently, each with its own topics and groups. kq's own client
+// creates and fills the topics, whatever the broker is.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import type { Cell } from "../report/cell.ts";
@@ -118,7 +118,7 @@ class ClientRun {
     return await this.#client.askGroup("leave", { member });
   }
 
-  /** Looks at members until together they hold what `isRight` wants; records go to the ledger. */
+  /** Polls members until their assignments satisfy `isRight`; records go to the ledger. */
   async #until(
     members: readonly string[],
     ledger: Ledger,
@@ -144,7 +144,7 @@ class ClientRun {
     return this.#until(members, ledger, () => ledger.isComplete, "reading");
   }
 
-  /** Reads from the start, commits, and goes on from there in a new member. */
+  /** Reads from the start, commits, and resumes from there in a new member. */
   async #read(protocol: "classic" | "consumer"): Promise<void> {
     const group = `${this.#prefix}-read-${protocol}`;
     const title = protocol === "classic" ? "group" : "group.protocol=consumer";
@@ -186,7 +186,7 @@ class ClientRun {
       (held) => holdAll(PARTITIONS)(held) && held.every((h) => h.length === 3),
       "the assignment of two",
     );
-    // Some clients let a fetch in progress go on for partitions that they gave up.
+    // Some clients let an in-flight fetch continue for partitions that they gave up.
     await new Promise((done) => setTimeout(done, FETCH_MS));
     await ledger.feed(40);
     await this.#allRead(both, ledger);
@@ -216,7 +216,7 @@ class ClientRun {
     });
     expectOffsets(await this.#client.askGroup("committed", ask), [-1, 7]);
     await this.#leave("one");
-    // Whoever comes next begins there.
+    // The next member starts there.
     await this.#join("two", group, ledger);
     const records: (readonly [number, number, string])[] = [];
     await waitForValue(
@@ -288,7 +288,7 @@ class ClientRun {
     });
   }
 
-  /** A static member that comes back takes up its partitions; nobody else notices. */
+  /** A static member that returns regains its partitions without affecting the others. */
   async #staticMembers(): Promise<void> {
     const group = `${this.#prefix}-static`;
     const ledger = await this.#feeder.topic(group, PARTITIONS);
@@ -324,7 +324,7 @@ class ClientRun {
     ledger.check();
   }
 
-  /** Who keeps partitions in a rebalance keeps reading them. */
+  /** A member keeps reading the partitions that it retains in a rebalance. */
   async #cooperative(
     name: string,
     options: Partial<MemberOptions>,
@@ -348,7 +348,7 @@ class ClientRun {
   }
 }
 
-/** Whether assignments are disjoint and leave nothing out. */
+/** Whether assignments are disjoint and cover all partitions. */
 export function holdAll(
   partitions: number,
 ): (held: readonly (readonly number[])[]) => boolean {
@@ -375,7 +375,7 @@ function expectState(
   );
 }
 
-/** Runs all features of groups with all clients at once. */
+/** Runs all group features with all clients concurrently. */
 export async function runGroupFeatures(
   options: GroupSuiteOptions,
 ): Promise<Cell[]> {

@@ -1,5 +1,5 @@
-// The features of groups for kcat and for Apache Kafka's own tools: members that
-// share a topic, the tool that shows and moves offsets, members that are killed.
+// Group features for kcat and Apache Kafka's own tools: members that share a topic, the
+// tool that shows and resets offsets, and members that are killed.
 
 import { debianTool } from "../../harness/install/install.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
@@ -19,7 +19,7 @@ interface JavaGroupOptions {
   readonly kinds: readonly ClientKind[];
   readonly bootstrap: string;
   readonly progress: (text: string) => void;
-  /** Whether this is Apache Kafka: what its tool says there is kept, to compare with. */
+  /** Whether this is Apache Kafka, whose tool output is saved as the reference. */
   readonly isReference: boolean;
 }
 
@@ -28,7 +28,7 @@ const TRANSCRIPTS_FILE = new URL(
   import.meta.url,
 );
 
-/** What ConsumerGroupCommand said on Apache Kafka when that last ran. */
+/** ConsumerGroupCommand's output from the last run on Apache Kafka. */
 async function keptTranscripts(): Promise<Transcripts> {
   return JSON.parse(await Deno.readTextFile(TRANSCRIPTS_FILE));
 }
@@ -52,7 +52,7 @@ export async function runJavaGroupFeatures(
     tools = await JavaTools.open();
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
-    // The suite has said already what cannot be had.
+    // The suite has already reported what is unavailable.
     return cells;
   }
   progress(`groups of ${asked.map(({ name }) => name).join(" and ")}`);

@@ -43,14 +43,14 @@ class KcatMember {
     return this.#out.split("\n").slice(0, -1);
   }
 
-  /** Partitions as of the last rebalance that it told of. */
+  /** Partitions as of the last rebalance that it reported. */
   get assigned(): number {
-    // What follows on other lines are ends that it has reached.
+    // The following lines report partition ends that it has reached.
     const [last] = this.#err.split("rebalanced").at(-1)!.split("\n");
     return /assigned:/.test(last) ? last.match(/ \[\d+\]/g)?.length ?? 0 : 0;
   }
 
-  /** Waits for its end; with a signal, after that. */
+  /** Waits for it to exit, after sending the signal if one is given. */
   async end(signal?: "SIGTERM"): Promise<string[]> {
     if (signal !== undefined) this.#child.kill(signal);
     const killer = setTimeout(
@@ -76,7 +76,7 @@ async function collect(
   }
 }
 
-/** What filled partitions hold, as a member prints it, in order. */
+/** The content of filled partitions, as a member prints it, in order. */
 function linesOf(first: number, count: number): string[] {
   return Array.from({ length: PARTITIONS }, (_, partition) =>
     Array.from(
@@ -85,7 +85,7 @@ function linesOf(first: number, count: number): string[] {
     )).flat().toSorted();
 }
 
-/** Two share, one goes on where they stopped. */
+/** Two members share a topic, then one resumes where they stopped. */
 export async function kcatFeatures(
   run: GroupRun,
   command: string,

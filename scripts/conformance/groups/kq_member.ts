@@ -1,4 +1,4 @@
-// A member of a group with kq's own client, in this process: answers join, look and
+// A group member that uses kq's own client in this process. It implements join, look and
 // leave of group_client.ts.
 
 import {

@@ -1,7 +1,7 @@
-// One group of members in several languages: Java, Python twice, and kq. Each kind
-// leads the group once, alone and with all others, while numbered records come in all
-// the time; every record is read exactly once, in every generation no two members own
-// the same partition, and the coordinator says the same as the members.
+// One group with members in several languages: Java, Python twice, and kq. Each kind
+// leads the group once, alone and with all others, while numbered records keep arriving.
+// Every record is read exactly once, no two members own the same partition in a
+// generation, and the group coordinator agrees with the members.
 
 import { fileURLToPath } from "node:url";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
@@ -39,7 +39,7 @@ class MixedRun {
   readonly #ledger: Ledger;
   readonly #assignor: MemberOptions["assignor"];
   readonly #present = new Set<Kind>();
-  /** What members said that they hold, by generation. */
+  /** The assignments that members reported, by generation. */
   readonly #generations = new Map<number, Map<string, readonly number[]>>();
 
   constructor(
@@ -62,15 +62,15 @@ class MixedRun {
         await new Promise((done) => setTimeout(done, FEED_PAUSE_MS));
       }
     })();
-    feeding.catch(() => {}); // It may fail before it is waited for.
+    feeding.catch(() => {}); // It may fail before it is awaited.
     try {
       for (const leader of this.#kinds) await this.#leadOnce(leader);
       isFeeding = false;
       await feeding;
       await this.#look(() => this.#ledger.isComplete, "reading");
       for (const kind of [...this.#present]) await this.#leave(kind);
-      // Java's member commits before it rejoins, reads on meanwhile, and gives
-      // partitions up, or leaves, without another commit. Nobody else does.
+      // Java's member commits before it rejoins, keeps reading meanwhile, and gives up
+      // partitions or leaves without another commit. No other client does that.
       this.#ledger.check(
         this.#assignor === "cooperative-sticky" ? JAVA : undefined,
       );
@@ -83,7 +83,7 @@ class MixedRun {
     }
   }
 
-  /** Whoever is alone leads, and goes on to when the others come. */
+  /** The only member becomes leader, and stays leader when the others join. */
   async #leadOnce(leader: Kind): Promise<void> {
     if (!this.#present.has(leader)) await this.#join(leader);
     for (const other of [...this.#present]) {
@@ -195,7 +195,7 @@ async function javaMember(bootstrap: string): Promise<WorkerClient> {
   return new WorkerClient("Java", "java", args);
 }
 
-/** The rows of the mixed group; skipped where one of the clients is not there. */
+/** The rows of the mixed group; skipped if one of the clients is unavailable. */
 export async function runMixedGroup(
   options: MixedGroupOptions,
 ): Promise<Cell[]> {

@@ -1,9 +1,9 @@
-// VerifiableConsumer: members of groups, one of which is killed, and an account of
-// every record that VerifiableProducer sent meanwhile.
+// VerifiableConsumer: group members, one of which is killed, and a check of every record
+// that VerifiableProducer sent meanwhile.
 //
-// A member writes a line of JSON for each thing that happens to it. What it has
-// consumed and then committed is settled; what it has consumed only is not. Every
-// record must be consumed, and none may be consumed again once it is settled.
+// A member writes a line of JSON for each event. A record is settled once it is consumed
+// and committed. Every record must be consumed, and none may be consumed again once it is
+// settled.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
@@ -56,7 +56,7 @@ export function heldAfter(events: readonly MemberEvent[]): number[] {
   return [...held].toSorted();
 }
 
-/** What a member consumed, and whether it was told that its commit was taken. */
+/** The ranges that a member consumed, and whether their commits were acknowledged. */
 export function chunksOf(
   events: readonly MemberEvent[],
 ): { readonly chunk: Chunk; readonly isSettled: boolean }[] {
@@ -95,7 +95,7 @@ function holders(
   ).join(", ");
 }
 
-/** What is wrong with the account of a topic, or `null`. */
+/** Describes the problem with a topic's consumed records, or returns `null`. */
 export function accountProblem(
   members: readonly (readonly MemberEvent[])[],
   sent: readonly MemberEvent[],
@@ -160,7 +160,7 @@ function memberArgs(run: GroupRun, options: MemberOptions): string[] {
   ];
 }
 
-/** A member in the JVM of the tools, which ends as a signal would end it. */
+/** A member in the tools' JVM, which stops as if by a signal. */
 async function member(
   run: GroupRun,
   name: string,
@@ -178,7 +178,7 @@ async function member(
   };
 }
 
-/** A member with a JVM of its own, whose end is kill -9. */
+/** A member with its own JVM, which is stopped by kill -9. */
 async function mortalMember(
   run: GroupRun,
   options: MemberOptions,
@@ -210,7 +210,7 @@ async function mortalMember(
   };
 }
 
-/** Waits until each member holds as many partitions. */
+/** Waits until each member has the given number of partitions. */
 async function untilHeld(
   members: readonly Member[],
   counts: readonly number[],
@@ -241,12 +241,13 @@ async function startProducer(
     ...["--bootstrap-server", bootstrap, "--topic", topic],
     ...["--max-messages", String(RECORDS), "--acks", "-1"],
     ...["--throughput", String(RECORDS_PER_SECOND)],
-    // Without keys all would go to one partition: so few do not fill a batch.
+    // Without keys all records would go to one partition, because so few do not fill a
+    // batch.
     ...["--repeating-keys", "100"],
   ]);
 }
 
-/** What was acknowledged, once all is. */
+/** Waits until all records are acknowledged, and returns them. */
 async function allSent(
   { tools }: GroupRun,
   topic: string,
@@ -262,7 +263,7 @@ async function allSent(
   return await look();
 }
 
-/** Waits until all is consumed, ends the members, and settles the account. */
+/** Waits until everything is consumed, stops the members, and checks the records. */
 async function account(
   run: GroupRun,
   { topic, group }: MemberOptions,
@@ -289,7 +290,7 @@ async function account(
   if (problem !== null) throw new Error(problem);
 }
 
-/** Three share, one is killed, another comes. */
+/** Three members share a topic, one is killed, and another joins. */
 async function killOne(
   run: GroupRun,
   protocol: MemberOptions["protocol"],
@@ -322,7 +323,7 @@ async function killOne(
   }
 }
 
-/** Two static members share, one is killed and comes back as who it was. */
+/** Two static members share a topic; one is killed and returns with the same identity. */
 async function killStatic(run: GroupRun): Promise<void> {
   const topic = "group-kill-static";
   const options = {

@@ -32,7 +32,7 @@ const sent = (count: number) =>
     value: `v${offset}`,
   }));
 
-Deno.test("a member holds what it was given and not what was taken back", () => {
+Deno.test("a member holds assigned partitions and not revoked ones", () => {
   const change = (name: string, ...numbers: number[]) => ({
     name,
     partitions: numbers.map((partition) => ({
@@ -51,7 +51,7 @@ Deno.test("a member holds what it was given and not what was taken back", () => 
   assert.deepEqual(heldAfter(events), [0, 2, 3]);
 });
 
-Deno.test("what was read is settled by its commit only", () => {
+Deno.test("a consumed record is settled only by its commit", () => {
   const events = [
     ...read(0, 4),
     committed(5),
@@ -67,13 +67,13 @@ Deno.test("what was read is settled by its commit only", () => {
   );
 });
 
-Deno.test("an account that is right has no problem", () => {
+Deno.test("correct consumption has no problem", () => {
   const killed = [...read(0, 4), committed(5), ...read(5, 7)];
   const other = [...read(5, 9), committed(10)];
   assert.equal(accountProblem([killed, other], sent(10)), null);
 });
 
-Deno.test("what was skipped, read again, or changed is told", () => {
+Deno.test("skipped, reread and changed records are reported", () => {
   const first = [...read(0, 4), committed(5)];
   const after = [...read(6, 9), committed(10)];
   assert.match(accountProblem([first, after], sent(10))!, /0:5 was skipped/);

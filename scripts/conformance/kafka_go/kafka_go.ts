@@ -1,8 +1,8 @@
 // The tests that come with a client, segmentio/kafka-go 0.4.51: those that pass on
 // Apache Kafka have to pass on kq.
 //
-// Its tests want their broker on localhost:9092. Where the machine lets us, all of it
-// runs in a network namespace, so that no other program's port 9092 is in the way.
+// Its tests expect the broker on localhost:9092. If the machine allows it, everything
+// runs in a network namespace, to avoid a conflict on port 9092.
 
 import { fileURLToPath } from "node:url";
 import { cacheDirectory } from "../../harness/java/apache_kafka.ts";
@@ -13,7 +13,7 @@ import type { KafkaGoTask, TestOutcome, TestUnit } from "./kafka_go_worker.ts";
 
 export const KAFKA_GO = "kafka-go 0.4.51's own tests";
 const MODULE = "github.com/segmentio/kafka-go@v0.4.51";
-/** Packages that have tests of a broker; their names go before the tests' own. */
+/** Packages with broker tests; their names prefix the test names. */
 const PACKAGES = [
   { path: ".", prefix: "" },
   { path: "./topics", prefix: "topics/" },
@@ -22,19 +22,19 @@ const LIST_FILE = new URL(
   "../../../testdata/conformance/kafka_go_passes.txt",
   import.meta.url,
 );
-/** Test functions that take long, and whose parts can run beside each other. */
+/** Slow test functions whose subtests can run in parallel. */
 const SPLIT = new Set(["TestDialerResolver", "TestReaderConsumerGroup"]);
-/** Longest first, so that none is left alone at the end. */
+/** Longest first, so that none runs alone at the end. */
 const LONGEST = ["TestReaderConsumerGroup", "TestWriter", "TestConn"];
 
 /** A test that has to pass. */
 interface ListedTest {
   readonly name: string;
-  /** What kq lacks for it, where it lacks something. */
+  /** The feature that kq lacks for it, if any. */
   readonly missing: string | null;
 }
 
-/** How a run on one broker went: counts, and what is to be said of single tests. */
+/** The result of a run on one broker: counts, and notes on individual tests. */
 interface KafkaGoResult {
   readonly passed: number;
   /** Each with its reason. */
@@ -42,7 +42,7 @@ interface KafkaGoResult {
   readonly skips: readonly string[];
 }
 
-/** Reads the list: a name a line, after a tab what kq lacks for it. */
+/** Parses the list: one name per line, then a tab and the feature that kq lacks for it. */
 export function parseList(text: string): ListedTest[] {
   return text.split("\n")
     .filter((line) => line !== "" && !line.startsWith("#"))
@@ -52,7 +52,10 @@ export function parseList(text: string): ListedTest[] {
     });
 }
 
-/** Runs the tests on kq, and on Apache Kafka unless it is quick; a cell where this machine cannot. */
+/**
+ * Runs the tests on kq, and on Apache Kafka unless the run is quick; returns a cell if
+ * this machine cannot run them.
+ */
 export async function kafkaGoSuite(
   work: string,
   { isQuick }: { readonly isQuick: boolean },
@@ -106,7 +109,7 @@ async function runKafkaGo(
   return judge(list, isRun, outcomes);
 }
 
-/** What became of the listed tests. */
+/** The outcomes of the listed tests. */
 export function judge(
   list: readonly ListedTest[],
   isRun: (test: ListedTest) => boolean,
@@ -127,7 +130,7 @@ export function judge(
   return { passed, failures, skips };
 }
 
-/** One process for each test function, or for its parts where it takes long. */
+/** One process for each test function, or for each subtest of a slow one. */
 async function buildUnits(list: readonly ListedTest[]): Promise<TestUnit[]> {
   const binaries = await compileTests();
   const units = new Map<string, TestUnit>();
@@ -138,7 +141,7 @@ async function buildUnits(list: readonly ListedTest[]): Promise<TestUnit[]> {
     const [top, part] = name.slice(prefix.length).split("/");
     const isSplit = SPLIT.has(top) && part !== undefined;
     const levels = isSplit ? [top, part] : [top];
-    // A function that is split runs by its parts alone.
+    // A split function runs only as its subtests.
     if (SPLIT.has(top) && !isSplit) {
       continue;
     }
@@ -196,8 +199,8 @@ export async function findGo(): Promise<string> {
 }
 
 /**
- * The command that runs another in a network namespace of its own; empty if there can
- * be none and port 9092 is free anyway.
+ * The command prefix that runs a command in its own network namespace; empty if
+ * namespaces are unavailable and port 9092 is free anyway.
  */
 async function namespacePrefix(): Promise<string[]> {
   const script = 'ip link set lo up && exec "$@"';
@@ -217,7 +220,7 @@ async function namespacePrefix(): Promise<string[]> {
 async function run(command: string, args: readonly string[]): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(command, {
     args: [...args],
-    // Nothing is fetched for the sake of another version of Go.
+    // Never download another version of Go.
     env: { GOTOOLCHAIN: "local", GOFLAGS: "" },
     stdin: "null",
     stdout: "piped",

@@ -11,7 +11,7 @@ const OUTPUT = `=== RUN   TestA
 FAIL
 `;
 
-Deno.test("readOutcomes() reads parts too, and why a test failed", () => {
+Deno.test("readOutcomes() parses subtests and failure reasons", () => {
   const outcomes = readOutcomes(OUTPUT);
   deepEqual([...outcomes].map(([name, { action }]) => [name, action]), [
     ["TestA", "fail"],

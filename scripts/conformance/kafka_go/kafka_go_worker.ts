@@ -1,12 +1,12 @@
-// Starts a broker on port 9092 of this machine, or of the network namespace that
-// this process is in, and runs tests of kafka-go on it, each test function in a
-// process of its own: one that panics takes no other with it.
+// Starts a broker on port 9092 of this machine, or of this process's network namespace,
+// and runs kafka-go tests on it. Each test function has its own process, so a panic does
+// not affect the others.
 //
 //   deno run -A kafka_go_worker.ts TASK_FILE     see `KafkaGoTask`
 
 import { startKafka, startKq } from "../../harness/brokers/single_broker.ts";
 
-/** What to do; outcomes by test go to `outcomesFile`, as JSON. */
+/** The task; outcomes by test go to `outcomesFile`, as JSON. */
 export interface KafkaGoTask {
   readonly broker: "kq" | "kafka";
   readonly work: string;
@@ -14,29 +14,29 @@ export interface KafkaGoTask {
   readonly units: readonly TestUnit[];
 }
 
-/** One process: a test function, or one of its parts. */
+/** One process: a test function, or one of its subtests. */
 export interface TestUnit {
-  /** Goes before the names of the tests, such as `topics/`; empty for the module's root. */
+  /** The prefix of the test names, such as `topics/`; empty for the module's root. */
   readonly prefix: string;
   readonly binary: string;
   readonly directory: string;
-  /** What `-test.run` takes. */
+  /** The value for `-test.run`. */
   readonly pattern: string;
-  /** The tests that are to pass, whole names. */
+  /** The full names of the tests that must pass. */
   readonly names: readonly string[];
 }
 
 export interface TestOutcome {
   readonly action: "pass" | "fail" | "skip";
   readonly seconds: number;
-  /** The last lines it wrote, where it failed. */
+  /** Its last output lines, if it failed. */
   readonly text: string;
 }
 
 /** Tests mostly wait, so there are more at a time than processors. */
 const CONCURRENCY = 6;
 const UNIT_TIMEOUT = "100s";
-/** The suite wants broker 1; its largest message has 100 MB, and topics that are made unasked one partition. */
+/** The suite expects broker 1 and one partition for auto-created topics; its largest message has 100 MB. */
 const SETTINGS = {
   "advertised.listeners": "PLAINTEXT://localhost:9092",
   "num.partitions": "1",
@@ -107,7 +107,8 @@ async function main(taskFile: string): Promise<void> {
         }
       }),
     );
-    // Some wait for a second or two only: these get the machine for themselves.
+    // Some tests time out after a second or two, so rerun them with the machine to
+    // themselves.
     for (const unit of task.units) {
       if (!hasPassed(unit)) await runUnit(unit, outcomes);
     }

@@ -4,7 +4,7 @@
 import { batchOf } from "../../../core/testing/fixtures/broker_fixture.ts";
 import type { ApiName } from "../../../core/platform/wire/kafka/api_keys.ts";
 
-/** Gives a list of one entry, or of that entry twice. */
+/** Returns a list of one entry, or of that entry twice. */
 export type Repeat = <T>(entry: T) => T[];
 
 /** Fields that are left out have their defaults. */

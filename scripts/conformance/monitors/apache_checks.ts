@@ -1,5 +1,5 @@
-// kq's MBeans beside those of Apache Kafka and Apache ZooKeeper after the same work: each
-// is named as theirs is, with its keys in their order, and has a value of the same class.
+// Compares kq's MBeans with those of Apache Kafka and Apache ZooKeeper after the same
+// work: each must have the same name, key order and value class.
 
 import { ok } from "node:assert/strict";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
@@ -7,7 +7,7 @@ import { untilMetadata } from "../../harness/probe.ts";
 import { probe } from "./jmx_checks.ts";
 import { type Check, javaArgs, newPorts, work } from "./stage.ts";
 
-/** What does not depend on time or chance. */
+/** Values that do not depend on time or chance. */
 const SAME_VALUE = new RegExp([
   "type=(ReplicaManager|KafkaController|Partition|GroupMetadataManager|LogManager),.* (Value|Count)$",
   "name=(Log\\w+Offset|NumLogSegments|MessagesInPerSec),topic=orders.* (Value|Count)$",
@@ -16,7 +16,7 @@ const SAME_VALUE = new RegExp([
   " (RateUnit|LatencyUnit|EventType)$",
 ].join("|"));
 
-/** Of kq alone; or there only once somebody has asked, failed or connected so. */
+/** MBeans that only kq has, or that exist only after a matching request, failure or connection. */
 const NOT_COMPARED =
   /^kq:|,(version|error|clientSoftwareName)=|name=(Failed\w+|BytesRejectedPerSec),topic=|BrokerTopicMetrics.*topic=__|request=DescribeTopicPartitions/;
 

@@ -5,7 +5,7 @@ import { eventually } from "../../../core/testing/wait_until.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
 import { type Check, javaArgs, KQ, newPorts, output } from "./stage.ts";
 
-/** As OTLP has it in JSON. */
+/** A span in OTLP's JSON format. */
 type Span = Record<
   "name" | "spanId" | "parentSpanId" | "startTimeUnixNano",
   string

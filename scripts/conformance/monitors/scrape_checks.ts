@@ -1,5 +1,5 @@
-// Prometheus' own checker, and those who collect for it, against kq. What an exporter
-// finds out by JMX or by Kafka's protocol has to be what /metrics says.
+// Prometheus' own checker and exporters, against kq. The values that an exporter gets by
+// JMX or by Kafka's protocol must match /metrics.
 
 import { deepEqual, match, ok } from "node:assert/strict";
 import { parse } from "yaml";
@@ -18,13 +18,13 @@ import {
   type Stage,
 } from "./stage.ts";
 
-/** Changes by itself, or by being looked at. */
+/** Metrics that change over time, or by being scraped. */
 const RESTLESS = /rate|idle|_time|quantile|linux_disk|socket_?server/i;
 
-/** Not the rates of requests, of which Confluent's rules drop the version, so that they collide. */
+/** Excludes request rates, which collide because Confluent's rules drop the version. */
 const OF_MBEANS = /^kafka_(?!\w+_requestspersec_\w+rate)/;
 
-/** What promtool minds of the spelling that dashboards want. */
+/** promtool's complaints about the spelling that dashboards expect. */
 const KAFKAS_SPELLING =
   /not 'camelCase'|_ms metric names should not contain abbreviated units/;
 
@@ -32,7 +32,7 @@ export const promtool: Check = async (stage) => {
   const tool = await unpackedTool("promtool", ["promtool", "prometheus"]);
   const remarks = async (port: number, query: string) => {
     const file = stage.file("metrics", [await metricsAt(port, query)]);
-    // 3 is for remarks on style alone.
+    // Exit code 3 means style warnings only.
     const said = await output("sh", [
       "-c",
       '"$0" check metrics <"$1" 2>&1 || [ $? = 3 ]',
@@ -50,7 +50,7 @@ export const promtool: Check = async (stage) => {
   }
 };
 
-/** Runs an exporter; all that it says of what is wanted must be in /metrics. Gives that. */
+/** Runs an exporter, and checks that all its selected samples are in /metrics. Returns those. */
 async function compared(
   stage: Stage,
   query: string,
@@ -63,7 +63,8 @@ async function compared(
   const before = await samplesAt(stage.broker.http, query);
   const theirs = [...await samplesAt(port)].filter(([key]) => wanted.test(key));
   const after = await samplesAt(stage.broker.http, query);
-  // Since 1.0, jmx_exporter ends the name of each counter so, whatever its rule says.
+  // Since 1.0, jmx_exporter adds this suffix to each counter's name, regardless of its
+  // rule.
   const reported = new Map(
     theirs.map((
       [key, value],
@@ -110,7 +111,7 @@ function ownRules() {
   return { lowercaseOutputName: true, rules };
 }
 
-/** @param file Of rules; `null` for the project's own. */
+/** @param file The rules file; `null` for the project's own. */
 export function jmxExporter(
   dialect: string,
   file: string | null,
@@ -165,7 +166,7 @@ export const kafkaExporter: Check = async (stage) => {
 
 export const kminion: Check = async (stage) => {
   const tool = await onPath("kminion");
-  // Not its guess of the release, nor what it counts of its own connections.
+  // Excludes its guess of the release, and its counts of its own connections.
   const wanted = /^kminion_kafka_(broker|topic|consumer)/;
   const keys = await compared(stage, "names=kminion", wanted, (port) => [
     "env",

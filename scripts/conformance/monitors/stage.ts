@@ -1,5 +1,5 @@
-// What the tools are run against: a coordinator and a broker of kq that have done some
-// work, and the processes beside them.
+// The target of the tools: a kq coordinator and broker that have done some work, and the
+// processes beside them.
 
 import { ok } from "node:assert/strict";
 import { freePorts } from "../../../core/testing/free_ports.ts";
@@ -16,7 +16,7 @@ const ODD_NAME = '<b>"x",y=*\\ ü😀';
 
 const PATIENCE_MS = 120_000;
 
-/** Gives what is worth saying of its success. */
+/** May return a note about its success. */
 export type Check = (stage: Stage) => Promise<string | void>;
 
 export const newPorts = () => ({
@@ -106,7 +106,7 @@ export class Stage {
     );
   }
 
-  /** It ends with its `await using`, or with the stage. */
+  /** The process ends with its `await using`, or with the stage. */
   start(name: string, command: readonly string[]): AsyncDisposable {
     const log = this.file(`${name}.log`, []);
     const process = new ManagedProcess(command, { out: log, err: log });
@@ -116,7 +116,7 @@ export class Stage {
     };
   }
 
-  /** The whole lines that a server has printed as JSON. */
+  /** The complete JSON lines that a server has printed. */
   lines(name: string): Record<string, unknown>[] {
     return Deno.readTextFileSync(`${this.folder}/${name}.log`).split("\n")
       .slice(0, -1).map((line) => JSON.parse(line));
@@ -151,7 +151,7 @@ export async function output(
     .stdout;
 }
 
-/** What follows `java`. */
+/** The arguments after `java`. */
 export function javaArgs(
   classPath: string | null,
   main: string,

@@ -1,5 +1,5 @@
-// What ReassignPartitionsCommand and LeaderElectionCommand are asked, in order: some
-// scenarios need what others have left.
+// The scenarios for ReassignPartitionsCommand and LeaderElectionCommand, in order; some
+// depend on the state that others leave.
 
 import { createAdmin } from "../../../core/client/admin.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
@@ -46,7 +46,7 @@ async function makeTopics(tools: MoveTools): Promise<void> {
   await tools.fill(LARGE, 0);
 }
 
-/** Begins a move that goes on for as long as it is let. */
+/** Starts a reassignment that is too slow to finish by itself. */
 async function slowly(tools: MoveTools, ...more: string[]): Promise<string> {
   const file = tools.file(plan(large(3, 2)));
   const json = ["--reassignment-json-file", file];

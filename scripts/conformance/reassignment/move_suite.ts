@@ -1,7 +1,7 @@
-// Apache Kafka's tools that move replicas and elect leaders, run on three brokers of kq
-// and on three of its own: what they say, line by line, is the same on both.
+// Runs Apache Kafka's reassignment and leader election tools on three kq brokers and
+// three Apache Kafka brokers. Their output must be the same on both, line by line.
 //
-// What they said on Apache Kafka is kept, so that a quick run needs none.
+// Their output on Apache Kafka is saved, so that a quick run does not need it.
 
 import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
@@ -20,7 +20,7 @@ const TRANSCRIPTS_FILE = new URL(
   import.meta.url,
 );
 
-/** Runs all scenarios on one kind of brokers; gives what the tools said, by feature. */
+/** Runs all scenarios on one kind of broker; returns the tools' output, by feature. */
 async function runOn(
   name: "kq" | "kafka",
   { work, tools, classPath, feature }: {
@@ -57,11 +57,11 @@ async function runOn(
   }
 }
 
-/** Each feature is a cell: whether the tools say on kq what they say on Apache Kafka. */
+/** Each feature is a cell: whether the tools' output on kq matches that on Apache Kafka. */
 export async function runMoveTools(
   { work, isQuick, progress }: {
     readonly work: string;
-    /** Compares with what is kept, and runs no Apache Kafka. */
+    /** Compares with the saved output, and does not run Apache Kafka. */
     readonly isQuick: boolean;
     readonly progress: (text: string) => void;
   },

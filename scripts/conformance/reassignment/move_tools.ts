@@ -1,6 +1,6 @@
-// ReassignPartitionsCommand and LeaderElectionCommand (kafka-reassign-partitions.sh,
-// kafka-leader-election.sh), run on a cluster; and what they say, apart from addresses
-// and paths.
+// Runs ReassignPartitionsCommand and LeaderElectionCommand (kafka-reassign-partitions.sh,
+// kafka-leader-election.sh) on a cluster, and records their output without addresses and
+// paths.
 
 import { createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
@@ -21,7 +21,7 @@ const MOVE = exchange(
   alterPartitionReassignmentsResponse,
 );
 const BROKER_IDS = ["1", "2", "3"];
-/** Numbers of sources: of a topic, and of a broker, while it runs. */
+/** Config source ids: topic config, and dynamic broker config. */
 const SET_HERE: ReadonlySet<number> = new Set([1, 2]);
 const TOOLS = {
   reassign: "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
@@ -35,7 +35,7 @@ function spokenLines(text: string, directory: string): string[] {
     .map((line) =>
       line.replaceAll(/127\.0\.0\.1:\d+/g, "BROKER")
         .replaceAll(/\/tmp\/\S+\.json/g, "FILE")
-        // Collections of Scala, some in no order.
+        // Scala collections, some of them unordered.
         .replaceAll(
           /(?<=list: )(?:\w+\()?(-?\d+(?:, ?-?\d+)*)\)?/g,
           (_, ids) => ids.split(/, ?/).toSorted().join(),
@@ -67,7 +67,7 @@ export class MoveTools {
     return this.#cluster.logDirectories(id)[place];
   }
 
-  /** What was said since the last time. */
+  /** The output recorded since the last call. */
   takeSaid(): string[][] {
     const said = this.#said;
     this.#said = [];
@@ -84,11 +84,11 @@ export class MoveTools {
     return path;
   }
 
-  /** Runs a tool, and keeps what it says. */
+  /** Runs a tool, and records its output. */
   async says(tool: keyof typeof TOOLS, ...args: string[]): Promise<void> {
     const { code, lines } = await this.#call(tool, args);
     const [call] = spokenLines(args.join(" "), this.#work);
-    // Proposals begin at a broker that is drawn.
+    // Proposals start at a random broker.
     const same = args.includes("--generate")
       ? lines.map((line) =>
         line.replaceAll(
@@ -100,7 +100,7 @@ export class MoveTools {
     this.#said.push([`${tool} ${call}: ${code}`, ...same]);
   }
 
-  /** Runs a tool until it says something, and of nothing that it goes on; keeps nothing. */
+  /** Runs a tool until its output matches and shows nothing in progress; records nothing. */
   async until(
     wanted: RegExp,
     tool: keyof typeof TOOLS,
@@ -115,7 +115,7 @@ export class MoveTools {
     );
   }
 
-  /** Keeps what configuration the tools have left of throttles. */
+  /** Records the throttle settings that the tools have left. */
   async showThrottles(topics: readonly string[]): Promise<void> {
     const admin = createAdmin(denoHost(), {
       "bootstrap.servers": this.bootstrap,
@@ -140,7 +140,7 @@ export class MoveTools {
     }
   }
 
-  /** Asks the controller for moves of a topic's partitions, and keeps its answers. */
+  /** Requests reassignments of a topic's partitions from the controller, and records its responses. */
   async askFor(
     name: string,
     wanted: readonly (readonly [index: number, replicas: number[] | null])[],
@@ -176,7 +176,7 @@ export class MoveTools {
     }
   }
 
-  /** Fills a partition, so that a throttled move of it does not end. */
+  /** Fills a partition, so that a throttled reassignment of it does not finish. */
   async fill(topic: string, partition: number): Promise<void> {
     const producer = createProducer(denoHost(), {
       "bootstrap.servers": this.bootstrap,

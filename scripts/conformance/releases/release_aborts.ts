@@ -1,4 +1,4 @@
-// kq txn abort on each release: of a transaction that its producer has left open.
+// kq txn abort on each release, for a transaction that its producer has left open.
 
 import { ok, strictEqual } from "node:assert/strict";
 import {
@@ -9,7 +9,7 @@ import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import type { CommandScene } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
 
-/** A batch of a log, as `kq log dump` tells of it. */
+/** A batch of a log, as `kq log dump` reports it. */
 interface Batch {
   readonly baseOffset: number;
   readonly producerId: number;
@@ -17,7 +17,7 @@ interface Batch {
   readonly isTransactional: boolean;
 }
 
-/** What a release without transactions is asked about. */
+/** The placeholder used for a release without transactions. */
 const NOBODYS: Batch = {
   baseOffset: 0,
   producerId: 0,
@@ -42,7 +42,7 @@ async function abortLeft(
       if (errorName === "UNSUPPORTED_VERSION") return NOBODYS;
       throw error;
     });
-    // Its coordinator knows of it, where the release tells.
+    // Its coordinator knows of it, if the release reports that.
     const flags = [...identity(batch), "--yes", "--force"];
     const [row] = await scene.json<{ aborted: boolean }[]>(
       ["txn", "abort", `${topic}:0`, ...flags],

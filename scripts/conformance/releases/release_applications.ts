@@ -20,7 +20,7 @@ function counting(scene: CommandScene, id: string, ...settings: string[]) {
   });
 }
 
-/** Has a server of SQL run statements, and see to it that a topic gets their result. */
+/** Has an SQL server run statements, and checks that their result reaches a topic. */
 function querying(scene: CommandScene): Promise<void> {
   const address = `127.0.0.1:${freePorts()}`;
   const ksql = "CREATE STREAM IF NOT EXISTS sales (region STRING, n INT) " +

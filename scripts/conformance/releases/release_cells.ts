@@ -1,5 +1,5 @@
-// What came of a row on a release: it did what it must, or said in one line that the
-// server cannot, and from which release on it can; all else is a fault.
+// The outcome of a row on a release. It must either work, or report in one line that the
+// server does not support it and which release does; anything else is a failure.
 
 import { isOlder } from "../../harness/brokers/release_order.ts";
 import type { Cell } from "../report/cell.ts";
@@ -10,7 +10,7 @@ import type { ReleaseRow } from "./release_rows.ts";
 /** A cell of the table of releases. */
 export interface ReleaseCell extends Cell {
   readonly release: string;
-  /** The release that the command said it takes; `null` if it did its work. */
+  /** The minimum release that the command reported; `null` if it worked. */
   readonly limit: string | null;
 }
 
@@ -18,9 +18,9 @@ const LIMIT =
   /: it requires (?:Kafka ([\d.]+) or later|a kq broker)(?: \(UNSUPPORTED_VERSION\))?$|: it is not a kq broker \(.*\)$/;
 
 /**
- * Judges a row.
+ * Evaluates a row.
  *
- * @param error What it threw; `null` if it did its work.
+ * @param error Its error; `null` if it worked.
  */
 export function releaseCell(
   { feature, since }: ReleaseRow,
@@ -52,7 +52,7 @@ export function releaseCell(
   }
 }
 
-/** Markdown: a column for each release; rows that are alike share one. */
+/** Markdown with a column for each release; identical rows are merged. */
 export function releaseTable(cells: readonly ReleaseCell[]): string[] {
   const names = [...new Set(cells.map(({ release }) => release))];
   const byFeature = Map.groupBy(cells, ({ feature }) => feature);

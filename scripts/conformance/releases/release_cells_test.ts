@@ -9,7 +9,7 @@ const says = (release: string) =>
     `b:1 (Kafka 0.10.2) cannot do it: it requires Kafka ${release} or later`,
   );
 
-Deno.test("isOlder() counts by number, and kq as newer than all", () => {
+Deno.test("isOlder() compares numerically, and treats kq as newer than all", () => {
   const cases: [string, string, boolean][] = [
     ["0.10.2.2", "0.11", true],
     ["0.10.2.2", "0.10.2", false],
@@ -24,7 +24,7 @@ Deno.test("isOlder() counts by number, and kq as newer than all", () => {
   }
 });
 
-Deno.test("releaseCell() passes what works, and what a command refuses by its release", () => {
+Deno.test("releaseCell() passes a command that works, or that reports the release it needs", () => {
   const old = "0.10.2.2";
   strictEqual(releaseCell(LATE, "1.1.1", null).outcome, "pass");
   const rejected = releaseCell(LATE, old, says("0.11"));
@@ -33,7 +33,7 @@ Deno.test("releaseCell() passes what works, and what a command refuses by its re
     "it cannot be asked: it is not a kq broker (by itself)",
   );
   strictEqual(releaseCell({ ...ROW, since: "kq" }, old, own).limit, "kq");
-  // A release that has it, one that has it not, another error, and no error at all.
+  // A release that supports it, one that does not, another error, and no error at all.
   strictEqual(releaseCell(LATE, "1.1.1", says("0.11")).outcome, "fail");
   strictEqual(releaseCell(LATE, old, says("1.0")).outcome, "fail");
   strictEqual(releaseCell(LATE, old, new Error("no answer")).outcome, "fail");
@@ -41,7 +41,7 @@ Deno.test("releaseCell() passes what works, and what a command refuses by its re
   strictEqual(releaseCell(ROW, old, says("0.11")).outcome, "fail");
 });
 
-Deno.test("releaseTable() has a column a release, and one row for what is alike", () => {
+Deno.test("releaseTable() has one column per release, and merges identical rows", () => {
   const cells = ["0.10.2.2", "kq"].flatMap((release) => [
     releaseCell(ROW, release, null),
     releaseCell({ ...ROW, feature: "topic list" }, release, null),

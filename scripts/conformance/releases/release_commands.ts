@@ -2,14 +2,14 @@
 
 import { eventually } from "../../../core/testing/wait_until.ts";
 
-/** One call of a command that ended. */
+/** The result of a finished command. */
 interface Said {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-/** A command that did not end with what a row needs. */
+/** A command that did not produce the result that a row needs. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly err: string;
@@ -24,7 +24,7 @@ const LIMIT_MS = 150_000;
 /** Enough for a server that has to share its machine. */
 const PATIENCE = ["--timeout", "60s"];
 
-/** The server that a row is about. */
+/** The server that a row runs against. */
 export class CommandScene {
   readonly bootstrap: string;
   readonly zookeeper: string | null;
@@ -47,9 +47,9 @@ export class CommandScene {
   }
 
   /**
-   * What a command prints.
+   * Runs a command and returns its output.
    *
-   * @param input What it reads.
+   * @param input Its standard input.
    * @throws {CommandError} If its exit code is not 0.
    */
   async kq(args: readonly string[], input = ""): Promise<string> {
@@ -58,15 +58,15 @@ export class CommandScene {
     return said.out;
   }
 
-  /** What a command prints as JSON. */
+  /** Runs a command and returns its JSON output. */
   async json<T>(args: readonly string[]): Promise<T> {
     return JSON.parse(await this.kq([...args, "-o", "json"]));
   }
 
   /**
-   * What a command says that has something to object to.
+   * Runs a command that is expected to fail, and returns its result.
    *
-   * @throws {CommandError} If its exit code is another.
+   * @throws {CommandError} If it has a different exit code.
    */
   async ending(code: number, args: readonly string[]): Promise<Said> {
     const said = await this.#run(args, "");
@@ -75,9 +75,9 @@ export class CommandScene {
   }
 
   /**
-   * Has a command that does not end by itself run until `check` throws no more.
+   * Runs a long-running command until `check` stops throwing.
    *
-   * @throws {CommandError} If it ends before, or with another code than 0.
+   * @throws {CommandError} If it exits earlier, or with a code other than 0.
    */
   async serving(
     args: readonly string[],
@@ -116,7 +116,7 @@ export class CommandScene {
       stderr: "piped",
     }).spawn();
     const timer = setTimeout(() => child.kill("SIGTERM"), LIMIT_MS);
-    // A command that reads nothing may have ended before.
+    // A command that reads no input may have exited already.
     const written = new Blob([input]).stream().pipeTo(child.stdin)
       .catch(() => {});
     const { code, stdout, stderr } = await child.output();
@@ -127,13 +127,13 @@ export class CommandScene {
   }
 }
 
-/** The errors alone: notes, such as what a time was taken for, are no part of them. */
+/** Only the errors, without notes such as how a time was interpreted. */
 function errorText(err: string): string {
   return err.split("\n").filter((line) => line.startsWith("kq "))
     .join("\n").trim();
 }
 
-/** Commands that read files take no time limit. */
+/** Commands that read files accept no timeout. */
 function isOffline([group, command]: readonly string[]): boolean {
   return group === "log" && command !== "dirs";
 }

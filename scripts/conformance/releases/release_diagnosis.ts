@@ -12,7 +12,7 @@ async function leaveUnread(scene: CommandScene, name: string): Promise<void> {
   await scene.kq(["offset", "reset", name, ...to]);
 }
 
-/** The checks that have something to say of a name; none may fail. */
+/** The checks whose findings mention a name; no check may fail. */
 async function checksNaming(scene: CommandScene, name: string) {
   const { out } = await scene.ending(1, ["doctor", "-o", "json"]);
   const rows: Record<string, string | null>[] = JSON.parse(out);

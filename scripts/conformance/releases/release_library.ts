@@ -1,4 +1,4 @@
-// What kq's client library is asked on each release, beyond what its commands do.
+// Tests of kq's client library on each release, beyond what its commands cover.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
@@ -22,7 +22,7 @@ async function withAdmin<T>(
   }
 }
 
-/** Reads records as a member of a group, and leaves it with them committed. */
+/** Reads records as a group member, commits them, and leaves the group. */
 async function readAsMember(
   { bootstrap }: CommandScene,
   topic: string,

@@ -1,5 +1,5 @@
-// What kq's commands are asked on each release, in this order: later rows use what
-// earlier ones have written. Commands that ask no server are left out.
+// The kq commands that run on each release, in this order: later rows use what earlier
+// ones have written. Commands that contact no server are left out.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import type { CommandScene } from "./release_commands.ts";
@@ -7,11 +7,11 @@ import type { CommandScene } from "./release_commands.ts";
 /** One command, or one use of it. */
 export interface ReleaseRow {
   readonly feature: string;
-  /** The first release that can do it: "kq" for kq alone; any where absent. */
+  /** The first release that supports it: "kq" for kq only; any release if absent. */
   readonly since?: string;
-  /** Below this release there is nothing to ask: what it tells of is not kept. */
+  /** Skipped before this release, which does not store the data that it reports. */
   readonly notBefore?: string;
-  /** True for what is asked of the release's ZooKeeper. */
+  /** True for rows that run against the release's ZooKeeper. */
   readonly asksZookeeper?: true;
   readonly run: (scene: CommandScene) => Promise<void>;
 }
@@ -20,7 +20,7 @@ const LINES = "a:1\nb:2\na:3\nc:4\n";
 const READ = "0 a=1\n1 b=2\n2 a=3\n3 c=4\n";
 const FORMAT = "%o %k=%v\n";
 
-/** A topic is filled, and gives back what was written. */
+/** Fills a topic, and checks that it returns what was written. */
 function written(
   topic: string,
   flags: readonly string[],
@@ -235,7 +235,7 @@ async function committed(scene: CommandScene, group = "g"): Promise<number> {
   return row.offset;
 }
 
-/** One that sets the group's offset, and where it is then. */
+/** A row that sets the group's offset, and checks the result. */
 function moved(
   args: readonly string[],
   offset: number,
@@ -463,7 +463,7 @@ const administration: readonly ReleaseRow[] = [
   },
   {
     feature: "log verify",
-    // The first with time indexes; those of others are missing.
+    // The first release with time indexes; older ones have none.
     notBefore: "0.10.1",
     run: async (scene) => {
       const folder = `${scene.dataDirectory}/orders-0`;
@@ -489,7 +489,7 @@ const znodes: readonly ReleaseRow[] = ([
     const watch = ["zk", "watch", "/kq", "-n", "1", "-o", "name"];
     let isSeen = false;
     const seen = scene.kq(watch).finally(() => isSeen = true);
-    // Until the watch is there, nobody hears of a change.
+    // Changes are not seen until the watch is set.
     while (!isSeen) await scene.kq(["zk", "set", "/kq", "c"]);
     match(await seen, /^\/kq$/m);
   }],

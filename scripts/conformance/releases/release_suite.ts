@@ -20,10 +20,10 @@ import { mirrorRows } from "./release_mirror.ts";
 import { commandRows, type ReleaseRow } from "./release_rows.ts";
 import { surveyRows } from "./release_surveys.ts";
 
-/** What `--client` calls this part. */
+/** This part's name for `--client`. */
 export const RELEASES = "releases";
 
-/** In the order in which they are asked. */
+/** In the order in which they run. */
 export const releaseRows: readonly ReleaseRow[] = [
   ...commandRows,
   ...clusterRows,
@@ -36,7 +36,7 @@ export const releaseRows: readonly ReleaseRow[] = [
   ...libraryRows,
 ];
 
-/** Asks every row of every release, or of an old and a new one. */
+/** Runs every row on every release, or on an old and a new one. */
 export async function runReleases(options: {
   readonly work: string;
   readonly isQuick: boolean;

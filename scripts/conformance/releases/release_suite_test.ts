@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { commands } from "../../../commands/mod.ts";
 import { releaseRows } from "./release_suite.ts";
 
-/** They ask no broker; those that ask a ZooKeeper are in zookeeper_commands.ts. */
+/** These contact no broker; those that contact ZooKeeper are in zookeeper_commands.ts. */
 const WITHOUT_BROKER =
   /^(coordinator .*|(broker|cluster) start|certs (create|reissue)|schema .*|config defaults|sql test|streams describe|completion|version)$/;
 
@@ -12,7 +12,7 @@ const WITHOUT_BROKER =
 const WITHOUT_ROW =
   /^(run|backup .*|queue .*|fault .*|console|registry start|cluster (recover|verify|repair|claim-store)|kraft .*|topic undelete|zk secure)$/;
 
-Deno.test("each command that asks a broker has a row in the table of releases", () => {
+Deno.test("each command that contacts a broker has a row in the table of releases", () => {
   // "acl add; list" stands for two.
   const uses = releaseRows.flatMap(({ feature }) =>
     feature.split("; ").flatMap((use) => [

@@ -1,4 +1,4 @@
-// Rows of the table of releases: searches, and lists that sum a cluster up.
+// Rows of the table of releases: searches, and cluster summaries.
 
 import { match, strictEqual } from "node:assert/strict";
 import type { ReleaseRow } from "./release_rows.ts";

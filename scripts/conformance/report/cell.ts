@@ -1,4 +1,4 @@
-// One cell of the table of clients and what they were seen to do.
+// One cell of the table of clients and their observed results.
 
 export type Outcome = "pass" | "fail" | "skip";
 

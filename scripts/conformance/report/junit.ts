@@ -1,9 +1,9 @@
-// Reads the report that pytest writes of a run, as far as outcomes go.
+// Reads the test outcomes from pytest's report.
 
-/** What became of one test. */
+/** The outcome of one test. */
 export interface JunitOutcome {
   readonly kind: "pass" | "fail" | "skip";
-  /** The first line of what went wrong, or why it was skipped; empty if it passed. */
+  /** The first line of the failure, or the skip reason; empty if it passed. */
   readonly text: string;
 }
 
@@ -18,7 +18,7 @@ export function parseJunit(xml: string): Map<string, JunitOutcome> {
     const file = attribute(attributes, "classname").replace(/^.*?tests\./, "");
     const name = `${file}.${attribute(attributes, "name")}`;
     const outcome = outcomeOf(rest);
-    // A test that passed may fail as it is taken down: the worse counts.
+    // A test that passed may fail in teardown; the worse outcome counts.
     if (outcomes.get(name)?.kind !== "fail") outcomes.set(name, outcome);
   }
   return outcomes;

@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { parseJunit } from "./junit.ts";
 
-Deno.test("parseJunit() names what passed, failed and was skipped", () => {
+Deno.test("parseJunit() reports passed, failed and skipped tests", () => {
   const outcomes = parseJunit(`<?xml version="1.0"?><testsuites><testsuite>
 <testcase classname="kazoo.tests.test_a.TestA" name="test_one" time="0.1" />
 <testcase classname="kazoo.tests.test_a.TestA" name="test_two" time="0.1"><failure message="a &lt; b&#10;more">text</failure></testcase>
@@ -16,7 +16,7 @@ Deno.test("parseJunit() names what passed, failed and was skipped", () => {
   ]);
 });
 
-Deno.test("parseJunit() counts a test that fails as it is taken down", () => {
+Deno.test("parseJunit() counts a test that fails in teardown", () => {
   const outcomes = parseJunit(
     `<testcase classname="t.tests.test_a.A" name="x" /><testcase classname="t.tests.test_a.A" name="x"><error message="late">y</error></testcase>`,
   );

@@ -11,7 +11,7 @@ const SIGNS: Readonly<Record<string, string>> = {
   skip: "–",
 };
 
-/** Columns are narrow; the client's whole name stands above the tables. */
+/** Columns are narrow; the client's full name appears above the tables. */
 const SHORT_NAMES: readonly [client: RegExp, short: string][] = [
   [/^Java tools/, "tools"],
   [/^kafka-python 2/, "py 2"],
@@ -23,7 +23,7 @@ const SHORT_NAMES: readonly [client: RegExp, short: string][] = [
   [/^Java client/, "J 4.1"],
 ];
 
-/** Of each table, the title and the features in it. */
+/** Each table's title and features. */
 const TOPICS: readonly [title: string, features: RegExp][] = [
   ["Records and topics", /^(?!group|transactions)/],
   ["Groups", /^group/],
@@ -36,7 +36,7 @@ const LINE_WIDTH_MAX = 110;
 
 type Row = readonly [feature: string, outcomes: ReadonlyMap<string, string>];
 
-/** Markdown; an outcome is `kq/Kafka`, empty where neither was asked. */
+/** Markdown; an outcome is `kq/Kafka`, or empty if it ran on neither. */
 export function matrixLines(kq: readonly Cell[], par: Par): string[] {
   const rows = [...outcomesOf(kq, par)];
   const clients = [...new Set(kq.map(({ client }) => client))];
@@ -119,7 +119,7 @@ function listLines(client: string, rows: readonly Row[]): string[] {
   ]);
 }
 
-/** Joins features, several a line; what begins like the one before says so once. */
+/** Joins features, several per line; a prefix shared with the previous one is written once. */
 export function wrap(features: readonly string[], widthMax: number): string[] {
   const lines: string[] = [];
   let beginning = "";

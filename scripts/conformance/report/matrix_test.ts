@@ -7,7 +7,7 @@ function cell(client: string, feature: string, outcome: Outcome): Cell {
   return { client, feature, outcome, reason: "" };
 }
 
-Deno.test("matrixLines() sets kq beside Kafka, one row for features that are alike", () => {
+Deno.test("matrixLines() shows kq beside Kafka, with one row for features with equal outcomes", () => {
   const kafka = [
     cell("kcat", "produce gzip", "pass"),
     cell("Java tools 3.9.1", "produce gzip (ConsoleProducer)", "pass"),

@@ -1,15 +1,15 @@
-// The table of a run, and what Apache Kafka's column was when it last ran.
+// The table of a run, and Apache Kafka's column from its last run.
 
 import type { Cell, Outcome } from "./cell.ts";
 
 /** Outcomes by client and feature, as testdata/conformance/par.json keeps them. */
 export interface Par {
-  /** What was run. */
+  /** The broker that was run. */
   readonly broker: string;
   readonly cells: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
-/** What is kept of a run. */
+/** The results to save from a run. */
 export function parOf(broker: string, cells: readonly Cell[]): Par {
   const kept: Record<string, Record<string, string>> = {};
   for (const { client, feature, outcome } of cells) {
@@ -18,7 +18,7 @@ export function parOf(broker: string, cells: readonly Cell[]): Par {
   return { broker, cells: kept };
 }
 
-/** Outcomes of some features put over those of more. */
+/** Merges the outcomes of some features into a larger set. */
 export function withFeatures(
   kept: Par["cells"],
   cells: Par["cells"],
@@ -30,7 +30,7 @@ export function withFeatures(
   return merged;
 }
 
-/** Those of the features that a run was about. */
+/** The saved outcomes for the features that a run covered. */
 export function parWithin(
   { broker, cells }: Par,
   isAsked: (client: string, feature: string) => boolean,
@@ -52,7 +52,7 @@ interface Row {
   readonly client: string;
   readonly feature: string;
   readonly kq: Cell | undefined;
-  /** `undefined` if Kafka was not asked. */
+  /** `undefined` if it did not run on Kafka. */
   readonly kafka: string | undefined;
 }
 
@@ -67,7 +67,7 @@ function rowsOf(kq: readonly Cell[], par: Par): Row[] {
   for (const [client, features] of Object.entries(par.cells)) {
     const isMissing = (feature: string) =>
       !kq.some((cell) => cell.client === client && cell.feature === feature);
-    // A client that was left out altogether is no loss of features.
+    // A client that was skipped entirely does not count as lost features.
     const isWhole = clients.has(client) &&
       kq.every((cell) =>
         cell.client !== client || cell.feature !== "everything"
@@ -82,8 +82,8 @@ function rowsOf(kq: readonly Cell[], par: Par): Row[] {
 }
 
 /**
- * A feature fails where kq does not pass and Kafka does, or where kq fails what
- * Kafka has no word on; what fails on both is the client's own.
+ * A feature fails if Kafka passes and kq does not, or if kq fails and Kafka has no
+ * result. A failure on both is the client's own.
  */
 export function verdict(kq: Outcome | undefined, kafka?: string): Outcome {
   if (kq === "pass") return "pass";
@@ -92,18 +92,18 @@ export function verdict(kq: Outcome | undefined, kafka?: string): Outcome {
   return kafka === "fail" || kafka === "skip" ? "skip" : kq;
 }
 
-/** A test suite of somebody else's: one row of the table, each test in the counts. */
+/** A third-party test suite: one row of the table, with each test included in the counts. */
 export interface SuiteResult {
   readonly name: string;
   readonly passed: number;
-  /** Tests, each with its reason. */
+  /** Failed tests, each with its reason. */
   readonly failures: readonly string[];
   readonly skips: readonly string[];
   /** How many pass on Apache Kafka. */
   readonly kafkaPassed: number;
 }
 
-/** The row of a suite: its tests that pass, of how many. */
+/** The row of a suite: its passed and total test counts. */
 function suiteRow(suite: SuiteResult): string[] {
   const { name, passed, failures, skips, kafkaPassed } = suite;
   const count = passed + failures.length + skips.length;

@@ -40,10 +40,10 @@ const RESULTS_FILE = new URL(
   import.meta.url,
 );
 const ANONYMOUS = "User:ANONYMOUS";
-/** As Java writes `::1`, and as rules have it. */
+/** `::1` as Java writes it, and as ACLs store it. */
 const ASKERS_HOST = "0:0:0:0:0:0:0:1";
 const START_MAX_MS = 60_000;
-/** Until a broker has heard of new rules. */
+/** Time for a broker to learn of new ACLs. */
 const NEWS_MS = 1000;
 
 const requests: readonly AccessRequest[] = [
@@ -54,11 +54,11 @@ const requests: readonly AccessRequest[] = [
 interface AccessOptions {
   readonly work: string;
   readonly progress: (text: string) => void;
-  /** Keeps what Apache Kafka answers, for tests without a JVM. */
+  /** Saves Apache Kafka's responses, for tests without a JVM. */
   readonly isRecording: boolean;
 }
 
-/** One cell for each of those who ask. */
+/** One cell for each principal. */
 export async function runAccess(
   { work, progress, isRecording }: AccessOptions,
 ): Promise<Cell[]> {
@@ -113,7 +113,7 @@ export async function runAccess(
   }
 }
 
-/** What one broker has said. */
+/** One broker's results. */
 interface Side {
   readonly results: AccessResults;
   readonly tools: ReadonlyMap<string, readonly string[]>;
@@ -167,7 +167,7 @@ async function resultsOf({ name, coordinator, work, classPath }: {
   const connectTo = async (address: string, port: number) =>
     new TestClient(await host.net.connect({ host: address, port }));
   try {
-    // The broker asks itself, too, from its start on.
+    // The broker also sends requests to itself, from startup on.
     for (const each of OWNERS) await rules.store.change(each, () => each.rules);
     await broker.start();
     await prepare(await connectTo("127.0.0.1", broker.port));
@@ -187,7 +187,7 @@ async function resultsOf({ name, coordinator, work, classPath }: {
   }
 }
 
-/** The rules of a cluster that has its own part of the tree. */
+/** Opens the ACLs of a cluster that has its own subtree. */
 async function openRules(host: Host, coordinator: string, name: string) {
   const session = (connect: string) => {
     const overrides = [`zookeeper.connect=${connect}`];
@@ -210,7 +210,7 @@ async function openRules(host: Host, coordinator: string, name: string) {
   return { store, close };
 }
 
-/** Those on 127.0.0.1 may do everything. */
+/** Clients on 127.0.0.1 may do everything. */
 const OWNERS: readonly RulesAbout[] = ([
   ["Cluster", "kafka-cluster"],
   ["Topic", "*"],

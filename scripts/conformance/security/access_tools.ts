@@ -1,13 +1,12 @@
-// Apache Kafka's AclCommand, and its ConfigCommand for quotas, as a user would type
-// them: what they say of kq is compared line by line with what they say of Apache
-// Kafka.
+// Apache Kafka's AclCommand, and its ConfigCommand for quotas, as a user would type them.
+// Their output on kq is compared line by line with that on Apache Kafka.
 
 import { toolArgs } from "../../harness/java/apache_kafka.ts";
 import type { Cell } from "../report/cell.ts";
 
 const ACLS = "kafka.admin.AclCommand";
 const CONFIGS = "kafka.admin.ConfigCommand";
-/** Rules of whoever prepares the run, and of those who ask. */
+/** The ACLs of the setup client and of the clients under test. */
 const OTHERS = /127\.0\.0\.1|0:0:0:0:0:0:0:1/;
 
 const LINES: readonly (readonly [mainClass: string, args: string])[] = [
@@ -57,7 +56,7 @@ const LINES: readonly (readonly [mainClass: string, args: string])[] = [
   [CONFIGS, "--describe --entity-type users --entity-name alice"],
 ];
 
-/** What the tools say, by command line; the order of lines is nobody's. */
+/** The tools' output, by command line; the order of lines is unspecified. */
 export async function toolResults(
   classPath: string,
   port: number,
@@ -77,7 +76,7 @@ export async function toolResults(
   return responses;
 }
 
-/** The exit code of one call, and its lines in the order of the alphabet. */
+/** The exit code of one call, and its lines in alphabetical order. */
 export async function toolLines(
   classPath: string,
   mainClass: string,
@@ -95,7 +94,7 @@ export async function toolLines(
   return [`${code}`, ...lines.sort()];
 }
 
-/** Whether tools have said the same of Apache Kafka and of kq. */
+/** Checks that the tools' output is the same on Apache Kafka and on kq. */
 export function compareTools(
   names: string,
   [kafka, kq]: readonly ReadonlyMap<string, readonly string[]>[],

@@ -22,14 +22,14 @@ import { compareLoginTools } from "./logins_tools.ts";
 
 export const LOGINS = "logins";
 
-/** What clients say, each in its own words. */
+/** Patterns for the clients' messages, which each words differently. */
 const Said = {
   written: new RegExp(`^${WRITTEN}$`),
   noRight: /topic.?authorization|not authorized|no permission/i,
   noLogin:
     /invalid (username or password|credentials)|invalid_token|current SASL state/i,
   noTrust: /certificate|PKIX|handshake failed/i,
-  /** By an alert or a bare close: kq has no alert for a certificate that it does not trust. */
+  /** With or without a TLS alert: kq sends none for a certificate that it does not trust. */
   disconnected:
     /certificate|SslAuthentication|closed|disconnect|reset|EOF|pipe|brokers are down|not present in metadata/i,
 };
@@ -116,7 +116,7 @@ interface LoginsOptions {
   readonly isQuick: boolean;
 }
 
-/** One cell for each client and way. */
+/** One cell for each client and authentication method. */
 export async function runLogins(
   { work, progress, isQuick }: LoginsOptions,
 ): Promise<Cell[]> {

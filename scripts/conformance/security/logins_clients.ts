@@ -30,9 +30,9 @@ import {
 export interface Attempt {
   readonly bootstrap: string;
   readonly protocol: Protocol;
-  /** File of whom it trusts. */
+  /** The file of trusted CA certificates. */
   readonly authority: string;
-  /** File of its key and certificate. */
+  /** The file with its private key and certificate. */
   readonly identity?: string;
   readonly mechanism?: Mechanism;
   readonly user: string;
@@ -42,7 +42,7 @@ export interface Attempt {
 export interface LoginClient {
   readonly name: string;
   readonly lacks?: Mechanism;
-  /** What it says of a refused login, where that is not always what the broker said. */
+  /** Its message for failed authentication, if that is not always the broker's message. */
   readonly noLogin?: RegExp;
   /** @throws {UnavailableError} */
   run(attempts: readonly Attempt[], site: LoginSite): Promise<string[]>;
@@ -183,7 +183,7 @@ function kq(name: string, config: typeof javaConfig): LoginClient {
 
 const kcat: LoginClient = {
   name: "kcat",
-  // Debian's is built without the means to fetch a token.
+  // Debian's build cannot fetch a token.
   lacks: "OAUTHBEARER",
   run: async (attempts, site) => {
     const command = [

@@ -33,7 +33,7 @@ const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"] as const;
 export type Protocol = typeof PROTOCOLS[number];
 
 export const TOPIC = "guarded";
-/** Letters that others mistake for signs of their own. */
+/** Contains characters that parsers may treat as syntax. */
 export const PASSWORD = "p=a,s s";
 const USERS = ["alice", "bob"];
 
@@ -53,7 +53,7 @@ export class LoginSite {
   readonly #otherKey = newKey();
   readonly #issuer: Deno.HttpServer<Deno.NetAddr>;
 
-  /** @param work Gets ca.crt and other.crt, and NAME.pem of all who show a certificate. */
+  /** @param work Receives ca.crt and other.crt, and NAME.pem for everyone who presents a certificate. */
   constructor(readonly work: string) {
     const [authority, other] = [testAuthority(), testAuthority("other")];
     const server = identity(authority, "server", {
@@ -80,17 +80,17 @@ export class LoginSite {
     }, (request) => Response.json(this.#respond(request)));
   }
 
-  /** Gives its keys to a GET, and a token to a POST. */
+  /** Returns its keys for a GET, and a token for a POST. */
   get issuerUrl(): string {
     return `https://127.0.0.1:${this.#issuer.addr.port}/`;
   }
 
-  /** Options of a JAAS line by which the issuer is trusted. */
+  /** The JAAS options that make a client trust the issuer. */
   get issuerTrust(): string {
     return `ssl.truststore.type="PEM" ssl.truststore.location="${this.work}/ca.crt"`;
   }
 
-  /** For a wrong password it is signed by a key that brokers do not know. */
+  /** For a wrong password, the token is signed by a key that brokers do not know. */
   tokenOf(user: string, password: string): string {
     return signedToken(
       user,
@@ -144,7 +144,8 @@ export class LoginSite {
   #settings(): Record<string, string> {
     const options: Record<string, string> = {
       PLAIN: USERS.map((user) => `user_${user}="${PASSWORD}"`).join(" "),
-      // Apache Kafka makes itself a token of a line with any option, and wants a name for it.
+      // Apache Kafka creates a token for itself from a line with any option, and needs a
+      // name for it.
       OAUTHBEARER: `${this.issuerTrust} unsecuredLoginStringClaim_sub="unused"`,
     };
     const logins = ["sasl_plaintext", "sasl_ssl"].flatMap((listener) => [

@@ -13,7 +13,7 @@ const CONFIGS = "kafka.admin.ConfigCommand";
 const BROKER = "--entity-type brokers --entity-name 1";
 const STORE = "listener.name.ssl.ssl.keystore.location";
 
-/** By whom: a user, the token that was made, or a super user without a login. */
+/** Each runs as a user, with the created token, or as an unauthenticated super user. */
 const LINES = [
   ["alice", TOKENS, "--create --max-life-time-period -1"],
   ["alice", TOKENS, "--describe"],

@@ -28,18 +28,18 @@ export interface Case {
   readonly statements: readonly string[];
   readonly inputs: readonly CaseRecord[];
   readonly outputs: readonly CaseRecord[];
-  /** Set where the last statement has to fail. */
+  /** Set if the last statement must fail. */
   readonly isRejected: boolean;
   /** The class and the message of the expected error. */
   readonly expectedError: string;
   readonly properties: ReadonlyMap<string, string>;
   readonly topics: readonly CaseTopic[];
-  /** Whether the inputs come once the query has begun. */
+  /** Whether the inputs arrive after the query has started. */
   readonly isLive: boolean;
-  /** Whether each query is asked again, for rows in Protocol Buffers. */
+  /** Whether each query is repeated with rows in Protocol Buffers. */
   readonly asksProtobuf: boolean;
   readonly post: Fields | null;
-  /** Of a server, to the requests that the statements make; `null` for other cases. */
+  /** A server's expected responses to the statements; `null` for other cases. */
   readonly responses: readonly Fields[] | null;
 }
 

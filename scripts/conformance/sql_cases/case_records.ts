@@ -1,4 +1,4 @@
-// Records of cases as a topic holds them, and those of a topic as cases show them.
+// Converts records between their form in a case and their form in a topic.
 
 import type { Catalog } from "../../../core/processing/sql/engine/catalog.ts";
 import type { TopicRecord } from "../../../core/processing/sql/engine/record_reader.ts";
@@ -90,7 +90,7 @@ function toBytes(
   }
 }
 
-/** By the schema that the topic had before, or by that of the columns. */
+/** Encodes with the topic's existing schema, or with that of the columns. */
 function toMessage(
   value: Json,
   side: SideFormat,
@@ -118,7 +118,7 @@ function toMessage(
   return bytes;
 }
 
-/** What a topic holds, as the cases write it. */
+/** Converts a topic's bytes to the form that cases use. */
 function toJson(
   bytes: Uint8Array | null,
   side: SideFormat,
@@ -141,7 +141,7 @@ function toJson(
   }
 }
 
-/** @returns What differs from what the case expects; `null` for nothing. */
+/** @returns The difference from the expected output; `null` if there is none. */
 export function checkOutputs(
   test: Case,
   catalog: Catalog,

@@ -16,7 +16,7 @@ interface Expected {
   readonly valueFormat?: string;
 }
 
-/** @returns What differs; `null` for nothing. */
+/** @returns The difference; `null` if there is none. */
 export function checkSources({ post }: Case, catalog: Catalog): string | null {
   const sources = (post?.sources ?? []) as unknown as readonly Expected[];
   for (const expected of sources) {
@@ -51,7 +51,7 @@ function columnsOf(source: Source): string {
   ].join(", ");
 }
 
-/** The same from a list of columns as statements have it. */
+/** The same from a column list in statement syntax. */
 function columnsIn(schema: string, catalog: Catalog): string {
   const [{ statement }] = parseStatements(`CREATE STREAM x (${schema});`);
   if (statement.kind !== "create") return "";
@@ -65,7 +65,7 @@ function columnsIn(schema: string, catalog: Catalog): string {
   ].join(", ");
 }
 
-/** The same for topics that have to be there, and those that must not. */
+/** The same for topics that must exist, and those that must not. */
 export function checkTopics(
   { post }: Case,
   names: readonly string[],

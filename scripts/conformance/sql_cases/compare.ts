@@ -3,13 +3,13 @@
 import { digitsOf, exactText, type Json, NumberText } from "./numbers.ts";
 
 export interface Comparing {
-  /** Numbers by their digits; else by what they are worth, to a millionth. */
+  /** Compares numbers by their digits; otherwise by value, to a millionth. */
   readonly isExact: boolean;
 }
 
 type Fields = { readonly [name: string]: Json };
 
-/** @returns What differs; `null` for nothing. */
+/** @returns The difference; `null` if there is none. */
 export function differs(
   actual: Json,
   expected: Json,
@@ -44,7 +44,7 @@ export function differs(
   return differentFields(actual as Fields, expected as Fields, comparing, path);
 }
 
-/** Fields are found as they are spelt, else in upper case. */
+/** Fields are looked up as spelled, or else in upper case. */
 function differentFields(
   actual: Fields,
   expected: Fields,

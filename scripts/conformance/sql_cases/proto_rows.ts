@@ -1,5 +1,5 @@
-// Rows in Protocol Buffers, which cases give in its text format: both sides become sorted
-// lists of `path=value`, without what is zero.
+// Rows in Protocol Buffers, which cases give in its text format. Both sides become sorted
+// lists of `path=value`, without zero values.
 
 import { decodeBase64 } from "../../../core/platform/base/bytes.ts";
 import { PLAIN_SCHEMA } from "../../../core/processing/schemas/columns/language.ts";
@@ -24,7 +24,7 @@ export function expectedProtoRow(item: Fields): Fields {
   return { row: leaves.sort() };
 }
 
-/** A server's answer, read by nothing but the schema in it. */
+/** Decodes a server's response using only the schema in it. */
 export function protoRows(response: string): Fields[] {
   const items = JSON.parse(response);
   // The text format has maps as lists of entries, and bytes as text.

@@ -1,4 +1,4 @@
-// Why kq answers some cases otherwise. They count as failed all the same.
+// Why kq's result differs in some cases. They still count as failed.
 
 const OTHER_ERROR =
   "the statement has two errors, and kq reports the other one";

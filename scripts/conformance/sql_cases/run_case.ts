@@ -88,7 +88,7 @@ function attempt(test: Case): Fault | null {
   }
   const difference = test.isRejected ? null : checkSources(test, catalog);
   if (difference !== null) return { difference };
-  // A few are refused by a record, not by a statement.
+  // A few cases are rejected at a record, not at a statement.
   try {
     const fault = runQueries(test, catalog, surroundings, inserted);
     const { last } = surroundings.misfits;
@@ -113,7 +113,7 @@ function registerDeclared(
         if (statement.kind === "create") apply(statement, own, surroundings);
       }
     } catch {
-      // Refused, or without columns: later, in its place.
+      // Rejected, or without columns; it is handled later, in order.
       continue;
     }
     for (const { topic, keys, values, key, value } of own.sources.values()) {
@@ -129,7 +129,7 @@ interface Given {
   readonly record: ResultRecord;
 }
 
-/** Runs the records through all queries, and compares what comes out. */
+/** Runs the records through all queries, and compares the output. */
 function runQueries(
   test: Case,
   catalog: Catalog,
@@ -156,7 +156,7 @@ function runQueries(
       [query.plan.source, ...query.plan.joins.map(({ source }) => source)]
         .map(({ topic }) => topic),
     );
-    // What an earlier query wrote comes where nothing is given.
+    // Without given input, an earlier query's output is used.
     const given = inputs.filter(({ topic }) => sources.has(topic));
     const derived = [...sources].filter((topic) =>
       !given.some((input) => input.topic === topic)

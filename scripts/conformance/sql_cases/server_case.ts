@@ -1,5 +1,5 @@
-// Runs one case of a server: statements and queries as requests, the records between
-// them, and each answer as far as the case says it.
+// Runs one server case: statements and queries as requests, with the records between
+// them, and checks each response as far as the case specifies it.
 
 import { judgeRejection } from "./rejections.ts";
 import { bareName } from "../../../core/processing/sql/plan/settings.ts";
@@ -48,7 +48,7 @@ class Results {
   readonly #cluster = new MemoryCluster();
   readonly #engine: Engine;
   readonly #routes: Routes;
-  /** Each as the cases have them: `admin` or `query`. */
+  /** Each in the cases' format: `admin` or `query`. */
   readonly #results: Fields[] = [];
   #isFed = false;
 
@@ -68,7 +68,7 @@ class Results {
     });
   }
 
-  /** @returns Why a request was refused; `null` if none was. */
+  /** @returns Why a request was rejected; `null` if none was. */
   async run(): Promise<string | null> {
     const { statements, isLive, asksProtobuf } = this.#test;
     await this.#provide();
@@ -168,7 +168,7 @@ class Results {
   }
 }
 
-/** Fields that a case names, and no others; `x|starts_with` is a beginning. */
+/** Compares only the fields that a case names; `x|starts_with` is a prefix. */
 function missing(actual: Json, expected: Json): string | null {
   if (
     expected === null || typeof expected !== "object" ||

@@ -3,9 +3,9 @@
 //
 // usage: scripts/deno run -A scripts/conformance/sql_clients/main.ts [WORD…]
 //
-// Words choose clients by their names. KQ names the kq to test. jetblack-ksql-dbapi takes a
-// python3 of 3.12 or later, the crate takes cargo. Each program gets the server's address
-// and ends with 0 where all its assertions hold.
+// Words select clients by name. KQ names the kq to test. jetblack-ksql-dbapi needs
+// python3 3.12 or later, and the crate needs cargo. Each program gets the server's
+// address and exits with 0 if all its assertions hold.
 
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
@@ -18,13 +18,13 @@ import { UnavailableError } from "../../harness/unavailable.ts";
 const HERE = import.meta.dirname!;
 const LIMIT_MS = 600_000;
 
-/** What all of them ask. */
+/** The statements that all clients depend on. */
 const STATEMENTS = `
   CREATE STREAM fares (zone STRING KEY, price INT) WITH (kafka_topic='fares', value_format='JSON', partitions=1);
   CREATE TABLE zones AS SELECT zone, SUM(price) AS total FROM fares GROUP BY zone;
   INSERT INTO fares VALUES ('a', 2); INSERT INTO fares VALUES ('a', 3); INSERT INTO fares VALUES ('b', 4);`;
 
-/** @returns What it has said where it fails. */
+/** @returns Its output if it fails. */
 async function failureOf(
   [command, ...args]: readonly string[],
 ): Promise<string | null> {

@@ -1,7 +1,7 @@
-// The same logs through kq's cleaner and Apache Kafka's: both must keep the same
-// batches and records, in the same segments, and each must serve what the other
-// kept. Some logs are drawn from a seed and have all that a log can have; one was
-// written by Kafka for its own producers.
+// Runs the same logs through kq's cleaner and Apache Kafka's. Both must keep the same
+// batches and records in the same segments, and each must serve what the other kept. Some
+// logs are generated from a seed and cover everything a log can contain; one was written
+// by Kafka for its own producers.
 
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
@@ -35,7 +35,7 @@ interface CompactionRunOptions {
   /** An empty directory. */
   readonly work: string;
   readonly progress: (text: string) => void;
-  /** Keeps the logs and what Kafka made of them, for tests without a JVM. */
+  /** Saves the logs and Kafka's results, for tests without a JVM. */
   readonly isRecording: boolean;
 }
 
@@ -87,7 +87,7 @@ class Comparison {
     this.inputs = compactionInputs(seed, Date.now() - 60_000);
   }
 
-  /** Makes the topics on both, and has Kafka write one. */
+  /** Creates the topics on both, and has Kafka write one. */
   static async prepare(work: string, seed: number): Promise<Comparison> {
     const run = new Comparison(work, seed);
     const [{ config }] = run.inputs;
@@ -124,7 +124,7 @@ class Comparison {
     return kept;
   }
 
-  /** What consumers get is the same from both brokers, whoever cleaned. */
+  /** Checks that consumers get the same records from both brokers, whichever one cleaned the log. */
   async serveEachOther(): Promise<void> {
     const topics = this.inputs.map(({ topic }) => topic);
     const consumeAll = (broker: StagedBroker) =>
@@ -192,7 +192,7 @@ async function fill(bootstrap: string, seed: number): Promise<void> {
   );
 }
 
-/** What consumers of both kinds get, as text, by topic and isolation. */
+/** The records that consumers get, as text, by topic and isolation level. */
 async function consume(
   bootstrap: string,
   topics: readonly string[],
@@ -212,7 +212,7 @@ async function consume(
   return found;
 }
 
-/** Keeps the smaller half of the logs, and what Kafka made of them. */
+/** Saves the smaller half of the logs, and Kafka's results for them. */
 function record(
   inputs: readonly CompactionInput[],
   kept: readonly StageResult[],

@@ -1,5 +1,5 @@
-// Logs to be compacted, drawn from a seed: all formats, codecs and kinds of
-// producer that a topic may have met in its life, in segments.
+// Seeded logs to be compacted, in segments, with all formats, codecs and kinds of
+// producer that a topic may contain.
 
 import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import { encodeEndTransactionMarker } from "../../../core/platform/record/control_record.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../../core/platform/record/record_batch.ts";
 import { SimRandom } from "../../../core/testing/sim/random.ts";
 
-/** A segment as it lies on disk. */
+/** A segment as stored on disk. */
 export interface InputSegment {
   readonly baseOffset: number;
   readonly bytes: Uint8Array;
@@ -28,11 +28,11 @@ export interface CompactionInput {
   readonly topic: string;
   readonly config: Readonly<Record<string, string>>;
   readonly segments: readonly InputSegment[];
-  /** Numbers of segments that are there in each stage; the last of them is active. */
+  /** The segment count in each stage; the last segment is the active one. */
   readonly stages: readonly number[];
 }
 
-/** What decides how a log looks. */
+/** The parameters of a generated log. */
 interface InputShape {
   readonly seed: number;
   readonly startMs: number;
@@ -57,7 +57,7 @@ interface Producer {
   isOpen: boolean;
 }
 
-/** Appends batch after batch to a log that is in no broker. */
+/** Appends batches to a log outside any broker. */
 class Writer {
   readonly #random: SimRandom;
   readonly #shape: InputShape;
@@ -110,7 +110,7 @@ class Writer {
       ];
       return {
         offset: this.#offset++,
-        // Clocks of producers are not in step.
+        // Producer clocks are not synchronized.
         timestampMs: this.#nowMs++ + random.below(40) - 20,
         key: random.chance(0.03) ? null : encodeUtf8(key),
         value: value === null ? null : encodeUtf8(value),
@@ -180,7 +180,7 @@ class Writer {
   }
 }
 
-/** Where the stages of a log with so many segments end. */
+/** The stage boundaries for a log with this many segments. */
 export function stagesOf(segmentCount: number): number[] {
   return Array.from(
     { length: STAGE_COUNT },
@@ -188,7 +188,7 @@ export function stagesOf(segmentCount: number): number[] {
   );
 }
 
-/** A log that its shape decides. */
+/** Generates a log from its shape. */
 function compactionInput(shape: InputShape): CompactionInput {
   const writer = new Writer(shape);
   const segments = Array.from(

@@ -1,5 +1,5 @@
-// Has a broker compact logs that were made without it: it makes the topics, is
-// stopped, finds the segments of a stage in their folders, and cleans them.
+// Has a broker compact externally generated logs: it creates the topics, is stopped,
+// finds a stage's segments in their folders, and cleans them.
 
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import {
@@ -15,7 +15,7 @@ import type { CompactionInput, InputSegment } from "./compaction_input.ts";
 /** How a broker is started. */
 export type Start = (options: StartOptions) => Promise<RunningBroker>;
 
-/** The folders of all topics after a stage, and how far they are clean. */
+/** The folders of all topics after a stage, and the offsets up to which they are clean. */
 export interface StageResult {
   readonly facts: ReadonlyMap<string, CompactionFacts>;
   readonly cleanedOffsets: ReadonlyMap<string, number>;
@@ -27,14 +27,14 @@ const CLEANER = {
   "log.segment.delete.delay.ms": "100",
 } as const;
 const NO_CLEANER = { "log.cleaner.enable": "false" } as const;
-/** Files that say what the segments say; who starts makes them again. */
+/** Files derived from the segments; a broker rebuilds them at startup. */
 const DERIVED = /\.(snapshot|index|timeindex|txnindex)$|^leader-epoch/;
 const KEPT = /^partition\.metadata$/;
 const SETTLE_MS = 2500;
 const TIMEOUT_MS = 60_000;
 const disk = denoHost().disk;
 
-/** One broker, started and stopped as the stages want. */
+/** One broker, started and stopped as the stages require. */
 export class StagedBroker {
   readonly #start: Start;
   readonly #options: Omit<StartOptions, "settings">;
@@ -88,7 +88,7 @@ export class StagedBroker {
     }));
   }
 
-  /** Gives this broker's segments to another, and takes the other's. */
+  /** Swaps segments with another broker. */
   exchange(other: StagedBroker, topics: readonly string[]): void {
     for (const topic of topics) {
       const mine = this.segmentsOf(topic);
@@ -147,12 +147,12 @@ export class StagedBroker {
     }
   }
 
-  /** Has the next start read all segments, as after a crash. */
+  /** Makes the next start read all segments, as after a crash. */
   #forgetState(): void {
     const names = [
       ".kafka_cleanshutdown",
       "recovery-point-offset-checkpoint",
-      // Else a cleaner may begin with what was replicated a stage before.
+      // Otherwise a cleaner may start from the high watermark of the previous stage.
       "replication-offset-checkpoint",
     ];
     for (const name of names) {
@@ -185,7 +185,7 @@ export class StagedBroker {
   }
 }
 
-/** How far topics of one partition are clean. */
+/** The offsets up to which single-partition topics are clean. */
 function readCheckpoint(directory: string): Map<string, number> {
   let text: string;
   try {

@@ -1,5 +1,5 @@
-// What producers of all ages and tempers send, by name: bytes of one partition
-// of a Produce request, for a topic with some configuration.
+// Named inputs from old, new and misbehaving producers: the bytes of one partition of a
+// Produce request, with a topic configuration.
 
 import {
   writeInt32,
@@ -27,15 +27,15 @@ import {
   sealBatch,
 } from "../../../core/platform/record/record_batch.ts";
 
-/** One thing sent, and the topic it is sent to. */
+/** One payload, and the topic it is sent to. */
 export interface RecordCase {
   readonly name: string;
-  /** Of the topic. */
+  /** The topic's configuration. */
   readonly config: Readonly<Record<string, string>>;
-  /** Of the Produce request. */
+  /** The Produce request version. */
   readonly version: number;
   readonly bytes: Uint8Array;
-  /** Where kq means to differ from Apache Kafka, and why. */
+  /** How kq intentionally differs from Apache Kafka, and why. */
   readonly differs?: string;
 }
 
@@ -63,7 +63,7 @@ function batch(content: Partial<BatchContent> = {}): Uint8Array {
   return encodeBatch({ records, ...content });
 }
 
-/** A batch with an edit under a right checksum. */
+/** An edited batch with a valid checksum. */
 function edited(
   edit: (bytes: Uint8Array) => void,
   content: Partial<BatchContent> = {},
@@ -74,7 +74,7 @@ function edited(
   return bytes;
 }
 
-/** The usual header before other compressed bytes. */
+/** The usual header followed by other compressed bytes. */
 function around(codec: CompressionName, inside: Uint8Array): Uint8Array {
   const bytes = concatBytes([
     batch({ compression: codec }).subarray(0, BATCH_HEADER_BYTES),
@@ -114,7 +114,7 @@ function wrapperOfZeros(): Uint8Array {
   return wrapper;
 }
 
-/** An lz4 frame out of the records in two blocks, stored as they are. */
+/** An lz4 frame with the records in two uncompressed blocks. */
 function lz4Frame(flags: number, blockTrailer = false): Uint8Array {
   const descriptor = Uint8Array.of(flags, 0x40);
   const words = (value: number) => {
@@ -139,7 +139,7 @@ function lz4Frame(flags: number, blockTrailer = false): Uint8Array {
 }
 
 function rawSnappy(): Uint8Array {
-  // The framing's header and the size of its only block go.
+  // Drop the framing's header and the size of its only block.
   return packed("snappy").subarray(20);
 }
 

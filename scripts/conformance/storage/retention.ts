@@ -1,5 +1,5 @@
-// The same topics under kq's retention and Apache Kafka's: after the same waits
-// both must start at the same offset, in the same segments, and be as large.
+// The same topics under kq's retention and Apache Kafka's: after the same waits both must
+// have the same start offset, segments and size.
 
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
@@ -18,11 +18,11 @@ export const RETENTION = "retention";
 
 const HOUR_MS = 3_600_000;
 const FUTURE_MS = -HOUR_MS;
-/** How long the brokers get to delete what they want to. */
+/** How long the brokers get for their deletions. */
 const SETTLE_MS = 9000;
-/** Until their first look the brokers get all records. */
+/** The brokers get all records before their first retention check. */
 const FIRST_CHECK_MS = 7000;
-/** Of the topic whose records grow old between the first look and the second. */
+/** For the topic whose records expire between the first check and the second. */
 const RETENTION_MS = 13_500;
 const OLD = { "segment.bytes": "600", "retention.ms": "1000" } as const;
 const ONLY_SIZE = { "segment.bytes": "600", "retention.ms": "-1" } as const;
@@ -107,7 +107,7 @@ const CASES: readonly RetentionCase[] = [
   },
   {
     name: "of a topic that is compacted and deleted",
-    // A cleaner looks from the start on: not before all records are there.
+    // The cleaner runs from startup, so enable it only after all records are written.
     config: { ...ONLY_SIZE, "cleanup.policy": "compact,delete" },
     agesMs: [...times(5, HOUR_MS), ...times(4, FUTURE_MS)],
     change: { "retention.ms": "1000" },
@@ -127,7 +127,7 @@ const SETTINGS = {
   "log.cleaner.backoff.ms": "300",
 } as const;
 
-/** What a client, and a look into the folder, tells of a topic. */
+/** A topic's state, as seen by a client and in its folder. */
 interface Observed {
   readonly earliest: number;
   readonly latest: number;
@@ -159,7 +159,7 @@ export async function runRetention(
   });
 }
 
-/** @returns What was seen of each case, after each of its waits. */
+/** @returns The observations for each case, after each of its waits. */
 async function observeAll(start: Start, work: string): Promise<Observed[][]> {
   const broker = await start({ work, port: freePort(), settings: SETTINGS });
   const host = denoHost();

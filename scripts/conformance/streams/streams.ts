@@ -1,10 +1,10 @@
-// Kafka Streams on a broker: a word count with `processing.guarantee=exactly_once_v2`,
-// stopped and begun again without its state, killed in the middle, passed on to kq's
-// own streams and back, and run by both at once.
+// Kafka Streams on a broker: a word count with `processing.guarantee=exactly_once_v2`
+// that is stopped and restarted without its state, killed midway, handed over to kq's own
+// streams and back, and run by both at once.
 //
-// Every new count of a word is a record, so the committed output tells how often each
-// word was counted: its values must be 1, 2, 3 and so on, once each. What that comes to
-// follows from the input alone, so it is the same on every broker.
+// Every new count of a word is a record, so the committed output shows how often each
+// word was counted: its values must be 1, 2, 3 and so on, once each. The result depends
+// only on the input, so it is the same on every broker.
 
 import { OffsetAt } from "../../../core/client/list_offsets.ts";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
@@ -36,21 +36,21 @@ const VOCABULARY = 60;
 const TOPIC_RESOURCE = 2;
 const FED_AT_ONCE = 10;
 const FEED_PAUSE_MS = 20;
-/** Lines that come while the application is killed. */
+/** Lines that arrive while the application is being killed. */
 const LINES_MEANWHILE = 1500;
-/** Of an application that starts on a busy machine, and waits for sessions to end. */
+/** Enough for an application that starts on a busy machine and waits for sessions to expire. */
 const TIMEOUT_MS = 90_000;
 
 interface StreamsOptions {
   readonly bootstrap: string;
-  /** A directory, for that of the application's state. */
+  /** The parent of the application's state directory. */
   readonly work: string;
   readonly progress: (text: string) => void;
   /** Kills each of several brokers in turn. */
   readonly killBrokers?: () => Promise<void>;
 }
 
-/** Line `index` of the input: words that come more and less often. */
+/** Line `index` of the input, with words of varying frequency. */
 export function lineOf(index: number): string {
   return Array.from({ length: WORDS_A_LINE }, (_, i) => {
     const draw = (index * 31 + i * 17) * 2_654_435_761 % 4_294_967_296;
@@ -59,7 +59,7 @@ export function lineOf(index: number): string {
   }).join(" ");
 }
 
-/** How often each word is in the first lines. */
+/** How often each word occurs in the first lines. */
 export function countsOf(lines: number): Map<string, number> {
   const counts = new Map<string, number>();
   for (let i = 0; i < lines; i++) {
@@ -133,7 +133,7 @@ class Application {
     }
   }
 
-  /** Fails where the application has. */
+  /** Throws if the application has failed. */
   check(): void {
     const error = this.#lines.find((line) => line.startsWith("error "));
     if (error !== undefined) throw new Error(error);
@@ -171,7 +171,7 @@ class Application {
     try {
       this.#child.kill("SIGKILL");
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
     await this.#child.status;
     await this.#reading;
@@ -179,7 +179,7 @@ class Application {
   }
 }
 
-/** The stages on one broker, in order: each goes on from where the last one was. */
+/** The stages on one broker, in order; each continues from the previous one. */
 class StreamsRun {
   readonly cells: Cell[] = [];
   readonly #options: StreamsOptions;
@@ -233,7 +233,7 @@ class StreamsRun {
   }
 
   async #stage(name: string, check: () => Promise<void>): Promise<void> {
-    // A stage means nothing after one that failed.
+    // A stage is meaningless after one that failed.
     if (this.#hasFailed) return;
     const startMs = performance.now();
     const feature = `streams: ${name}`;
@@ -266,7 +266,7 @@ class StreamsRun {
     await this.#ledger!.feedValues(lines);
   }
 
-  /** Waits until all words are counted, and looks at every count. */
+  /** Waits until all words are counted, and checks every count. */
   async #expectCounted(): Promise<void> {
     const wanted = this.#lines * WORDS_A_LINE;
     await this.#untilOutput((count) => count >= wanted);
@@ -363,7 +363,7 @@ class StreamsRun {
         await new Promise((done) => setTimeout(done, FEED_PAUSE_MS));
       }
     })();
-    feeding.catch(() => {}); // It may fail before it is waited for.
+    feeding.catch(() => {}); // It may fail before it is awaited.
     return feeding;
   }
 

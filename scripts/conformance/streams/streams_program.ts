@@ -22,7 +22,7 @@ export type Input =
   | readonly ["@", number]
   | readonly [string, string | null, string | null, number, string?];
 
-/** An operator on those made before, by their numbers; its fields are those of its kind. */
+/** An operator on earlier ones, referenced by index; its fields depend on its kind. */
 export interface Operator {
   readonly op: string;
   readonly of?: number;
@@ -111,7 +111,7 @@ const plus = (aggregate: unknown, value: unknown) =>
 const minus = (aggregate: unknown, value: unknown) =>
   cut(`${textOf(aggregate)}-${textOf(value)}`);
 
-/** Hands on what differs from the key's last value. */
+/** Forwards values that differ from the key's last value. */
 function changed(name: string): () => Processor<Any, Any> {
   return () => {
     let context: Any;
@@ -131,7 +131,7 @@ function changed(name: string): () => Processor<Any, Any> {
   };
 }
 
-/** Hands each value on twice. */
+/** Forwards each value twice. */
 function doubled(): Processor<Any, Any> {
   let context: Any;
   return {
@@ -171,7 +171,7 @@ function ticking(): Processor<Any, Any> {
   };
 }
 
-/** What an operator has made, and the serdes of its keys and values. */
+/** An operator's result, and the serdes of its keys and values. */
 interface Made {
   readonly thing: Any;
   readonly key: Serde<Any>;

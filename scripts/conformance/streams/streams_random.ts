@@ -5,7 +5,7 @@ import type { Input, Operator, Program } from "./streams_program.ts";
 
 type Fields = Omit<Operator, "op">;
 
-/** What an operator has made, as far as it decides on what may follow. */
+/** An operator's result, as far as it determines which operators may follow. */
 interface Handle {
   readonly index: number;
   readonly kind: "stream" | "table" | "global" | "group" | "groupedTable";
@@ -30,7 +30,7 @@ const MAPPERS = [
 ];
 const KEYS = ["first", "last", "upper", "key", "value", "noB"];
 
-/** Chance that repeats: the same seed gives the same programs. */
+/** Deterministic randomness: the same seed gives the same programs. */
 class Chance {
   #state: number;
 
@@ -140,7 +140,7 @@ class Draft {
     };
   }
 
-  /** As `#stored`, for tables, which may lie in memory. */
+  /** Like `#stored`, for tables, which may be in memory. */
   #storedTable(): Pick<Operator, "stored"> {
     const chance = this.#chance;
     if (!chance.is(0.1)) return this.#stored();
@@ -154,7 +154,7 @@ class Draft {
     return made;
   }
 
-  /** Adds an operator on a handle; what it makes is as that, but for `changes`. */
+  /** Adds an operator on a handle; its result is like that handle, except for `changes`. */
   #add(
     op: string,
     of: Handle,
@@ -294,7 +294,7 @@ class Draft {
     this.#add("process", of, { f: "changed", store }, { key: "text" });
   }
 
-  /** Joins with a table that knows what was valid when. */
+  /** Joins with a versioned table. */
   #joinHistory(of: Handle): void {
     const chance = this.#chance;
     const tables = this.#handles.filter((other) =>
@@ -421,7 +421,7 @@ class Draft {
   }
 }
 
-/** What of windows tells keys apart. */
+/** The window properties that distinguish keys. */
 function keyOf(windows: object) {
   const { sizeMs, differenceMs, gapMs } = windows as Record<string, number>;
   return gapMs === undefined ? [sizeMs ?? differenceMs] : "session";

@@ -2,7 +2,7 @@ import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
 import type { KeyedRecord } from "../transactions/transaction_client.ts";
 import { countsOf, lineOf, outputProblem } from "./streams.ts";
 
-Deno.test("the counts are those of the lines", () => {
+Deno.test("the counts match the input lines", () => {
   strictEqual(lineOf(7), lineOf(7));
   strictEqual(lineOf(7).split(" ").length, 5);
   const total = [...countsOf(40).values()].reduce((sum, n) => sum + n, 0);
@@ -13,7 +13,7 @@ Deno.test("the counts are those of the lines", () => {
   deepStrictEqual(countsOf(1).get(word), wanted);
 });
 
-Deno.test("a word that is counted twice, left out or out of turn is a problem", () => {
+Deno.test("a word that is counted twice, skipped or out of order is a problem", () => {
   const counts = new Map([["a", 2], ["b", 1]]);
   const rows = (...values: [word: string, count: string][]): KeyedRecord[] =>
     values.map(([word, count], offset) => [0, offset, word, count]);

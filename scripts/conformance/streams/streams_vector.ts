@@ -1,4 +1,4 @@
-// What Kafka Streams made of a program, compared with what kq makes of it.
+// Compares Kafka Streams' output for a program with kq's.
 
 import { encodeHex, encodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import {
@@ -19,7 +19,7 @@ type VectorRecord = readonly [
 /** The records that each topic got after an input. */
 type VectorStep = Readonly<Record<string, readonly VectorRecord[]>>;
 
-/** A program with what Kafka Streams made of it. */
+/** A program with its output from Kafka Streams. */
 export interface Vector extends Program {
   readonly describe: string;
   readonly steps: readonly VectorStep[];
@@ -46,7 +46,7 @@ function read(driver: TestDriver): VectorStep {
   return topics;
 }
 
-/** What is different; `null` if all is the same. */
+/** Describes the difference; `null` if there is none. */
 function differenceOf(vector: Vector): string | null {
   const topology = buildProgram(vector);
   const description = topology.describe();
@@ -92,7 +92,7 @@ function differenceOf(vector: Vector): string | null {
   return null;
 }
 
-/** As `differenceOf`, with what was thrown as a difference. */
+/** Like `differenceOf`, but reports a thrown error as a difference. */
 export function checkVector(vector: Vector): string | null {
   try {
     return differenceOf(vector);

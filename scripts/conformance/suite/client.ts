@@ -1,5 +1,5 @@
-// What the suite asks of a client, whatever it is written in: a handful of
-// operations, each one call. A client that cannot do one says so by name.
+// The operations that the suite needs from a client in any language, each a single call.
+// A client reports an unsupported operation by name.
 
 /** A record as JSON carries it: all texts are UTF-8. */
 export interface TextRecord {
@@ -30,10 +30,10 @@ export interface ProduceOptions {
   readonly isIdempotent: boolean;
 }
 
-/** Every operation with its argument and its answer. */
+/** Every operation with its argument and its result. */
 export interface Operations {
   produce: [ProduceOptions, null];
-  /** Answers in the order of the sources. */
+  /** Results are in the order of the sources. */
   consume: [{ readonly sources: readonly Source[] }, ReadRecord[][]];
   createTopic: [
     {
@@ -61,13 +61,13 @@ export interface Operations {
     number,
   ];
   deleteTopic: [{ readonly topic: string }, null];
-  /** How many records a benchmark tool says that it sent. */
+  /** The number of records that a benchmark tool reports as sent. */
   perfProduce: [{ readonly topic: string; readonly count: number }, number];
 }
 
 export type OperationName = keyof Operations;
 
-/** What a client cannot do; its cell is skipped by this name. */
+/** An operation that a client does not support; its cell is skipped with this name. */
 export class UnsupportedError extends Error {
   override readonly name = "UnsupportedError";
 }
@@ -87,7 +87,7 @@ export interface ClientKind {
   /**
    * Installs what is missing.
    *
-   * @throws {UnavailableError} If this machine cannot have it.
+   * @throws {UnavailableError} If it cannot be installed on this machine.
    */
   open(bootstrap: string): Promise<Client>;
   /** Names of tools behind operations, for the table. */

@@ -3,7 +3,7 @@
 
 import type { ReadRecord, TextRecord } from "./client.ts";
 
-/** Compressions, as clients call them. */
+/** Compression codecs, by their client names. */
 export const COMPRESSIONS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 /** How far a client's clock may be from the run's. */
@@ -25,7 +25,7 @@ export const plainRecords: readonly TextRecord[] = Array.from(
   }),
 );
 
-/** What records can be like. */
+/** Records of every shape. */
 export const shapedRecords: readonly TextRecord[] = [
   { key: "plain", value: "value", headers: [] },
   { key: null, value: "no key", headers: [] },
@@ -51,7 +51,7 @@ function shorten(text: string): string {
   return text.length > 120 ? `${text.slice(0, 120)}… (${text.length})` : text;
 }
 
-/** What differs between what was read and what was sent, or `null`. */
+/** The difference between the records read and those sent, or `null`. */
 export function difference(
   read: readonly ReadRecord[],
   sent: readonly TextRecord[],

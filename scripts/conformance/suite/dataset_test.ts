@@ -10,12 +10,12 @@ function readBack(firstOffset = 0): ReadRecord[] {
   }));
 }
 
-Deno.test("difference() finds none where all is as it was sent", () => {
+Deno.test("difference() finds none if all records match", () => {
   strictEqual(difference(readBack(), shapedRecords), null);
   strictEqual(difference(readBack(7), shapedRecords, 7), null);
 });
 
-Deno.test("difference() tells a tombstone from an empty value, and names the record", () => {
+Deno.test("difference() distinguishes a tombstone from an empty value, and names the record", () => {
   const changes: Partial<ReadRecord>[] = [
     { value: "" },
     { key: null },

@@ -1,5 +1,5 @@
-// Makes topics and fills them by kq's own client, whatever the broker is, and keeps
-// account of what was written and of what readers have seen.
+// Creates and fills topics with kq's own client, whatever the broker is, and tracks what
+// was written and what consumers have seen.
 
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import {
@@ -11,7 +11,7 @@ import { waitForValue } from "../../../core/testing/wait_until.ts";
 import { apiKeys } from "../../../core/platform/wire/kafka/apis.ts";
 import type { MemberView } from "../groups/group_client.ts";
 
-/** Makes topics and fills them with numbered records. */
+/** Creates topics and fills them with numbered records. */
 export class Feeder {
   readonly admin: Admin;
   readonly #producer: Producer;
@@ -31,7 +31,7 @@ export class Feeder {
       replicationFactor: -1,
     }]);
     if (error !== null) throw error;
-    // Apache Kafka answers before it knows the topic itself.
+    // Apache Kafka responds before it knows the topic itself.
     await waitForValue(
       () => this.admin.describeTopics([name]),
       ([found]) => found.error === null && found.partitions.length > 0,
@@ -40,12 +40,12 @@ export class Feeder {
     return new Ledger(name, partitions, this.#producer);
   }
 
-  /** Newest version of ConsumerGroupHeartbeat that the broker has; -1 for none. */
+  /** The highest ConsumerGroupHeartbeat version that the broker supports; -1 for none. */
   heartbeatVersion(): Promise<number> {
     return this.newestVersion(apiKeys.ConsumerGroupHeartbeat);
   }
 
-  /** Newest version of an API that the broker has; -1 for none. */
+  /** The highest version of an API that the broker supports; -1 for none. */
   async newestVersion(apiKey: number): Promise<number> {
     const [{ error, apis }] = await this.admin.apiVersions();
     if (error !== null) throw error;
@@ -64,7 +64,7 @@ export class Ledger {
   readonly partitions: number;
   readonly #producer: Producer;
   readonly #sent: string[][];
-  /** Who has read each record, as often as it came. */
+  /** The readers of each record, with one entry per delivery. */
   readonly #seen = new Map<string, string[]>();
   #wrong: string | null = null;
 
@@ -75,7 +75,7 @@ export class Ledger {
     this.#sent = Array.from({ length: partitions }, () => []);
   }
 
-  /** As many records for every partition. */
+  /** Sends the same number of records to every partition. */
   async feed(countEach: number): Promise<void> {
     const sends = this.#sent.flatMap((sent, partition) =>
       Array.from({ length: countEach }, async () => {
@@ -101,7 +101,7 @@ export class Ledger {
     }));
   }
 
-  /** Ends partition 0 with a value, wherever others have brought its end to. */
+  /** Appends a final value to partition 0, wherever other producers have left its end. */
   async end(value: string): Promise<void> {
     await this.#producer.send({ topic: this.topic, partition: 0, value });
   }
@@ -111,7 +111,7 @@ export class Ledger {
     return this.#sent[partition];
   }
 
-  /** The end of every partition. */
+  /** The end offset of every partition. */
   get ends(): number[] {
     return this.#sent.map((sent) => sent.length);
   }
@@ -133,7 +133,7 @@ export class Ledger {
   }
 
   /**
-   * @param repeated A reader whose records others may read again; nobody's if omitted.
+   * @param repeated A reader whose records others may read again; none if omitted.
    * @throws {Error} If a record is wrong, missing or was read twice.
    */
   check(repeated?: string): void {

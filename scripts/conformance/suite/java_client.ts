@@ -21,7 +21,7 @@ const GET_OFFSET_SHELL = "org.apache.kafka.tools.GetOffsetShell";
 const CONFIG_COMMAND = "kafka.admin.ConfigCommand";
 const DELETE_RECORDS_COMMAND = "org.apache.kafka.tools.DeleteRecordsCommand";
 
-/** Separators that no record of the suite has in it. */
+/** Separators that no record of the suite contains. */
 const FIELD = "\u0001";
 const PAIR = "\u0002";
 const NAME = "\u0003";

@@ -23,7 +23,7 @@ interface JsonMessage {
   readonly ts: number;
   readonly key: string | null;
   readonly payload: string | null;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly headers?: readonly string[];
 }
 
@@ -114,8 +114,8 @@ class KcatClient implements Client {
   }
 
   /**
-   * One run takes records that share their headers, and that have a key or have
-   * none; an empty value and a missing one differ by an option too.
+   * One run accepts records with the same headers, either all with a key or all without;
+   * empty and null values also need different options.
    */
   async #produce(options: ProduceOptions): Promise<null> {
     const { records } = options;

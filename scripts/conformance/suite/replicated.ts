@@ -1,4 +1,4 @@
-// Three brokers in the place of one, so that all topics have three replicas.
+// Three brokers instead of one, so that all topics have three replicas.
 
 import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
 import type {
@@ -7,10 +7,10 @@ import type {
 } from "../../harness/brokers/single_broker.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
 
-/** Between the start of one broker and the kill of the next: replicas are in sync again. */
+/** The time between starting one broker and killing the next, for replicas to get back in sync. */
 const REST_MS = 5000;
 
-/** What starts them, as `startKq` and `startKafka` start one. */
+/** Returns a function that starts them, as `startKq` and `startKafka` start one. */
 export function startReplicated(
   name: "kq" | "kafka",
 ): (options: StartOptions) => Promise<RunningBroker> {
@@ -49,7 +49,7 @@ export function startReplicated(
   };
 }
 
-/** Apache Kafka has the newer protocol of groups without ZooKeeper only. */
+/** Apache Kafka supports the KIP-848 consumer protocol only without ZooKeeper. */
 function withoutNewerGroups(
   settings: StartOptions["settings"],
 ): StartOptions["settings"] {

@@ -1,5 +1,5 @@
-// The features, and what each asks of a client. First all clients write, then all
-// read what all have written.
+// The features, and what each requires of a client. First all clients write, then each
+// reads what all have written.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
@@ -25,7 +25,7 @@ import { WorkerClient } from "./worker_client.ts";
 interface OpenClient {
   readonly kind: ClientKind;
   readonly client: Client;
-  /** The name, fit for a topic. */
+  /** The name in a form valid for a topic. */
   readonly slug: string;
 }
 
@@ -39,7 +39,7 @@ interface Written {
 }
 
 const PERF_RECORDS = 5000;
-/** Some answers follow their request only after a while, as in Kafka. */
+/** Some effects are visible only a while after their request, as in Kafka. */
 const SETTLE = { timeoutMs: 30_000 };
 
 function expectEqual(got: unknown, wanted: unknown, what: string): void {
@@ -90,7 +90,7 @@ export class Suite {
     }
   }
 
-  /** One feature: what `check` throws is the cell. */
+  /** Runs one feature; any error from `check` becomes its cell. */
   async #feature(
     { kind }: OpenClient,
     name: string,
@@ -309,7 +309,7 @@ export class Suite {
     });
   }
 
-  /** A topic whose second half is later than its first, to look up times in. */
+  /** Writes a topic for timestamp lookups, whose second half is later than its first. */
   async #writeTimes(): Promise<void> {
     const topic = "times";
     const half = plainRecords.length / 2;
@@ -399,7 +399,7 @@ export class Suite {
     );
   }
 
-  /** Groups, of all clients at once. */
+  /** Runs the group features for all clients concurrently. */
   async #shareAll(bootstrap: string): Promise<void> {
     this.#progress("all share topics in groups");
     const clients = this.#open.flatMap(({ kind: { name }, client }) =>

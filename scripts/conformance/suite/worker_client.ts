@@ -1,8 +1,8 @@
-// A client in another language: a process that takes one JSON request a line on
-// its standard input and answers each with one JSON line on its output.
+// A client in another language: a process that reads one JSON request per line on its
+// standard input, and responds to each with one JSON line on its output.
 //
 //   request: {"operation": NAME, "argument": {…}}
-//   answer:  {"result": …} or {"error": TEXT} or {"unsupported": TEXT}
+//   response: {"result": …} or {"error": TEXT} or {"unsupported": TEXT}
 
 import { LineProcess } from "../../harness/line_process.ts";
 import type {
@@ -28,7 +28,7 @@ interface Reply {
   readonly unsupported?: string;
 }
 
-/** A client behind a `LineProcess` that knows the operations themselves. */
+/** A client behind a `LineProcess` that implements the operations itself. */
 export class WorkerClient implements Client, GroupClient, TransactionClient {
   readonly #process: LineProcess;
 

@@ -1,6 +1,6 @@
-// Leaves a transaction open in a partition of which its coordinator knows nothing, as
-// old brokers did where a request came late: a batch goes straight to the partition
-// while the broker is configured not to ask the coordinator.
+// Leaves a transaction open in a partition without its coordinator's knowledge, as old
+// brokers did when a request arrived late: a batch goes straight to the partition while
+// the broker is configured not to verify it with the coordinator.
 
 import { createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
@@ -16,13 +16,13 @@ import {
 } from "../../../core/platform/wire/kafka/messages/produce.ts";
 
 const PRODUCE = exchange(produceRequest, produceResponse);
-/** Of clients that add partitions to their transactions by themselves. */
+/** The version of clients that add partitions to their transactions themselves. */
 const PRODUCE_VERSION = 9;
 const VERIFICATION = "transaction.partition.verification.enable";
 const ALL_BROKERS = { type: ConfigResourceType.broker, name: "" };
 const TIMEOUT_MS = 10_000;
 
-/** Writes one record as a producer whose transactional id is known, outside of all transactions. */
+/** Writes one record outside any transaction, as a producer with a known transactional id. */
 export async function leaveHanging(
   bootstrap: string,
   transactionalId: string,
@@ -72,7 +72,7 @@ export async function leaveHanging(
       }, { timeoutMs: TIMEOUT_MS });
     };
     await verify(false);
-    // Apache Kafka's brokers hear of the change a little later.
+    // Apache Kafka's brokers learn of the change a little later.
     await waitForValue(
       async () => {
         const { responses } = await produce();

@@ -1,12 +1,12 @@
-// Answers of brokers that stay: what is still being loaded or ended is waited for,
-// since brokers differ in how long that takes.
+// Waits for stable broker responses. Loading and completing states are retried, because
+// brokers differ in how long they take.
 
 import {
   errorByCode,
   type ErrorName,
 } from "../../../core/platform/wire/kafka/errors.ts";
 
-/** Answers after which the same request may get another one. */
+/** Errors after which the same request may get a different response. */
 const NOT_YET: ReadonlySet<ErrorName> = new Set([
   "CONCURRENT_TRANSACTIONS",
   "NOT_COORDINATOR",
@@ -19,7 +19,7 @@ export function nameOf(code: number): ErrorName {
   return errorByCode(code).name;
 }
 
-/** Asks until the answer is one that stays. */
+/** Retries until the response is stable. */
 export async function settled<T>(
   send: () => Promise<T>,
   codeOf: (response: T) => number,

@@ -1,11 +1,12 @@
-// What the suite asks of a client about transactions. All topics have one partition.
+// The transaction operations that the suite needs from a client. All topics have one
+// partition.
 
-/** Every operation with its argument and its answer. */
+/** Every operation with its argument and its result. */
 export interface TransactionOperations {
-  /** Starts a producer and fences whoever had its id. */
+  /** Starts a producer and fences the previous owner of its id. */
   initTransactions: [
     {
-      /** Names the producer towards its client, for all other calls. */
+      /** Identifies the producer to its client in all other calls. */
       readonly producer: string;
       readonly transactionalId: string;
       readonly timeoutMs: number;
@@ -13,7 +14,7 @@ export interface TransactionOperations {
     null,
   ];
   beginTransaction: [{ readonly producer: string }, null];
-  /** Answers once the broker has taken the records. */
+  /** Returns once the broker has accepted the records. */
   sendInTransaction: [
     {
       readonly producer: string;
@@ -22,7 +23,7 @@ export interface TransactionOperations {
     },
     null,
   ];
-  /** Of a group whose members the producer does not know. */
+  /** For a group whose members the producer does not know. */
   sendOffsets: [
     {
       readonly producer: string;
@@ -59,8 +60,8 @@ export interface TransactionOperations {
     number,
   ];
   /**
-   * Sends offsets as an older generation of its group and as a stranger, then as
-   * itself; `refused` where only the last is taken.
+   * Sends offsets as an older generation of its group and as an unknown member, then as
+   * itself; `refused` if only the last is accepted.
    */
   sendStaleOffsets: [
     {
@@ -83,7 +84,7 @@ export type KeyedRecord = readonly [
 
 export type TransactionOperationName = keyof TransactionOperations;
 
-/** A client that has transactions, or some of them. */
+/** A client that supports some or all transaction operations. */
 export interface TransactionClient {
   askTransaction<Name extends TransactionOperationName>(
     operation: Name,

@@ -1,6 +1,5 @@
-// What a transaction is about, as a broker is asked for scripts/conformance/
-// transaction-requests: records in partitions, offsets of a group, and what has
-// become of both.
+// A transaction's contents, for scripts/conformance/transaction-requests: records in
+// partitions, offsets of a group, and the outcome of both.
 
 import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import type { KafkaConnection } from "../../../core/platform/rpc/client.ts";
@@ -32,7 +31,7 @@ const ADD_OFFSETS = exchange(addOffsetsToTxnRequest, addOffsetsToTxnResponse);
 const COMMIT = exchange(txnOffsetCommitRequest, txnOffsetCommitResponse);
 const PRODUCERS = exchange(describeProducersRequest, describeProducersResponse);
 const FETCH_OFFSETS = exchange(offsetFetchRequest, offsetFetchResponse);
-/** The last version that asks for one group, and the first that asks for what stays. */
+/** The last version that requests one group, and the first that can require stable offsets. */
 const FETCH_OFFSETS_VERSION = 7;
 const ACKS_ALL = -1;
 
@@ -41,7 +40,7 @@ export interface Producer {
   readonly producerEpoch: number;
 }
 
-/** A broker, and how far each producer has come in each partition there. */
+/** A broker, and each producer's progress in each of its partitions. */
 export class TransactionContents {
   readonly #connection: KafkaConnection;
   readonly #topic: string;
@@ -52,7 +51,7 @@ export class TransactionContents {
     this.#topic = topic;
   }
 
-  /** @param late How many records the batch comes behind the next one: 1 for the last one again. */
+  /** @param late How many records the batch lags behind the next one: 1 repeats the last one. */
   async produce(
     transactionalId: string,
     { version, partition, late }: {
@@ -139,7 +138,7 @@ export class TransactionContents {
     return nameOf(errorCode);
   }
 
-  /** What partitions know of a producer, and which offset its group has. */
+  /** A producer's state in the partitions, and its group's offset. */
   async describe(
     transactionalId: string,
     { producerId }: Producer,

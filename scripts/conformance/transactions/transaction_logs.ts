@@ -1,5 +1,5 @@
-// What a stopped broker has written about the transactions of transaction_tools.ts to
-// its own topics, read by Kafka's own DumpLogSegments.
+// Reads what a stopped broker wrote to its internal topics about the transactions of
+// transaction_tools.ts, with Kafka's own DumpLogSegments.
 
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
@@ -12,7 +12,7 @@ const DUMP_LOG_SEGMENTS = "kafka.tools.DumpLogSegments";
 const OFFSETS = "__consumer_offsets-N";
 const [TOPIC, OTHER] = [`${PREFIX}topic-0`, `${PREFIX}other-0`];
 
-/** What was written of each transactional id, in turn: a state and its partitions. */
+/** The expected entries of each transactional id, in order: a state and its partitions. */
 const HISTORIES: Readonly<Record<string, readonly string[]>> = {
   [`${PREFIX}empty`]: ["Empty []"],
   [`${PREFIX}commit`]: [
@@ -37,7 +37,7 @@ const HISTORIES: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Segments of an internal topic that have something in them. */
+/** The non-empty segments of an internal topic. */
 function segmentsOf(directory: string, topic: string): string[] {
   return [...Deno.readDirSync(directory)]
     .filter(({ name }) => name.startsWith(`${topic}-`))
@@ -50,7 +50,7 @@ function segmentsOf(directory: string, topic: string): string[] {
     .toSorted();
 }
 
-/** What the tool says of a transactional id, in the order of its log. */
+/** The tool's output for a transactional id, in log order. */
 export function historyOf(dump: string, transactionalId: string): string[] {
   const wanted =
     `key: transaction_metadata::transactionalId=${transactionalId} `;

@@ -1,5 +1,5 @@
-// A broker that is asked about transactional ids, and random requests of
-// transactional producers, for scripts/conformance/transaction-requests.
+// A broker under test, and random requests of transactional producers, for
+// scripts/conformance/transaction-requests.
 //
 // Producer ids are numbered in the order in which the broker first returned them.
 // Versions are those of Apache Kafka 3.9.
@@ -45,13 +45,13 @@ const FIND = exchange(findCoordinatorRequest, findCoordinatorResponse);
 /** Key types of FindCoordinator. */
 const GROUP = 0;
 const TRANSACTION = 1;
-/** The version of AddPartitionsToTxn in which a broker asks another. */
+/** The version of AddPartitionsToTxn that brokers send to each other. */
 const VERIFY_VERSION = 4;
 
 const TOPIC = "t";
 const PARTITIONS = [0, 1, 2];
 const NONE = { producerId: -1, producerEpoch: -1 };
-/** Which identity a request carries, by what the broker told before. */
+/** Which of the identities that the broker has returned a request carries. */
 interface Who {
   /** 0 is the latest. */
   readonly back: number;
@@ -59,7 +59,7 @@ interface Who {
   readonly epochOffset: number;
 }
 
-/** A request; whose, and what it says. */
+/** A request, with its identity and content. */
 type Step =
   & Who
   & (
@@ -97,7 +97,7 @@ type Step =
     }
   );
 
-/** The next of a stream of requests. */
+/** Generates the next random request. */
 export function randomStep(random: SimRandom): Step {
   const one = <T>(...choices: readonly T[]) => random.pick(choices);
   const who = {
@@ -157,7 +157,7 @@ export function randomStep(random: SimRandom): Step {
 
 const host = denoHost();
 
-/** One broker, and what it has told. */
+/** One broker, and its responses so far. */
 export class TransactionSide {
   readonly #connection: KafkaConnection;
   readonly #contents: TransactionContents;
@@ -209,7 +209,7 @@ export class TransactionSide {
     this.#connection.close();
   }
 
-  /** What the broker responds, as text that does not depend on its numbers. */
+  /** The broker's response, as text that does not depend on its ids. */
   async send(transactionalId: string, step: Step): Promise<string> {
     const given = this.#given.get(transactionalId) ?? [];
     const { producerId, producerEpoch } = given.at(-1 - step.back) ?? NONE;

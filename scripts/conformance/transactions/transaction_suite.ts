@@ -1,8 +1,8 @@
-// The features of transactions, for every client that has them: what is committed
-// is read, by every client, and what is aborted by none; offsets move with the
-// records; who is fenced or late does not get in.
+// Transaction features, for every client that has them: every client reads committed
+// records and none reads aborted ones; offsets commit with the records; fenced and
+// timed-out producers are rejected.
 //
-// The clients run at once, each with topics and ids of its own; then each reads what
+// The clients run concurrently, each with its own topics and ids; then each reads what
 // all have written.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
@@ -24,7 +24,7 @@ import type {
   TransactionClient,
 } from "./transaction_client.ts";
 
-/** What the features' names begin with. */
+/** The prefix of the feature names. */
 export const TRANSACTIONS = "transactions";
 const NEWER_JAVA = `Java client ${NEWER_CLIENTS_VERSION}`;
 const END = "end";
@@ -39,7 +39,7 @@ interface NamedTransactionClient {
   readonly client: TransactionClient;
 }
 
-/** A topic that a client has filled, and what is committed of it. */
+/** A topic that a client has filled, and its committed records. */
 interface Written {
   readonly writer: string;
   readonly topic: string;
@@ -67,7 +67,7 @@ export async function javaTransactions(
   return new WorkerClient(name, "java", args);
 }
 
-/** Java's clients, which the suite's other features know through their tools only. */
+/** Java's clients, which the suite's other features use only through their tools. */
 export const javaTransactionKinds: readonly ClientKind[] = [
   ["Java client 3.9.1", kafkaClassPath],
   [NEWER_JAVA, newerClientsClassPath],
@@ -82,7 +82,7 @@ export const javaTransactionKinds: readonly ClientKind[] = [
   },
 }));
 
-/** Fails where a call does not fail, or for another reason. */
+/** Fails if a call succeeds, or fails for another reason. */
 async function fails(
   call: () => Promise<unknown>,
   reason: RegExp,
@@ -227,7 +227,7 @@ class ClientRun {
     await this.#client.askTransaction(end, { producer });
   }
 
-  /** Committed, aborted, and again both; the end comes without a transaction. */
+  /** Commits, aborts, and repeats both; the last record is written without a transaction. */
   async #commitAndAbort(): Promise<void> {
     const topic = `${this.#prefix}-ends`;
     const ledger = await this.#feeder.topic(topic, 1);
@@ -275,7 +275,7 @@ class ClientRun {
       const after = isCommit ? offset : before;
       await expect(after, isCommit ? "the commit" : "the abort");
     };
-    // Some clients do not wait for a coordinator that is just being made.
+    // Some clients do not wait for a coordinator that is still being created.
     await expect(-1, "the offset of a new group");
     await step(3, false, -1);
     await step(5, true, -1);
@@ -329,14 +329,14 @@ class ClientRun {
     expectRead(read, ["new"]);
   }
 
-  /** The coordinator aborts what has lasted too long, and the producer is told. */
+  /** The coordinator aborts a transaction that times out, and the producer gets an error. */
   async #beLate(): Promise<void> {
     const topic = `${this.#prefix}-late`;
     const ledger = await this.#feeder.topic(topic, 1);
     await this.#init("late", topic, SHORT_TIMEOUT_MS);
     await this.#begin("late", topic, ["late"]);
     await ledger.end(END);
-    // Nobody gets there before the transaction has ended.
+    // No consumer gets there before the transaction has ended.
     const read = await this.#client.askTransaction("readCommitted", {
       topic,
       until: END,
@@ -352,7 +352,7 @@ class ClientRun {
     await this.#transact("next", topic, ["next"]);
   }
 
-  /** Where client and broker both know transaction.version 2, no two transactions share an epoch. */
+  /** If client and broker both support transaction.version 2, no two transactions share an epoch. */
   async #expectNewEpochs(): Promise<void> {
     if (await this.#feeder.newestVersion(apiKeys.EndTxn) < 5) {
       throw new UnsupportedError("the broker has no transaction.version 2");
@@ -390,7 +390,7 @@ class ClientRun {
   }
 }
 
-/** Runs all features of transactions with all clients at once. */
+/** Runs all transaction features with all clients concurrently. */
 export async function runTransactionFeatures(
   { bootstrap, kinds, progress }: TransactionSuiteOptions,
 ): Promise<Cell[]> {

@@ -29,11 +29,11 @@ const PERFORMANCE_RECORDS = 3000;
 const COPIED = 1000;
 const TIMEOUT_MS = 60_000;
 
-/** What stands in a topic when its last transaction is still open. */
+/** A topic's committed records while its last transaction is still open. */
 const COMMITTED = ["one", "two", "five"];
 const ALL = ["one", "two", "three", "four", "five", "six"];
 
-/** Makes transactions for the tools to look at. */
+/** Creates transactions for the tools to inspect. */
 class Writer {
   readonly #client: TransactionClient;
 
@@ -275,7 +275,7 @@ interface TransactionToolOptions {
   readonly kinds: readonly ClientKind[];
   readonly bootstrap: string;
   readonly progress: (text: string) => void;
-  /** Whether this is Apache Kafka: what its tool says there is kept, to compare with. */
+  /** Whether this is Apache Kafka, whose tool output is saved as the reference. */
   readonly isReference: boolean;
 }
 
@@ -285,7 +285,7 @@ export async function runTransactionTools(
 ): Promise<Cell[]> {
   const cells: Cell[] = [];
   const classPath = await kafkaClassPath();
-  // Without Java the suite has said already what cannot be had.
+  // Without Java, the suite has already reported what is unavailable.
   if (!kinds.includes(javaTools) || classPath === null) return cells;
   const tools = await JavaTools.open();
   const client = await javaTransactions("Java", classPath, bootstrap);

@@ -1,14 +1,14 @@
-// TransactionsCommand (kafka-transactions.sh), run. What it says on a broker, apart
-// from ids and times, is compared with what it said on Apache Kafka.
+// Runs TransactionsCommand (kafka-transactions.sh), and compares its output on a broker,
+// apart from ids and times, with its output on Apache Kafka.
 
 import type { Transcripts } from "../groups/consumer_group_command.ts";
 import { type GroupRun, same } from "../groups/group_run.ts";
 import { javaTools } from "../suite/java_client.ts";
 
 const COMMAND = "org.apache.kafka.tools.TransactionsCommand";
-/** Names of what the scenarios make begin so; other rows are of other features. */
+/** The name prefix of everything the scenarios create; other rows belong to other features. */
 export const PREFIX = "tx-";
-/** Columns with values that differ from run to run, and what stands for them. */
+/** Columns with values that differ from run to run, and their placeholders. */
 const VARYING: Readonly<Record<string, string>> = {
   Coordinator: "BROKER",
   CoordinatorId: "BROKER",
@@ -20,8 +20,8 @@ const VARYING: Readonly<Record<string, string>> = {
 };
 
 /**
- * A table of the tool: its header, then its rows in order, without what varies;
- * partitions of a row in order, too.
+ * Normalizes a table of the tool: its header, then its sorted rows without varying
+ * values; each row's partitions are sorted too.
  */
 export function tableLines(text: string): string[] {
   const lines = text.split("\n").map((line) => line.trim().split(/\s+/))
@@ -51,7 +51,7 @@ function withoutNames(line: string): string {
     .replaceAll(/(producerId=|producer id )\d+/gi, "$1ID");
 }
 
-/** The features of one run, in order: some need what others have left. */
+/** The features of one run, in order; some depend on the state that others leave. */
 export class TransactionsCommand {
   readonly #run: GroupRun;
   readonly #expected: Transcripts | null;
@@ -68,7 +68,7 @@ export class TransactionsCommand {
     this.#transcripts = transcripts;
   }
 
-  /** One feature: fails where its check does, or where a run says other things than on Apache Kafka. */
+  /** Runs one feature; it fails if its check does, or if a run's output differs from that on Apache Kafka. */
   async feature(name: string, check: () => Promise<void>): Promise<void> {
     const feature = `transactions command: ${name} (TransactionsCommand)`;
     await this.#run.feature(javaTools.name, feature, async () => {
@@ -82,9 +82,9 @@ export class TransactionsCommand {
   }
 
   /**
-   * Runs the tool and keeps what it says.
+   * Runs the tool and records its output.
    *
-   * @param wanted What must be in it, on any broker.
+   * @param wanted Patterns that the output must match on any broker.
    */
   async says(
     args: readonly string[],
@@ -102,7 +102,7 @@ export class TransactionsCommand {
     throw new Error(`${call}: no ${missing} in ${rows.join(" | ")}`);
   }
 
-  /** Runs the tool; keeps nothing. */
+  /** Runs the tool; records nothing. */
   async call(args: readonly string[]) {
     const command = ["--bootstrap-server", this.#run.bootstrap, ...args];
     const { code, out, err } = await this.#run.tools.respond(COMMAND, command);

@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { historyOf } from "./transaction_logs.ts";
 import { tableLines } from "./transactions_command.ts";
 
-Deno.test("of a table, ids and times do not count, nor does the order", () => {
+Deno.test("ids, times and row order in a table are ignored", () => {
   assertLines(
     "TransactionalId  Coordinator  ProducerId  TransactionState\n" +
       "tx-b            1            17          Ongoing\n" +
@@ -24,11 +24,11 @@ Deno.test("of a table, ids and times do not count, nor does the order", () => {
   );
 });
 
-Deno.test("a line that is no table keeps its words", () => {
+Deno.test("a line that is not a table keeps its words", () => {
   assertLines("Could not  find 127.0.0.1:9092\n\n", "Could not find BROKER");
 });
 
-Deno.test("a history is what the log has of one id", () => {
+Deno.test("a history contains the log entries of one id", () => {
   const line = (id: string, state: string, partitions: string) =>
     `| offset: 0 key: transaction_metadata::transactionalId=${id} payload: ` +
     `producerId:4,producerEpoch:0,state=${state},partitions=[${partitions}],x=1`;

@@ -1,6 +1,6 @@
-// Data directories of the coordinator, handed from one kind of server to the other:
-// kq must serve what Apache ZooKeeper has left behind, and ZooKeeper what kq has,
-// to the last field of every Stat, alone and as a member of an ensemble.
+// Hands coordinator data directories from one kind of server to the other. kq must serve
+// what Apache ZooKeeper left behind and vice versa, down to every Stat field, both
+// standalone and as an ensemble member.
 
 import {
   EnsembleProcesses,
@@ -31,13 +31,13 @@ export const DIRECTORIES = "coordinator directories";
 
 const GOLDEN = new URL("../../../testdata/quorum/", import.meta.url).pathname;
 const LIMIT_MS = 60_000;
-/** Long enough for sessions to outlive the server that began them. */
+/** Long enough for sessions to outlive the server that created them. */
 const SESSION_MS = 40_000;
 const SETTINGS = {
   tickTime: 2000,
   initLimit: 10,
   syncLimit: 5,
-  // ZooKeeper's for znodes with a time to live.
+  // ZooKeeper's setting for TTL znodes.
   extendedTypesEnabled: "true",
   // So that the directories have snapshots of changes, and logs after them.
   snapCount: 150,
@@ -109,7 +109,7 @@ export async function runDirectories(
   return cells;
 }
 
-/** Both kinds on the same copy of a directory that is part of the project. */
+/** Runs both kinds on the same copy of a checked-in directory. */
 async function servesKept(
   archive: string,
   directory: string,
@@ -130,7 +130,7 @@ async function servesKept(
   expectSame(trees[0], trees[1]);
 }
 
-/** One server alone, killed, and the other on its files; then back again. */
+/** Kills a standalone server and starts the other kind on its files; then swaps back. */
 async function passesOn(
   from: ServerKind,
   to: ServerKind,
@@ -173,7 +173,7 @@ async function replaces(
     first.kind = to;
     await ensemble.start();
     await fill(first.clientPort, "after");
-    // The one that leads changes, too, and what it leads goes on without it.
+    // The leader is replaced too, and the ensemble continues without it.
     const leader = await ensemble.leader();
     await leader.end("SIGKILL");
     await fill(
@@ -192,7 +192,7 @@ async function replaces(
   }
 }
 
-/** What a server has at the end of `work`, after which it is killed. */
+/** A server's tree at the end of `work`, after which it is killed. */
 async function served(
   server: ServerProcess,
   work: () => Promise<void> = () => Promise.resolve(),
@@ -207,7 +207,7 @@ async function served(
   }
 }
 
-/** Znodes of all kinds under a path of their own, some of a session that stays. */
+/** Creates znodes of all kinds under their own path, some owned by a session that stays open. */
 async function fill(port: number, name: string): Promise<void> {
   const session = new ZnodeSession({
     ports: [port],
@@ -235,12 +235,12 @@ async function fill(port: number, name: string): Promise<void> {
   await session.create(`${root}/container/child`, "");
   await createTtl(session, `${root}/ttl`, 3_600_000);
   await restrict(session, `${root}/n2`);
-  // Refused, which has a place in the log, too.
+  // A rejected request, which is logged too.
   await session.create(root, "").catch(() => {});
   await session.abandon();
 }
 
-/** Puts what is below the archive's one folder into a directory. */
+/** Extracts the content of the archive's single folder into a directory. */
 async function extract(archive: string, directory: string): Promise<void> {
   const { success } = await new Deno.Command("tar", {
     args: ["xzf", archive, "-C", directory, "--strip-components=1"],

@@ -1,5 +1,5 @@
-// Small directories that releases of Apache ZooKeeper wrote, as part of the project:
-// one archive, a folder for each, with what the server had in it.
+// Small checked-in directories that releases of Apache ZooKeeper wrote: one archive with
+// a folder for each, including the server's tree.
 //
 //   RELEASE OPTION/version-2/…    as it was left by kill -9
 //   RELEASE OPTION/tree.json      [[path, data, access control list, Stat], …]
@@ -16,7 +16,7 @@ const ARCHIVE = new URL(
   import.meta.url,
 ).pathname;
 
-/** One for each form that files have. */
+/** One for each file format. */
 const KEPT: readonly (readonly [Release, string])[] = [
   ["3.4.14", "no snapshot yet, snapshot.trust.empty"],
   ["3.5.10", "as it comes"],
@@ -27,7 +27,7 @@ const KEPT: readonly (readonly [Release, string])[] = [
   ["3.9.4", "digest.enabled=false"],
 ];
 
-/** Makes them again. @param work An empty directory. */
+/** Regenerates them. @param work An empty directory. */
 export async function keepDirectories(work: string): Promise<void> {
   const folders = `${work}/kept`;
   for (const [index, [release, name]] of KEPT.entries()) {

@@ -1,6 +1,6 @@
-// Data directories that releases 3.4 to 3.9 of Apache ZooKeeper leave behind, under
-// each option that changes the form or the names of files: kq has to serve what that
-// server did, to the last field of every Stat, and that server what kq has added.
+// Data directories that releases 3.4 to 3.9 of Apache ZooKeeper leave behind, under each
+// option that changes the format or the names of files. kq must serve what that server
+// did, down to every Stat field, and that server must serve what kq has added.
 
 import {
   ServerProcess,
@@ -21,15 +21,15 @@ import { createContainer, createTtl, restrict } from "./znode_kinds.ts";
 export const RELEASES = ["3.4.14", "3.5.10", "3.8.4", "3.9.4"] as const;
 export type Release = (typeof RELEASES)[number];
 
-/** A configuration that some release writes other files with. */
+/** A configuration with which some release writes different files. */
 interface Option {
   readonly name: string;
   /** The first release that has it; all if omitted. */
   readonly since?: Release;
-  /** The only release that it is about. */
+  /** The only release that it applies to. */
   readonly only?: Release;
   readonly settings: Settings;
-  /** What the next server needs beside it, kq and ZooKeeper alike. */
+  /** Additional settings that the next server needs, kq and ZooKeeper alike. */
   readonly toOpen?: Settings;
 }
 
@@ -92,14 +92,14 @@ export function hasOption(release: Release, option: Option): boolean {
 }
 
 const LIMIT_MS = 60_000;
-/** Long enough for sessions to outlive the server that began them. */
+/** Long enough for sessions to outlive the server that created them. */
 const SESSION_MS = 40_000;
 
 /**
- * One release leaves a directory behind, kq goes on with it, then that release again.
+ * One release leaves a directory behind, kq continues with it, then that release again.
  *
- * @param kept Given the directory and its tree before kq sees it.
- * @throws With what is not as it was.
+ * @param kept Called with the directory and its tree before kq sees it.
+ * @throws With the differences.
  */
 export async function passesThroughKq(
   release: Release,
@@ -131,7 +131,7 @@ function withoutConfig(tree: Tree): Tree {
   return new Map([...tree].filter(([path]) => !paths.includes(path)));
 }
 
-/** What a server has at first, and after some changes; then it is killed. */
+/** A server's tree at first, and after some changes; then it is killed. */
 async function served(
   server: ServerProcess,
   name: string,
@@ -148,7 +148,7 @@ async function served(
   }
 }
 
-/** Znodes of all kinds that the release knows, some of a session that stays. */
+/** Creates znodes of all kinds that the release knows, some owned by a session that stays open. */
 async function fill(
   port: number,
   name: string,
@@ -177,10 +177,10 @@ async function fill(
     await createTtl(session, `${root}/ttl`, 3_600_000);
   }
   await restrict(session, `${root}/n2`);
-  // Refused, which has a place in the log, too.
+  // A rejected request, which is logged too.
   await session.create(root, "").catch(() => {});
   await session.abandon();
-  // One that ends by itself is in the log in another way.
+  // A session that expires is logged differently.
   const brief = new ZnodeSession({
     ports: [port],
     timeoutMs: SESSION_MS,

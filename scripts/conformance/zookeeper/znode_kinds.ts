@@ -1,5 +1,4 @@
-// Requests for znodes that are not of the usual kind: containers, those with a time to
-// live, those with restricted ACLs.
+// Requests for special znodes: containers, TTL znodes, and those with restricted ACLs.
 
 import { utf8Size, type Writer } from "../../../core/platform/wire/writer.ts";
 import { OpCode } from "../../../core/platform/wire/zookeeper/records.ts";
@@ -27,7 +26,7 @@ export function createTtl(
   });
 }
 
-/** Lets everybody read, and nobody of this name write. */
+/** Lets everyone read, and only the digest user `kq` write. */
 export function restrict(
   session: ZnodeSession,
   path: string,

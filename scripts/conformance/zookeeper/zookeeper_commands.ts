@@ -1,5 +1,5 @@
-// Every command that speaks to a ZooKeeper server, with what it has to print there:
-// the rows of zookeeper_releases.ts.
+// Every command that talks to a ZooKeeper server, with its expected output: the rows of
+// zookeeper_releases.ts.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { commands } from "../../../commands/mod.ts";
@@ -11,17 +11,17 @@ import { waitUntil } from "../../../core/testing/wait_until.ts";
 const LIMIT_MS = 60_000;
 const WAIT = { timeoutMs: LIMIT_MS, intervalMs: 20 };
 
-/** A server, and what asks it. */
+/** A server, and the context for commands against it. */
 export interface Asked {
   /** `host:port`. */
   readonly server: string;
-  /** What follows `server.` in the line of one that is no member yet. */
+  /** The text after `server.` in the line of a server that is not a member yet. */
   readonly joining: string;
-  /** A folder of this server's own. */
+  /** A folder for this server only. */
   readonly directory: string;
 }
 
-/** What a command did. */
+/** The result of a command. */
 interface Ended {
   readonly exitCode: number;
   readonly stdout: string;
@@ -30,15 +30,15 @@ interface Ended {
 
 export interface CommandRow {
   readonly name: string;
-  /** What the first release that can do it is, and what older ones have to say. */
+  /** The first release that supports it, and the expected error on older ones. */
   readonly since?: readonly [release: string, says: RegExp];
-  /** Only where `joining` runs. */
+  /** Only if `joining` runs. */
   readonly needsJoining?: boolean;
-  /** @returns What it did, where it failed. @throws Where it did something else than it should. */
+  /** @returns The command's result if it failed. @throws If it behaved incorrectly. */
   readonly check: (asked: Asked) => Promise<Ended | void>;
 }
 
-/** A refusal, which `CommandRow.check` gives back. */
+/** A rejection, which `CommandRow.check` returns. */
 class RejectedError extends Error {
   constructor(readonly ended: Ended) {
     super(`exit code ${ended.exitCode}: ${ended.stderr.trim()}`);
@@ -57,14 +57,14 @@ function begin(line: readonly string[], stdin = "") {
   return { process, ended };
 }
 
-/** Runs a command that has to do its work. @returns What it printed. */
+/** Runs a command that must succeed. @returns Its output. */
 async function done(line: string, { server }: Asked): Promise<string> {
   const ended = await begin([...line.split(" "), "-z", server]).ended;
   if (ended.exitCode !== 0) throw new RejectedError(ended);
   return ended.stdout;
 }
 
-/** A command that goes on until it is stopped; `meanwhile` runs once it has said `word`. */
+/** Runs a command until it is stopped; `meanwhile` runs once it has printed `word`. */
 async function held(
   line: string,
   asked: Asked,
@@ -107,7 +107,7 @@ const row = (
 const NEWER = /older than ZooKeeper 3\.5/;
 const MEMBERS = /ZooKeeper 3\.4\.\d+ can neither list nor change its members/;
 
-/** In this order: later ones find what earlier ones have made. */
+/** In this order: later ones depend on what earlier ones have created. */
 export const COMMAND_ROWS: readonly CommandRow[] = [
   row("zk create", async (asked) => {
     equal(await done("zk create /r/a one --parents", asked), "/r/a\n");

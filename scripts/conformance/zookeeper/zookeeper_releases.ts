@@ -1,5 +1,5 @@
-// The commands that speak to a ZooKeeper server, on one of each release and on kq's:
-// each does its work there, or says in one line what that server cannot do.
+// Runs the commands that talk to a ZooKeeper server against each release and against kq.
+// Each must work, or report in one line what that server does not support.
 
 import { ServerProcess } from "../../harness/ensemble/ensemble_process.ts";
 import { zookeeperReleaseClassPath } from "../../harness/java/apache_kafka.ts";
@@ -11,7 +11,7 @@ import {
   type CommandRow,
 } from "./zookeeper_commands.ts";
 
-/** What `--client` names. */
+/** This part's name for `--client`. */
 export const ZOOKEEPER_RELEASES = "zookeeper releases";
 
 const LIMIT_MS = 90_000;
@@ -19,12 +19,12 @@ const SETTINGS = {
   tickTime: 1000,
   initLimit: 20,
   syncLimit: 10,
-  // A server alone is an ensemble of one, which others may join.
+  // A single server is an ensemble of one, which others may join.
   standaloneEnabled: "false",
   reconfigEnabled: "true",
   extendedTypesEnabled: "true",
   maxClientCnxns: 0,
-  // Of super:secret.
+  // The digest of super:secret.
   "DigestAuthenticationProvider.superDigest":
     "super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
 };
@@ -33,11 +33,11 @@ type Column = Release | "kq";
 export const SERVERS: readonly Column[] = [...RELEASES, "kq"];
 
 interface ReleasesOptions {
-  /** A directory that is not there yet. */
+  /** A directory that does not exist yet. */
   readonly work: string;
   readonly progress: (text: string) => void;
   readonly servers: readonly Column[];
-  /** One server each, so that none comes in or goes. */
+  /** One server each, so that none joins or leaves. */
   readonly isQuick: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function runZooKeeperReleases(
 
 interface Result {
   readonly cell: Cell;
-  /** As the table has it. */
+  /** As shown in the table. */
   readonly sign: string;
 }
 
@@ -99,7 +99,7 @@ async function runColumn(
   );
   const lines = servers.map(({ id, quorumPort, electionPort, clientPort }) =>
     `server.${id}=127.0.0.1:${quorumPort}:${electionPort}` +
-    // Known to releases with a configuration that changes.
+    // Only releases with dynamic reconfiguration know this syntax.
     (column === "3.4.14" ? "" : `;127.0.0.1:${clientPort}`)
   );
   const [first, second] = servers;
@@ -110,7 +110,7 @@ async function runColumn(
     first.spawn();
     await first.untilServes(LIMIT_MS);
     if (hasSecond) {
-      // It serves nobody before it is a member.
+      // It serves no clients before it is a member.
       second.configure(SETTINGS, lines);
       second.spawn();
     }
@@ -139,7 +139,7 @@ async function runColumn(
   }
 }
 
-/** `null` if a command worked, `""` where it rightly said that it cannot. */
+/** `null` if a command worked; `""` if it correctly reported that it is unsupported. */
 async function problemOf(
   row: CommandRow,
   column: Column,

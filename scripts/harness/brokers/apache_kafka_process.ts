@@ -1,4 +1,4 @@
-// Apache Kafka in the place of kq's broker, so that both can be put through the same.
+// Apache Kafka in place of kq's broker, so that both can run the same tests.
 
 import type { Listening } from "./broker_process.ts";
 import {
@@ -7,7 +7,7 @@ import {
   startKafka,
 } from "./single_broker.ts";
 
-/** A broker as `BrokerProcess` is one; it is never killed. */
+/** A broker like `BrokerProcess`; it is never killed. */
 export class ApacheKafkaProcess {
   readonly address: string;
   readonly #directory: string;
@@ -16,7 +16,7 @@ export class ApacheKafkaProcess {
   readonly #listeners: Listening[];
   #broker: RunningBroker | null = null;
 
-  /** @param overrides `key=value`, beside the port and the data. */
+  /** @param overrides `key=value` settings besides the port and the data directory. */
   constructor(directory: string, overrides: readonly string[]) {
     this.#directory = directory;
     this.#settings = Object.fromEntries(
@@ -36,9 +36,9 @@ export class ApacheKafkaProcess {
   }
 
   /**
-   * Starts it, and waits until it answers.
+   * Starts it, and waits until it responds.
    *
-   * @throws {Error} If this machine cannot have it.
+   * @throws {Error} If it is unavailable on this machine.
    */
   async start(): Promise<void> {
     const listed = (key: "address" | "advertised") =>

@@ -1,5 +1,5 @@
-// Three brokers that replicate, to compare: kq's with its own coordinator, Apache Kafka's
-// with ZooKeeper. How they start, are killed, and what they cost.
+// Three replicating brokers for comparisons: kq's with its own coordinator, Apache
+// Kafka's with ZooKeeper. Starts them, kills them, and measures their resource usage.
 
 import { BROKER_IDS } from "../../../core/replication/metadata/znode_layout.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
@@ -16,7 +16,7 @@ import { writeProperties } from "../properties.ts";
 import { waitForBroker } from "./single_broker.ts";
 
 export const BROKER_COUNT = 3;
-/** Much, since a machine may be busy with other things. */
+/** Generous, because the machine may be busy. */
 const START_MAX_MS = 300_000;
 const SESSION_TIMEOUT_MS = 30_000;
 
@@ -25,7 +25,7 @@ interface ClusterOptions {
   readonly directory: string;
   /** kq's executable. */
   readonly kq: string;
-  /** Apache Kafka's. */
+  /** Apache Kafka's class path. */
   readonly classPath: string;
   /** More lines of each broker's `server.properties`. */
   readonly settings?: Readonly<Record<string, string>>;
@@ -108,9 +108,9 @@ export class BrokerCluster {
     await Promise.all(this.brokers.map((broker) => broker.start()));
   }
 
-  /** Starts a broker that has ended, as soon as that can be done. */
+  /** Restarts a stopped broker as soon as possible. */
   async startAgain(broker: ClusterBroker): Promise<void> {
-    // Apache Kafka ends at once where its former life is still registered.
+    // Apache Kafka exits at once if its previous registration still exists.
     if (this.name === "kafka") await this.#untilUnregistered(broker);
     await broker.start();
   }
@@ -127,7 +127,7 @@ export class BrokerCluster {
     ).finally(() => session.abandon());
   }
 
-  /** Asks again where the controller has got in the way with its own elections. */
+  /** Retries if the controller's own elections interfere. */
   electPreferred(): Promise<void> {
     const args = ["election", "preferred", "-b", this.addresses];
     return waitUntil(
@@ -140,34 +140,34 @@ export class BrokerCluster {
     return this.brokers.map(({ port }) => `127.0.0.1:${port}`).join(",");
   }
 
-  /** Where its znodes are. */
+  /** The port of the coordinator that holds its znodes. */
   get coordinatorPort(): number {
     return this.#coordinator.clientPort;
   }
 
-  /** Processor time of each broker so far. */
+  /** CPU time of each broker so far. */
   brokerCpuSeconds(): number[] {
     return this.brokers.map(({ pid }) => cpuSeconds(pid));
   }
 
-  /** Of all together. */
+  /** CPU time of all brokers together. */
   cpuSeconds(): number {
     return this.brokerCpuSeconds().reduce((sum, each) => sum + each, 0);
   }
 
-  /** Of the broker that holds most. */
+  /** The memory of the broker that uses most. */
   memoryMb(): number {
     return Math.max(
       ...this.brokers.map(({ pid }) => memoryMb(pid, "VmRSS")),
     );
   }
 
-  /** Where a broker has its partitions. */
+  /** A broker's log directory. */
   dataDirectory(id: number): string {
     return `${this.#directory}/broker-${id}`;
   }
 
-  /** The same, where it has several. */
+  /** The same, if it has several. */
   logDirectories(id: number): string[] {
     const data = this.dataDirectory(id);
     return this.#directoryCount === 1
@@ -175,7 +175,7 @@ export class BrokerCluster {
       : Array.from({ length: this.#directoryCount }, (_, i) => `${data}/${i}`);
   }
 
-  /** Ends all of it; brokers that end with SIGTERM leave their logs whole. */
+  /** Stops everything; brokers stopped with SIGTERM leave their logs intact. */
   async end(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
     await Promise.all(this.brokers.map((broker) => broker.end(signal)));
     await this.#coordinator.end();

@@ -4,14 +4,14 @@ import { freePorts } from "../../../core/testing/free_ports.ts";
 import { denoCommand } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 
-/** Where a broker listens, and where it sends clients that come there. */
+/** A listener's address, and the address that it advertises. */
 export interface Listening {
   readonly name: string;
   readonly address: string;
   readonly advertised: string;
 }
 
-/** A broker that is killed and started again on the same port and data. */
+/** A broker that is killed and restarted on the same port and data. */
 export class BrokerProcess {
   readonly address: string;
   readonly #directory: string;
@@ -21,8 +21,8 @@ export class BrokerProcess {
   #process: ManagedProcess | null = null;
 
   /**
-   * @param overrides `key=value`, beside the port and the data.
-   * @param place Another host than this one, and the command that runs others there.
+   * @param overrides `key=value` settings besides the port and the data directory.
+   * @param place A different host, and the command prefix that runs commands there.
    */
   constructor(
     directory: string,
@@ -44,7 +44,7 @@ export class BrokerProcess {
     }];
   }
 
-  /** Listens there, too, from the next start on, and sends clients on to `advertised`. */
+  /** Adds a listener that advertises `advertised`, from the next start on. */
   addListener(listener: Listening): void {
     this.#listeners.push(listener);
   }
@@ -86,17 +86,17 @@ export class BrokerProcess {
     });
   }
 
-  /** What starts it, and takes `--override`. */
+  /** The start command, which accepts `--override`. */
   protected command(): string[] {
     return [...denoCommand("main.ts"), "broker", "start"];
   }
 
-  /** Whether it has ended by itself. */
+  /** Whether it has exited by itself. */
   get hasEnded(): boolean {
     return this.#process?.hasEnded ?? false;
   }
 
-  /** The last that it has said. */
+  /** Its last log output. */
   get lastWords(): string {
     const text = Deno.readTextFileSync(`${this.#directory}/broker.err`);
     return text.trimEnd().split("\n").at(-1)!;

@@ -24,7 +24,7 @@ type Roles = "broker,controller" | "broker" | "controller";
 export interface KraftNode {
   readonly id: number;
   readonly roles: Roles;
-  /** Of the listener PLAINTEXT. The next port is free for a listener in `settings`. */
+  /** The port of the listener PLAINTEXT. The next port is free for a listener in `settings`. */
   readonly port: number;
   readonly controllerPort: number;
   /** Its `server.properties`. */

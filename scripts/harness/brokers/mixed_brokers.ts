@@ -1,5 +1,5 @@
-// Brokers that are one of kq or of Apache Kafka, whichever was started last, on the
-// same directory and configuration; and what their cluster's znodes say of them.
+// Brokers that can be started as either kq or Apache Kafka on the same directory and
+// configuration, and their state in the cluster's znodes.
 
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import {
@@ -30,7 +30,7 @@ import type { PartitionState } from "./replica_cluster.ts";
 
 export type Kind = "kq" | "Apache";
 
-/** How many partitions each of the brokers' own topics has. */
+/** The partition count of each internal topic. */
 export const INTERNAL_PARTITIONS = 3;
 const CHROOT = "/kafka";
 const ELECT_LEADERS = exchange(electLeadersRequest, electLeadersResponse);
@@ -98,7 +98,7 @@ export class MixedBroker {
       : this.#programs.spawn("-Xmx384m", "kafka.Kafka", [this.#file], files);
   }
 
-  /** Reaches a broker of kq only. */
+  /** Only reaches a kq broker. */
   signal(signal: "SIGSTOP" | "SIGCONT"): void {
     if (this.#process instanceof KqProcess) this.#process.signal(signal);
   }
@@ -158,12 +158,12 @@ export class MixedCluster {
     return this.brokers[id - 1];
   }
 
-  /** Names below a znode; none if it is not there. */
+  /** A znode's children; empty if it does not exist. */
   async children(path: string): Promise<readonly string[]> {
     return await this.#known(() => this.#reader.children(CHROOT + path)) ?? [];
   }
 
-  /** What a znode holds; `null` if it is not there. */
+  /** A znode's data; `null` if it does not exist. */
   async read<T>(path: string): Promise<T | null> {
     const found = await this.#known(() => this.#reader.get(CHROOT + path));
     return found && JSON.parse(found.data) as T;
@@ -178,7 +178,7 @@ export class MixedCluster {
     }
   }
 
-  /** Waits until so many brokers are registered, and there is a controller. */
+  /** Waits until `count` brokers are registered, and there is a controller. */
   async untilRegistered(count: number): Promise<void> {
     await waitUntil(
       async () =>
@@ -188,7 +188,7 @@ export class MixedCluster {
     );
   }
 
-  /** When a broker registered; `null` while it is not there. */
+  /** When a broker registered; `null` while it is not registered. */
   async registered({ id }: MixedBroker): Promise<string | null> {
     const found = await this.read<{ timestamp: string }>(`/brokers/ids/${id}`);
     return found?.timestamp ?? null;
@@ -209,7 +209,7 @@ export class MixedCluster {
     return this.broker(found?.brokerid ?? -1);
   }
 
-  /** Has no broker be controller during some work, and one of Apache Kafka after it. */
+  /** Runs work while no broker is controller; afterwards an Apache Kafka broker becomes controller. */
   async withoutController(work: () => Promise<void>): Promise<void> {
     const path = `${CHROOT}/controller`;
     const nobody = decodeUtf8(encodeController(NOBODY, Date.now()));
@@ -228,7 +228,7 @@ export class MixedCluster {
     for (const broker of this.brokers) broker.signal("SIGCONT");
   }
 
-  /** Of all partitions of a topic that have a state. */
+  /** The states of all partitions of a topic that have one. */
   async states(topic: string): Promise<readonly PartitionState[]> {
     const indexes = await this.children(`/brokers/topics/${topic}/partitions`);
     const found = await Promise.all(
@@ -239,7 +239,7 @@ export class MixedCluster {
     return found.filter((state) => state !== null);
   }
 
-  /** Waits until all partitions of a topic are led, and in sync on so many brokers. */
+  /** Waits until all partitions of a topic have a leader and an ISR of the given size. */
   async untilInSync(
     topic: string,
     partitionCount: number,
@@ -254,7 +254,7 @@ export class MixedCluster {
     }, `${brokerCount} replicas in sync of ${topic}`);
   }
 
-  /** Gives every partition back to its first replica, and waits until all brokers lead. */
+  /** Elects the preferred leader of every partition, and waits until all brokers lead. */
   async electPreferred(topic: string): Promise<void> {
     await waitUntil(async () => {
       await this.#askForPreferred();
@@ -283,7 +283,7 @@ export class MixedCluster {
         connection.close();
       }
     } catch (error) {
-      // It may have ended: the next one is asked.
+      // It may have exited; try the next one.
       if (!(error instanceof HostError || error instanceof KafkaError)) {
         throw error;
       }

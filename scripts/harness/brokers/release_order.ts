@@ -1,6 +1,6 @@
 // Compares release numbers of Apache Kafka.
 
-/** Whether one release came before another; kq can do what any can. */
+/** Whether one release is older than another; kq supports everything that any release does. */
 export function isOlder(release: string, than: string): boolean {
   if (release === "kq") return false;
   if (than === "kq") return true;

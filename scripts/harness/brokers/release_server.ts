@@ -18,11 +18,11 @@ import {
 export interface Release {
   /** "kq", or the number of a release of Apache Kafka. */
   readonly name: string;
-  /** Scala's version and ZooKeeper's, where it takes one. */
+  /** The Scala version, and the ZooKeeper version if it needs one. */
   readonly parts?: readonly [scala: string, zookeeper: string];
 }
 
-/** From the oldest on; kq comes last. */
+/** Oldest first; kq comes last. */
 export const releases: readonly Release[] = [
   { name: "0.10.0.1", parts: ["2.11", "3.4.6"] },
   { name: "0.10.2.2", parts: ["2.11", "3.4.9"] },
@@ -35,16 +35,16 @@ export const releases: readonly Release[] = [
   { name: "kq" },
 ];
 
-/** What a short run asks. */
+/** The releases of a short run. */
 export const SHORT_RUN: readonly string[] = ["0.10.2.2", "4.1.0"];
 
-/** A server that answers. */
+/** A running server. */
 interface ReleaseServer extends RunningBroker {
-  /** `null` if it has none that others could ask. */
+  /** `null` if it has no ZooKeeper that clients can reach. */
   readonly zookeeperPort: number | null;
 }
 
-/** Settings of one broker; those that a release does not know it passes over. */
+/** Settings of one broker; a release ignores those that it does not know. */
 const SETTINGS: Readonly<Record<string, string>> = {
   "broker.id": "1",
   "offsets.topic.num.partitions": "5",
@@ -57,7 +57,7 @@ const AUTHORIZERS = [
   ["3.0", "kafka.security.authorizer.AclAuthorizer"],
 ] as const;
 
-/** Rules are kept, and none holds for who asks. */
+/** ACLs are stored, but none restricts the test client. */
 function settingsOf(release: string): Record<string, string> {
   const former = AUTHORIZERS.find(([until]) => isOlder(release, until));
   return {
@@ -68,13 +68,13 @@ function settingsOf(release: string): Record<string, string> {
   };
 }
 
-/** Only for servers that nobody else would start so. */
+/** Settings that only a single-broker test server would use. */
 const LONE_SETTINGS: Readonly<Record<string, string>> = {
   "offsets.topic.replication.factor": "1",
   "transaction.state.log.replication.factor": "1",
   "transaction.state.log.min.isr": "1",
   "log.cleaner.dedupe.buffer.size": "8000000",
-  // On by itself since Kafka 1.0 only.
+  // Enabled by default only since Kafka 1.0.
   "delete.topic.enable": "true",
 };
 const LOGGING = `log4j.rootLogger=WARN, out
@@ -82,13 +82,13 @@ log4j.appender.out=org.apache.log4j.ConsoleAppender
 log4j.appender.out.layout=org.apache.log4j.PatternLayout
 log4j.appender.out.layout.ConversionPattern=%p %c %m%n
 `;
-/** Releases from before Java had modules look into these. */
+/** Releases from before Java modules use reflection on these packages. */
 const OPENED = ["java.lang", "java.util", "java.nio", "sun.nio.ch"];
 
 /**
  * Starts a server of a release.
  *
- * @returns `null` on a machine that cannot have it.
+ * @returns `null` if it is unavailable on this machine.
  */
 export async function startRelease(
   release: Release,

@@ -23,21 +23,21 @@ import { QuorumSession } from "./quorum_session.ts";
 interface ReplicaClusterOptions {
   readonly directory: string;
   readonly brokerCount: number;
-  /** How many of them, the last ones, are Apache Kafka's; and where that lies. */
+  /** How many of the last brokers are Apache Kafka, and its class path. */
   readonly apache?: { readonly count: number; readonly classPath: string };
   /** `key=value`, for each broker. */
   readonly overrides: readonly string[];
-  /** Where each broker has a host and a disk of its own; `null`: all share this one. */
+  /** A network in which each broker has its own host and disk; `null` if all share this host. */
   readonly network: OwnNetwork | null;
-  /** Whether all links have TLS, and brokers ask for SCRAM. */
+  /** Whether all links use TLS, and brokers require SCRAM. */
   readonly isSecure?: boolean;
   /** Whether the brokers are combined nodes, without a coordinator process. */
   readonly isKraft?: boolean;
-  /** Notified of what must never happen. */
+  /** Called when an invariant is violated. */
   readonly problem: (text: string) => void;
 }
 
-/** What the controller has decided of a partition. */
+/** A partition's state, as decided by the controller. */
 export interface PartitionState {
   readonly leader: number;
   readonly leader_epoch: number;
@@ -54,7 +54,7 @@ const START_MAX_MS = 60_000;
 
 /** One of its brokers. */
 export class ClusterBroker extends BrokerProcess {
-  /** `null` for one of kq. */
+  /** `null` for a kq broker. */
   apache: {
     readonly classPath: string;
     readonly isRegistered: () => Promise<boolean>;
@@ -64,7 +64,7 @@ export class ClusterBroker extends BrokerProcess {
     readonly id: number,
     directory: string,
     overrides: readonly string[],
-    /** `null` if it has none of its own. */
+    /** `null` if it has no disk of its own. */
     readonly disk: SmallDisk | null,
     readonly site: SecureSite | null,
     place?: { readonly host: string; readonly within: readonly string[] },
@@ -98,7 +98,7 @@ export class ClusterBroker extends BrokerProcess {
   override async start(): Promise<void> {
     const { apache } = this;
     if (apache !== null) {
-      // It would end at once.
+      // Otherwise it would exit at once.
       await waitUntil(
         async () => !await apache.isRegistered(),
         "end of a session",
@@ -144,7 +144,7 @@ export class ReplicaCluster {
     this.brokers = brokers;
   }
 
-  /** Starts all of it, and waits until all brokers are registered. */
+  /** Starts everything, and waits until all brokers are registered. */
   static async start(options: ReplicaClusterOptions): Promise<ReplicaCluster> {
     if (options.isKraft) return await ReplicaCluster.#startCombined(options);
     const { directory, brokerCount, overrides, network, problem } = options;
@@ -254,7 +254,7 @@ export class ReplicaCluster {
     return this.brokers.map(({ address }) => address).join(",");
   }
 
-  /** What clients need beside the addresses. */
+  /** The settings that clients need besides the addresses. */
   get login(): Readonly<Record<string, string>> {
     return this.brokers[0].site?.clientConfig ?? {};
   }
@@ -263,7 +263,7 @@ export class ReplicaCluster {
     return this.brokers[id - 1];
   }
 
-  /** Of each partition of a topic. */
+  /** The state of each partition of a topic. */
   async statesOf(
     topic: string,
     partitionCount: number,
@@ -283,7 +283,7 @@ export class ReplicaCluster {
     return data === null ? null : this.broker(JSON.parse(data).brokerid);
   }
 
-  /** A znode's data, asked for until it comes; `null` if there is no such znode. */
+  /** A znode's data, retried until the read succeeds; `null` if there is no such znode. */
   async read(path: string): Promise<string | null> {
     if (this.quorum !== null) return await this.quorum.read(path);
     for (;;) {
@@ -298,10 +298,10 @@ export class ReplicaCluster {
   }
 
   /**
-   * Waits until all brokers are in sync in all partitions. One that has ended by itself
-   * is started again, as a supervisor would.
+   * Waits until all brokers are in sync in all partitions. A broker that has exited is
+   * restarted, as a supervisor would do.
    *
-   * @returns Whether they were in time.
+   * @returns Whether they got in sync in time.
    */
   untilInSync(
     topic: string,
@@ -340,7 +340,7 @@ export class ReplicaCluster {
     await this.#external?.coordinator.end();
   }
 
-  /** Removes all files; it has ended before. */
+  /** Removes all files; the cluster must have stopped. */
   async remove(): Promise<void> {
     for (const { disk } of this.brokers) await disk?.remove();
     await Deno.remove(this.#directory, { recursive: true });

@@ -12,13 +12,13 @@ const START_TIMEOUT_MS = 240_000;
 const PROBE_INTERVAL_MS = 2;
 const STOP_TIMEOUT_MS = 30_000;
 
-/** A broker on loopback that answers. */
+/** A running broker on loopback. */
 export interface RunningBroker {
   readonly port: number;
   readonly dataDirectory: string;
-  /** Of all its cluster, where it is not alone. */
+  /** The addresses of its whole cluster, if it has other brokers. */
   readonly bootstrap?: string;
-  /** Kills each broker of the cluster and starts it again, one after the other. */
+  /** Kills and restarts each broker of the cluster in turn. */
   readonly killInTurn?: () => Promise<void>;
   stop(): Promise<void>;
 }
@@ -41,7 +41,7 @@ export interface StartOptions {
   readonly settings?: Properties;
 }
 
-/** Like `StartOptions`, with a directory for this broker alone. kq then writes no log file. */
+/** Like `StartOptions`, with a directory for this broker only. kq then writes no log file. */
 interface OwnDirectoryOptions extends Omit<StartOptions, "work"> {
   readonly directory: string;
 }

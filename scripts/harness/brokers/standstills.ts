@@ -1,13 +1,12 @@
-// How long writes stand still by what has happened to the brokers: the longest time
-// between two acknowledgements in a partition, from one fault to the next. Partitions
-// that were led by the affected broker are reported separately from those that it
-// followed.
+// How long writes stall after each kind of broker fault: the longest time between two
+// acknowledgements in a partition, from one fault to the next. Partitions that the
+// affected broker led are reported separately from those that it followed.
 
-/** What was struck. */
+/** An injected fault. */
 interface Strike {
-  /** What has happened, in words. */
+  /** A description of the fault. */
   readonly kind: string;
-  /** Partitions that were led by those to whom it happened. */
+  /** The partitions that the affected brokers led. */
   readonly led: ReadonlySet<number>;
 }
 
@@ -35,13 +34,13 @@ export class Standstills {
     place.acknowledgedMs = nowMs;
   }
 
-  /** What is measured from here on is by this. */
+  /** Attributes the following measurements to this fault. */
   begin(strike: Strike): void {
     this.#strike = strike;
     for (const place of this.#places) place.longestMs = 0;
   }
 
-  /** The longest pause that has ended since the last strike began. */
+  /** The longest pause that has ended since the last fault began. */
   get longestMs(): number {
     return Math.max(...this.#places.map(({ longestMs }) => longestMs));
   }
@@ -51,12 +50,12 @@ export class Standstills {
     return this.#places.every(({ acknowledgedMs }) => acknowledgedMs > ms);
   }
 
-  /** The effects cannot be told from those of the next strike. */
+  /** Drops a fault whose effects cannot be separated from the next one's. */
   forget(): void {
     this.#strike = null;
   }
 
-  /** The effects are over. @returns How long writes stood still, in words. */
+  /** Called when the effects are over. @returns A description of how long writes stalled. */
   end(): string {
     const strike = this.#strike;
     if (strike === null) return "not counted";

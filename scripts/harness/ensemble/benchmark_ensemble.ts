@@ -1,5 +1,5 @@
-// The coordinators that the benchmarks compare, on loopback: kq's and Apache
-// ZooKeeper's, each with the same `zoo.cfg`, alone or as an ensemble.
+// The coordinators that the benchmarks compare, on loopback: kq's and Apache ZooKeeper's,
+// each with the same `zoo.cfg`, standalone or as an ensemble.
 //
 // ZooKeeper gets the heap that its own start script gives it, and syncs its log before
 // it responds, as it does by default (`forceSync`).
@@ -30,10 +30,10 @@ const PROBE_PAUSE_MS = 2;
 const PROBE_LIMIT_MS = 1000;
 const PORTS_EACH = 3;
 
-/** Servers that run. */
+/** Running servers. */
 export class Ensemble {
   readonly plan: EnsemblePlan;
-  /** From the command to the first answer of any of them. */
+  /** The time from the start command to the first response of any server. */
   readonly startMs: number;
   readonly #processes: readonly ManagedProcess[];
 
@@ -47,7 +47,7 @@ export class Ensemble {
     this.#processes = processes;
   }
 
-  /** Starts new servers; resolves when each of them answers. */
+  /** Starts new servers; resolves when each of them responds. */
   static async start(
     programs: Programs,
     plan: EnsemblePlan,
@@ -71,12 +71,12 @@ export class Ensemble {
     return this.plan.name;
   }
 
-  /** As a client wants them: `host:port,host:port`. */
+  /** The client connect string: `host:port,host:port`. */
   get connect(): string {
     return clientPorts(this.plan).map((port) => `127.0.0.1:${port}`).join(",");
   }
 
-  /** Processor time of all servers so far. */
+  /** CPU time of all servers so far. */
   cpuSeconds(): number {
     return this.#sum(cpuSeconds);
   }
@@ -86,12 +86,12 @@ export class Ensemble {
     return this.#sum((pid) => memoryMb(pid, "VmRSS"));
   }
 
-  /** What they had at most, in MB. */
+  /** Their peak memory, in MB. */
   peakMb(): number {
     return this.#sum((pid) => memoryMb(pid, "VmHWM"));
   }
 
-  /** Ends all servers; what they have on the disk is thrown away anyhow. */
+  /** Kills all servers; their data is discarded anyway. */
   stop(): Promise<void> {
     return killAll(this.#processes);
   }
@@ -171,7 +171,7 @@ const CONNECT = frame(
 );
 // exists of "/" without a watch, with xid 1.
 const EXISTS = frame(0, 0, 0, 1, 0, 0, 0, 3, 0, 0, 0, 1, 0x2f, 0);
-/** Size, xid, zxid and error of an answer. */
+/** Size, xid, zxid and error of a response. */
 const REPLY_BYTES = 20;
 const ERROR_AT = 16;
 /** A whole ConnectResponse. */
@@ -181,7 +181,7 @@ function frame(...bytes: number[]): Uint8Array {
   return Uint8Array.of(0, 0, 0, bytes.length, ...bytes);
 }
 
-/** @returns Milliseconds from `startMs` (of `performance.now()`) to the first answer. */
+/** @returns Milliseconds from `startMs` (of `performance.now()`) to the first response. */
 async function untilServed(port: number, startMs: number): Promise<number> {
   await waitUntil(() => isServing(port), `a coordinator on port ${port}`, {
     timeoutMs: START_LIMIT_MS,
@@ -190,7 +190,7 @@ async function untilServed(port: number, startMs: number): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** Begins a session, and asks for something in it. */
+/** Opens a session, and sends a request in it. */
 async function isServing(port: number): Promise<boolean> {
   let connection: Deno.TcpConn;
   try {
@@ -203,7 +203,7 @@ async function isServing(port: number): Promise<boolean> {
     if (isOpen) connection.close();
     isOpen = false;
   };
-  // A server that is not ready may keep a connection without a word.
+  // A server that is not ready may keep a connection open without responding.
   const limit = setTimeout(close, PROBE_LIMIT_MS);
   try {
     await connection.write(CONNECT);
@@ -220,7 +220,7 @@ async function isServing(port: number): Promise<boolean> {
   }
 }
 
-/** What one read gives; `null` if it is less than `count` bytes. */
+/** The result of one read; `null` if it is less than `count` bytes. */
 async function readSome(
   connection: Deno.TcpConn,
   count: number,

@@ -1,6 +1,5 @@
-// Servers of an ensemble as processes, kq's and Apache ZooKeeper's, to be killed,
-// held up, wiped and started again: each with a directory, a configuration and
-// ports of its own.
+// Ensemble servers as processes, kq's and Apache ZooKeeper's, that can be killed, paused,
+// wiped and restarted. Each has its own directory, configuration and ports.
 
 import { readLog } from "../../../core/ensemble/storage/txn_log.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
@@ -12,7 +11,7 @@ import { UnavailableError } from "../unavailable.ts";
 
 export type ServerKind = "kq" | "zookeeper";
 
-/** How a server stands in its ensemble, by its own word. */
+/** A server's role in its ensemble, as it reports it. */
 type Mode = "leader" | "follower" | "observer" | "standalone";
 
 const KQ = [...denoCommand("main.ts"), "coordinator", "start"];
@@ -27,7 +26,7 @@ const JAVA = [
 const ZOOKEEPER_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 const WORD_TIMEOUT_MS = 1000;
 
-/** Keys of `zoo.cfg` that hold for all servers of an ensemble. */
+/** Settings of `zoo.cfg` that apply to all servers of an ensemble. */
 export type Settings = Readonly<Record<string, string | number>>;
 
 export const DEFAULT_SETTINGS: Settings = {
@@ -39,7 +38,7 @@ export const DEFAULT_SETTINGS: Settings = {
 /** One server. */
 export class ServerProcess {
   readonly id: number;
-  /** May change while it does not run: the other goes on with the same files. */
+  /** May change while it is stopped; the other kind continues with the same files. */
   kind: ServerKind;
   /** kq finds them where ZooKeeper's scripts would. */
   javaOptions: readonly string[] = [];
@@ -86,7 +85,7 @@ export class ServerProcess {
     return `${this.directory}/zoo.cfg`;
   }
 
-  /** Writes its configuration. @param servers The `server.N` lines; none for one that is alone. */
+  /** Writes its configuration. @param servers The `server.N` lines; none for a standalone server. */
   configure(settings: Settings, servers: readonly string[]): void {
     Deno.mkdirSync(this.dataDirectory, { recursive: true });
     const all = { clientPortAddress: "127.0.0.1", ...settings };
@@ -124,12 +123,12 @@ export class ServerProcess {
     this.#child?.signal(signal);
   }
 
-  /** Ends it, and waits until it has. */
+  /** Stops it, and waits until it has exited. */
   async end(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
     await this.#child?.end(signal);
   }
 
-  /** A word of four letters; `null` if it does not respond. */
+  /** Sends a four-letter word command; `null` if it does not respond. */
   async word(word: string): Promise<string | null> {
     if (!this.isRunning) return null;
     let io: Deno.TcpConn;
@@ -142,7 +141,7 @@ export class ServerProcess {
       try {
         io.close();
       } catch {
-        // Closed before.
+        // Already closed.
       }
     };
     const timer = setTimeout(close, WORD_TIMEOUT_MS);
@@ -164,13 +163,13 @@ export class ServerProcess {
     }
   }
 
-  /** How it stands; `null` while it does not serve. */
+  /** Its role; `null` while it is not serving. */
   async mode(): Promise<Mode | null> {
     const text = await this.word("srvr");
     return (/^Mode: (\w+)/m.exec(text ?? "")?.[1] ?? null) as Mode | null;
   }
 
-  /** @throws Where it ends, or does not serve in time. */
+  /** @throws If it exits, or does not serve in time. */
   async untilServes(limitMs: number): Promise<Mode> {
     let mode: Mode | null = null;
     await this.#child!.waitUntilReady(
@@ -181,12 +180,12 @@ export class ServerProcess {
     return mode!;
   }
 
-  /** Takes away all of its history, as a new disk would. */
+  /** Deletes all its history, as a new disk would. */
   wipe(): void {
     Deno.removeSync(`${this.dataDirectory}/version-2`, { recursive: true });
   }
 
-  /** Cuts its newest log inside the last entry. @returns Whether there was one. */
+  /** Truncates its newest log inside the last entry. @returns Whether there was one. */
   tear(): boolean {
     const directory = `${this.dataDirectory}/version-2`;
     const logs = [...Deno.readDirSync(directory)].map(({ name }) => name)
@@ -202,10 +201,7 @@ export class ServerProcess {
   }
 }
 
-/**
- * As `EnsembleProcesses.make`; ends this process, as one that has nothing to do, on
- * a machine that has no Apache ZooKeeper.
- */
+/** Like `EnsembleProcesses.make`, but exits this process as skipped if the machine has no Apache ZooKeeper. */
 export async function makeOrSkip(
   ...options: Parameters<typeof EnsembleProcesses.make>
 ): Promise<EnsembleProcesses> {
@@ -229,10 +225,10 @@ export class EnsembleProcesses {
   /**
    * Configures them; starts none.
    *
-   * @param kinds Of those that vote.
+   * @param kinds The kinds of the voters.
    * @param other A kind that some may change to.
-   * @param observers Those that do not vote; their numbers are the largest.
-   * @throws {UnavailableError} If Apache ZooKeeper is asked for and cannot be had.
+   * @param observers The non-voting servers, which get the highest ids.
+   * @throws {UnavailableError} If Apache ZooKeeper is requested but unavailable.
    */
   static async make(
     kinds: readonly ServerKind[],
@@ -269,7 +265,7 @@ export class EnsembleProcesses {
     return this.servers.filter(({ isRunning }) => isRunning);
   }
 
-  /** Starts those that do not run, and waits until all serve. */
+  /** Starts the stopped servers, and waits until all serve. */
   async start(limitMs = 60_000): Promise<void> {
     for (const server of this.servers) if (!server.isRunning) server.spawn();
     await Promise.all(
@@ -277,7 +273,7 @@ export class EnsembleProcesses {
     );
   }
 
-  /** The one that leads. @throws Where none does in time. */
+  /** The leader. @throws If none is elected in time. */
   async leader(limitMs = 30_000): Promise<ServerProcess> {
     let leader!: ServerProcess;
     await waitUntil(
@@ -300,7 +296,7 @@ export class EnsembleProcesses {
 
 /** @throws {UnavailableError} */
 export async function zookeeperClassPath(): Promise<string> {
-  // Apache Kafka's broker needs it, and brings it.
+  // It is a dependency of Apache Kafka's broker.
   const classPath = await kafkaClassPath();
   if (classPath === null) {
     throw new UnavailableError(

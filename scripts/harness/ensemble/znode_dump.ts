@@ -1,4 +1,4 @@
-// The whole tree as one server has it, and where two servers have another one.
+// Dumps one server's whole tree, and compares the trees of two servers.
 
 import { pause } from "../../../core/testing/wait_until.ts";
 import {
@@ -19,7 +19,7 @@ interface ZnodeSeen {
 export type Tree = ReadonlyMap<string, ZnodeSeen>;
 
 const NOT_PERMITTED = "(not permitted)";
-/** Of what nobody may look at. */
+/** The Stat for znodes that may not be read. */
 const NO_STAT: Stat = {
   czxid: 0n,
   mzxid: 0n,
@@ -33,10 +33,10 @@ const NO_STAT: Stat = {
   numChildren: 0,
   pzxid: 0n,
 };
-/** Each server makes it for itself when it starts, and notes when. */
+/** Each server creates this znode itself at startup, with its own timestamp. */
 const CONFIG_PATH = "/zookeeper/config";
 
-/** Reads everything from one server, once that has what the leader has. */
+/** Reads everything from one server, once it has caught up with the leader. */
 export async function dumpTree(port: number): Promise<Tree> {
   const session = readerOf(port);
   try {
@@ -48,8 +48,8 @@ export async function dumpTree(port: number): Promise<Tree> {
 }
 
 /**
- * Reads everything from all servers, as of one transaction: reads again where
- * something has changed meanwhile, as sessions end.
+ * Reads everything from all servers as of one transaction. It retries if something
+ * changed meanwhile, for example because sessions expired.
  */
 export async function dumpTrees(
   ports: readonly number[],

@@ -1,9 +1,8 @@
-// A client of the coordinator that records its responses: a session which goes on at
-// another server when its own has gone, and which knows of each request whether it was
-// carried out, rejected, or lost on the way.
+// A coordinator client that records its responses. Its session moves to another server
+// when its own fails, and it knows whether each request was executed, rejected, or lost.
 //
-// Beside that it looks for what must never happen: an answer that is older than
-// one before, and a session that ends although its client was heard of in time.
+// It also checks for violations: a response that is older than an earlier one, and a
+// session that expires although its client was in contact in time.
 
 import { pause } from "../../../core/testing/wait_until.ts";
 import { Reader } from "../../../core/platform/wire/reader.ts";
@@ -17,10 +16,10 @@ import { OpCode, stat } from "../../../core/platform/wire/zookeeper/records.ts";
 
 export type Stat = JuteValue<typeof stat>;
 
-/** Why a request has no answer, or which error was answered. */
+/** Why a request has no response, or which error was returned. */
 type Failure = "lost" | "expired" | keyof typeof zkErrors;
 
-/** A request that was not carried out, or of which nobody knows. */
+/** A request that was not executed, or whose outcome is unknown. */
 export class RequestFailure extends Error {
   readonly failure: Failure;
 
@@ -47,9 +46,9 @@ interface SessionOptions {
   /** Ports on 127.0.0.1, tried in turn. */
   readonly ports: readonly number[];
   readonly timeoutMs: number;
-  /** How often to say something; the sixth part of the timeout if omitted. */
+  /** The ping interval; a sixth of the timeout if omitted. */
   readonly pingMs?: number;
-  /** Notified of what must never happen. */
+  /** Called when an invariant is violated. */
   readonly problem: (text: string) => void;
 }
 
@@ -58,7 +57,7 @@ const EVENT_XID = -1;
 const CONNECT_PAUSE_MS = 50;
 const HANDSHAKE_MS = 1500;
 const UNREAD_MS = 200;
-/** Sessions end in strides of a tick; what is this close to the end may end. */
+/** Sessions expire in steps of one tick, so one this close to its timeout may expire. */
 const EXPIRY_SLACK_MS = 100;
 
 const errorNames = new Map(
@@ -71,15 +70,15 @@ const errorNames = new Map(
  */
 export class ZnodeSession {
   sessionId = 0n;
-  /** As the server has granted it. */
+  /** The timeout that the server has granted. */
   timeoutMs: number;
-  /** The newest transaction that any answer showed. */
+  /** The newest zxid seen in any response. */
   lastZxid = 0n;
-  /** When something last came from a server. */
+  /** When data last arrived from a server. */
   heardMs = performance.now();
   isExpired = false;
   connectCount = 0;
-  /** Of the server that it was connected to last. */
+  /** The port of the last server that it was connected to. */
   port = 0;
   readonly #options: SessionOptions;
   #password: Uint8Array = new Uint8Array(16);
@@ -100,19 +99,19 @@ export class ZnodeSession {
     this.#ended = this.#run();
   }
 
-  /** Once connected; rejects where the session has ended. */
+  /** Resolves once connected; rejects if the session has ended. */
   get ready(): Promise<void> {
     return this.#ready.promise;
   }
 
-  /** Leaves without a word, as a client does that is killed. */
+  /** Disconnects silently, as a killed client does. */
   async abandon(): Promise<void> {
     this.#isOpen = false;
     this.#drop();
     await this.#ended;
   }
 
-  /** Ends the session. @throws {RequestFailure} If nobody knows whether it did. */
+  /** Closes the session. @throws {RequestFailure} If the outcome is unknown. */
   async close(): Promise<void> {
     try {
       await this.request("close", OpCode.closeSession);
@@ -209,7 +208,7 @@ export class ZnodeSession {
     return names;
   }
 
-  /** The list as text. */
+  /** The ACL as text. */
   async acl(path: string): Promise<string> {
     const reader = await this.request(
       `acl ${path}`,
@@ -225,12 +224,12 @@ export class ZnodeSession {
     return entries.join(",");
   }
 
-  /** Waits until this server has what the leader has. */
+  /** Waits until this server has caught up with the leader. */
   async sync(): Promise<void> {
     await this.request("sync", OpCode.sync, (out) => writeText(out, "/"));
   }
 
-  /** Sends a request; gives what follows the header of its answer. */
+  /** Sends a request; returns the response after its header. */
   async request(
     what: string,
     opCode: number,
@@ -264,7 +263,7 @@ export class ZnodeSession {
         if (io === null) break;
         await this.#readAll(io);
       } catch {
-        // The server has gone, or did not want this client: the next one may.
+        // The server is down or rejected this client; try the next one.
       }
       this.#drop();
       if (this.#isOpen) await pause(CONNECT_PAUSE_MS);
@@ -334,7 +333,7 @@ export class ZnodeSession {
     const silentMaxMs = 2 * (this.#options.pingMs ?? this.timeoutMs / 6);
     const isSilent = () => performance.now() - this.heardMs > silentMaxMs;
     if (isSilent()) {
-      // What lies here unread counts: this process may have been held up itself.
+      // Unread data counts as contact, because this process may itself have been stalled.
       const io = this.#io;
       setTimeout(() => {
         if (this.#io === io && isSilent()) this.#drop();
@@ -393,7 +392,7 @@ export class ZnodeSession {
     this.#isOpen = false;
   }
 
-  /** Lets go of the connection; nobody knows what became of its requests. */
+  /** Drops the connection; the outcome of its requests is unknown. */
   #drop(): void {
     clearInterval(this.#ping);
     const io = this.#io;
@@ -425,7 +424,7 @@ function writeMultiHeader(out: Writer, type: number, isDone: boolean): void {
   out.int32(-1);
 }
 
-/** For everybody, with all permissions. */
+/** With an ACL that grants everyone all permissions. */
 function writeCreate(
   out: Writer,
   path: string,
@@ -469,6 +468,6 @@ function closeQuietly(io: Deno.TcpConn): void {
   try {
     io.close();
   } catch {
-    // It has been closed by its other side.
+    // The peer has already closed it.
   }
 }

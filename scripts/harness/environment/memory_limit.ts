@@ -3,11 +3,11 @@
 interface MemoryLimit extends Disposable {
   /** Writes a script that runs `command` with its arguments under the limit. */
   wrap(command: string, scriptPath: string): string;
-  /** The most memory that was in use, the kernel's included. */
+  /** Peak memory use, including kernel memory. */
   peakMb(): number;
 }
 
-/** `null` where cgroups cannot be created, as without root. */
+/** `null` if cgroups cannot be created, as without root. */
 export function memoryLimit(limitMb: number): MemoryLimit | null {
   const own = Deno.readTextFileSync("/proc/self/cgroup");
   const v1 = /^\d+:memory:(.*)$/m.exec(own)?.[1];

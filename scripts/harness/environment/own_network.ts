@@ -1,27 +1,27 @@
-// A network of the script's own, where the machine allows one: a namespace in which
-// the script runs again, and in that one more for each broker, joined by a bridge.
-// What one broker sends to another can be lost there, silently and one way only, and
-// its link can be slow.
+// A private network for the script, if the machine allows one: a namespace in which the
+// script reruns itself, and in that one more for each broker, joined by a bridge. Traffic
+// between brokers can be dropped there, silently and in one direction, and a broker's
+// link can be slowed.
 //
 //   script, coordinator, clients   10.77.0.254
 //   broker N                       10.77.0.N
 //
-// Nothing of it is left when the last process in there has ended.
+// It disappears when its last process has exited.
 
 import { canRun } from "../../../core/testing/fakes/disk_shim.ts";
 
 const INSIDE = "KQ_OWN_NETWORK";
 const NETWORK = "10.77.0";
-/** Frames to it reach nobody. */
+/** Frames to this address are dropped. */
 const NOBODY = "02:00:00:00:00:fe";
 const SLOW = ["rate", "1mbit", "burst", "16kb", "latency", "2s"];
 
-/** Who sends or is sent to: a broker by its number, or all that is not a broker. */
+/** A sender or receiver: a broker by its id, or everything that is not a broker. */
 export type Place = number | "outside";
 
 /**
- * Runs this script again in a namespace of its own, and ends this process as that one
- * ends. Returns in there; and at once where the machine allows no namespaces.
+ * Reruns this script in its own namespace, and exits this process with the same result.
+ * Returns inside the namespace, or at once if the machine allows no namespaces.
  */
 export async function enterOwnNetwork(
   scriptArgs: readonly string[],
@@ -46,7 +46,7 @@ export async function enterOwnNetwork(
 export class OwnNetwork {
   private constructor() {}
 
-  /** `null` outside of a namespace of the script's own. */
+  /** `null` outside the script's own namespace. */
   static async make(brokerCount: number): Promise<OwnNetwork | null> {
     if (!Deno.env.has(INSIDE)) return null;
     // Names of namespaces are files here; no other process sees them.
@@ -73,12 +73,12 @@ export class OwnNetwork {
     return `${NETWORK}.${place === "outside" ? 254 : place}`;
   }
 
-  /** What a command has to begin with to run where a broker is. */
+  /** The command prefix for running in a broker's namespace. */
   within(brokerId: number): string[] {
     return ["ip", "netns", "exec", `broker${brokerId}`];
   }
 
-  /** From now on all that the one sends to the other is lost. */
+  /** Drops all traffic from one place to the other. */
   async cut(from: Place, to: Place): Promise<void> {
     await this.#neighbor("replace", from, [
       ...[this.hostOf(to), "lladdr", NOBODY],
@@ -95,7 +95,7 @@ export class OwnNetwork {
     await run("ip", ...where, "neigh", verb, ...rest);
   }
 
-  /** A broker's link carries little from now on, both ways. */
+  /** Limits a broker's bandwidth in both directions. */
   async slow(brokerId: number): Promise<void> {
     for (const [where, link] of sidesOf(brokerId)) {
       await run(
@@ -128,7 +128,7 @@ function sidesOf(brokerId: number): [string[], string][] {
   return [[[], name], [["-n", name], "eth0"]];
 }
 
-/** @throws Where it ends with a failure, with what it said of that. */
+/** @throws If it fails, with its error output. */
 export async function run(command: string, ...args: string[]): Promise<void> {
   const { success, stderr } = await new Deno.Command(command, { args })
     .output();

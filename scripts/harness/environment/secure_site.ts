@@ -1,6 +1,6 @@
-// TLS and authentication on every link between the processes of a run, by the commands
-// and files of docs/security.md. Coordinators keep a plain port beside, by which a run
-// watches them.
+// TLS and authentication on every link between the processes of a run, using the commands
+// and files of docs/security.md. Coordinators also keep a plaintext port, through which a
+// run monitors them.
 
 import { parseProperties } from "../../../core/platform/config/properties.ts";
 import { provideValues } from "../../../core/platform/config/providers.ts";
@@ -26,7 +26,7 @@ export class SecureSite {
     this.#files = `${certs}/cluster`;
   }
 
-  /** @param hosts Beside this machine. */
+  /** @param hosts Hosts besides this machine. */
   static async make(
     work: string,
     hosts: readonly string[] = [],
@@ -43,12 +43,12 @@ export class SecureSite {
     return `${this.#files}/server.properties`;
   }
 
-  /** Of a client that may do everything. */
+  /** The configuration of a client that may do everything. */
   get clientConfig(): Record<string, string> {
     return this.#read("admin.properties");
   }
 
-  /** Of a broker's keys, those for its way to the coordinator. */
+  /** The broker settings for its connection to the coordinator. */
   get wayToCoordinator(): Record<string, string> {
     return Object.fromEntries(
       Object.entries(this.#read("server.properties")).filter(([key]) =>
@@ -70,7 +70,7 @@ export class SecureSite {
       "quorum.auth.learnerRequireSasl": true,
       "quorum.auth.serverRequireSasl": true,
     }).map(([key, value]) => `${key}=${value}\n`);
-    // Of two lines for a key the later counts: the run's own.
+    // If a setting appears twice, the last value wins: the run's own.
     const own = Deno.readTextFileSync(server.configFile);
     Deno.writeTextFileSync(server.configFile, lines.join("") + own);
     server.javaOptions = [
@@ -79,7 +79,7 @@ export class SecureSite {
     return port;
   }
 
-  /** Before the first broker runs. */
+  /** Call before the first broker runs. */
   async createUsers(connect: string): Promise<void> {
     for (const user of ["broker", "admin"]) {
       await kq(

@@ -1,5 +1,5 @@
-// A disk of a broker's own that can be filled, and that can fail. It takes a mount
-// namespace of the script's own (own_network.ts); failures take a C compiler as well.
+// A private disk for a broker that can be filled up or made to fail. It needs the
+// script's own mount namespace (own_network.ts); failures also need a C compiler.
 
 import {
   canRun,
@@ -13,7 +13,7 @@ const CHUNK = new Uint8Array(4 * 1024 * 1024);
 /** A small disk for one broker that can be filled up or made to fail. */
 export class SmallDisk {
   readonly #directory: string;
-  /** While this file is there, fsync fails for paths with what is in it. */
+  /** While this file exists, fsync fails for paths that contain its content. */
   readonly #failing: string;
   readonly #library: string | null;
 
@@ -23,7 +23,7 @@ export class SmallDisk {
     this.#library = library;
   }
 
-  /** Mounts it, and has `data` in a broker's directory lie there. */
+  /** Mounts it, and places `data` in a broker's directory on it. */
   static async make(directory: string): Promise<SmallDisk> {
     const mount = `${directory}/disk`;
     await Deno.mkdir(mount, { recursive: true });
@@ -36,7 +36,7 @@ export class SmallDisk {
     return new SmallDisk(directory, library);
   }
 
-  /** What a command has to begin with for this disk to fail under it. */
+  /** The command prefix under which this disk can fail. */
   get within(): string[] {
     return this.#library === null ? [] : [
       "env",
@@ -54,7 +54,7 @@ export class SmallDisk {
     try {
       while (await file.write(CHUNK) > 0);
     } catch (error) {
-      // As it should.
+      // This error is expected.
       if (!(error instanceof Error) || !error.message.includes("28")) {
         throw error;
       }
@@ -69,7 +69,7 @@ export class SmallDisk {
     return `${this.#directory}/disk/ballast`;
   }
 
-  /** From now on nothing below the broker's data reaches it. */
+  /** From now on, no write below the broker's data directory reaches the disk. */
   async fail(): Promise<void> {
     await Deno.writeTextFile(this.#failing, `${this.#directory}/disk`);
   }
@@ -82,7 +82,7 @@ export class SmallDisk {
     await run("umount", `${this.#directory}/disk`);
   }
 
-  /** Puts what is on it where it outlives the namespace. */
+  /** Copies its content to a location that outlives the namespace. */
   async keep(): Promise<void> {
     await run(
       "cp",

@@ -1,10 +1,10 @@
-// Installs one thing at a time, also where several runs begin at once: none of them
-// meets half of what another fetches.
+// Serializes installs across concurrent runs, so that none sees another's partial
+// download.
 
 /**
  * Runs `install` while no other process installs into `cache`.
  *
- * @param cache A directory, made where it is missing.
+ * @param cache A directory, created if it is missing.
  */
 export async function whileAlone<T>(
   cache: string,
@@ -19,6 +19,6 @@ export async function whileAlone<T>(
     await file.lock(true);
     return await install();
   } finally {
-    file.close(); // The lock ends with it.
+    file.close(); // Closing the file releases the lock.
   }
 }

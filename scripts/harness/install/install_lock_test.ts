@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { whileAlone } from "./install_lock.ts";
 
-Deno.test("whileAlone() lets one install after the other", async () => {
+Deno.test("whileAlone() runs one install at a time", async () => {
   const cache = `${await Deno.makeTempDir()}/new`;
   const logger: string[] = [];
   const install = (name: string) =>

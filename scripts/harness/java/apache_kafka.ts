@@ -14,11 +14,11 @@ const VERSION = "3.9.1";
 export const KAFKA_3 = VERSION;
 /** The newest release that kq is compared with. */
 export const KAFKA_4 = "4.4.0";
-/** Clients that know the second version of transactions. */
+/** Clients that support transaction version 2. */
 export const NEWER_CLIENTS_VERSION = "4.1.0";
 const CLUSTER_ID = "a3EtY29uZm9ybWFuY2Ux";
 
-/** Where this machine keeps what runs of the project fetched. */
+/** The directory in which the project's runs cache their downloads. */
 export function cacheDirectory(): string {
   return Deno.env.get("KQ_CACHE") ??
     `${Deno.env.get("HOME") ?? "/tmp"}/.cache/kq`;
@@ -38,7 +38,7 @@ async function succeeds(command: string, args: string[]): Promise<boolean> {
 }
 
 /**
- * The class path of Apache Kafka and its tools, fetched where missing.
+ * The class path of Apache Kafka and its tools, downloaded if missing.
  *
  * @returns `null` on a machine that has no Java or cannot fetch the jars.
  */
@@ -62,9 +62,9 @@ export async function requireKafkaClassPath(version: string): Promise<string> {
 }
 
 /**
- * The class path of an Apache Kafka that takes a ZooKeeper, with the latter.
+ * The class path of an Apache Kafka that needs ZooKeeper, including ZooKeeper.
  *
- * @param words What stands in the POM for its numbers.
+ * @param words Values for the POM's version placeholders.
  * @returns As `kafkaClassPath()`.
  */
 export function olderKafkaClassPath(
@@ -75,8 +75,8 @@ export function olderKafkaClassPath(
 }
 
 /**
- * The class path of the newer clients, and of what Apache Kafka 3.9.1 has beside
- * its own.
+ * The class path of the newer clients, plus the rest of Apache Kafka 3.9.1 without its
+ * own clients.
  *
  * @returns As `kafkaClassPath()`.
  */
@@ -122,9 +122,9 @@ export function zookeeperReleaseClassPath(
 }
 
 /**
- * What a POM in `poms/` depends on; fetched again where the POM is another one.
+ * The dependencies of a POM in `poms/`; downloaded again if the POM has changed.
  *
- * @param words What stands in it for something else.
+ * @param words Values for its placeholders.
  */
 async function fetchedJars(
   name: string,
@@ -161,7 +161,7 @@ async function fetchJars(
       `-DoutputDirectory=${libs}`,
     ]);
     if (!fetched) return null;
-    // Two loggers on one class path quarrel; the simple one stays.
+    // Two loggers on one class path conflict; keep the simple one.
     for await (const entry of Deno.readDir(libs)) {
       if (entry.name.startsWith("slf4j-reload4j-")) {
         await Deno.remove(`${libs}/${entry.name}`);
@@ -229,7 +229,7 @@ interface KafkaOptions {
 /**
  * Starts one Apache Kafka broker on loopback; the caller ends the process.
  *
- * Returns once the process runs, which is before it answers.
+ * Returns once the process runs, which is before it responds.
  */
 export async function startApacheKafka(
   options: KafkaOptions,

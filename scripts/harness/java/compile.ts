@@ -1,5 +1,5 @@
-// Programs of this project in Java, compiled once for each class path and kept in the
-// cache: Java would compile a source file again at every start, which takes seconds.
+// The project's Java programs, compiled once for each class path and cached. Java would
+// otherwise recompile a source file at every start, which takes seconds.
 
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
@@ -31,7 +31,7 @@ export async function compileProgram(
   return `${directory}:${classPath}`;
 }
 
-/** Moves the classes into place once they are whole: two runs may compile at once. */
+/** Moves the classes into place once they are complete, because two runs may compile at once. */
 async function compile(
   name: string,
   source: string,

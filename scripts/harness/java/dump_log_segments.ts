@@ -4,7 +4,7 @@ import { UnavailableError } from "../unavailable.ts";
 import { JavaTools } from "./java_tools.ts";
 
 const DUMP_LOG_SEGMENTS = "kafka.tools.DumpLogSegments";
-/** How the tool reports what does not fit. */
+/** The words with which the tool reports problems. */
 const TROUBLE = /mismatch|isvalid: false|invalid|corrupt|error|exception/i;
 
 /** The result of one check. */
@@ -27,7 +27,7 @@ function partitionFiles(directory: string): Files {
   const logs: string[] = [];
   const indexes: string[] = [];
   for (const entry of Deno.readDirSync(directory)) {
-    // The topics of the suite only: what the broker keeps for itself has other values.
+    // Only the suite's topics; the broker's internal data has other values.
     if (!entry.isDirectory || !/-\d+$/.test(entry.name)) continue;
     if (entry.name.startsWith("__")) continue;
     for (const { name } of Deno.readDirSync(`${directory}/${entry.name}`)) {
@@ -40,7 +40,7 @@ function partitionFiles(directory: string): Files {
 }
 
 function trouble(out: string): string | null {
-  // Records are printed in full; only what the tool says itself counts.
+  // Records are printed in full; only the tool's own messages count.
   const lines = out.split("\n").filter((line) => !line.startsWith("| offset:"));
   return lines.find((line) => TROUBLE.test(line))?.trim() ?? null;
 }

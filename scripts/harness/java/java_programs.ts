@@ -1,5 +1,5 @@
 // Apache Kafka's own programs as processes beside brokers that are killed: tools that
-// end by themselves, and a producer and a consumer that say what became of each record.
+// exit by themselves, and a producer and a consumer that report each record's outcome.
 
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { ManagedProcess, type OutputFiles } from "../process.ts";
@@ -16,7 +16,7 @@ export class JavaPrograms {
   /**
    * Starts a process whose output goes to files.
    *
-   * @param heap As `-Xmx384m`.
+   * @param heap For example `-Xmx384m`.
    */
   spawn(
     heap: string,
@@ -28,14 +28,14 @@ export class JavaPrograms {
       "java",
       "-XX:+UseSerialGC",
       "-XX:TieredStopAtLevel=1",
-      // The last of these counts.
+      // The last of these flags wins.
       ...toolArgs(this.#classPath, mainClass, args).map((arg) =>
         arg.startsWith("-Xmx") ? heap : arg
       ),
     ], files);
   }
 
-  /** Runs a tool to its end; gives what it prints. @throws {Error} If it fails. */
+  /** Runs a tool to completion, and returns its output. @throws {Error} If it fails. */
   async run(mainClass: string, args: readonly string[]): Promise<string> {
     const { stdout, stderr, success } = await new Deno.Command("java", {
       args: toolArgs(this.#classPath, mainClass, args),
@@ -56,7 +56,7 @@ interface ProgramOptions {
   readonly directory: string;
 }
 
-/** A producer that waits for all replicas and says of each record what became of it. */
+/** A producer that waits for all replicas and reports each record's outcome. */
 export class VerifiedProducer {
   readonly #out: string;
   readonly #child: ManagedProcess;
@@ -68,7 +68,7 @@ export class VerifiedProducer {
       & {
         /** Records per second. */
         readonly throughput: number;
-        /** Whether it sends again what failed, as producers do unless told otherwise. */
+        /** Whether it retries failed sends, as producers do by default. */
         readonly retries?: boolean;
       },
   ) {
@@ -87,7 +87,7 @@ export class VerifiedProducer {
     );
   }
 
-  /** Values that are stored, by the brokers' word. */
+  /** The values that the brokers have acknowledged. */
   acknowledged(): string[] {
     const text = Deno.readTextFileSync(this.#out);
     return [
@@ -95,7 +95,7 @@ export class VerifiedProducer {
     ].map(([, value]) => value);
   }
 
-  /** The longest time without a record that was acknowledged, from a moment on. */
+  /** The longest time without an acknowledged record since a given time. */
   longestPauseMs(sinceMs: number): number {
     const text = Deno.readTextFileSync(this.#out);
     let last = sinceMs;
@@ -112,7 +112,7 @@ export class VerifiedProducer {
     return longest;
   }
 
-  /** Values that the producer has given up. */
+  /** Values that the producer has given up on. */
   rejected(): string[] {
     const text = Deno.readTextFileSync(this.#out);
     return [
@@ -139,14 +139,14 @@ export class VerifiedProducer {
   }
 }
 
-/** Where a record is, and what it says. */
+/** A record's position and value. */
 export interface ReadRecord {
   readonly partition: number;
   readonly offset: number;
   readonly value: string;
 }
 
-/** A member of a group that says what it reads. */
+/** A group member that reports what it reads. */
 export class VerifiedConsumer {
   readonly #out: string;
   readonly #child: ManagedProcess;
@@ -169,7 +169,7 @@ export class VerifiedConsumer {
     );
   }
 
-  /** In the order of reading; some more than once where a commit did not come through. */
+  /** In the order read; some appear more than once if a commit failed. */
   records(): ReadRecord[] {
     const lines = Deno.readTextFileSync(this.#out).split("\n").slice(0, -1);
     return lines.filter((line) => line.includes('"record_data"'))

@@ -4,7 +4,7 @@ import { LineProcess } from "../line_process.ts";
 import { KAFKA_3, KAFKA_4, requireKafkaClassPath } from "./apache_kafka.ts";
 import { compileProgram } from "./compile.ts";
 
-/** What a run of a tool came to. */
+/** The result of a tool's run. */
 export interface ToolResult {
   /** Its exit code; -1 while it runs. */
   readonly code: number;
@@ -15,7 +15,7 @@ export interface ToolResult {
 /** A JVM that runs tools. */
 export class JavaTools {
   readonly #process: LineProcess;
-  /** The process answers in order; who asks next waits for who asked before. */
+  /** The process responds in order, so each call waits for the previous one. */
   #last: Promise<unknown> = Promise.resolve();
 
   private constructor(process: LineProcess) {
@@ -53,14 +53,14 @@ export class JavaTools {
     );
   }
 
-  /** What the tool wrote to its output; fails where it failed. */
+  /** Runs a tool and returns its output; throws if it failed. */
   async run(
     tool: string,
     args: readonly string[],
     stdin = "",
   ): Promise<string> {
     const result = await this.respond(tool, args, stdin);
-    // Several tools end with 0 after they have printed an error.
+    // Several tools exit with 0 after they have printed an error.
     const text = `${result.err}\n${result.out}`;
     const failure = text.split("\n").find((line) =>
       /exception|^error/i.test(line)
@@ -69,7 +69,7 @@ export class JavaTools {
     throw new Error((failure ?? result.err.trim().slice(-500)).trim());
   }
 
-  /** What the tool came to, whether it failed or not. */
+  /** Runs a tool and returns its result, whether it failed or not. */
   respond(
     tool: string,
     args: readonly string[],
@@ -78,7 +78,7 @@ export class JavaTools {
     return this.#ask({ tool, args, stdin });
   }
 
-  /** Starts a tool beside the others, under a name of its own. */
+  /** Starts a named tool concurrently with the others. */
   async start(
     name: string,
     tool: string,
@@ -92,7 +92,7 @@ export class JavaTools {
     return this.#ask({ look: name });
   }
 
-  /** Ends a started tool as a signal would, and waits for that. */
+  /** Stops a started tool as a signal would, and waits for it. */
   stop(name: string): Promise<ToolResult> {
     return this.#ask({ stop: name });
   }

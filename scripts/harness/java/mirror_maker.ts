@@ -1,4 +1,4 @@
-// MirrorMaker 2 itself, and a file that it and kq both take.
+// MirrorMaker 2 itself, and a config file that both it and kq accept.
 
 import { toolArgs } from "./apache_kafka.ts";
 

@@ -1,16 +1,16 @@
-// A fault of Apache ZooKeeper 3.8's own followers, which no comparison may take for one
-// of kq. One that loses its leader after NEWLEADER and before UPTODATE has written the
-// changes between the two, but not applied them. It asks for them again, writes them a
-// second time into the same log, and its next start reads a tree out of that which lacks
-// what was deleted, or has it still.
+// Detects a bug in Apache ZooKeeper 3.8's own followers, which no comparison may blame on
+// kq. A follower that loses its leader after NEWLEADER and before UPTODATE has written
+// the changes in between, but not applied them. It requests them again and writes them to
+// the same log a second time. Its next start then loads a tree that wrongly lacks, or
+// still has, znodes that were deleted.
 
 import { readLog } from "../../../core/ensemble/storage/txn_log.ts";
 
 /**
- * The first change that a server's logs hold a second time, after later ones; `null` if
- * there is none.
+ * The first change that appears in a server's logs a second time, after later ones;
+ * `null` if there is none.
  *
- * @param directory Where the logs are.
+ * @param directory The directory of the logs.
  */
 export function repeatedChange(directory: string): bigint | null {
   for (const { name } of Deno.readDirSync(directory)) {
@@ -22,7 +22,7 @@ export function repeatedChange(directory: string): bigint | null {
   return null;
 }
 
-/** The first number that is not above the one before it. */
+/** The first zxid that is not greater than its predecessor. */
 export function firstRepeated(zxids: readonly bigint[]): bigint | null {
   return zxids.find((zxid, index) => index > 0 && zxid <= zxids[index - 1]) ??
     null;

@@ -1,6 +1,6 @@
-// What clients do to an ensemble while its servers are killed, and the responses they
-// got: at the end nothing acknowledged may be missing, nothing may be there twice, and
-// ephemeral znodes are there for as long as their sessions are.
+// The client workload on an ensemble whose servers are killed, and its responses. At the
+// end, nothing acknowledged may be missing or duplicated, and ephemeral znodes must exist
+// as long as their sessions do.
 
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
@@ -31,17 +31,17 @@ interface LoadOptions {
   readonly problem: (text: string) => void;
 }
 
-/** What became of a znode, as far as its client knows. */
+/** A znode's state, as far as its client knows. */
 type Known = "there" | "gone" | "unknown";
 
 const EPHEMERALS_MAX = 5;
-/** A session that nobody keeps alive ends so much later at most, elections left out. */
+/** An abandoned session expires at most this late, not counting elections. */
 const LATE_MS = 6000;
 
 export class ZnodeLoad {
   acknowledgedCount = 0;
   lostCount = 0;
-  /** Sessions that were closed, or left, with an ephemeral znode. */
+  /** Sessions with an ephemeral znode that were closed or abandoned. */
   endedCount = 0;
   readonly #options: LoadOptions;
   readonly #workers: Worker[] = [];
@@ -50,7 +50,7 @@ export class ZnodeLoad {
   #isRunning = false;
   #resumed: PromiseWithResolvers<void> | null = null;
   #busyCount = 0;
-  /** When something was acknowledged last. */
+  /** The time of the last acknowledgement. */
   acknowledgedMs = performance.now();
 
   constructor(options: LoadOptions) {
@@ -83,19 +83,19 @@ export class ZnodeLoad {
     this.#leaving = this.#leave();
   }
 
-  /** Has all sessions keep quiet, once what they have asked for is answered. */
+  /** Pauses all sessions, once their pending requests have responses. */
   async hush(): Promise<void> {
     this.#resumed = Promise.withResolvers();
     while (this.#busyCount > 0) await pause(5);
   }
 
-  /** Lets them go on. */
+  /** Resumes the sessions. */
   resume(): void {
     this.#resumed?.resolve();
     this.#resumed = null;
   }
 
-  /** Runs a step of a session, not while all keep quiet. */
+  /** Runs a step of a session, but not while all are paused. */
   async busy(step: () => Promise<void>): Promise<void> {
     while (this.#resumed !== null) await this.#resumed.promise;
     this.#busyCount++;
@@ -106,10 +106,10 @@ export class ZnodeLoad {
     }
   }
 
-  /** Waits until something that is sent from now on is acknowledged. */
+  /** Waits until a request sent from now on is acknowledged. */
   async untilAcknowledged(limitMs: number): Promise<void> {
     const before = this.acknowledgedCount;
-    // Every worker may have had one on its way already.
+    // Every worker may already have had one request in flight.
     await waitUntil(
       () => this.acknowledgedCount > before + this.#workers.length,
       "an acknowledged write",
@@ -117,14 +117,14 @@ export class ZnodeLoad {
     );
   }
 
-  /** Ends the load; the workers' sessions stay. */
+  /** Stops the load; the workers' sessions stay open. */
   async stop(): Promise<void> {
     this.#isRunning = false;
     await Promise.all(this.#workers.map((worker) => worker.ended));
     await this.#leaving;
   }
 
-  /** Looks at what a server has at the end; the workers' sessions live on. */
+  /** Checks a server's final tree; the workers' sessions stay open. */
   judge(tree: Tree): void {
     for (const worker of this.#workers) worker.judge(tree);
     this.#judgeQueue(tree);
@@ -144,7 +144,7 @@ export class ZnodeLoad {
     );
   }
 
-  /** Numbers of one queue are different, and what was asked for once is there once. */
+  /** Checks that a queue's sequence numbers are distinct, and that each requested entry exists once. */
   #judgeQueue(tree: Tree): void {
     const seen = new Map<string, string>();
     const numbers = new Set<string>();
@@ -163,7 +163,7 @@ export class ZnodeLoad {
     }
   }
 
-  /** Sessions that come, make an ephemeral znode and go, one after another. */
+  /** Runs sessions one after another that connect, create an ephemeral znode and leave. */
   async #leave(): Promise<void> {
     const checks: Promise<void>[] = [];
     for (let count = 0; this.#isRunning; count++) {
@@ -196,7 +196,7 @@ export class ZnodeLoad {
     }
   }
 
-  /** What a closed session has made is gone at once, wherever somebody looks. */
+  /** Checks that a closed session's znode disappears at once on every server. */
   async #checkClosed(path: string, { lastZxid }: ZnodeSession): Promise<void> {
     const { problem, syncsLate } = this.#options;
     let seen = await this.#look(path);
@@ -210,7 +210,7 @@ export class ZnodeLoad {
     }
   }
 
-  /** An abandoned session keeps its znode for its timeout, and not forever. */
+  /** Checks that an abandoned session keeps its znode for its timeout, but not forever. */
   async #checkAbandoned(
     path: string,
     heardMs: number,
@@ -230,7 +230,7 @@ export class ZnodeLoad {
         return;
       }
       const isLate = askedMs - heardMs > timeoutMs + LATE_MS;
-      // While servers go, sessions get their time again.
+      // Session timeouts restart when servers fail.
       if (isLate && !this.#isRunning) {
         const lateUntilMs = performance.now() + timeoutMs + LATE_MS;
         while (performance.now() < lateUntilMs) {
@@ -243,7 +243,7 @@ export class ZnodeLoad {
     }
   }
 
-  /** What the ensemble has committed at a path by now, as far as a sync ensures that. */
+  /** The ensemble's committed state of a path, as far as a sync guarantees that. */
   async #look(
     path: string,
     barrier: "sync" | "write" = "sync",
@@ -255,7 +255,7 @@ export class ZnodeLoad {
         else await watcher.set(`${LOAD_PATH}/leaver`, "", -1);
         const { connectCount } = watcher;
         const seen = await watcher.exists(path);
-        // On another server the barrier counts for nothing.
+        // The barrier has no effect on another server.
         if (watcher.connectCount === connectCount) return seen;
       } catch (error) {
         const isLost = error instanceof RequestFailure &&
@@ -274,14 +274,14 @@ class Worker {
   readonly #options: LoadOptions;
   readonly #index: number;
   readonly #counter: string;
-  /** Sent last, and known to be stored. */
+  /** The last count sent, and the last one known to be stored. */
   #sentCount = 0;
   #storedCount = 0;
   #serial = 0;
   readonly #plain = new Map<string, Known>();
   readonly #ephemeral = new Map<string, Known>();
   readonly #pairs = new Map<string, Known>();
-  /** By what is in it: the path. */
+  /** The path of each entry, by its content. */
   readonly #queued = new Map<string, string>();
 
   constructor(load: ZnodeLoad, index: number, options: LoadOptions) {
@@ -327,7 +327,7 @@ class Worker {
     return this.#createPair();
   }
 
-  /** The counter's text is its version: whoever set it twice would be seen. */
+  /** The counter's text equals its version, so a duplicate write would be detected. */
   async #count(): Promise<void> {
     const next = this.#sentCount = this.#storedCount + 1;
     const stat = await this.session.set(this.#counter, `${next}`, next - 1);
@@ -337,7 +337,7 @@ class Worker {
     this.#storedCount = next;
   }
 
-  /** A session sees what it has written. */
+  /** A session must read its own writes. */
   async #readCounter(): Promise<void> {
     const { data, stat } = await this.session.get(this.#counter);
     const value = Number(data);
@@ -400,7 +400,7 @@ class Worker {
     this.#pairs.set(path, "there");
   }
 
-  /** After a request was lost: what has become of it, and is all else as it was? */
+  /** After a lost request, determines its outcome and checks that nothing else changed. */
   async #lookAround(): Promise<void> {
     for (;;) {
       try {

@@ -21,7 +21,7 @@ export class CombinedLayout implements Layout {
   readonly needsRecoverCommand = false;
   readonly metadataDirectory: string;
   readonly #site: Site;
-  /** Of the controller listeners, by node id minus 1. */
+  /** The controller listener ports, by node id minus 1. */
   readonly #ports = [1, 2, 3, 4, 5].map(() => freePorts());
   #user = "node-a";
   #internalFactor = 3;

@@ -34,7 +34,7 @@ export interface Layout {
 
 export class Site {
   readonly root = Deno.makeTempDirSync({ prefix: "kq-recovery-" });
-  /** Of the brokers' listeners, by node id minus 1. */
+  /** The brokers' listener ports, by node id minus 1. */
   readonly ports = [1, 2, 3, 4, 5].map(() => freePorts());
   /** The topics whose records are verified. */
   readonly topics = ["orders"];

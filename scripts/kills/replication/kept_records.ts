@@ -8,7 +8,7 @@ import type {
 
 const READ_MAX_MS = 60_000;
 
-/** Records by their place, each once. */
+/** Records by partition and offset, without duplicates. */
 function byPlace(records: readonly ReadRecord[]): ReadRecord[] {
   const places = new Map(
     records.map((each) => [`${each.partition} ${each.offset}`, each]),
@@ -21,7 +21,8 @@ function byPlace(records: readonly ReadRecord[]): ReadRecord[] {
 /**
  * Waits until a group has read all that was acknowledged.
  *
- * @returns What it has read, with counts in words; tells `problem` of what is amiss.
+ * @returns The records read, and a summary of the counts; reports violations to
+ * `problem`.
  */
 export async function checkKept(
   acknowledged: readonly string[],

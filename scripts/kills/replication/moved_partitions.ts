@@ -1,5 +1,5 @@
-// Partitions that are moved between brokers, and whether anything of it is left behind:
-// replicas that come or go, throttles, folders.
+// Reassigns partitions, and checks for leftovers: replicas being added or removed,
+// throttles, folders.
 
 import type { Admin } from "../../../core/client/admin.ts";
 import { exchange } from "../../../core/platform/rpc/exchange.ts";
@@ -12,13 +12,13 @@ import {
 
 const MOVE_PARTITIONS = exchange(movePartitionsRequest, movePartitionsResponse);
 
-/** Brokers of each partition, by its place; `null` calls a move off. */
+/** The brokers of each partition, by index; `null` cancels a reassignment. */
 export type Target = readonly (readonly number[] | null)[];
 
 /**
- * Begins to move partitions of a topic, no faster than a rate.
+ * Starts a throttled reassignment of a topic's partitions.
  *
- * @returns Why any is refused.
+ * @returns The reason if any is rejected.
  */
 export async function movePartitions(
   { cluster }: Admin,
@@ -46,12 +46,12 @@ export async function movePartitions(
   ).map(({ errorMessage }) => `${errorMessage}`);
 }
 
-/** Where the moves of a topic stand. */
+/** The state of a topic's reassignments. */
 interface Standing {
   readonly isMoving: boolean;
-  /** Of each partition. */
+  /** The replicas of each partition. */
   readonly replicas: readonly (readonly number[])[];
-  /** Whether each has all its in-sync replicas. */
+  /** Whether all replicas of each partition are in sync. */
   readonly isInSync: boolean;
 }
 
@@ -70,7 +70,7 @@ export async function standingOf(
   };
 }
 
-/** What is left of the moves though they are done, in words. */
+/** Describes the leftovers of completed reassignments. */
 export async function leftovers(
   admin: Admin,
   {
@@ -78,7 +78,7 @@ export async function leftovers(
     dataDirectories,
   }: {
     readonly readZnode: (path: string) => Promise<string | null>;
-    /** Of each broker, by its id. */
+    /** By broker id. */
     readonly dataDirectories: ReadonlyMap<number, string>;
   },
 ): Promise<string[]> {
@@ -112,7 +112,7 @@ export async function leftovers(
   return left;
 }
 
-/** Asks again until there is nothing to say, or for as long as that may take. */
+/** Retries until the result is empty, or until the timeout. */
 export async function untilNone(
   ask: () => Promise<readonly string[]>,
   limitMs: number,

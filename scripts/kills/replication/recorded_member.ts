@@ -1,5 +1,5 @@
-// A member of a group that reads a topic and commits what it has read, and notes all
-// of it in a history. Whatever the brokers go through, it goes on.
+// A group member that reads a topic, commits what it has read, and records all of it in a
+// history. It keeps running through any broker fault.
 
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { RecordChunk } from "../../../core/client/consumer.ts";
@@ -23,7 +23,7 @@ interface RecordedMemberOptions {
 const POLL_MS = 200;
 const REST_MS = 200;
 
-/** Reads and commits until it is over. */
+/** Reads and commits until the run is over. */
 export async function readAsMember(
   options: RecordedMemberOptions,
   isOver: () => boolean,
@@ -36,7 +36,7 @@ export async function readAsMember(
     "auto.offset.reset": "earliest",
     "isolation.level": "read_committed",
   });
-  // Another one begins where partitions change hands.
+  // A new session begins when the assignment changes.
   let session = 0;
   const isOther = () => void session++;
   consumer.subscribe([topic], { onAssigned: isOther, onRevoked: isOther });
@@ -57,7 +57,7 @@ export async function readAsMember(
       }
       if (chunks.length > 0) await commit(consumer, chunks, options);
     } catch (error) {
-      // Its place may have been given to others: it joins again.
+      // It may have been removed from the group, so it rejoins.
       if (!(error instanceof HostError || error instanceof KafkaError)) {
         throw error;
       }
@@ -83,7 +83,8 @@ async function commit(
   const ids = offsets.map((each) =>
     history.begin({ kind: "commit", ...each, group, transaction: null })
   );
-  // Where this fails, nobody knows: it may have been taken, or be taken yet.
+  // If this fails, the outcome is unknown: the commit may have been applied, or may still
+  // be.
   await consumer.commitSync(offsets);
   for (const id of ids) history.end(id, "ok");
 }

@@ -12,7 +12,7 @@ interface RecordedWriterOptions {
   readonly topic: string;
   readonly partitionCount: number;
   readonly history: HistoryWriter;
-  /** What its values begin with. */
+  /** The prefix of its values. */
   readonly name: string;
   /** Notified of each send that is acknowledged. */
   readonly onAcknowledged: (partition: number) => void;
@@ -21,10 +21,10 @@ interface RecordedWriterOptions {
 /** Values in one send. */
 const VALUE_COUNT = 10;
 const INTERVAL_MS = 40;
-/** Sends to a partition that are on their way at most. */
+/** The maximum number of in-flight sends per partition. */
 const OPEN_MAX = 8;
 
-/** Writes until it is over, whatever the brokers go through. */
+/** Writes until the run is over, through any broker fault. */
 export async function writeRecorded(
   options: RecordedWriterOptions,
   isOver: () => boolean,

@@ -1,11 +1,11 @@
-// All that writes and reads while brokers that replicate go through their faults, and
-// what its history comes to:
+// All producers and consumers that run while replicating brokers suffer faults, and the
+// verdict on their history:
 //
 //   kept            an idempotent producer, two members of a group
-//   plain           a producer without numbers: a batch that comes again is there twice
+//   plain           a non-idempotent producer: a retried batch is stored twice
 //   numbers, copies exactly-once copiers, members of another group
 //
-// A reader of committed records looks on, and reads all of it at the end.
+// A read_committed consumer runs throughout, and reads everything at the end.
 
 import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import type { Host } from "../../../core/platform/host/host.ts";
@@ -34,16 +34,16 @@ const MEMBERS = ["member1", "member2"];
 interface ReplicaClientsOptions {
   readonly host: Host;
   readonly bootstrap: string;
-  /** Keys of TLS and SASL. */
+  /** TLS and SASL settings. */
   readonly login?: Readonly<Record<string, string>>;
-  /** Where histories go. */
+  /** The directory for histories. */
   readonly directory: string;
   readonly random: SimRandom;
   /** Of `KEPT`. */
   readonly partitionCount: number;
   /** Whether some brokers are Apache Kafka's. */
   readonly isMixed?: boolean;
-  /** Notified of what is acknowledged in `KEPT`. */
+  /** Called for each acknowledgement in `KEPT`. */
   readonly onAcknowledged: (partition: number) => void;
   readonly problem: (text: string) => void;
 }
@@ -68,7 +68,7 @@ export class ReplicaClients {
       ...options.login,
       "bootstrap.servers": bootstrap,
       "reconnect.backoff.max.ms": "200",
-      // A broker that is paused or cut off keeps what it was sent for so long.
+      // How long a request waits for a paused or disconnected broker.
       "request.timeout.ms": "5000",
     };
     this.#admin = createAdmin(host, config);
@@ -97,7 +97,7 @@ export class ReplicaClients {
     });
   }
 
-  /** Makes the topics, and sets everybody to work. */
+  /** Creates the topics, and starts all clients. */
   async start(): Promise<void> {
     const topics = [
       { name: KEPT, partitionCount: this.#options.partitionCount },
@@ -168,7 +168,7 @@ export class ReplicaClients {
     }, isOver);
   }
 
-  /** Asks for the group's offsets again and again: they must not go back. */
+  /** Polls the group's offsets, which must never decrease. */
   async #watchGroup(isOver: () => boolean): Promise<void> {
     const { directory, partitionCount } = this.#options;
     const history = historyFile(directory, "group");
@@ -186,7 +186,7 @@ export class ReplicaClients {
     return this.#copies.killOne();
   }
 
-  /** Has everybody finish, and all be read. */
+  /** Lets all clients finish, and reads everything. */
   async finish(): Promise<void> {
     this.#isOver = true;
     await this.#working;
@@ -194,12 +194,12 @@ export class ReplicaClients {
     this.#admin.close();
   }
 
-  /** Ends processes that may still run. */
+  /** Stops processes that may still be running. */
   end(): Promise<void> {
     return this.#copies.end();
   }
 
-  /** Judges all histories, after `finish`. */
+  /** Checks all histories, after `finish`. */
   judge(): RunVerdict {
     const isPlain = (each: Operation) =>
       "topic" in each && each.topic === PLAIN;

@@ -1,6 +1,6 @@
-// Exactly-once copiers beside what happens to brokers: numbers go in at a steady pace,
-// members of a group copy them in transactions, and at the end every number has been
-// copied once, and no transaction hangs. Half of the seeds have KIP-848 consumer
+// Exactly-once copiers that run during broker faults. Numbers are produced at a steady
+// rate, group members copy them in transactions, and at the end every number must be
+// copied once, with no hanging transaction. Half of the seeds have KIP-848 consumer
 // groups.
 
 import type { Admin } from "../../../core/client/admin.ts";
@@ -27,7 +27,7 @@ const LAST_RECORDS_MS = 120_000;
 interface ReplicaCopiesOptions {
   readonly host: Host;
   readonly config: { readonly [key: string]: string };
-  /** Keys of TLS and SASL, for the copiers. */
+  /** TLS and SASL settings for the copiers. */
   readonly login?: Readonly<Record<string, string>>;
   readonly directory: string;
   readonly random: SimRandom;
@@ -107,7 +107,7 @@ export class ReplicaCopies {
     );
   }
 
-  /** How the run is to be judged; `lastSession` has read all of the output. */
+  /** The parameters for checking the run; `lastSession` has read all of the output. */
   judgedBy(lastSession: string): CopyRun {
     return {
       recordCount: this.#recordCount,
@@ -119,7 +119,7 @@ export class ReplicaCopies {
     };
   }
 
-  /** Has numbers copied until it is over, and then the rest. */
+  /** Copies numbers until the run is over, and then the rest. */
   async run(admin: Admin, isOver: () => boolean): Promise<void> {
     for (const copier of this.#copiers) copier.start();
     const watching = this.#ends.run(() => this.#isOver);
@@ -165,7 +165,7 @@ export class ReplicaCopies {
       }
       await pause(200);
     }
-    // What a killed copier left open is ended by the coordinator.
+    // The transaction coordinator ends the transactions that a killed copier left open.
     await this.end();
     await pause(1000);
     const isSettled = await pollUntil(() => this.#ends.isSettled, {

@@ -1,5 +1,5 @@
-// What happens to the brokers of a cluster, drawn by a seed: each fault strikes, and is
-// over when all that it has ended runs again.
+// Seeded faults for the brokers of a cluster. A fault is over when everything that it
+// stopped is running again.
 
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
@@ -13,33 +13,33 @@ import type {
 } from "../../harness/environment/own_network.ts";
 
 interface Fault {
-  /** In words. */
+  /** A description of the fault. */
   readonly kind: string;
   readonly victims: readonly ClusterBroker[];
-  /** Resolves once it is over; tells where a broker that has left in order comes back. */
+  /** Resolves once it is over; calls back when a cleanly stopped broker returns. */
   readonly strike: (onReturn?: () => void) => Promise<void>;
 }
 
 interface Draw {
   readonly cluster: ReplicaCluster;
   readonly random: SimRandom;
-  /** How long anything may last at most, beside the start of a broker. */
+  /** The maximum duration of any fault, not counting a broker's startup. */
   readonly longestMs: number;
-  /** True if single brokers are killed or ended, and nothing else happens. */
+  /** True if the only faults are kills and stops of single brokers. */
   readonly endsOnly?: boolean;
 }
 
-/** How long what was ended stays away, at most. */
+/** The maximum downtime of a stopped process. */
 const DOWNTIME_MAX_MS = 4000;
 const PAUSE_MAX_MS = 30_000;
-/** How long a link is cut or slow, and a disk full, at most. */
+/** The maximum time that a link is blocked or slow, or a disk full. */
 const AILING_MAX_MS = 15_000;
 
 type Kind = (draw: Draw) => Fault | Promise<Fault>;
 
 const oneKilled: Kind = (draw) => killed("kill -9", [anyOf(draw)], draw);
 
-/** Each as often as the others. */
+/** All entries are equally likely. */
 const KINDS: readonly Kind[] = [
   oneKilled,
   oneKilled,
@@ -54,7 +54,7 @@ const KINDS: readonly Kind[] = [
   coordinatorKilled,
 ];
 
-/** Those that take hosts and disks of the brokers' own. */
+/** Faults that need a separate host and disk for each broker. */
 const OWN_KINDS: readonly Kind[] = [cut, cut, slowed, filled, failed];
 
 /** The next fault. */
@@ -65,7 +65,7 @@ export async function drawFault(draw: Draw): Promise<Fault> {
   return await draw.random.pick(kinds)(draw);
 }
 
-/** From a seventh of it on. */
+/** A random duration, at least a seventh of the maximum. */
 function duration({ random, longestMs }: Draw, maxMs: number): number {
   const ms = Math.min(maxMs, longestMs);
   return random.between(ms / 7, ms);
@@ -137,7 +137,7 @@ async function coordinatorKilled(draw: Draw): Promise<Fault> {
   };
 }
 
-/** What one sends is lost to some of the others. */
+/** Drops one broker's traffic to some of the others. */
 function cut(draw: Draw): Fault {
   const network = ownNetwork(draw);
   const { cluster: { brokers }, random } = draw;
@@ -181,7 +181,7 @@ function filled(draw: Draw): Fault {
   });
 }
 
-/** A disk fails under a broker, which may end by itself or be ended; then another start. */
+/** A broker's disk fails; the broker exits by itself or is stopped, and is then restarted. */
 function failed(draw: Draw): Fault {
   const victim = anyOf(draw);
   const ms = duration(draw, AILING_MAX_MS);
@@ -204,7 +204,7 @@ function ownNetwork({ cluster: { network } }: Draw): OwnNetwork {
   return network;
 }
 
-/** Something that passes, and ends no process. */
+/** A transient fault that stops no process. */
 function ailing(
   kind: string,
   victim: ClusterBroker,

@@ -10,7 +10,7 @@ import { movePartitions, standingOf } from "./moved_partitions.ts";
 const TOPIC = "slow";
 const PARTITIONS = 4;
 const VALUE_BYTES = 100_000;
-/** How long the move is to take. */
+/** The intended duration of the reassignment. */
 const SECONDS = 30;
 
 export async function measureThrottle(

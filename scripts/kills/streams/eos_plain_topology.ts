@@ -18,7 +18,7 @@ grouped.aggregate({
 export const config = {
   "application.id": "EosTest",
   "processing.guarantee": "exactly_once_v2",
-  // Long, so that who is killed has a transaction open.
+  // Long, so that a killed instance has an open transaction.
   "commit.interval.ms": "5000",
   "num.standby.replicas": "2",
   "max.warmup.replicas": "1000",

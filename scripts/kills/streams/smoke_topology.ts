@@ -25,7 +25,7 @@ function changesOf(table: ByWindow) {
   return table.toStream().filter((_value, { key }) => key !== FLUSH);
 }
 
-/** Each change of a window, and its last one alone. */
+/** Writes each change of a window, and separately its final result. */
 function writeWindows(name: string, raw: ByWindow): void {
   const suppressed = raw.suppress({ until: "close" });
   for (const [kind, table] of Object.entries({ raw, suppressed })) {

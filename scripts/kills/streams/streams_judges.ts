@@ -1,5 +1,5 @@
-// The system tests of Kafka Streams 3.9.1, as they are on Maven Central: each makes the
-// input of an application, and judges its output.
+// The system tests of Kafka Streams 3.9.1, as published on Maven Central. Each generates
+// an application's input, and verifies its output.
 
 import {
   cacheDirectory,
@@ -16,12 +16,12 @@ interface Judge {
   readonly topics: readonly string[];
   /** The arguments that make it feed the application. */
   feed(properties: string, broker: string): string[];
-  /** Of one that feeds until it is stopped: its second run, and what must be read before. */
+  /** For a test that feeds until it is stopped: its second run, and what must be read before. */
   readonly afterwards?: {
     readonly command: string;
     readonly inputs: readonly string[];
   };
-  /** What it prints where it is content. */
+  /** Its output on success. */
   readonly content: RegExp;
 }
 

@@ -1,10 +1,10 @@
-// What a copier makes of its input, and whether its output is that: every number
-// once, in the order of its partition, and nothing that was to be aborted.
+// A copier's expected output, and the check of it: every number once, in the order of its
+// partition, and nothing that was meant to be aborted.
 //
 // Output values are `NUMBER:CHECK TRANSACTION`; `!` in front marks what its
 // copier means to abort.
 
-/** What a copier makes of a number of its input. */
+/** A copier's output for an input number. */
 export function copyOf(number: number, transaction: string): string {
   return `${number}:${checkOf(number)} ${transaction}`;
 }
@@ -18,7 +18,7 @@ export interface CopyScale {
   readonly inputPartitionCount: number;
 }
 
-/** What was found in all of the output. */
+/** The findings for the whole output. */
 interface CopyVerdict {
   readonly missingCount: number;
   readonly repeatedCount: number;
@@ -29,7 +29,7 @@ interface CopyVerdict {
   readonly examples: readonly string[];
 }
 
-/** Judges the values of each output partition, in order. */
+/** Checks the values of each output partition, in order. */
 export function judgeCopy(
   partitions: readonly (readonly string[])[],
   { recordCount, inputPartitionCount }: CopyScale,

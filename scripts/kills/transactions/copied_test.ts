@@ -7,7 +7,7 @@ function copies(...numbers: readonly number[]): string[] {
   return numbers.map((number) => copyOf(number, "a0/7"));
 }
 
-Deno.test("judgeCopy() finds nothing where every number was copied once, in order", () => {
+Deno.test("judgeCopy() finds nothing if every number was copied once, in order", () => {
   deepStrictEqual(judgeCopy([copies(1, 0, 3), copies(2)], SCALE), {
     missingCount: 0,
     repeatedCount: 0,

@@ -1,11 +1,11 @@
-// An exactly-once copier, as a process to be killed: it reads numbers as a member
-// of a group, and writes what it makes of them to another topic, with the group's
-// offsets in the same transaction. Some transactions it aborts on purpose.
+// An exactly-once copier, as a process to be killed. It reads numbers as a group member,
+// and writes its output for them to another topic, with the group's offsets in the same
+// transaction. It aborts some transactions on purpose.
 //
 //   deno run -A scripts/kills/transactions/copier.ts '{"name":"a0",…}'     (CopierOrders)
 //
-// It goes on until it is killed; where its producer is beyond use it ends with 3,
-// for another one to take its place.
+// It runs until it is killed. After a fatal producer error it exits with 3, so that
+// another one takes its place.
 
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { RecordChunk } from "../../../core/client/consumer.ts";
@@ -30,13 +30,13 @@ import { KafkaError } from "../../../core/platform/wire/kafka/errors.ts";
 import { copyOf } from "./copied.ts";
 import { historyFile } from "./history_files.ts";
 
-/** What a copier is told, as JSON. */
+/** A copier's parameters, as JSON. */
 export interface CopierOrders {
-  /** Of this life of it. */
+  /** The name of this copier instance. */
   readonly name: string;
   readonly seed: number;
   readonly bootstrap: string;
-  /** Where its history goes. */
+  /** The directory for its history. */
   readonly directory: string;
   readonly input: string;
   readonly output: string;
@@ -47,7 +47,7 @@ export interface CopierOrders {
 }
 
 const ABORT_CHANCE = 0.1;
-/** How often, and for how long, it lingers between two steps, where it may be killed. */
+/** How often, and for how long, it pauses between two steps, so that it can be killed there. */
 const PAUSE_CHANCE = 0.4;
 const PAUSE_MAX_MS = 300;
 const POLL_MS = 500;
@@ -60,7 +60,7 @@ class Copier {
   readonly #consumer: GroupConsumer;
   readonly #producer: Producer;
   #nextNumber = 0;
-  /** Another session begins where positions are set. */
+  /** A new session begins at each seek. */
   #sessionNumber = 0;
 
   constructor(orders: CopierOrders) {
@@ -134,7 +134,7 @@ class Copier {
       this.#send(chunks, transaction, isCommit);
       await this.#linger();
       await this.#sendOffsets(chunks, transaction, group);
-      // What is aborted is in the log by then, most of the time.
+      // Aborted records have usually reached the log by then.
       if (!isCommit && this.#random.chance(0.8)) await this.#producer.flush();
       await this.#linger();
       endId = this.#history.begin({ kind: "end", transaction, isCommit });
@@ -191,7 +191,7 @@ class Copier {
     }
   }
 
-  /** Sends for one partition; what becomes of it is noted when it is known. */
+  /** Sends values to one partition, and records the outcome once it is known. */
   #sendAll(id: string, partition: number, values: readonly string[]): void {
     const offsets = new Array<number>(values.length).fill(-1);
     let leftCount = values.length;
@@ -234,7 +234,7 @@ class Copier {
     for (const id of ids) this.#history.end(id, "ok");
   }
 
-  /** What was not copied is read again. */
+  /** Rewinds, so that records that were not copied are read again. */
   #rewind(chunks: readonly RecordChunk[]): void {
     this.#sessionNumber++;
     const firsts = new Map<number, number>();

@@ -1,5 +1,5 @@
-// One copier after another: each is a process that gets killed, or that ends where
-// its producer is beyond use, and has a next one in its place.
+// A succession of copiers. Each is a process that is killed, or exits after a fatal
+// producer error, and is then replaced by the next.
 
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pythonWith } from "../../harness/install/install.ts";
@@ -8,21 +8,21 @@ import { denoCommand } from "../../harness/kq_process.ts";
 import { ManagedProcess } from "../../harness/process.ts";
 import type { CopierOrders } from "./copier.ts";
 
-/** How a copier ends that has to be replaced. */
+/** The exit code of a copier that must be replaced. */
 const BEYOND_USE = 3;
-/** More than any right run has. */
+/** More restarts than any correct run has. */
 const LIFE_MAX = 500;
-/** Of producers that give up early, so that they overtake their own requests. */
+/** Settings for producers that time out early, so that they overtake their own requests. */
 const HASTE = {
   "request.timeout.ms": "1500",
   "delivery.timeout.ms": "4000",
 };
 
-/** Whose client a copier uses. */
+/** The client library that a copier uses. */
 interface CopierKind {
   readonly command: readonly string[];
   readonly argsOf: (orders: CopierOrders) => readonly string[];
-  /** What makes its producer give up early. */
+  /** The settings that make its producer time out early. */
   readonly haste: { readonly [key: string]: string };
 }
 
@@ -34,7 +34,7 @@ export const kqCopier: CopierKind = {
   haste: HASTE,
 };
 
-/** @throws {UnavailableError} If this machine cannot have it. */
+/** @throws {UnavailableError} If it is unavailable on this machine. */
 export async function librdkafkaCopier(): Promise<CopierKind> {
   const packages = ["confluent-kafka==2.16.1"];
   return {
@@ -47,7 +47,7 @@ export async function librdkafkaCopier(): Promise<CopierKind> {
   };
 }
 
-/** By Java's clients, of a version that takes a new epoch for each transaction. */
+/** Uses Java's clients, in a version that gets a new epoch for each transaction. */
 export async function javaCopier(): Promise<CopierKind> {
   const classPath = await newerClientsClassPath();
   if (classPath === null) throw new Error("Java's clients cannot be had here");
@@ -76,9 +76,9 @@ interface CopierSlotOptions {
   readonly kind: CopierKind;
   readonly random: SimRandom;
   readonly isHasty: boolean;
-  /** What all copiers are told. */
+  /** The parameters shared by all copiers. */
   readonly orders: Omit<CopierOrders, "name" | "seed">;
-  /** Notified of one that ended by itself, with the wrong exit code. */
+  /** Called when a copier exits by itself with the wrong exit code. */
   readonly onFailure: (name: string, exitCode: number) => void;
 }
 
@@ -87,7 +87,7 @@ export class CopierSlot {
   #lifeCount = 0;
   #process: ManagedProcess | null = null;
   #isOver = false;
-  /** Lives that ended by themselves. */
+  /** The number of copiers that exited by themselves. */
   replacedCount = 0;
 
   constructor(options: CopierSlotOptions) {
@@ -111,7 +111,7 @@ export class CopierSlot {
     });
   }
 
-  /** Whether a transaction is of one of its lives. */
+  /** Whether a transaction belongs to one of its copiers. */
   hasWritten(transaction: string): boolean {
     return transaction.startsWith(letterOf(this.#options.index));
   }
@@ -130,9 +130,9 @@ export class CopierSlot {
   #ordersOf(life: number): CopierOrders {
     const { index, kind, random, isHasty, orders } = this.#options;
     const name = `${letterOf(index)}${life}`;
-    // A static member's place is taken at once, in a group of the older protocol.
-    // Others have to be missed first; in the newer protocol a static member ends
-    // until then, as its instance id has not been released.
+    // In a classic group, a static member's successor takes its place at once. Other
+    // members must time out first. In the KIP-848 consumer protocol a static member's
+    // successor exits until then, because its instance id has not been released.
     const place: CopierOrders["consumer"] = random.chance(0.5)
       ? { "group.instance.id": `place-${index}` }
       : {};
@@ -148,14 +148,15 @@ export class CopierSlot {
       producer: {
         ...orders.producer,
         ...isHasty ? kind.haste : {},
-        // Another id leaves the last one's transaction open until it times out.
+        // A different id leaves the previous copier's transaction open until it times
+        // out.
         "transactional.id": random.chance(0.2) ? name : `copier-${index}`,
       },
     };
   }
 }
 
-/** What the names of a slot's copiers begin with. */
+/** The name prefix of a slot's copiers. */
 function letterOf(index: number): string {
   return String.fromCharCode(97 + index);
 }

@@ -1,5 +1,5 @@
-// What copiers read: numbers in order, each in the partition that it gives by its
-// rest; and how far their group has come with them.
+// The copiers' input: consecutive numbers, each in the partition given by its remainder;
+// and their group's progress through it.
 
 import type { Admin } from "../../../core/client/admin.ts";
 import {
@@ -35,7 +35,7 @@ export class CopyInput {
     });
   }
 
-  /** Sends the numbers from `first` on, without `end`, and waits until all are acknowledged. */
+  /** Sends the numbers from `first` to `end` (exclusive), and waits until all are acknowledged. */
   async send(first: number, end: number): Promise<void> {
     const { topic, partitionCount, history } = this.#options;
     const sending = Array.from({ length: partitionCount }, async (_, index) => {
@@ -69,7 +69,7 @@ export class CopyInput {
   }
 }
 
-/** A group's offsets by partition, no transaction in progress; asked for in the history. */
+/** A group's offsets by partition, with no transaction in progress; the request is recorded in the history. */
 export async function askCommitted(
   admin: Admin,
   { topic, partitionCount, group, history }: Pick<

@@ -1,5 +1,5 @@
-// What a run of copiers comes to: the checkers over the history of all processes,
-// and whether the output, as it was read last, is what the input makes.
+// The verdict on a copier run: the checkers over the history of all processes, and
+// whether the output, as last read, matches the input.
 
 import type { Operation } from "../../../core/testing/history/history.ts";
 import { judgeHistory } from "../../../core/testing/history/history_checks.ts";
@@ -7,12 +7,12 @@ import type { CheckerName } from "../../../core/testing/history/history_report.t
 import { type CopyScale, judgeCopy } from "./copied.ts";
 
 /**
- * Where epochs do not go up with each transaction, an end that comes late ends the
- * next transaction as well, and offsets that come late are committed with it: part
- * of it is seen, and is copied again or not at all. What is promised is that it
- * hangs nowhere, and that transactions with epochs of their own are as they should
- * be beside them. Seen with Apache Kafka 3.9.1, too, put through the same runs:
- * aborted reads, torn transactions, offsets that go back, copies missing or repeated.
+ * If the epoch is not bumped with each transaction, a late EndTxn also ends the next
+ * transaction, and late offsets are committed with it: part of it becomes visible, and is
+ * copied again or not at all. The only guarantees are that nothing hangs, and that
+ * concurrent transactions with their own epochs stay correct. The same runs show this on
+ * Apache Kafka 3.9.1 too: aborted reads, torn transactions, offsets that go back, copies
+ * missing or repeated.
  */
 const LET_PASS_BEFORE: ReadonlySet<CheckerName> = new Set([
   "aborted read",
@@ -24,23 +24,23 @@ const LET_PASS_BEFORE: ReadonlySet<CheckerName> = new Set([
 export interface CopyRun extends CopyScale {
   readonly output: string;
   readonly outputPartitionCount: number;
-  /** The reader's session that has read all of the output at last. */
+  /** The reader session that finally read all of the output. */
   readonly lastSession: string;
   /**
-   * Where requests came late: whether a transaction is of a client or broker that knows
-   * no epoch for each transaction. `null` if none came late.
+   * If requests arrived late: whether a transaction's client or broker lacks
+   * per-transaction epochs. `null` if none arrived late.
    */
   readonly isOlderAndLate: ((transaction: string) => boolean) | null;
 }
 
 export interface RunVerdict {
-  /** What there was, in words. */
+  /** A summary of the run. */
   readonly lines: readonly string[];
-  /** What must not be. */
+  /** The violations found. */
   readonly problems: readonly string[];
 }
 
-/** Judges the whole history of a run. */
+/** Checks the whole history of a run. */
 export function judgeRun(
   operations: readonly Operation[],
   run: CopyRun,
@@ -119,7 +119,7 @@ function withoutOlder(
   });
 }
 
-/** By output partition, what the last session of the reader was given. */
+/** By output partition, the values that the reader's last session received. */
 function lastValues(
   operations: readonly Operation[],
   { output, outputPartitionCount, lastSession }: CopyRun,

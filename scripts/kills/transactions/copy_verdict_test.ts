@@ -59,14 +59,14 @@ function verdictOf(seen: readonly string[], run: CopyRun = RUN) {
 const COPIES = [copyOf(0, "a0/0"), copyOf(1, "a0/0")];
 const ABORTED = "!" + copyOf(0, "a0/1");
 
-Deno.test("judgeRun() finds nothing where all was copied and the rest is out of sight", () => {
+Deno.test("judgeRun() finds nothing if everything was copied and aborted records are invisible", () => {
   const { lines, problems } = verdictOf(COPIES);
   deepStrictEqual(problems, []);
   match(lines[0], /^1 transactions committed, 1 aborted, 0 of unknown end/);
   match(lines[1], /^2 records: 0 missing, .*; checkers found 0$/);
 });
 
-Deno.test("judgeRun() finds what an aborted transaction left, and what is not there", () => {
+Deno.test("judgeRun() finds visible aborted records, and missing records", () => {
   const { problems } = verdictOf([COPIES[0], ABORTED]);
   const found = problems.map((line) => line.replace(/^\d+ × |:.*/g, ""));
   deepStrictEqual([...new Set(found)].sort(), [
@@ -78,7 +78,7 @@ Deno.test("judgeRun() finds what an aborted transaction left, and what is not th
   ]);
 });
 
-Deno.test("judgeRun() tells what the older protocol lets pass when requests come late", () => {
+Deno.test("judgeRun() reports what the older transaction protocol permits when requests arrive late", () => {
   const run = { ...RUN, isOlderAndLate: () => true };
   const { lines, problems } = verdictOf([...COPIES, ABORTED], run);
   deepStrictEqual(problems, []);
@@ -88,7 +88,7 @@ Deno.test("judgeRun() tells what the older protocol lets pass when requests come
   );
 });
 
-Deno.test("judgeRun() lets nothing pass of transactions beside those of the older protocol", () => {
+Deno.test("judgeRun() stays strict for transactions that run beside those of the older protocol", () => {
   const run = {
     ...RUN,
     isOlderAndLate: (transaction: string) => transaction === "a0/0",

@@ -15,7 +15,7 @@ export function historyFile(directory: string, name: string): HistoryWriter {
     create: true,
     append: true,
   });
-  // All processes of a machine share its wall clock, and that one only.
+  // The wall clock is the only clock that all processes of a machine share.
   return new HistoryWriter(name, Date.now, (line) => {
     const bytes = encoder.encode(line + "\n");
     for (let count = 0; count < bytes.length;) {
@@ -24,7 +24,7 @@ export function historyFile(directory: string, name: string): HistoryWriter {
   });
 }
 
-/** All histories of a directory, as one. */
+/** Merges all histories in a directory. */
 export function readHistoryFiles(directory: string): Operation[] {
   return readHistory(linesOfAll(directory));
 }

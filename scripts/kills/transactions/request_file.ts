@@ -1,5 +1,5 @@
-// The requests about transactions that went through a proxy, in the order in which
-// the broker was given them, as lines of JSON: what came late, and what before it.
+// The transaction requests that went through a proxy, as JSON lines in the order in which
+// the broker received them. It shows which arrived late, and after what.
 
 import { readBatchHeader } from "../../../core/platform/record/batch_header.ts";
 import type { DeliveredRequest } from "../../../core/testing/fakes/holding_proxy.ts";
@@ -9,7 +9,7 @@ import { codecFor } from "../../../core/platform/wire/kafka/codec.ts";
 import { decodeRequestHeader } from "../../../core/platform/wire/kafka/headers.ts";
 import { Reader } from "../../../core/platform/wire/reader.ts";
 
-/** Gives what takes requests and appends them to `requests` in a directory. */
+/** Returns a function that appends requests to `requests` in a directory. */
 export function requestFile(
   directory: string,
 ): (request: DeliveredRequest) => void {
@@ -28,7 +28,7 @@ export function requestFile(
   };
 }
 
-/** Of records, what tells which they are. */
+/** The fields that identify a record batch. */
 function batchOf(bytes: Uint8Array) {
   const { producerId, producerEpoch, baseSequence, recordCount } =
     readBatchHeader(bytes);

@@ -1,5 +1,5 @@
-// Copies of partitions by Apache Kafka's own transactional copier, one after the other,
-// each from where the one before has committed: exactly once, whatever becomes of the
+// Copies partitions with Apache Kafka's own transactional copier, one run after another,
+// each from the previous run's committed offset: exactly once, whatever happens to the
 // brokers meanwhile.
 
 import { partitionOfKey } from "../../../core/coordinators/shards/key_hash.ts";
@@ -12,7 +12,7 @@ const PER_TRANSACTION = 500;
 const SILENCE_MS = 15_000;
 const BETWEEN_MS = 500;
 
-/** A name that begins so, and that a certain partition of an internal topic looks after. */
+/** A name with this prefix that maps to a given partition of an internal topic. */
 export function nameIn(
   partition: number,
   partitionCount: number,
@@ -31,7 +31,7 @@ interface CopiesOptions {
   readonly to: string;
   /** How many partitions are copied, from 0 on. */
   readonly partitionCount: number;
-  /** Of the topics that keep groups and transactions: each copy is looked after by another. */
+  /** The partition count of the group and transaction topics; each copy maps to a different partition. */
   readonly internalPartitionCount: number;
 }
 
@@ -42,7 +42,7 @@ interface CopiesOptions {
 export class TransactionalCopies {
   readonly #options: CopiesOptions;
   #isStopping = false;
-  /** Copiers that gave up, as some do whose coordinator was killed; the next ones go on. */
+  /** Copiers that gave up, as some do when their coordinator is killed; the next ones continue. */
   failedCount = 0;
   runCount = 0;
   readonly #done: Promise<void>;
@@ -52,10 +52,7 @@ export class TransactionalCopies {
     this.#done = this.#copyAll();
   }
 
-  /**
-   * Copies what is left once the source has ended, and ends. @throws {Error} If that
-   * fails.
-   */
+  /** Copies the rest once the source has ended, and stops. @throws {Error} If that fails. */
   async finish(): Promise<void> {
     this.#isStopping = true;
     await this.#done;
@@ -64,7 +61,7 @@ export class TransactionalCopies {
     }
   }
 
-  /** The values of a partition of the copy, in order, as far as they are committed. */
+  /** The committed values of a partition of the copy, in order. */
   async read(partition: number): Promise<string[]> {
     const { programs, bootstrap, to } = this.#options;
     const text = await programs.run(CONSOLE, [
@@ -87,7 +84,7 @@ export class TransactionalCopies {
     }
   }
 
-  /** Copies a partition up to where it ends now. */
+  /** Copies a partition up to its current end offset. */
   async #copy(partition: number): Promise<void> {
     const { programs, bootstrap, from, to, internalPartitionCount } =
       this.#options;

@@ -27,7 +27,7 @@ export interface ContainerSpec {
   readonly mounts: readonly Mount[];
   /** `UID` or `UID:GID`, in place of the image's user. */
   readonly user?: string;
-  /** Another unpacked image than that of the other containers. */
+  /** An unpacked image that differs from that of the other containers. */
   readonly bundle?: string;
   readonly isReadOnly?: boolean;
 }

@@ -89,7 +89,7 @@ async function trySetup({ kafka, zookeeper }: ForeignSetup): Promise<string> {
   return address;
 }
 
-/** Starts each service as `depends_on` says, and waits until all have passed. */
+/** Starts the services in `depends_on` order, and waits until all have passed. */
 async function startAll(
   services: readonly ComposeService[],
   containers: readonly Container[],

@@ -41,7 +41,7 @@ export class AuditTopic {
   #isWriting = false;
   #isStopped = false;
   #failureCount = 0;
-  /** Of the current minute. */
+  /** The counts for the current minute. */
   readonly #rejections = new Map<string | null, number>();
   #rejectionCount = 0;
   /** Events that were not written and not reported yet. */

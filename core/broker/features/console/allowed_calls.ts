@@ -9,11 +9,11 @@ interface Allowed {
   readonly switches?: readonly string[];
   /** Flags with a value. */
   readonly values?: readonly string[];
-  /** The switch with which it changes something. */
+  /** The switch that makes the command a write. */
   readonly writesBy?: string;
-  /** The switch without which it changes something. */
+  /** The switch that makes the command read-only. */
   readonly readsBy?: string;
-  /** If it always changes something: its arguments. `-` stands for itself, so that no file can be named. */
+  /** The arguments of a command that always writes. `-` is matched literally, so that no file can be named. */
   readonly changes?: readonly string[];
 }
 
@@ -82,7 +82,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   ["quota list", {}],
 ]);
 
-/** @throws {HttpStatusError} If a request's body is no call, or none that is allowed. */
+/** @throws {HttpStatusError} If a request's body is not a call, or not an allowed one. */
 export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
   const { command, args, flags, input } = parse(body);
   const allowed = ALLOWED_CALLS.get(command);
@@ -138,7 +138,7 @@ function parse(body: Uint8Array): Required<Call> {
       typeof input === "string";
     if (isCall) return { command, args, flags, input };
   } catch {
-    // Told below, as all that is no call.
+    // Reported below, like any other invalid call.
   }
   throw new HttpStatusError(
     400,

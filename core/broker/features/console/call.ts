@@ -39,7 +39,7 @@ export interface Visit {
   readonly flags: CallFlags;
 }
 
-/** What follows the command's name. No value is taken for a flag, whatever it begins with. */
+/** The words after the command's name. No value is mistaken for a flag, whatever it begins with. */
 export function wordsOf({ args = [], flags = {} }: Call): string[] {
   const named = Object.entries(flags).flatMap(([name, value]) => {
     if (!value) return [];
@@ -60,7 +60,7 @@ export function commandLine(call: Call): string {
   return [...pipe, "kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
 }
 
-/** What moves the cursor, or turns the text around it. */
+/** Characters that move the cursor or change the text direction. */
 export const UNSEEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 function quoted(word: string): string {

@@ -1,9 +1,9 @@
 // The console over HTTP:
 //
 //   GET    /, /page.js, …   the page; it holds nothing of the cluster
-//   GET    /api/session     who one is
+//   GET    /api/session     the current user
 //   POST   /api/session     logs in; DELETE logs out
-//   POST   /api/run         runs a command, and gives its output as it comes
+//   POST   /api/run         runs a command, and streams its output
 
 import { decodeBase64 } from "../../../platform/base/bytes.ts";
 import { type Logger } from "../../../platform/base/logger.ts";
@@ -79,7 +79,7 @@ export class ConsoleRoutes {
     this.#runner = new Runner(options);
   }
 
-  /** @param needsLogin False where visitors may stay anonymous. */
+  /** @param needsLogin False if visitors may stay anonymous. */
   async respond(request: HttpRequest, needsLogin: boolean): Promise<HttpReply> {
     try {
       if (request.path === "/api/run") {
@@ -165,7 +165,7 @@ export class ConsoleRoutes {
     return { status: 200, type: "application/x-ndjson", body };
   }
 
-  /** `null` for somebody who has to log in first. */
+  /** `null` if the visitor must log in first. */
   async #visitor(request: HttpRequest, needsLogin: boolean) {
     const { connection } = this.#options;
     if (connection !== undefined) {

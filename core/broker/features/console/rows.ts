@@ -2,17 +2,17 @@
 // `null` if the brokers do not provide it, because they are not kq or the user is not
 // authorized.
 
-/** A second, over the last minute. */
+/** Rates per second, over the last minute. */
 export type Traffic = {
   readonly bytesInPerSecond: number | null;
   readonly bytesOutPerSecond: number | null;
   readonly recordsInPerSecond: number | null;
 };
 
-/** Of `kq broker list`. */
+/** A row of `kq broker list`. */
 export type BrokerRow = Traffic & {
   readonly id: number;
-  /** `null` for one that has replicas and is offline. */
+  /** `null` for an offline broker that has replicas. */
   readonly address: string | null;
   readonly rack: string | null;
   readonly state: "controller" | "up" | "away";
@@ -20,11 +20,11 @@ export type BrokerRow = Traffic & {
   readonly replicaCount: number;
   readonly version: string | null;
   readonly startTimeMs: number | null;
-  /** Of the event loop, from 0 to 1. */
+  /** Event loop utilization, from 0 to 1. */
   readonly busyShare: number | null;
   readonly residentBytes: number | null;
   readonly produceP99Ms: number | null;
-  /** Since its start. */
+  /** Since the broker started. */
   readonly bytesIn: number | null;
   readonly bytesOut: number | null;
   readonly recordsIn: number | null;
@@ -38,7 +38,7 @@ export type DirectoryRow = {
   readonly path: string;
   readonly freeBytes: number | null;
   readonly totalBytes: number | null;
-  /** `null` if it does not fill. */
+  /** `null` if the disk is not filling up. */
   readonly fullInSeconds: number | null;
 };
 
@@ -50,7 +50,7 @@ export type CertificateRow = {
 
 /** What `kq topic list --usage` adds. */
 export type TopicUsage = Traffic & {
-  /** Of all replicas on brokers that are up. */
+  /** The size of all replicas on online brokers. */
   readonly sizeBytes: number | null;
   readonly underReplicatedCount: number;
   readonly unavailableCount: number;

@@ -14,7 +14,7 @@ import type { CallEvent } from "./call.ts";
 import { type Job, type Order, RUNNER_WORD } from "./runner_orders.ts";
 
 const IDLE_MS = 5 * MINUTE_MS;
-/** An empty line is sent so often: only a write shows that the browser has gone. */
+/** The interval at which an empty line is sent: only a write reveals that the browser has disconnected. */
 const PULSE_MS = 1000;
 /** Half of the connections of an HTTP port: the others stay for probes and scrapes. */
 const JOBS_MAX = 32;
@@ -25,7 +25,7 @@ interface RunnerOptions {
   readonly logger: Logger;
 }
 
-/** The events of a job that have not been handed on yet. */
+/** The events of a job that have not been forwarded yet. */
 interface Inbox {
   readonly lines: string[];
   wake(): void;
@@ -47,7 +47,7 @@ export class Runner {
   }
 
   /**
-   * Starts the process, unless it runs.
+   * Starts the process, unless it is running.
    *
    * @throws {HostError} If it cannot be started.
    */
@@ -69,7 +69,7 @@ export class Runner {
     this.#idle();
   }
 
-  /** Runs a job for as long as its events are taken, each a line of JSON. */
+  /** Runs a job for as long as its events are consumed, each a line of JSON. */
   async *run(job: Job): AsyncGenerator<string> {
     this.start();
     this.#stopIdling();
@@ -91,7 +91,7 @@ export class Runner {
     }
   }
 
-  /** Ends the process, and the jobs that it has. */
+  /** Ends the process and its jobs. */
   stop(): void {
     this.#stopIdling();
     this.#child?.signal("SIGKILL");

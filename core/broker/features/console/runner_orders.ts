@@ -4,16 +4,17 @@
 //   to the runner     an Order as JSON
 //   from the runner   the job's id, a blank, a CallEvent as JSON
 //
-// After an event of standard output a job waits for `more`. The runner ends with its input.
+// After each standard output event, a job waits for `more`. The runner exits when its
+// input ends.
 
-/** The only word that a runner is started with. */
+/** The only argument that a runner is started with. */
 export const RUNNER_WORD = "--console-runner";
 
-/** The file in which a job finds its `token`; it is on no disk. */
+/** The virtual file in which a job finds its `token`. */
 export const TOKEN_PATH = "/token-of-the-console";
 
 export interface Job {
-  /** What follows `kq`. */
+  /** The arguments after `kq`. */
   readonly words: readonly string[];
   readonly token?: string;
   /** One line of standard input. */

@@ -8,17 +8,17 @@ import { type Call, type CallFlags, wordsOf } from "./call.ts";
 import { type HttpUser, takesTokens } from "../../auth/http_users.ts";
 import { type Job, TOKEN_PATH } from "./runner_orders.ts";
 
-/** A listener of the broker, for a client. */
+/** A broker listener, as a client uses it. */
 export interface WayIn {
   readonly listener: string;
   readonly securityProtocol: string;
   /** `HOST:PORT` as it is advertised. */
   readonly address: string;
-  /** As this listener has it. */
+  /** The configuration as it applies to this listener. */
   readonly config: BrokerConfig;
 }
 
-/** What says whom to trust; nothing here says who one is. */
+/** The trust settings; none of them is a credential. */
 const TRUST_KEYS = [
   "ssl.endpoint.identification.algorithm",
   "ssl.truststore.certificates",
@@ -27,10 +27,7 @@ const TRUST_KEYS = [
   "ssl.truststore.type",
 ] as const;
 
-/**
- * The listener for a user, or for an unauthenticated visitor; `undefined` if none takes
- * them.
- */
+/** The listener for a user, or for an unauthenticated visitor; `undefined` if none accepts them. */
 export function wayInOf(
   ways: readonly WayIn[],
   user: HttpUser | null,

@@ -1,4 +1,4 @@
-// What can be asked of fault injection, from `kq fault` and from `kq/testing`.
+// The operations of fault injection, for `kq fault` and `kq/testing`.
 
 /** Which requests fail, and how. Give `error`, `drop` or `delayMs`; a delay combines with the other two. */
 export interface FaultRule {

@@ -44,7 +44,7 @@ type Asked = AskedTopic["partitions"][number];
 
 /** Producers of other clusters have ids from here on. */
 const FOREIGN_ID_MIN = 2 ** 52;
-/** How far offsets of one segment may be apart. */
+/** The maximum offset span of one segment. */
 const SEGMENT_SPAN_MAX = 2 ** 31 - 1;
 const CUT_LOOK_MS = 20;
 
@@ -57,9 +57,9 @@ interface Work {
 }
 
 interface Action {
-  /** Records are not looked into, so that the right to write them is not enough. */
+  /** Records are not validated, so Write permission alone is not enough. */
   readonly operations: readonly Operation[];
-  /** The `mirror.state` that it takes; any if omitted. */
+  /** The required `mirror.state`; any if omitted. */
   readonly state?: string;
   readonly run?: (work: Work) => void | Promise<void>;
 }
@@ -84,10 +84,11 @@ const ACTIONS: ReadonlyMap<number, Action> = new Map<number, Action>([
 ]);
 
 /**
- * Does what is asked of one partition, and tells where its log is then.
+ * Performs the requested operation on one partition, and returns the resulting log
+ * position.
  *
- * @throws {KafkaError} POLICY_VIOLATION where the topic is not what the mirror takes
- * it for, OFFSET_OUT_OF_RANGE where the log ends elsewhere; as `Partition.append`.
+ * @throws {KafkaError} POLICY_VIOLATION if the topic is not what the mirror expects,
+ * OFFSET_OUT_OF_RANGE if the log end offset differs; as `Partition.append`.
  */
 export async function serveMirror(
   request: MirrorPartitionsRequest,
@@ -208,13 +209,14 @@ function checkedBatches({ records, compression, offset }: Asked) {
   );
 }
 
-/** Gives batches this cluster's leader epoch, and producer ids that are not its own. */
+/** Stamps batches with this cluster's leader epoch, and with producer ids outside its own range. */
 function stamp(
   bytes: Uint8Array,
   batches: readonly BatchSummary[],
   { partition, log }: Work,
 ): void {
-  // What began here before a fail-over comes back under the id that it had abroad.
+  // A transaction that began here before a failover comes back under the producer id that
+  // it had on the other cluster.
   const open = new Set(openTransactions(log).map((each) => each.producerId));
   for (const { position, producerId, marker } of batches) {
     setPartitionLeaderEpoch(bytes, position, partition.leadership.leaderEpoch);
@@ -246,7 +248,7 @@ function* partsOf(
   if (first !== undefined) yield bytes.subarray(first.position);
 }
 
-/** Waits for every replica, in sync or not: no epoch would tell one later what it missed. */
+/** Waits for every replica, in sync or not, because no leader epoch would reveal a missed truncation later. */
 async function cut(
   { broker, partition, log, asked, timeoutMs }: Work,
 ): Promise<void> {

@@ -59,7 +59,7 @@ async function copyIn(world: BrokerWorld, state = "copy") {
   };
 }
 
-Deno.test("offsets far apart reach all replicas, and outlive a kill", () =>
+Deno.test("widely spaced offsets reach all replicas, and survive a kill", () =>
   withBrokers(2, async (world) => {
     const ask = await copyIn(world);
     const offsets = [5e9, 5e9 + 1, 5e9 + 7, 5e9 + 8, 9e9];
@@ -83,7 +83,7 @@ Deno.test("offsets far apart reach all replicas, and outlive a kill", () =>
     );
   }));
 
-Deno.test("only a copy takes a mirror's batches, only whole ones, and only of its source", () =>
+Deno.test("only a mirror topic accepts a mirror's batches, only whole ones, and only from its source", () =>
   withBrokers(1, async (world) => {
     const records = batchOf(["v"]), ask = await copyIn(world);
     equal(

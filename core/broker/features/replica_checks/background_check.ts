@@ -104,7 +104,8 @@ export class BackgroundCheck {
       ({ isTie }) => isTie ? NO_MAJORITY : null,
     );
     this.checkedPartitionCount++;
-    // After a rebuild, the next poll checks the new replica, and goes on with the next bad one.
+    // After a rebuild, the next poll checks the new replica, and continues with the next
+    // bad one.
     if (!obstacles.includes(null)) {
       this.#checkedMs.set(partition, host.clock.monotonicMs());
     }

@@ -23,7 +23,7 @@ export class BlockCache {
   #sizeBytes = 0;
   #ownerCount = 0;
 
-  /** @param memory Gets the buffers of evicted runs. */
+  /** @param memory Receives the buffers of evicted runs. */
   constructor(memory: FrameMemory) {
     this.#memory = memory;
   }

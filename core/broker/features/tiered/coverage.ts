@@ -112,7 +112,7 @@ interface RetentionLimits {
   /** `retention.bytes`; negative without a limit. */
   readonly maxBytes: number;
   readonly localBytes: number;
-  /** Of the oldest local segment; `Infinity` if it has no records. */
+  /** The newest timestamp of the oldest local segment; `Infinity` if it has no records. */
   readonly localNewestMs: number;
 }
 

@@ -53,12 +53,12 @@ export interface TopicDescription {
 
 /** A remote segment, as its key describes it. */
 export interface RemoteSegment {
-  /** Of its partition. */
+  /** The folder of its partition. */
   readonly folder: string;
   readonly baseOffset: number;
   /** Exclusive. */
   readonly endOffset: number;
-  /** Of all its records; -1 if they have none. */
+  /** The leader epoch of all its records; -1 if they have none. */
   readonly epoch: number;
   readonly sizeBytes: number;
   /** -1 if no record has a timestamp. */

@@ -3,7 +3,7 @@
 // turned off with `remote.log.delete.on.disable=true`.
 //
 // A start marker is written before any object is deleted. A later leader whose log starts
-// earlier can then tell a deleted segment from a lost one.
+// earlier can then distinguish a deleted segment from a lost one.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { INFO } from "../../../platform/base/logger.ts";

@@ -91,7 +91,8 @@ export class StoreOwnership {
   /**
    * False while this broker still watches for another writer.
    *
-   * @param maxAgeMs Of an earlier result that may be used; by default, from this interval.
+   * @param maxAgeMs The maximum age of a reusable earlier result; by default, one from
+   * this interval.
    * @throws {ObjectStoreError | KafkaError} On a mismatch, or if the check fails.
    */
   mayWrite(maxAgeMs: number = this.#intervalMs / 2): Promise<boolean> {

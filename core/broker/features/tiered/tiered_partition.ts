@@ -49,11 +49,11 @@ export interface TieredStatus {
   readonly stalledMs: number;
   /** Local segments that are past local retention. */
   readonly heldBytes: number;
-  /** Of all listed objects; 0 on a follower. */
+  /** The size of all listed objects; 0 on a follower. */
   readonly remoteBytes: number;
   /** Offsets that neither tier has; 0 on a follower. */
   readonly missingOffsets: number;
-  /** The last error, if it has not passed; else `""`. */
+  /** The last error, if it persists; else `""`. */
   readonly error: string;
   /** Why records cannot be read, or the store cannot be used at all; else `""`. */
   readonly outage: string;

@@ -273,7 +273,7 @@ test("metrics show the copy lag and the remote size", async (world) => {
   admin.close();
 });
 
-test("nothing local is deleted while the store fails, and doctor says why", async (world) => {
+test("nothing local is deleted while the store fails, and doctor reports why", async (world) => {
   await world.createTiered([1]);
   const values = fill(world, 12);
   const { faults } = world.bucket;
@@ -407,7 +407,7 @@ test(
       24,
     );
 
-    // A recreated topic does not see the old records, and the old ones go by themselves.
+    // A recreated topic does not see the old records, which are deleted automatically.
     const oldKeys = world.keys("/data/");
     await cluster.deleteTopic({ name: "t" });
     await world.sleep(1000);

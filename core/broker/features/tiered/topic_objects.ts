@@ -132,7 +132,7 @@ export class TopicObjects {
       if (stored.has(lineageOf(topicId)) && !this.#isLive(topicId)) {
         if (goal === "marked") await store.put(deletedKey(topicId), NO_BYTES);
         else {
-          // Without its description, what remains is never taken for a topic.
+          // Without its description, what remains is never mistaken for a topic.
           await store.delete(`${topicFolder(topicId)}topic`);
           await deleteFolder(store, topicFolder(topicId));
           logger(

@@ -59,7 +59,7 @@ interface HeldLog {
 }
 
 interface StoredTombstone extends Tombstone {
-  /** Of its znode when it was read, so that only one of an undelete and a purge succeeds. */
+  /** The version of its znode when it was read, so that only one of an undelete and a purge succeeds. */
   readonly version: number;
 }
 
@@ -205,7 +205,7 @@ export class TrashAdmin {
     return topicId;
   }
 
-  /** Has all brokers delete the logs of deleted topics. @returns The names that had any. */
+  /** Makes all brokers delete the logs of deleted topics. @returns The names that had any. */
   async purge(names: ReadonlySet<string>): Promise<string[]> {
     const tombstones = (await this.#tombstones()).filter((each) =>
       names.has(each.topic.name) && !each.isUndeleted

@@ -190,7 +190,7 @@ function wideEndOffsets({ broker }: TestBroker): unknown[] {
   });
 }
 
-/** Makes the transactions that create the state of a partition fail; returns how to stop. */
+/** Makes the transactions that create the state of a partition fail; returns a function that undoes this. */
 function failStateOf(znodes: ZnodeClient, partition: number): () => void {
   const prototype = Object.getPrototypeOf(znodes);
   const original = prototype.multi;

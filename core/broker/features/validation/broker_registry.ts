@@ -1,5 +1,5 @@
-// The schema registry inside a broker: its REST API with the broker's users and ACLs, and the
-// registry that record validation asks.
+// The schema registry inside a broker: its REST API with the broker's users and ACLs, and
+// the registry that record validation queries.
 
 import type { HttpListener } from "../../../platform/config/broker/http_listeners.ts";
 import { addressOf, type HttpUsers } from "../../auth/http_users.ts";

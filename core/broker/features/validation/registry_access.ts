@@ -115,7 +115,7 @@ function keysOf(records: Uint8Array): Record<string, string> {
       ) break;
     }
   } catch (error) {
-    // The log decides whether the batch is valid; here it may only be large.
+    // The log validates the batch; here it may merely be large.
     if (!(error instanceof KafkaError)) throw error;
   }
   return Object.fromEntries(keys);

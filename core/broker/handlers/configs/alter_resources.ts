@@ -27,7 +27,7 @@ type Uses =
   | "producer"
   | "tiered";
 
-/** A resource, and keys to change of it. */
+/** A resource, and the settings to change on it. */
 interface ResourceChange extends ConfigResource {
   readonly configs: readonly { readonly name: string }[];
 }
@@ -38,9 +38,9 @@ interface AlterRequest<R extends ResourceChange> {
 }
 
 /**
- * Gives all that shall be set of a resource, from all that is.
+ * Computes a resource's new overrides from its current ones.
  *
- * @throws {KafkaError} If it cannot be changed so.
+ * @throws {KafkaError} If the change is invalid.
  */
 type Decide<R> = (
   resource: R,
@@ -61,7 +61,7 @@ export async function alterResources<R extends ResourceChange>(
   return { throttleTimeMs: 0, responses };
 }
 
-/** The response where the whole request is rejected. */
+/** The response if the whole request is rejected. */
 export function alterFailure<R extends ResourceChange>(
   failure: Failure,
   request: AlterRequest<R> | null,
@@ -118,7 +118,7 @@ async function alterOne<R extends ResourceChange>(
   }
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where a key has no value. */
+/** @throws {KafkaError} INVALID_REQUEST if a setting has no value. */
 export function valueOf(
   { name, value }: { readonly name: string; readonly value: string | null },
 ): string {

@@ -42,13 +42,13 @@ export const ResourceType = {
   GROUP: 32,
 } as const;
 
-/** What a request names. */
+/** A resource as a request names it. */
 export interface ConfigResource {
   readonly resourceType: number;
   readonly resourceName: string;
 }
 
-/** What configuration is of. */
+/** The entity that a configuration belongs to. */
 type ConfigTarget =
   | { readonly kind: "topic"; readonly name: string }
   | { readonly kind: "group"; readonly name: string }
@@ -59,7 +59,7 @@ const INT32 = /^[+-]?\d{1,10}$/;
 const NO_OVERRIDES: ConfigOverrides = new Map();
 
 /**
- * Finds what a resource stands for.
+ * Resolves a resource to its target.
  *
  * @throws {KafkaError} UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION,
  * INVALID_REQUEST.
@@ -107,7 +107,7 @@ export function needConfigRight(
   } else authorizer.needCluster(operation);
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where it is of loggers, but not of this broker's. */
+/** @throws {KafkaError} INVALID_REQUEST if the resource is another broker's loggers. */
 export function isOfLoggers(
   broker: BrokerView<Uses>,
   { resourceType, resourceName }: ConfigResource,
@@ -161,7 +161,7 @@ function brokerTarget(broker: BrokerView<Uses>, name: string): ConfigTarget {
   );
 }
 
-/** What is set of a target itself. */
+/** A target's own overrides. */
 export function overridesOf(
   broker: BrokerView<Uses>,
   target: ConfigTarget,
@@ -179,7 +179,7 @@ export function overridesOf(
   }
 }
 
-/** As `configTarget`; a topic that cannot be is just not there. */
+/** As `configTarget`, but an invalid topic name is reported as an unknown topic. */
 function targetOfChange(
   broker: BrokerView<Uses>,
   resource: ConfigResource,
@@ -203,18 +203,18 @@ function targetOfChange(
 /** A change of one target. */
 export interface ConfigChange {
   /**
-   * Gives all that shall be set, from all that is.
+   * Computes the new overrides from the current ones.
    *
-   * @throws {KafkaError} If it cannot be changed so.
+   * @throws {KafkaError} If the change is invalid.
    */
   readonly decide: (current: ConfigOverrides) => ConfigOverrides;
-  /** Those that the request names, whether they change or not. */
+  /** The settings that the request names, whether they change or not. */
   readonly keys: readonly string[];
   readonly validateOnly: boolean;
 }
 
 /**
- * Carries out a change.
+ * Applies a change.
  *
  * @throws {KafkaError} INVALID_CONFIG, INVALID_REQUEST, and what `configTarget` throws.
  */
@@ -239,7 +239,7 @@ export async function changeConfig(
   if (reloads && !validateOnly) await broker.listenerTls.refresh();
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where a password cannot be kept. */
+/** @throws {KafkaError} INVALID_REQUEST if a password cannot be stored. */
 function sealed(
   broker: BrokerView<Uses>,
   wanted: ConfigOverrides,
@@ -253,8 +253,8 @@ function sealed(
 }
 
 /**
- * @returns Whether a change is about stores of TLS, which are read again then.
- * @throws {KafkaError} INVALID_REQUEST where they cannot be used.
+ * @returns Whether a change affects TLS stores, which are then reloaded.
+ * @throws {KafkaError} INVALID_REQUEST if they cannot be used.
  */
 async function checkStores(
   { configLayers, config, listenerTls }: BrokerView<Uses>,
@@ -378,14 +378,14 @@ export function repeatedResources(
   return repeated(resources.map(resourceKey));
 }
 
-/** Tells resources apart. */
+/** A unique key for a resource. */
 export function resourceKey(
   { resourceType, resourceName }: ConfigResource,
 ): string {
   return `${resourceType} ${resourceName}`;
 }
 
-/** What a list has more than once. */
+/** The duplicates in a list. */
 export function repeated(names: readonly string[]): ReadonlySet<string> {
   const seen = new Set<string>();
   const twice = new Set<string>();
@@ -396,7 +396,7 @@ export function repeated(names: readonly string[]): ReadonlySet<string> {
   return twice;
 }
 
-/** @throws {KafkaError} INVALID_REQUEST where a request is about something twice. */
+/** @throws {KafkaError} INVALID_REQUEST if a request names something twice. */
 export function rejectRepeated(
   what: string,
   names: readonly string[],

@@ -18,7 +18,7 @@ import { checkAsController } from "../../api/controller_requests.ts";
 const RECOVERING = 1;
 /** First version that names topics by id. */
 const TOPIC_IDS_SINCE = 2;
-/** First version with the registrations of the in-sync replicas. */
+/** First version with the broker epochs of the in-sync replicas. */
 const MEMBER_EPOCHS_SINCE = 3;
 
 export const alterPartition = serve(

@@ -29,7 +29,7 @@ export const electLeaders = serve(electLeadersRequest, electLeadersResponse, {
   }),
   failure: ({ errorCode, errorMessage }, request, { apiVersion }) => ({
     throttleTimeMs: 0,
-    // The first version says it partition by partition only.
+    // Version 0 has only per-partition errors.
     errorCode: apiVersion === 0 ? ErrorCode.NONE : errorCode,
     replicaElectionResults: (request?.topicPartitions ?? []).map((
       { topic, partitions },

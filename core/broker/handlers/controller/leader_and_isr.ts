@@ -23,7 +23,7 @@ type Uses = "logDirs" | "partitions";
 
 type PartitionState = LeaderAndIsrRequest["ungroupedPartitionStates"][number];
 
-/** First version that names topics by id, in answers too. */
+/** First version that names topics by id, in responses too. */
 const TOPIC_IDS_SINCE = 5;
 
 interface TopicStates {

@@ -20,7 +20,7 @@ interface RequestTopic {
 /**
  * Starts the reassignments of a request.
  *
- * @param bytesPerSecond `null` where they are not throttled.
+ * @param bytesPerSecond `null` if they are not throttled.
  * @throws {KafkaError} As `ClusterMembership.moveReplicas`.
  */
 export async function moveTopics(

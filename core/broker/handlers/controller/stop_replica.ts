@@ -18,7 +18,7 @@ type Uses = "logDirs" | "partitions" | "replicas";
 interface Stop {
   readonly topicName: string;
   readonly partitionIndex: number;
-  /** -1: not said; -2: the topic is being deleted. Both are always obeyed. */
+  /** -1: not specified; -2: the topic is being deleted. Both are always accepted. */
   readonly leaderEpoch: number;
   readonly isDeleted: boolean;
 }
@@ -85,7 +85,7 @@ async function stopOne(
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
   const partition = partitions.find(topicName, partitionIndex);
-  // A topic that is being deleted has been forgotten with its logs.
+  // A topic that is being deleted has already been removed, with its logs.
   if (partition === undefined) return ErrorCode.NONE;
   if (leaderEpoch >= 0 && leaderEpoch < partition.leadership.leaderEpoch) {
     return ErrorCode.FENCED_LEADER_EPOCH;

@@ -19,7 +19,7 @@ type PartitionState = UpdateMetadataRequest["ungroupedPartitionStates"][number];
 /** First versions that group partitions by topic, and that name its id. */
 const TOPICS_SINCE = 5;
 const TOPIC_IDS_SINCE = 7;
-/** In place of a leader: the topic is being deleted. */
+/** The leader id that marks a topic as being deleted. */
 const DELETED = -2;
 
 export const updateMetadata = serve(

@@ -1,6 +1,6 @@
-// What a broker makes of requests of groups that no client should send: the items
-// "Kafka wire" 31 and 32 of the catalogue of bad input, each by its number. After
-// each, the broker still serves a group.
+// How a broker handles group requests that no client should send: the items "Kafka wire"
+// 31 and 32 of the catalogue of bad input, each by its number. After each, the broker
+// still serves a group.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../../platform/host/host.ts";
@@ -203,7 +203,7 @@ onBroker(
     deepStrictEqual(groups[0].members, []);
     strictEqual(groups[0].groupState, "Empty");
     await sleep(sim.host.clock, 10_100);
-    // Ids that nobody came back with are forgotten after a session.
+    // Member ids that were never used to rejoin expire after a session timeout.
     const [late] = ids;
     const { errorCode } = await join(client, { memberId: late }, 4);
     strictEqual(errorCode, ErrorCode.UNKNOWN_MEMBER_ID);

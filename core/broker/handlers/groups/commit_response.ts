@@ -15,7 +15,7 @@ interface CommittedPartition {
   readonly partitionIndex: number;
 }
 
-/** Those partitions that there are and that the client may read, by topic; the very list where there are all. */
+/** The partitions that exist and that the client may read, by topic; the same list if that is all of them. */
 export function knownPartitions<P extends CommittedPartition>(
   { broker: { cluster }, authorizer }: HandlerContext,
   topics: readonly CommittedTopic<P>[],
@@ -34,8 +34,8 @@ export function knownPartitions<P extends CommittedPartition>(
  *
  * @param authorizer The client's authorizer: a topic that it may not read is denied,
  *   whether or not it exists.
- * @param known As `knownPartitions` gives it.
- * @param codes One for each that is known, by topic.
+ * @param known The result of `knownPartitions`.
+ * @param codes One for each known partition, by topic.
  */
 export function respondToKnown<P extends CommittedPartition>(
   authorizer: Authorizer,
@@ -54,7 +54,7 @@ export function respondToKnown<P extends CommittedPartition>(
   });
 }
 
-/** The response by a code for each partition, by the places of topic and partition. */
+/** Builds the response from a code for each partition, looked up by topic and partition position. */
 export function respondToEach(
   topics: readonly CommittedTopic<CommittedPartition>[],
   codeOf: (topicIndex: number, partitionIndex: number) => number,

@@ -23,7 +23,7 @@ export const consumerGroupDescribe = serve(
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
   {
-    // Kafka 4's: the type of members came with version 1.
+    // As in Kafka 4: version 1 added the member type.
     versions: [0, 1],
     requires: "each",
     handle: async (
@@ -63,7 +63,7 @@ export const consumerGroupDescribe = serve(
   },
 );
 
-/** What members have and are to have. */
+/** The topics in the members' current and target assignments. */
 function topicsOf({ members }: DescribedGroup): string[] {
   return members.flatMap(({ assignment, targetAssignment }) =>
     [...assignment.topicPartitions, ...targetAssignment.topicPartitions]

@@ -15,7 +15,7 @@ export const consumerGroupHeartbeat = serve(
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
   {
-    // Kafka 4's: a pattern to subscribe by came with version 1.
+    // As in Kafka 4: version 1 added pattern subscriptions.
     versions: [0, 1],
     requires: [["Read", "Group", ({ groupId }) => groupId]],
     handle: (request, context: HandlerContext<"groups">) => {

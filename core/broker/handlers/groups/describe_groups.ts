@@ -14,7 +14,7 @@ import {
 import { type HandlerContext, serve } from "../../api/context.ts";
 import { rejectionOf } from "../../common/error_response.ts";
 
-/** First version in which a group that is not there is an error. */
+/** First version in which a missing group is an error. */
 const NOT_FOUND_SINCE = 6;
 
 export const describeGroups = serve(

@@ -23,7 +23,7 @@ export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
     named(rejectedJoin(errorCode, request?.memberId ?? ""), context),
 });
 
-/** Old versions say `""` for no name. */
+/** Old versions use `""` for no name. */
 function named<T extends { readonly protocolName: string | null }>(
   response: T,
   { apiVersion }: HandlerContext<"groups">,

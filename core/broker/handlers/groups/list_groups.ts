@@ -43,7 +43,7 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   failure: ({ errorCode }) => ({ errorCode, groups: [] }),
 });
 
-/** No names let all pass. */
+/** An empty list matches everything. */
 function filterOf(names: readonly string[]): (name: string) => boolean {
   if (names.length === 0) return () => true;
   const wanted = new Set(names.map((name) => name.toLowerCase()));

@@ -25,10 +25,10 @@ import { rejectionOf } from "../../common/error_response.ts";
 type Response = InferInput<typeof offsetFetchResponse>;
 
 const BATCHED_SINCE = 8;
-/** First version with an error of the whole answer. */
+/** First version with a top-level error. */
 const TOP_LEVEL_ERROR_SINCE = 2;
 
-/** What is known of one group, or why nothing is. */
+/** The offsets of one group, or its error. */
 interface GroupResult {
   readonly groupId: string;
   readonly errorCode: number;
@@ -123,7 +123,7 @@ function partitionOf({ partition, errorCode, committed }: FetchedOffset) {
   };
 }
 
-/** The error is said of the group, and of each partition for those who look only there. */
+/** The error is set on the group, and on each partition for clients that check only there. */
 function rejected({ groupId, topics }: OffsetQuery, errorCode: number) {
   return {
     groupId,

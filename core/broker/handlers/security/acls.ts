@@ -125,7 +125,7 @@ export const createAcls = serve(createAclsRequest, createAclsResponse, {
       : { throttleTimeMs: 0, results: request.creations.map(() => failure) },
 });
 
-/** The very list where nothing is new. */
+/** Returns the same list if nothing is new. */
 function withNew(
   rules: readonly Rule[],
   added: readonly Rule[],

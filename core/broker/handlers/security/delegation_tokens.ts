@@ -106,7 +106,7 @@ export const createDelegationToken = serve(
   },
 );
 
-/** Who has asked for a token; older versions cannot tell. */
+/** The token's requester; older versions have no field for it. */
 function requesterIn(apiVersion: number, requester: string) {
   if (apiVersion < REQUESTER_SINCE) return {};
   const { principalType, principalName } = partsOf(requester);

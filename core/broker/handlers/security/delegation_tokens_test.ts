@@ -1,4 +1,4 @@
-// Delegation tokens: who gets them, who logs in by them, and how they end.
+// Delegation tokens: creation, authentication and expiry.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { decodeUtf8, encodeBase64 } from "../../../platform/base/bytes.ts";
@@ -117,7 +117,7 @@ const request = (renewers: readonly string[] = [], maxLifetimeMs = -1) => ({
   maxLifetimeMs,
 });
 
-Deno.test("a token logs its owner in, and may make no other", () =>
+Deno.test("a token authenticates its owner, and cannot create another token", () =>
   withBroker(async ({ broker, as, wait }) => {
     const alice = await as("alice", "a");
     const made = await alice.send(CREATE, request(["bob"]));
@@ -167,7 +167,7 @@ Deno.test("a token logs its owner in, and may make no other", () =>
     "delegation.token.expiry.check.interval.ms": "50000",
   }));
 
-Deno.test("owner and renewers may renew and end a token, nobody else", () =>
+Deno.test("only the owner and the renewers may renew or expire a token", () =>
   withBroker(async ({ as, wait }) => {
     const alice = await as("alice", "a");
     const bob = await as("bob", "b");
@@ -193,7 +193,7 @@ Deno.test("owner and renewers may renew and end a token, nobody else", () =>
     equal((await alice.send(EXPIRE, ended)).errorCode, 62);
   }));
 
-Deno.test("without a login, a key or users to renew there are no tokens", async () => {
+Deno.test("no token is created without authentication, a secret key, or valid renewers", async () => {
   await withBroker(async ({ as, plain }) => {
     equal((await (await plain()).send(CREATE, request())).errorCode, 64);
     const alice = await as("alice", "a");

@@ -22,7 +22,7 @@ export class SessionFetch {
   readonly #session: ShareSession;
   readonly #partitions: readonly SessionPartition[];
   readonly #maxBytes: number;
-  /** Those that the last attempt looked at. */
+  /** The leaders that the last attempt visited. */
   #leaders: SharePartitionLeader[] = [];
   /** Whether there is something to send now. */
   #isDone = false;
@@ -122,7 +122,7 @@ export class SessionFetch {
       const { records, writer } = found;
       const result = this.#share.resultOf(topicId, partition);
       result.delivery = { records, acquired: acquisition.acquired };
-      // The locks went with the state; the consumer simply fetches again.
+      // The locks were lost with the state; the consumer simply fetches again.
       this.#share.dependOn(writer, () => result.delivery = null);
       this.#share.context.broker.metrics.fetched(
         leader.partition.topic,

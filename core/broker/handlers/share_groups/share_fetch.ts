@@ -27,7 +27,7 @@ import {
 
 /** Bounds the memory of a session, whose partitions need not exist. */
 const SESSION_PARTITIONS_MAX = 100_000;
-/** How long a client is kept from retrying when the broker has no room for its session. */
+/** How long a client is kept from retrying when the broker has no free slot for its session. */
 const FULL_WAIT_MAX_MS = 1000;
 
 export const shareFetch = serve(shareFetchRequest, shareFetchResponse, {

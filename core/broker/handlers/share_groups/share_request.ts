@@ -44,7 +44,7 @@ interface MemberRequest {
   }[];
 }
 
-/** What the response says about one partition. */
+/** The response fields of one partition. */
 export interface PartitionResult {
   readonly topicId: string;
   readonly partitionIndex: number;

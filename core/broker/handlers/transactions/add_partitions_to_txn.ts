@@ -29,14 +29,14 @@ type TopicResults = NonNullable<Response["resultsByTopicV3AndBelow"]>;
 
 const BATCHED_SINCE = 4;
 
-/** What became of each partition of a transaction, in the order of the request. */
+/** The error code for each partition of a transaction, in the order of the request. */
 type Codes = readonly number[];
 
 export const addPartitionsToTxn = serve(
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,
   {
-    // Brokers ask about many transactions without waiting; each is decided at once.
+    // Brokers pipeline requests for many transactions; each is decided at once.
     letsNextStart: true,
     requires: "each",
     handle: (request, context: HandlerContext<Uses>) => {
@@ -131,7 +131,7 @@ function admit(
   { topic, partition }: TopicPartition,
   { broker, authorizer, apiVersion }: HandlerContext<Uses>,
 ): number {
-  // Clients name groups where they mean their partitions (AddOffsetsToTxn).
+  // Clients add a group's partition by naming the group (AddOffsetsToTxn).
   if (
     apiVersion < BATCHED_SINCE &&
     (isInternalTopic(topic) || !authorizer.may("Write", "Topic", topic))

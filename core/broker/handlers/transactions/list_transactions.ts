@@ -13,7 +13,7 @@ import {
 import { transactionStatuses } from "../../../coordinators/transactions/transaction_state.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 
-/** What transactions may be filtered by, where none is in such a state, too. */
+/** The valid state filters, even if no transaction is in that state. */
 const STATE_NAMES: ReadonlySet<string> = new Set(transactionStatuses);
 
 export const listTransactions = serve(

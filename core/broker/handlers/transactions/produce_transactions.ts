@@ -42,7 +42,7 @@ const NOT_YET: ReadonlySet<number> = new Set([
 
 /** One partition's records in a transaction. */
 interface TransactionalBatch {
-  /** Among all partitions of the request. */
+  /** The index among all partitions of the request. */
   readonly index: number;
   readonly topic: string;
   readonly partition: number;
@@ -51,7 +51,7 @@ interface TransactionalBatch {
   readonly baseSequence: number;
 }
 
-/** What was found out about a request's transaction; nothing is needed for a request without one. */
+/** The verification result of a request's transaction; not needed for a non-transactional request. */
 export class ProducedTransaction {
   readonly #verdicts: ReadonlyMap<number, Verdict>;
 
@@ -60,9 +60,9 @@ export class ProducedTransaction {
   }
 
   /**
-   * What the append of a partition's records shows.
+   * The verification guard for the append of a partition's records.
    *
-   * @param index Among all partitions of the request.
+   * @param index The index among all partitions of the request.
    * @throws {KafkaError} Why they may not be appended, as reported to the producer.
    */
   guardOf(index: number): VerificationGuard | null | undefined {
@@ -76,8 +76,9 @@ export class ProducedTransaction {
 /**
  * Verifies the transaction of a request.
  *
- * @returns `null` if none of its batches is in one.
- * @throws {KafkaError} INVALID_PRODUCER_ID_MAPPING where there are several.
+ * @returns `null` if none of its batches is transactional.
+ * @throws {KafkaError} INVALID_PRODUCER_ID_MAPPING if the batches belong to several
+ * transactions.
  */
 export function verifyProduced(
   request: ProduceRequest,
@@ -85,7 +86,7 @@ export function verifyProduced(
 ): ProducedTransaction | null | Promise<ProducedTransaction> {
   if (!hasTransaction(request)) return null;
   const { transactionalId } = request;
-  // As Apache Kafka answers, which looks for the right to use the id first.
+  // The same error as in Apache Kafka, which authorizes the transactional id first.
   if (transactionalId === null) {
     throw new KafkaError(
       "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
@@ -130,7 +131,7 @@ function withVerdicts(
   );
 }
 
-/** All that plain requests pay for. */
+/** The only cost for non-transactional requests. */
 function hasTransaction({ topicData }: ProduceRequest): boolean {
   for (const { partitionData } of topicData) {
     for (const { records } of partitionData) {
@@ -168,8 +169,8 @@ function transactionalBatches(
 }
 
 /**
- * Where the first batch in a transaction is, behind whichever others; -1 if none is.
- * One without a producer, or a number, is rejected for that.
+ * The position of the first transactional batch, after any others; -1 if there is none. A
+ * batch without a producer id or a sequence number is rejected for that reason.
  */
 function transactionalAt(records: Uint8Array): number {
   let at = 0;
@@ -186,7 +187,7 @@ function transactionalAt(records: Uint8Array): number {
   return -1;
 }
 
-/** The coordinator's refusals in words that producers of this version know. */
+/** Maps the coordinator's errors to those that producers of this version know. */
 function errorForProducer(verdict: Verdict, apiVersion: number): Verdict {
   if (verdict.kind === "verified") return verdict;
   const { error } = verdict;

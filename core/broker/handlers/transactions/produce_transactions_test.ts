@@ -1,5 +1,5 @@
-// Transactions as partitions see them: what is let in, what readers of committed
-// records get, and what ends a transaction.
+// Transactions as partitions see them: which records are accepted, what read_committed
+// consumers get, and what ends a transaction.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../../platform/host/host.ts";
@@ -66,7 +66,7 @@ function onBroker(
       const broker = await TestBroker.start(sim.host, {
         "transaction.state.log.num.partitions": 2,
         "offsets.topic.num.partitions": 2,
-        // Records say a time long before that of their markers.
+        // The records' timestamps are long before those of their markers.
         "log.roll.ms": 10 ** 15,
         ...overrides,
       });
@@ -81,7 +81,7 @@ function logOf({ broker }: Pick<World, "broker">, partition = 0, topic = "t") {
   return broker.broker.partitions.get(topic, partition).log!;
 }
 
-/** What a fetch of `t-0` gives. */
+/** The result of a fetch of `t-0`. */
 async function fetchFrom(
   client: TestClient,
   offset: number,
@@ -141,7 +141,7 @@ for (
         (await fetchFrom(client, 0, { isolationLevel: 0 })).values,
         ["a", "b", "plain"],
       );
-      // Readers that wait are told of the end.
+      // Waiting fetches complete when the transaction ends.
       const readers = [0, 1].map(async (partition) => {
         const reader = await broker.connect();
         const options = { ...committed, maxWaitMs: 60_000, partition };
@@ -178,7 +178,7 @@ onBroker(
       strictEqual(await producer.write(["x"]), ErrorCode.NONE);
       const late = producer.batch(["late"]);
       strictEqual(await producer.end(i % 2 === 0), ErrorCode.NONE);
-      // What was held up on its way must not get into the next transaction.
+      // A delayed batch must not get into the next transaction.
       const rejected = (await producer.send(late)).errorCode;
       strictEqual(rejected, ErrorCode.INVALID_PRODUCER_EPOCH);
       strictEqual(logOf(world).activeProducers()[0].producerEpoch, i + 1);
@@ -203,7 +203,8 @@ onBroker(
       strictEqual(response.errorCode, code, `version ${version}`);
     }
     strictEqual(logOf(world).logEndOffset, 0);
-    // Another partition being in it is not enough, nor the transaction before.
+    // It is not enough that another partition is in the transaction, or that this one was
+    // in the previous one.
     strictEqual(await producer.write(["b"], "t", 1), ErrorCode.NONE);
     const records = producer.batch(["a"], { baseSequence: 0 });
     strictEqual(
@@ -271,7 +272,7 @@ onBroker(
       await send([batchOf(["fine"]), first.batch(["a"])], null),
       Array(2).fill(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED),
     );
-    // The flag does not hide behind another batch.
+    // The transactional flag is also detected after another batch.
     const hidden = new Uint8Array([
       ...batchOf(["a"]),
       ...first.batch(["b"], { baseSequence: 0 }),
@@ -281,7 +282,7 @@ onBroker(
       [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED],
     );
     deepStrictEqual(await send([hidden], "p"), [ErrorCode.INVALID_RECORD]);
-    // Records in a transaction and others may share a request.
+    // Transactional and non-transactional records may share a request.
     deepStrictEqual(
       await send([
         first.batch(["a"], { baseSequence: 0 }),
@@ -410,7 +411,7 @@ onBroker(
     const { broker } = world;
     const producer = await TestProducer.begin(broker, "p");
     const client = await broker.connect();
-    // The coordinator's own records are on the disk before it answers.
+    // The coordinator's own records are on disk before it responds.
     const ids: number[] = [];
     for (let i = 0; i < 6; i++) {
       ids.push(
@@ -553,7 +554,7 @@ onBroker(
   },
 );
 
-Deno.test("an open transaction goes on after a restart", async () => {
+Deno.test("an open transaction continues after a restart", async () => {
   const sim = simHost(29);
   await sim.run(async () => {
     const first = await TestBroker.start(sim.host);

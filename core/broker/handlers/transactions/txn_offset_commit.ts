@@ -32,7 +32,7 @@ const LOADING_SINCE = 2;
 const ABORTABLE_SINCE = 4;
 /** First version whose clients leave it to the broker to add the partition. */
 const ADDS_PARTITIONS_SINCE = 5;
-/** A coordinator does not count what it writes in a transaction. */
+/** A coordinator does not track sequence numbers for its transactional writes. */
 const BASE_SEQUENCE = 0;
 
 export const txnOffsetCommit = serve(
@@ -68,7 +68,7 @@ export const txnOffsetCommit = serve(
 type Codes = readonly (readonly number[])[];
 type Partition = TxnOffsetCommitRequest["topics"][number]["partitions"][number];
 
-/** @throws {KafkaError} If nothing of it may be committed. */
+/** @throws {KafkaError} If none of the offsets may be committed. */
 function commit(
   request: TxnOffsetCommitRequest,
   known: readonly (readonly Partition[])[],
@@ -147,7 +147,7 @@ function commitOf(
   };
 }
 
-/** Refusals of the transaction's coordinator that will pass; the group's is the right one to ask. */
+/** Transient errors of the transaction coordinator; the client should stay with the group coordinator. */
 const NOT_YET: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -157,8 +157,8 @@ const NOT_YET: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * A rejection of the transaction's coordinator as one of the group's, whom the producer
- * asks.
+ * Maps a transaction coordinator error to one of the group coordinator, to which the
+ * producer sent the request.
  */
 function errorForProducer(error: unknown): KafkaError {
   if (error instanceof KafkaError && NOT_YET.has(error.code)) {
@@ -172,7 +172,7 @@ function errorForProducer(error: unknown): KafkaError {
   return asCoordinatorError(error);
 }
 
-/** An error as clients of a version know it. */
+/** Maps an error to one that clients of a version know. */
 function errorCodeFor(apiVersion: number, errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:

@@ -1,5 +1,5 @@
-// Offsets of groups in transactions, through a whole broker: both ways of making
-// them part of a transaction, readers that wait for stable ones, fences, restarts.
+// Transactional offset commits through a whole broker: both ways of adding them to a
+// transaction, fetches that require stable offsets, fencing, and restarts.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { sleep } from "../../../platform/host/host.ts";
@@ -61,7 +61,7 @@ interface Producer {
   readonly producerEpoch: number;
 }
 
-/** Waits until both coordinators are there. */
+/** Waits until both coordinators are available. */
 async function findCoordinators(sim: SimHost, client: TestClient) {
   for (const keyType of [0, 1]) {
     await until(sim.host, async () => {
@@ -142,7 +142,7 @@ async function end(
   return ended;
 }
 
-/** Offsets of `t` as group `g` has them; the error's code where it is no offset. */
+/** The offsets of group `g` in `t`; the error code in place of an offset that failed. */
 async function read(client: TestClient, requireStable: boolean) {
   const { groups } = await client.call(FETCH, 8, {
     groups: [{
@@ -210,7 +210,7 @@ Deno.test("offsets are committed and aborted with a transaction, in every versio
   });
 });
 
-Deno.test("offsets are refused of a group that was not made part of the transaction", async () => {
+Deno.test("offsets are rejected if the group was not added to the transaction", async () => {
   await withBroker(async ({ sim, client }) => {
     const producer = await initProducer(sim, client);
     const { INVALID_TXN_STATE, TRANSACTION_ABORTABLE } = ErrorCode;
@@ -226,7 +226,7 @@ Deno.test("offsets are refused of a group that was not made part of the transact
   });
 });
 
-Deno.test("offsets are refused one by one, or all of them", async () => {
+Deno.test("offsets are rejected individually, or all together", async () => {
   await withBroker(async ({ sim, client }) => {
     const producer = await initProducer(sim, client);
     const {
@@ -289,7 +289,7 @@ Deno.test("offsets are refused one by one, or all of them", async () => {
   });
 });
 
-Deno.test("a member of a newer group commits in a transaction by its epoch", async () => {
+Deno.test("a KIP-848 group member commits in a transaction with its member epoch", async () => {
   await withBroker(async ({ sim, client }) => {
     const producer = await initProducer(sim, client);
     const { memberEpoch } = await client.call(HEARTBEAT, 0, {
@@ -317,7 +317,7 @@ Deno.test("a member of a newer group commits in a transaction by its epoch", asy
 });
 
 for (const how of ["stop", "kill"] as const) {
-  Deno.test(`a transaction with offsets that is open over a ${how} can be committed then`, async () => {
+  Deno.test(`a transaction with offsets that stays open across a ${how} can be committed afterwards`, async () => {
     const sim = simHost(871);
     let producer: Producer = { producerId: -1, producerEpoch: -1 };
     await sim.run(async () => {

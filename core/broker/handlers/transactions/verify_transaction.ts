@@ -2,8 +2,8 @@
 // transaction's first record is appended to it. Otherwise the transaction would hang
 // there.
 //
-//   newer clients   the partition's leader makes it part of the transaction
-//   older clients   they have done so themselves; the leader asks whether it is
+//   newer clients   the partition's leader adds it to the transaction
+//   older clients   they have added it themselves; the leader verifies that
 //
 // Only the first append needs it: from then on the partition itself knows that the
 // transaction is open.
@@ -34,23 +34,23 @@ interface TransactionToVerify {
   readonly partitions: readonly PartitionToVerify[];
 }
 
-/** What an append may show, or why there is none. */
+/** The verification guard for an append, or the error that prevents it. */
 export type Verdict =
   | {
     readonly kind: "verified";
-    /** As `PartitionLog.append` takes it. */
+    /** In the form that `PartitionLog.append` accepts. */
     readonly guard: VerificationGuard | null | undefined;
   }
   | {
     readonly kind: "refused";
-    /** As the coordinator says it, or the partition. */
+    /** From the coordinator, or from the partition. */
     readonly error: unknown;
   };
 
-/** The end of the transaction before is only waited for so often, and so long each time. */
+/** The number and the interval of the retries while the previous transaction is ending. */
 const RETRIES_MAX = 5;
 
-/** Refusals after which the same append may come again, and its place before others is kept. */
+/** Errors after which the same append may be retried, and keeps its place in the order. */
 const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -76,15 +76,16 @@ export function verifyTransaction(
     return partitions.map(() => ({ kind: "verified", guard: undefined }));
   }
   const verdicts = verifyOnce(broker, request);
-  // Who added the partitions has waited for the end of the transaction before.
+  // A client that added the partitions has already waited for the previous transaction to
+  // end.
   const mayWait = addsPartitions &&
     (verdicts instanceof Promise || verdicts.some(isEarly));
   return mayWait ? verifyPatiently(broker, request, verdicts) : verdicts;
 }
 
 /**
- * The transaction before may still be ending. Its marker makes guards void, also where
- * the question comes to the coordinator after it; then the question is asked again.
+ * The previous transaction may still be ending. Its marker invalidates guards, even if
+ * the request reaches the coordinator after it; verification is then retried.
  */
 async function verifyPatiently(
   broker: BrokerView<Uses>,
@@ -135,7 +136,7 @@ function verifyOnce(
     : combine(responses);
 }
 
-/** Whether the transaction is open in the partition, or what an append will have to show. */
+/** Whether the transaction is open in the partition, or else the guard that an append must present. */
 function begin(
   broker: BrokerView<Uses>,
   { producerId, producerEpoch, addsPartitions }: TransactionToVerify,
@@ -178,7 +179,7 @@ function cancel(
 /** Why each partition is rejected; `null` if it is not. */
 type Rejections = readonly unknown[];
 
-/** Asks whether they are part of the transaction. */
+/** Verifies that the partitions are part of the transaction. */
 function verify(
   broker: BrokerView<Uses>,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,
@@ -207,7 +208,7 @@ function verify(
   }
 }
 
-/** Makes them part of the transaction, all or none. */
+/** Adds the partitions to the transaction, all or none. */
 function add(
   broker: BrokerView<Uses>,
   { transactionalId, producerId, producerEpoch }: TransactionToVerify,

@@ -20,7 +20,7 @@ type Marker = WriteTxnMarkersRequest["markers"][number];
 type Response = InferInput<typeof writeTxnMarkersResponse>;
 type Codes = readonly number[];
 
-/** First version of transactions that have an epoch each. */
+/** First version in which each transaction has its own epoch. */
 const EPOCH_EACH_SINCE = 2;
 
 export const writeTxnMarkers = serve(
@@ -28,7 +28,7 @@ export const writeTxnMarkers = serve(
   writeTxnMarkersResponse,
   {
     versions: [0, 2],
-    // Coordinators send many without waiting; all markers are appended at once.
+    // Coordinators pipeline many requests; all markers are appended at once.
     letsNextStart: true,
     requires: "each",
     handle: ({ markers }, context: HandlerContext<"markers">) => {
@@ -83,7 +83,7 @@ function writeOne(
   );
 }
 
-/** Producers and topics come once each, however often they were named. */
+/** Each producer and topic appears once, however often it was named. */
 function respond(
   markers: readonly Marker[],
   codes: readonly Codes[],
@@ -110,7 +110,7 @@ function respond(
   };
 }
 
-/** The map under a key, made where it is missing. */
+/** The map under a key, created if it is missing. */
 function entryOf<K, L, V>(map: Map<K, Map<L, V>>, key: K): Map<L, V> {
   let entry = map.get(key);
   if (entry === undefined) map.set(key, entry = new Map());

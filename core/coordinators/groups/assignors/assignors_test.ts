@@ -36,7 +36,7 @@ function plain(shares: ReadonlyMap<string, Assignment>) {
   );
 }
 
-/** Each partition that somebody wants has one owner, who wants it. */
+/** Each subscribed partition has one owner, which subscribes to it. */
 function assertValid(
   { members, partitionCounts }: AssignorInput,
   shares: ReadonlyMap<string, Assignment>,
@@ -93,14 +93,14 @@ const anyInput: fc.Arbitrary<AssignorInput> = topicCounts.chain((topics) =>
 );
 
 for (const assignor of [uniformAssignor, rangeAssignor]) {
-  Deno.test(`${assignor.name} gives each wanted partition to one who wants it`, () => {
+  Deno.test(`${assignor.name} gives each subscribed partition to one subscriber`, () => {
     fc.assert(fc.property(anyInput, (given) => {
       assertValid(given, assignor.assign(given));
     }));
   });
 }
 
-Deno.test("uniform evens out as far as single moves can", () => {
+Deno.test("uniform balances as far as single moves can", () => {
   fc.assert(fc.property(anyInput, (given) => {
     const shares = uniformAssignor.assign(given);
     const load = (memberId: string) => partitionCount(shares.get(memberId)!);
@@ -129,7 +129,7 @@ Deno.test("uniform changes nothing when nothing has changed", () => {
   }));
 });
 
-Deno.test("uniform moves no more than it must when members come and go", () => {
+Deno.test("uniform moves no more than it must when members join and leave", () => {
   const sizes = fc.record({
     partitions: fc.integer({ min: 1, max: 60 }),
     before: fc.integer({ min: 1, max: 12 }),
@@ -171,7 +171,7 @@ Deno.test("uniform moves no more than it must when members come and go", () => {
   }));
 });
 
-Deno.test("range gives runs, and the same ones of topics of a size", () => {
+Deno.test("range assigns contiguous ranges, the same for topics of equal size", () => {
   const shares = rangeAssignor.assign(
     input(
       { a: 5, b: 5, c: 2 },
@@ -187,7 +187,7 @@ Deno.test("range gives runs, and the same ones of topics of a size", () => {
   });
 });
 
-Deno.test("range keeps the place of a static member under a new member id", () => {
+Deno.test("range keeps the position of a static member under a new member id", () => {
   const by = (memberId: string) =>
     plain(rangeAssignor.assign(
       input(
@@ -201,7 +201,7 @@ Deno.test("range keeps the place of a static member under a new member id", () =
   deepStrictEqual(by("m9"), { m5: { a: [2] }, m9: { a: [1] }, m4: { a: [0] } });
 });
 
-Deno.test("uniform shares a wide group out in a moment", () => {
+Deno.test("uniform assigns a large group quickly", () => {
   const topics = Object.fromEntries(
     Array.from({ length: 200 }, (_, i) => [`t${i}`, 10]),
   );

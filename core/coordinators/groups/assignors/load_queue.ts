@@ -6,11 +6,11 @@ interface Loaded {
 }
 
 /**
- * Finds the lightest, or the heaviest.
+ * Finds the least or the most loaded item.
  *
- * The first may grow heavier (in a queue for the lightest) or lighter (in one
- * for the heaviest), and then `settleFirst` puts it in its place. Where another
- * changes, the first may no longer be the very best, but it is what it says.
+ * The first item may grow heavier (in a queue for the lightest) or lighter (in one for
+ * the heaviest), and `settleFirst` then restores its position. If another item changes,
+ * the first may no longer be the best, but its own load is still accurate.
  */
 export class LoadQueue<T extends Loaded> {
   readonly #heap: T[];
@@ -30,7 +30,7 @@ export class LoadQueue<T extends Loaded> {
     return this.#heap[0];
   }
 
-  /** Takes the first out. */
+  /** Removes the first item. */
   dropFirst(): void {
     const last = this.#heap.pop();
     if (last === undefined || this.#heap.length === 0) return;
@@ -38,7 +38,7 @@ export class LoadQueue<T extends Loaded> {
     this.settleFirst();
   }
 
-  /** To be called when the load of the first has changed. */
+  /** Call when the load of the first item has changed. */
   settleFirst(): void {
     const heap = this.#heap;
     const item = heap[0];

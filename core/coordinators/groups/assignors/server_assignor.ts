@@ -6,28 +6,28 @@ import type { Assignment } from "../consumer/assignment.ts";
 /** What an assignor knows of one member. */
 export interface AssignorMember {
   readonly memberId: string;
-  /** Of a static member; null otherwise. */
+  /** The instance id of a static member; null otherwise. */
   readonly instanceId: string | null;
-  /** Topics that it wants and that exist. */
+  /** Its subscribed topics that exist. */
   readonly topicIds: ReadonlySet<string>;
-  /** What it was to have until now. */
+  /** Its previous target assignment. */
   readonly current: Assignment;
 }
 
-/** The whole question. */
+/** The input of an assignor. */
 export interface AssignorInput {
   readonly members: readonly AssignorMember[];
-  /** How many partitions each topic has that some member wants. */
+  /** The partition count of each subscribed topic. */
   readonly partitionCounts: ReadonlyMap<string, number>;
 }
 
-/** A way to share out. */
+/** An assignment strategy. */
 export interface ServerAssignor {
-  /** As members ask for it. */
+  /** The name by which members request it. */
   readonly name: string;
   /**
-   * Gives every member its share: each partition of a topic with subscribers goes to
-   * exactly one of them.
+   * Computes every member's assignment: each partition of a topic with subscribers goes
+   * to exactly one of them.
    */
   assign(input: AssignorInput): Map<string, Assignment>;
 }

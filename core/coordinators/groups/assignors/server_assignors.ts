@@ -14,9 +14,8 @@ const PACKAGE = "org.apache.kafka.coordinator.group.assignor.";
 /**
  * The assignors of a group coordinator, the default first.
  *
- * @param configured `group.consumer.assignors`: names, or the classes by which
- * Kafka 3.9 knows them. What kq does not know is left out; where nothing is
- * left, all are there.
+ * @param configured `group.consumer.assignors`: names, or Kafka 3.9's class names.
+ * Unknown ones are ignored; if none is left, all assignors are available.
  */
 export function serverAssignors(
   configured: readonly string[],

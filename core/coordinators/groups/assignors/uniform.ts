@@ -18,14 +18,14 @@ import type { Assignment } from "../consumer/assignment.ts";
 import { LoadQueue } from "./load_queue.ts";
 import type { AssignorInput, ServerAssignor } from "./server_assignor.ts";
 
-/** What one member has so far. */
+/** One member's partitions so far. */
 interface Share {
   readonly memberId: string;
   readonly byTopic: Map<string, number[]>;
   load: number;
 }
 
-/** A topic and those who want it. */
+/** A topic and its subscribers. */
 interface Demand {
   readonly topicId: string;
   readonly takers: readonly Share[];
@@ -47,7 +47,7 @@ export const uniformAssignor: ServerAssignor = {
   },
 };
 
-/** Shares as far as they may stay; a partition that two claim stays with the first. */
+/** The shares that members may keep; a partition that two claim stays with the first. */
 function keep(
   { members, partitionCounts }: AssignorInput,
 ): Map<string, Share> {
@@ -108,7 +108,7 @@ function give({ topicId, takers, free }: Demand): void {
   }
 }
 
-/** Evens out one topic; true if something moved. */
+/** Balances one topic; true if a partition moved. */
 function balance({ topicId, takers }: Demand): boolean {
   const holders = takers.filter(({ byTopic }) => byTopic.has(topicId));
   const least = takers.reduce((low, { load }) => Math.min(low, load), Infinity);

@@ -2,7 +2,7 @@
 //
 //   Empty ─► PreparingRebalance ─► CompletingRebalance ─► Stable
 //              members join again    the leader assigns    │
-//                  ▲────────────────────────┴──────────────┘ one comes or goes
+//                  ▲────────────────────────┴──────────────┘ a member joins or leaves
 //
 // Only the content of the group's record (`restore`) survives a restart: the
 // generation, members and assignments from the last time the group was stable or empty.
@@ -47,19 +47,19 @@ export class ClassicGroup implements Group {
   generation = 0;
   protocolName: string | null = null;
   leaderId: string | null = null;
-  /** Wall clock; -1 if a record of old did not say. */
+  /** Wall clock; -1 if an old record did not have it. */
   stateTimestampMs = -1;
-  /** By member id, in the order in which they came. */
+  /** By member id, in the order in which they joined. */
   readonly members = new Map<string, ClassicMember>();
   /** Member id by instance id. */
   readonly staticMembers = new Map<string, string>();
   /** Ids that were handed out and have not joined yet, with their deadlines. */
   readonly pendingMembers = new Map<string, number>();
-  /** Who has yet to ask for the assignment of this generation. */
+  /** The members that have yet to send SyncGroup in this generation. */
   readonly pendingSyncs = new Set<string>();
   /** When the join phase ends, whichever members have joined. */
   joinDeadlineMs = Infinity;
-  /** When members that have not asked for their assignment are gone. */
+  /** When members that have not sent SyncGroup are removed. */
   syncDeadlineMs = Infinity;
   /** Set while the first rebalance waits for more members. */
   initialDelay: InitialDelay | null = null;
@@ -92,7 +92,7 @@ export class ClassicGroup implements Group {
     return count;
   }
 
-  /** The longest that any member asks for. */
+  /** The longest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longest = 0;
     for (const { rebalanceTimeoutMs } of this.members.values()) {
@@ -116,7 +116,7 @@ export class ClassicGroup implements Group {
     this.stateTimestampMs = now.wallMs;
   }
 
-  /** Takes a member in; it waits for the response to its JoinGroup. */
+  /** Adds a member; it waits for the response to its JoinGroup. */
   add(member: ClassicMember, reply: JoinReply): void {
     assert(!this.members.has(member.memberId), "A member is added only once");
     if (this.members.size === 0) this.protocolType = member.protocolType;
@@ -128,7 +128,7 @@ export class ClassicGroup implements Group {
     member.awaitingJoin = reply;
   }
 
-  /** Forgets a member; where it led, who leads is found when the joining ends. */
+  /** Removes a member; if it was the leader, a new one is chosen when the join phase ends. */
   remove(memberId: string): void {
     const member = this.members.get(memberId);
     if (member === undefined) return;
@@ -158,7 +158,7 @@ export class ClassicGroup implements Group {
     if (this.pendingSyncs.delete(oldId)) this.pendingSyncs.add(memberId);
   }
 
-  /** Whether a member with these protocols fits those who are here. */
+  /** Whether a member with these protocols is compatible with the current members. */
   supports(protocolType: string, protocols: readonly MemberProtocol[]) {
     if (this.members.size === 0) {
       return protocolType !== "" && protocols.length > 0;
@@ -167,7 +167,7 @@ export class ClassicGroup implements Group {
     return protocols.some(({ name }) => this.isCommon(name));
   }
 
-  /** Whether all members can do a protocol. */
+  /** Whether all members support a protocol. */
   isCommon(name: string): boolean {
     for (const { protocols } of this.members.values()) {
       if (!protocols.some((protocol) => protocol.name === name)) return false;
@@ -175,7 +175,7 @@ export class ClassicGroup implements Group {
     return true;
   }
 
-  /** The protocol that most members prefer among those that all can do. */
+  /** The protocol that most members prefer among those that all support. */
   electProtocol(): string | null {
     const votes = new Map<string, number>();
     const first = this.members.values().next().value;
@@ -196,7 +196,7 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Whether a request comes from a member, and from the one it says.
+   * Whether a request comes from a member, and from the one it claims to be.
    *
    * @returns UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, or 0.
    */
@@ -214,7 +214,7 @@ export class ClassicGroup implements Group {
   checkCommit(by: Committer, now: Now): number {
     const { memberId, groupInstanceId, generationIdOrMemberEpoch } = by;
     if (this.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    // An administrator, or a consumer that is assigned by hand.
+    // An administrator, or a consumer with a manual assignment.
     if (generationIdOrMemberEpoch < 0 && this.state === "Empty") {
       return ErrorCode.NONE;
     }
@@ -227,7 +227,8 @@ export class ClassicGroup implements Group {
         return ErrorCode.ILLEGAL_GENERATION;
       }
     } else if (by.isTransactional !== true) return ErrorCode.UNKNOWN_MEMBER_ID;
-    // A transaction's member has its generation, and may be in any state.
+    // A transactional commit has passed any generation check, and is accepted in any
+    // state.
     if (by.isTransactional === true) return ErrorCode.NONE;
     if (this.state === "CompletingRebalance") {
       return ErrorCode.REBALANCE_IN_PROGRESS;
@@ -281,12 +282,12 @@ export class ClassicGroup implements Group {
     }];
   }
 
-  /** Counts a member's session from now. */
+  /** Restarts a member's session timeout. */
   renew(member: ClassicMember, now: Now): void {
     member.deadlineMs = now.monotonicMs + member.sessionTimeoutMs;
   }
 
-  /** After a restart all members have the time of a session. */
+  /** After a restart, every member gets a full session timeout. */
   beginSessions(now: Now): void {
     for (const member of this.members.values()) this.renew(member, now);
   }
@@ -303,7 +304,7 @@ export class ClassicGroup implements Group {
     return dueMs;
   }
 
-  /** The group is another broker's: all who wait are sent there. */
+  /** Another broker coordinates the group now: all waiting requests are redirected. */
   abandon(): void {
     const errorCode = ErrorCode.NOT_COORDINATOR;
     this.state = "Dead";
@@ -338,7 +339,7 @@ export class ClassicGroup implements Group {
     } as const satisfies CoordinatorRecord;
   }
 
-  /** Makes the group what a record says; members that are here stay who they are. */
+  /** Restores the group from a record; existing members keep their identity. */
   restore(stored: StoredGroup): void {
     this.protocolType = stored.protocolType;
     this.generation = stored.generation;

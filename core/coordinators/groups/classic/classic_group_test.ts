@@ -1,4 +1,4 @@
-// What a classic group lets others do with its offsets, in each of its states.
+// Which offset operations a classic group allows, in each of its states.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { concatBytes, encodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -12,7 +12,7 @@ const TOPICS = concatBytes([
   encodeUtf8("t"),
 ]);
 
-/** A group of generation 3 with one member, `m`, that has said `subscription`. */
+/** A group of generation 3 with one member, `m`, that has sent `subscription`. */
 function groupOf(
   state: ClassicState,
   { protocolType = "consumer", subscription = TOPICS } = {},
@@ -47,7 +47,7 @@ const STRANGER: Committer = {
 };
 const MEMBER = { ...STRANGER, memberId: "m", generationIdOrMemberEpoch: 3 };
 
-Deno.test("checkCommit() takes members of the generation, and strangers where nobody is", () => {
+Deno.test("checkCommit() accepts members of the generation, and non-members if the group is empty", () => {
   const unknown = ErrorCode.UNKNOWN_MEMBER_ID;
   const illegal = ErrorCode.ILLEGAL_GENERATION;
   const cases: [ClassicState, Committer, number][] = [
@@ -79,7 +79,7 @@ Deno.test("checkCommit() takes members of the generation, and strangers where no
   }
 });
 
-Deno.test("checkCommit() counts a commit as a sign of life, save one in a transaction", () => {
+Deno.test("checkCommit() counts a commit as a heartbeat, except a transactional one", () => {
   const group = groupOf("Stable");
   strictEqual(group.dueMs, Infinity);
   group.checkCommit({ ...MEMBER, isTransactional: true }, NOW);
@@ -89,7 +89,7 @@ Deno.test("checkCommit() counts a commit as a sign of life, save one in a transa
   strictEqual(group.rebalanceTimeoutMs, 10_000, "a session, as it did not say");
 });
 
-Deno.test("offsets of topics that members read are theirs, and those of other protocols too", () => {
+Deno.test("offsets of subscribed topics are protected, as are those of other protocols", () => {
   const connect = { protocolType: "connect" };
   const unreadable = { subscription: Uint8Array.of(0, 1, 0, 0, 0, 9) };
   const none = { subscription: Uint8Array.of(0, 1, 0, 0, 0, 0) };
@@ -98,7 +98,7 @@ Deno.test("offsets of topics that members read are theirs, and those of other pr
     [groupOf("Stable"), 0, ["t"]],
     [groupOf("PreparingRebalance"), 0, ["t"]],
     [groupOf("Stable", none), 0, []],
-    // Nobody knows, so they stay.
+    // The subscription is unknown, so the offsets stay.
     [groupOf("Stable", unreadable), 0, ["t", "u"]],
     [groupOf("Stable", nulls), 0, ["t", "u"]],
     [groupOf("Stable", connect), ErrorCode.NON_EMPTY_GROUP, []],
@@ -113,7 +113,7 @@ Deno.test("offsets of topics that members read are theirs, and those of other pr
   }
 });
 
-Deno.test("checkFetch() refuses a group that is another coordinator's", () => {
+Deno.test("checkFetch() rejects a group that belongs to another coordinator", () => {
   const reader = { memberId: null, memberEpoch: -1 };
   strictEqual(groupOf("Stable").checkFetch(reader), 0);
   strictEqual(

@@ -13,13 +13,13 @@ export type JoinReply = (response: JoinResponse) => void;
 /** Responds to a SyncGroup, once. */
 export type SyncReply = (response: SyncResponse) => void;
 
-/** A way of assigning that a member can do, with what it says to it; opaque here. */
+/** An assignment protocol that a member supports, with its metadata, which is opaque here. */
 export interface MemberProtocol {
   readonly name: string;
   readonly metadata: Uint8Array;
 }
 
-/** How a member came: all that a JoinGroup says of it. */
+/** A member as its JoinGroup describes it. */
 export interface MemberDescription {
   readonly memberId: string;
   /** Set for static members. */
@@ -47,9 +47,9 @@ export class ClassicMember {
   awaitingJoin: JoinReply | null = null;
   /** It waits for the leader's assignment. */
   awaitingSync: SyncReply | null = null;
-  /** It does not know its own id yet, and cannot say that it lives. */
+  /** It does not know its own id yet, and cannot send heartbeats. */
   isNew = false;
-  /** When it counts as gone, by the monotonic clock. */
+  /** When its session expires, on the monotonic clock. */
   deadlineMs = Infinity;
 
   constructor(description: MemberDescription) {
@@ -67,7 +67,7 @@ export class ClassicMember {
     return this.groupInstanceId !== null;
   }
 
-  /** When its silence ends it: one that waits for us cannot be silent, unless it is new. */
+  /** When it times out: a member that waits for a response cannot time out, unless it is new. */
   get dueMs(): number {
     const isWaiting = this.awaitingJoin !== null || this.awaitingSync !== null;
     return isWaiting && !this.isNew ? Infinity : this.deadlineMs;
@@ -78,7 +78,7 @@ export class ClassicMember {
       NO_BYTES;
   }
 
-  /** Whether it says the same as before, in the same order. */
+  /** Whether the protocols are the same as before, in the same order. */
   matches(protocols: readonly MemberProtocol[]): boolean {
     return protocols.length === this.protocols.length &&
       protocols.every(({ name, metadata }, i) => {

@@ -26,10 +26,10 @@ const MEMBER_ID_SINCE = 4;
 const SKIP_ASSIGNMENT_SINCE = 9;
 
 /**
- * Responds to a JoinGroup, when the joining is complete.
+ * Responds to a JoinGroup, when the join phase is complete.
  *
- * @throws {KafkaError} INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT, and where the
- * group is not decided here: as `GroupCoordinator.shardOf`.
+ * @throws {KafkaError} INVALID_GROUP_ID, INVALID_SESSION_TIMEOUT, and if the group is not
+ * coordinated here: as `GroupCoordinator.shardOf`.
  */
 export function joinGroup(
   coordinator: GroupCoordinator,
@@ -70,7 +70,7 @@ export function joinGroup(
         : request.rebalanceTimeoutMs,
       sessionTimeoutMs: request.sessionTimeoutMs,
       protocolType: request.protocolType,
-      // The request's bytes are the connection's.
+      // The request's bytes are views of the connection's buffer.
       protocols: request.protocols.map(({ name, metadata }) => ({
         name,
         metadata: metadata.slice(),
@@ -89,7 +89,7 @@ export function joinGroup(
 }
 
 /**
- * Responds to a SyncGroup, when the leader has assigned.
+ * Responds to a SyncGroup, when the leader has sent the assignment.
  *
  * @throws {KafkaError} INVALID_GROUP_ID, and as `GroupCoordinator.shardOf`.
  */
@@ -160,7 +160,7 @@ type Leaving = Pick<
 >;
 
 /**
- * Lets members go; gives the error code of each, in their order.
+ * Removes members; returns the error code of each, in order.
  *
  * @throws {KafkaError} INVALID_GROUP_ID, and as `GroupCoordinator.shardOf`.
  */
@@ -184,10 +184,7 @@ export function leaveGroup(
   return codes;
 }
 
-/**
- * `null` if a member names a group that is not there. An empty KIP-848 consumer group
- * is removed.
- */
+/** `null` if a member names a group that does not exist. An empty KIP-848 consumer group is removed. */
 function groupToJoin(
   shard: GroupShard,
   groupId: string,

@@ -1,5 +1,5 @@
-// Groups of the classic protocol step by step: who joins, who leads, who is sent
-// away with which code, and when.
+// Classic groups step by step: which members join, lead, or are rejected with which code,
+// and when.
 
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -16,7 +16,7 @@ import { simHost } from "../../../testing/sim/host.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { leaveGroup } from "./classic_protocol.ts";
 
-Deno.test("a member alone leads, and gets what it assigns itself", async () => {
+Deno.test("a single member leads, and gets what it assigns itself", async () => {
   await withCoordinator(async (test) => {
     const joined = await testJoin(test);
     strictEqual(joined.errorCode, ErrorCode.NONE);
@@ -31,7 +31,7 @@ Deno.test("a member alone leads, and gets what it assigns itself", async () => {
   });
 });
 
-Deno.test("a member without a part gets an empty assignment, not none", async () => {
+Deno.test("a member that the leader omits gets an empty assignment, not none", async () => {
   await withCoordinator(async (test) => {
     const first = testJoin(test, { groupInstanceId: "a" });
     await first;
@@ -48,7 +48,7 @@ Deno.test("a member without a part gets an empty assignment, not none", async ()
   });
 });
 
-Deno.test("the protocol that most members prefer is elected among those all can do", async () => {
+Deno.test("the protocol that most members prefer is selected among those that all support", async () => {
   const cases: [first: string[], second: string[], elected: string | null][] = [
     [["a", "b"], ["b", "a"], "a"],
     [["a", "b", "c"], ["c", "b"], "b"],
@@ -71,7 +71,7 @@ Deno.test("the protocol that most members prefer is elected among those all can 
   }
 });
 
-Deno.test("a new member is told its id from version 4 on, and never before", async () => {
+Deno.test("a new member gets its id first from version 4 on, and never before", async () => {
   await withCoordinator(async (test) => {
     for (let apiVersion = 0; apiVersion <= 9; apiVersion++) {
       const groupId = `v${apiVersion}`;
@@ -89,7 +89,7 @@ Deno.test("a new member is told its id from version 4 on, and never before", asy
   });
 });
 
-Deno.test("an id that nobody uses is forgotten after a session", async () => {
+Deno.test("an unused member id expires after a session timeout", async () => {
   await withCoordinator(async (test, { host }) => {
     const { memberId } = await testJoin(test, { apiVersion: 5 });
     strictEqual(groupOf(test).pendingMembers.size, 1);
@@ -100,7 +100,7 @@ Deno.test("an id that nobody uses is forgotten after a session", async () => {
   });
 });
 
-Deno.test("the first rebalance waits for more members, longer while they come", async () => {
+Deno.test("the first rebalance waits for more members, and longer while they keep joining", async () => {
   await withCoordinator(async (test, { host }) => {
     const startMs = host.clock.monotonicMs();
     const joining = [testJoin(test)];
@@ -116,7 +116,7 @@ Deno.test("the first rebalance waits for more members, longer while they come", 
   }, { config: { "group.initial.rebalance.delay.ms": 3000 } });
 });
 
-Deno.test("the first rebalance waits no longer than members would", async () => {
+Deno.test("the first rebalance waits no longer than the members' rebalance timeout", async () => {
   await withCoordinator(async (test, { host }) => {
     const startMs = host.clock.monotonicMs();
     const joining = testJoin(test, { rebalanceTimeoutMs: 1000 });
@@ -126,7 +126,7 @@ Deno.test("the first rebalance waits no longer than members would", async () => 
   }, { config: { "group.initial.rebalance.delay.ms": 3000 } });
 });
 
-Deno.test("a silent member is gone after its session, one that says so lives", async () => {
+Deno.test("a silent member is removed after its session timeout, one that heartbeats stays", async () => {
   await withCoordinator(async (test, { host }) => {
     const joined = await testJoin(test);
     const { memberId } = joined;
@@ -142,7 +142,7 @@ Deno.test("a silent member is gone after its session, one that says so lives", a
   });
 });
 
-Deno.test("who does not join again in time is gone", async () => {
+Deno.test("a member that does not rejoin in time is removed", async () => {
   await withCoordinator(async (test, { host }) => {
     const first = await testJoin(test, { rebalanceTimeoutMs: 2000 });
     await testSync(test, first, {});
@@ -155,7 +155,7 @@ Deno.test("who does not join again in time is gone", async () => {
   });
 });
 
-Deno.test("who does not ask for its assignment in time is gone", async () => {
+Deno.test("a member that does not send SyncGroup in time is removed", async () => {
   await withCoordinator(async (test, { host }) => {
     const { memberId } = await testJoin(test, { rebalanceTimeoutMs: 2000 });
     await sleep(host.clock, 2100);
@@ -164,7 +164,7 @@ Deno.test("who does not ask for its assignment in time is gone", async () => {
   });
 });
 
-Deno.test("a group takes no more members than it may have", async () => {
+Deno.test("a group accepts no more members than its maximum size", async () => {
   await withCoordinator(async (test) => {
     const first = await testJoin(test);
     await testSync(test, first, {});
@@ -177,7 +177,7 @@ Deno.test("a group takes no more members than it may have", async () => {
   }, { config: { "group.max.size": 2 } });
 });
 
-Deno.test("a loaded group with more members than it may have is cut down", async () => {
+Deno.test("a loaded group above its maximum size is shrunk", async () => {
   const sim = simHost(701);
   await sim.run(async () => {
     const before = await openTestCoordinator(sim.host, {
@@ -228,7 +228,7 @@ Deno.test("a loaded group with more members than it may have is cut down", async
   });
 });
 
-Deno.test("a static member comes back without a rebalance, and fences itself", async () => {
+Deno.test("a static member rejoins without a rebalance, and fences its old id", async () => {
   await withCoordinator(async (test) => {
     const groupInstanceId = "i";
     const before = await testJoin(test, { groupInstanceId });
@@ -248,7 +248,7 @@ Deno.test("a static member comes back without a rebalance, and fences itself", a
   });
 });
 
-Deno.test("what cannot be stored is undone: the leader's assignment", async () => {
+Deno.test("a failed write is rolled back: the leader's assignment", async () => {
   let isFull = false;
   await withCoordinator(async (test) => {
     const joined = await testJoin(test);
@@ -268,7 +268,7 @@ Deno.test("what cannot be stored is undone: the leader's assignment", async () =
   });
 });
 
-Deno.test("what cannot be stored is undone: a static member's new id", async () => {
+Deno.test("a failed write is rolled back: a static member's new id", async () => {
   let isFull = false;
   await withCoordinator(async (test) => {
     const groupInstanceId = "i";
@@ -288,7 +288,7 @@ Deno.test("what cannot be stored is undone: a static member's new id", async () 
   });
 });
 
-Deno.test("an answer waits until what it says is durable", async () => {
+Deno.test("a response waits until its content is durable", async () => {
   let release = () => {};
   await withCoordinator(async (test, { host }) => {
     const joined = await testJoin(test);
@@ -305,7 +305,7 @@ Deno.test("an answer waits until what it says is durable", async () => {
   }, { durable: () => new Promise((done) => release = done) });
 });
 
-Deno.test("members leave alone, several at once, and by an administrator", async () => {
+Deno.test("members leave singly, several at once, and by an administrator's request", async () => {
   await withCoordinator(async (test) => {
     const dynamic = await testJoin(test);
     await testSync(test, dynamic, {});
@@ -326,7 +326,7 @@ Deno.test("members leave alone, several at once, and by an administrator", async
   });
 });
 
-Deno.test("requests that make no sense are refused", async () => {
+Deno.test("invalid requests are rejected", async () => {
   await withCoordinator(async (test) => {
     const rejections: [join: Parameters<typeof testJoin>[1], code: string][] = [
       [{ groupId: "" }, "INVALID_GROUP_ID"],
@@ -361,7 +361,7 @@ Deno.test("requests that make no sense are refused", async () => {
   });
 });
 
-Deno.test("who waits when the partition goes elsewhere is sent there", async () => {
+Deno.test("waiting requests are redirected when the partition moves to another broker", async () => {
   await withCoordinator(async (test) => {
     const first = await testJoin(test);
     await testSync(test, first, {});

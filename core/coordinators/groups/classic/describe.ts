@@ -9,7 +9,7 @@ import { ClassicGroup } from "./classic_group.ts";
 export function describeClassicGroup(state: ShardState, groupId: string) {
   const group = state.groups.get(groupId);
   if (!(group instanceof ClassicGroup)) return null;
-  // What members say counts once all have agreed on a protocol.
+  // Member metadata is valid only once all have agreed on a protocol.
   const isStable = group.state === "Stable";
   return {
     errorCode: ErrorCode.NONE,

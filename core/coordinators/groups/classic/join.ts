@@ -21,22 +21,22 @@ import {
 import { completeIfAllJoined, joined, rebalance } from "./rebalance.ts";
 import type { Step } from "./step.ts";
 
-/** How long a member without an id may wait; it cannot say that it lives. */
+/** How long a member without an id may wait; it cannot send heartbeats. */
 const NEW_MEMBER_TIMEOUT_MS = 5 * 60_000;
 
 interface JoinEvent {
   /** Its `memberId` is `""` for one that has none yet. */
   readonly member: MemberDescription;
-  /** The id that it gets where it has none. */
+  /** The id that it gets if it has none. */
   readonly newMemberId: string;
-  /** A dynamic member comes twice, the second time with its id. */
+  /** A dynamic member joins twice, the second time with its id. */
   readonly needsKnownId: boolean;
-  /** The leader that comes back may be told that there is nothing to assign. */
+  /** A returning leader may be told to skip the assignment. */
   readonly canSkipAssignment: boolean;
   readonly reply: JoinReply;
 }
 
-/** Takes a JoinGroup; `reply` is called now or when the joining is complete. */
+/** Handles a JoinGroup; `reply` is called now or when the join phase is complete. */
 export function join(group: ClassicGroup, event: JoinEvent, step: Step): void {
   const { member, reply } = event;
   const { memberId } = member;
@@ -116,7 +116,7 @@ function joinKnown(group: ClassicGroup, event: JoinEvent, step: Step): void {
     case "PreparingRebalance":
       return rejoin(group, known, event, step);
     case "CompletingRebalance":
-      // It has not got the response: it gets the same once more.
+      // It has missed the response, and gets the same one again.
       if (!isSame) return rejoin(group, known, event, step);
       return reply(joined(group, known));
     case "Stable":
@@ -127,7 +127,7 @@ function joinKnown(group: ClassicGroup, event: JoinEvent, step: Step): void {
   }
 }
 
-/** A member that the group did not have. */
+/** Adds a new member. */
 function admit(
   group: ClassicGroup,
   memberId: string,
@@ -144,7 +144,7 @@ function admit(
   rebalance(group, step);
 }
 
-/** A member that the group has comes again. */
+/** Handles the rejoin of an existing member. */
 function rejoin(
   group: ClassicGroup,
   known: ClassicMember,
@@ -163,7 +163,7 @@ function update(known: ClassicMember, { member, reply }: JoinEvent): void {
 }
 
 /**
- * A static member is back under another id. Where the group is stable and stays on its
+ * A static member is back under another id. If the group is stable and keeps its
  * protocol, that is only recorded: no member has to rejoin.
  */
 function replaceStatic(

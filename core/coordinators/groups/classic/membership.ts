@@ -17,7 +17,7 @@ interface HeartbeatEvent {
   readonly generation: number;
 }
 
-/** Takes a Heartbeat; gives its error code. Nothing but a deadline moves. */
+/** Handles a Heartbeat; returns its error code. Only a deadline changes. */
 export function heartbeat(
   group: ClassicGroup,
   event: HeartbeatEvent,
@@ -37,12 +37,12 @@ export function heartbeat(
 }
 
 interface LeaveEvent {
-  /** `""` where an administrator names a static member by its instance alone. */
+  /** `""` if an administrator names a static member only by its instance id. */
   readonly memberId: string;
   readonly groupInstanceId: string | null;
 }
 
-/** Lets one member go; gives its error code. */
+/** Removes one member; returns its error code. */
 export function leave(
   group: ClassicGroup,
   { memberId, groupInstanceId }: LeaveEvent,
@@ -66,7 +66,7 @@ export function leave(
   return ErrorCode.NONE;
 }
 
-/** Ends all whose time has come; safe to call at any moment. */
+/** Handles all expired deadlines; safe to call at any moment. */
 export function expire(group: ClassicGroup, step: Step): void {
   const { monotonicMs } = step.now;
   for (const [memberId, deadlineMs] of [...group.pendingMembers]) {
@@ -81,7 +81,7 @@ export function expire(group: ClassicGroup, step: Step): void {
   if (group.joinDeadlineMs <= monotonicMs) joiningIsDue(group, step);
 }
 
-/** Members that have not asked for their assignment in time are gone. */
+/** Removes the members that have not sent SyncGroup in time. */
 function endSyncing(group: ClassicGroup, step: Step): void {
   group.syncDeadlineMs = Infinity;
   const missing = [...group.pendingSyncs];

@@ -16,13 +16,13 @@ import type { ClassicMember, JoinResponse } from "./classic_member.ts";
 import type { Step } from "./step.ts";
 import { assert } from "../../../platform/base/assert.ts";
 
-/** Something has changed: joins begin, or those in progress may be complete. */
+/** After a change: starts the join phase, or checks whether the current one is complete. */
 export function rebalance(group: ClassicGroup, step: Step): void {
   if (group.state === "PreparingRebalance") completeIfAllJoined(group, step);
   else if (group.state !== "Dead") beginJoining(group, step);
 }
 
-/** Asks all members to join again. */
+/** Makes all members rejoin. */
 function beginJoining(group: ClassicGroup, step: Step): void {
   if (group.state === "CompletingRebalance") {
     rejectSyncs(group, ErrorCode.REBALANCE_IN_PROGRESS, step);
@@ -51,7 +51,7 @@ export function completeIfAllJoined(group: ClassicGroup, step: Step): void {
   }
 }
 
-/** The time to join is up. */
+/** Handles the timeout of the join phase. */
 export function joiningIsDue(group: ClassicGroup, step: Step): void {
   const { initialDelay } = group;
   if (
@@ -77,7 +77,7 @@ function completeJoining(group: ClassicGroup, step: Step): void {
     }
   }
   if (group.members.size > 0 && !hasLeaderJoined(group)) {
-    // Only static members, all of them away: they may yet come.
+    // Only static members are left, all of them offline: they may still rejoin.
     group.joinDeadlineMs = step.now.monotonicMs + group.rebalanceTimeoutMs;
     return;
   }
@@ -90,7 +90,7 @@ function completeJoining(group: ClassicGroup, step: Step): void {
   else tellMembers(group, step);
 }
 
-/** The leader has to be someone who is there. */
+/** The leader must be a member that has joined. */
 function hasLeaderJoined(group: ClassicGroup): boolean {
   if (group.leader?.awaitingJoin) return true;
   for (const member of group.members.values()) {
@@ -105,8 +105,8 @@ function becomeEmpty(group: ClassicGroup, step: Step): void {
   group.protocolName = null;
   group.leaderId = null;
   group.moveTo("Empty", step.now);
-  // Where that cannot be stored, a restart brings the last generation back, and
-  // its members' sessions end.
+  // If that cannot be stored, a restart restores the last generation, and its members'
+  // sessions expire.
   step.write([group.record(() => NO_BYTES)], () => {});
 }
 
@@ -145,7 +145,7 @@ export function joined(
   };
 }
 
-/** What the leader assigns by. */
+/** The member list from which the leader computes the assignment. */
 function membersForLeader(group: ClassicGroup) {
   return [...group.members.values()].map((member) => ({
     memberId: member.memberId,
@@ -168,7 +168,7 @@ export function rejectSyncs(
   }
 }
 
-/** A member has left or is gone. */
+/** Removes a member that has left or timed out. */
 export function removeMember(
   group: ClassicGroup,
   member: ClassicMember,

@@ -1,4 +1,4 @@
-// How long a rebalance takes, who is still a member after it, and who leads.
+// How long a rebalance takes, which members remain after it, and which one leads.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { type Host, sleep } from "../../../platform/host/host.ts";
@@ -14,7 +14,7 @@ import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { deleteGroup } from "../delete_offsets.ts";
 import { leaveGroup } from "./classic_protocol.ts";
 
-/** Two members in generation 2, the first of which leads; nobody has asked for its part. */
+/** Two members in generation 2, the first of which leads; neither has sent SyncGroup. */
 async function joinTwo(test: TestCoordinator, rebalanceTimeoutMs = 30_000) {
   const { memberId: a } = await testJoin(test, { rebalanceTimeoutMs });
   const joining = testJoin(test, { rebalanceTimeoutMs });
@@ -27,7 +27,7 @@ const idsOf = (test: TestCoordinator) => [
   ...testClassicGroup(test).members.keys(),
 ];
 
-/** Says every five seconds that members live. */
+/** Sends heartbeats for members every five seconds. */
 async function live(
   test: TestCoordinator,
   { clock }: Host,
@@ -39,7 +39,7 @@ async function live(
   }
 }
 
-Deno.test("the first rebalance ends when its members would give up, whoever still comes", async () => {
+Deno.test("the first rebalance ends at its members' rebalance timeout, even if more keep joining", async () => {
   await withTestCoordinator(async (test, { host: { clock } }) => {
     const startMs = clock.monotonicMs();
     const join = () => testJoin(test, { rebalanceTimeoutMs: 7000 });
@@ -54,7 +54,7 @@ Deno.test("the first rebalance ends when its members would give up, whoever stil
   }, { config: { "group.initial.rebalance.delay.ms": 3000 } });
 });
 
-Deno.test("a member without a rebalance timeout waits for a session, one with 0 not at all", async () => {
+Deno.test("a member without a rebalance timeout waits for a session timeout, one with 0 not at all", async () => {
   const cases = [[-1, 10_000], [0, 0]];
   for (const [rebalanceTimeoutMs, expectedMs] of cases) {
     await withTestCoordinator(async (test, { host: { clock } }) => {
@@ -65,7 +65,7 @@ Deno.test("a member without a rebalance timeout waits for a session, one with 0 
   }
 });
 
-Deno.test("who waits for the others, or for its part, lives for longer than a session", async () => {
+Deno.test("a member waiting in JoinGroup or SyncGroup outlasts its session timeout", async () => {
   await withTestCoordinator(async (test, { host }) => {
     const { first, a, b } = await joinTwo(test);
     await testSync(test, first, {});
@@ -90,7 +90,7 @@ Deno.test("who waits for the others, or for its part, lives for longer than a se
   });
 });
 
-Deno.test("what others do is no sign of life of a silent member", async () => {
+Deno.test("other members' requests do not keep a silent member alive", async () => {
   await withTestCoordinator(async (test, { host }) => {
     const { first, a, b } = await joinTwo(test);
     await sleep(host.clock, 5000);
@@ -111,7 +111,7 @@ Deno.test("what others do is no sign of life of a silent member", async () => {
   });
 });
 
-Deno.test("who does not ask for its part in time is gone, though others have and it lives", async () => {
+Deno.test("a member that does not sync in time is removed, though it heartbeats and others have synced", async () => {
   await withTestCoordinator(async (test, { host }) => {
     const { first, a, b } = await joinTwo(test, 2000);
     await testSync(test, first, {});
@@ -132,7 +132,7 @@ Deno.test("who does not ask for its part in time is gone, though others have and
   });
 });
 
-Deno.test("of static members one that is there leads, and goes on to", async () => {
+Deno.test("among static members, one that has joined leads, and stays the leader", async () => {
   await withTestCoordinator(async (test) => {
     const times = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 2000 };
     const i = { ...times, groupInstanceId: "i" };
@@ -142,7 +142,7 @@ Deno.test("of static members one that is there leads, and goes on to", async () 
     const again = { ...i, memberId: first.memberId };
     await testJoin(test, again);
     const { memberId } = await joining;
-    // The leader is away, and stays a member.
+    // The leader is offline, and stays a member.
     const known = { ...j, memberId, protocols: ["range", "other"] };
     const alone = await testJoin(test, known);
     strictEqual(alone.leader, memberId);
@@ -158,7 +158,7 @@ Deno.test("of static members one that is there leads, and goes on to", async () 
   });
 });
 
-Deno.test("a static member that comes back is itself, and the others stay who they are", async () => {
+Deno.test("a returning static member keeps its identity, and the others keep theirs", async () => {
   await withTestCoordinator(async (test) => {
     const joining = ["i", "j", "k"].map((groupInstanceId) =>
       testJoin(test, { groupInstanceId })
@@ -180,7 +180,7 @@ Deno.test("a static member that comes back is itself, and the others stay who th
   }, { config: { "group.initial.rebalance.delay.ms": 10 } });
 });
 
-Deno.test("a leader that joins again has all do so, a follower that says nothing new does not", async () => {
+Deno.test("a leader's rejoin triggers a rebalance, an unchanged follower's does not", async () => {
   await withTestCoordinator(async (test) => {
     const { first, second, a, b } = await joinTwo(test);
     const part = testSync(test, second);
@@ -197,7 +197,7 @@ Deno.test("a leader that joins again has all do so, a follower that says nothing
   });
 });
 
-Deno.test("a silent member is gone from a group that took the place of a deleted one", async () => {
+Deno.test("a silent member is removed from a group that replaced a deleted one", async () => {
   await withTestCoordinator(async (test, { host }) => {
     const joinAlone = async () => {
       const joined = await testJoin(test);

@@ -3,7 +3,7 @@
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import type { Now } from "../../shards/shard_content.ts";
 
-/** Records to store, and how the group goes on. */
+/** Records to store, and the group's continuation. */
 interface Write {
   readonly records: readonly CoordinatorRecord[];
   /** Called when they are applied, with 0, or rejected, with the error code. */
@@ -15,7 +15,7 @@ interface ClassicSettings {
   readonly sizeMax: number;
 }
 
-/** A step: the groups change nothing that is stored but by its `writes`. */
+/** A step: groups change stored state only through its `writes`. */
 export class Step {
   readonly now: Now;
   readonly settings: ClassicSettings;

@@ -12,7 +12,7 @@ import type { ClassicMember } from "./classic_member.ts";
 /** Protocol type of groups whose members read topics. */
 export const CONSUMER_PROTOCOL_TYPE = "consumer";
 
-/** What is looked at of a group. */
+/** The fields of a group that are read here. */
 interface SubscribingGroup {
   readonly protocolType: string;
   readonly protocolName: string | null;

@@ -17,7 +17,7 @@ interface SyncEvent {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly generation: number;
-  /** `null` if the client does not say. */
+  /** `null` if the client does not send it. */
   readonly protocolType: string | null;
   readonly protocolName: string | null;
   /** By member id; only the leader's counts. */
@@ -25,7 +25,7 @@ interface SyncEvent {
   readonly reply: SyncReply;
 }
 
-/** Takes a SyncGroup; `reply` is called now or when the leader has assigned. */
+/** Handles a SyncGroup; `reply` is called now or when the leader has sent the assignment. */
 export function sync(group: ClassicGroup, event: SyncEvent, step: Step): void {
   const errorCode = rejectionOf(group, event);
   if (errorCode !== ErrorCode.NONE) {
@@ -63,7 +63,7 @@ function rejectionOf(group: ClassicGroup, event: SyncEvent): number {
     : ErrorCode.NONE;
 }
 
-/** Stores the leader's assignment, then sends it to every member that has asked. */
+/** Stores the leader's assignment, then sends it to every waiting member. */
 function takeAssignment(
   group: ClassicGroup,
   assignments: ReadonlyMap<string, Uint8Array>,

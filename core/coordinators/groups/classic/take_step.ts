@@ -9,16 +9,15 @@ import { expire } from "./membership.ts";
 import { rebalance } from "./rebalance.ts";
 import { Step } from "./step.ts";
 
-/** By what groups go. */
+/** The rules that apply to groups. */
 interface StepRules {
-  /** The configuration now in force. */
+  /** The current configuration. */
   readonly config: BrokerConfig;
 }
 
 /**
- * Lets the classic group of an id, if there is one, look which of its deadlines have
- * come, now and at each to come. It may have taken the place of another, whose timer
- * it then has.
+ * Makes the classic group with this id, if there is one, check its deadlines, now and at
+ * each later one. It may have replaced another group, whose timer it then inherits.
  */
 export function classicTimeout(
   rules: StepRules,
@@ -31,7 +30,7 @@ export function classicTimeout(
   }
 }
 
-/** Asks all members of a group to join again. */
+/** Makes all members of a group rejoin. */
 export function rebalanceClassic(
   rules: StepRules,
   shard: GroupShard,
@@ -40,7 +39,7 @@ export function rebalanceClassic(
   takeStep(rules, shard, group, (step) => rebalance(group, step));
 }
 
-/** Takes one step of a group, with what follows from it. */
+/** Runs one step of a group, and its follow-up actions. */
 export function takeStep(
   rules: StepRules,
   shard: GroupShard,
@@ -53,7 +52,7 @@ export function takeStep(
     sizeMax: config["group.max.size"],
   });
   act(step);
-  // What follows a write may ask for another.
+  // The continuation of a write may add another write.
   for (const { records, then } of step.writes) {
     then(stored(shard, records));
   }

@@ -63,9 +63,9 @@ export function parseEscape(reader: TextReader): number | Test {
 }
 
 /**
- * Reads a class behind its `[`, with its `]`.
+ * Reads a class after its `[`, including its `]`.
  *
- * @throws {PatternError} If it is none.
+ * @throws {PatternError} If the class is invalid.
  */
 export function parseClass(reader: TextReader): Test {
   const isNegated = reader.take("^");
@@ -116,7 +116,7 @@ function unicode(name: string): Test {
   throw new PatternError(`there is no Unicode class \`${name}\``);
 }
 
-/** @param expression Of exactly one character, without a flag that keeps a place. */
+/** @param expression Must match exactly one character, and have no stateful flag. */
 function oneOf(expression: RegExp): Test {
   return (code) => expression.test(String.fromCodePoint(code));
 }

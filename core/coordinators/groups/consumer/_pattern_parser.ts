@@ -28,7 +28,7 @@ export type Node =
     readonly max: number;
   };
 
-/** Longest pattern; longer ones are no subscription by any human. */
+/** The maximum pattern length; no hand-written subscription is longer. */
 const LENGTH_MAX = 4096;
 const DEPTH_MAX = 100;
 /** RE2's own bound. */
@@ -45,7 +45,7 @@ const END: Node = { kind: "at", test: (name, index) => index === name.length };
 /**
  * Reads a pattern.
  *
- * @throws {PatternError} If it is none.
+ * @throws {PatternError} If the pattern is invalid.
  */
 export function parsePattern(text: string): Node {
   if (text.length > LENGTH_MAX) {
@@ -62,7 +62,7 @@ export function parsePattern(text: string): Node {
 
 class Parser {
   readonly #in: TextReader;
-  /** Flags of the innermost group, which `(?i)` changes for its rest. */
+  /** Flags of the innermost group, which `(?i)` changes for the rest of that group. */
   #flags: Flags = { ignoreCase: false, dotIsAll: false };
 
   constructor(reader: TextReader) {
@@ -126,7 +126,7 @@ class Parser {
     return { min, max };
   }
 
-  /** null where the text only changed the flags. */
+  /** null if the text only changed the flags. */
   #atom(depth: number): Node | null {
     const reader = this.#in;
     if (reader.take("(")) return this.#group(depth);

@@ -1,9 +1,9 @@
 // The shared state of the pattern parser: the text and the current position.
 
-/** Says what is wrong with a pattern; to be put behind "the pattern is bad:". */
+/** Describes what is wrong with a pattern; the message follows "the pattern is bad:". */
 export class PatternError extends Error {}
 
-/** Whether one character, by its code, is meant. */
+/** Whether a character, by its code, matches. */
 export type Test = (code: number) => boolean;
 
 /** Reads a pattern from left to right. */
@@ -23,14 +23,14 @@ export class TextReader {
     return this.#text.startsWith(text, this.#position);
   }
 
-  /** Passes over a text where it comes next. */
+  /** Skips a text if it comes next. */
   take(text: string): boolean {
     if (!this.sees(text)) return false;
     this.#position += text.length;
     return true;
   }
 
-  /** Passes over what a sticky expression matches here. */
+  /** Skips what a sticky expression matches here. */
   match(expression: RegExp): RegExpExecArray | null {
     expression.lastIndex = this.#position;
     const found = expression.exec(this.#text);
@@ -38,7 +38,7 @@ export class TextReader {
     return found;
   }
 
-  /** All up to a text, which is skipped, or up to the end. */
+  /** Reads up to a text, which is skipped, or up to the end. */
   until(text: string): string {
     const end = this.#text.indexOf(text, this.#position);
     const found = this.#text.slice(

@@ -16,7 +16,7 @@ import {
 } from "./consumer_member.ts";
 import { memberTombstones } from "./consumer_records.ts";
 
-/** Who a heartbeat is of. */
+/** The member that sent a heartbeat. */
 interface Admitted {
   readonly member: ConsumerMember;
   readonly isNew: boolean;
@@ -26,7 +26,7 @@ interface Admitted {
 }
 
 /**
- * Finds or makes the member that a heartbeat is of.
+ * Finds or creates the member that sent a heartbeat.
  *
  * @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
  * FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED.
@@ -75,7 +75,7 @@ function replace(
   holder: ConsumerMember,
   memberId: string,
 ): Admitted {
-  // A member of the classic protocol does not say that it will be back.
+  // A classic protocol member does not announce a temporary leave.
   if (holder.classic === null && holder.memberEpoch !== STATIC_LEAVE_EPOCH) {
     throw new KafkaError(
       "UNRELEASED_INSTANCE_ID",
@@ -126,8 +126,8 @@ export function knownStaticMember(
 }
 
 /**
- * Rejects a member that is in another epoch. One epoch behind is good where it may just
- * not have seen the last response.
+ * Rejects a member that is in another epoch. One epoch behind is accepted if it may just
+ * have missed the last response.
  */
 function checkEpoch(
   member: ConsumerMember,

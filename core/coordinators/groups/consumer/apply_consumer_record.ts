@@ -25,7 +25,7 @@ export function applyConsumerRecord(
       return applyMember(groups, record);
     case "consumerGroupTargetAssignmentMetadata": {
       const group = groupFor(groups, record);
-      // A tombstone comes only with the group's own.
+      // Its tombstone is written only together with the group's.
       if (group !== null) {
         group.targetEpoch = record.value?.assignmentEpoch ?? -1;
       }
@@ -42,7 +42,7 @@ export function applyConsumerRecord(
   }
 }
 
-/** The group of a record; made where the record makes it, null where it ends one that is not. */
+/** The group of a record; created if the record creates it, null for a tombstone of a missing group. */
 function groupFor(
   groups: Map<string, Group>,
   record: {
@@ -100,7 +100,7 @@ function applyMember(
     ...memberOf(group, memberId),
     ...facts,
     subscribedTopicNames: [...new Set(value.subscribedTopicNames)].sort(),
-    // One without protocols was left out: no classic member is like that.
+    // Metadata without protocols counts as absent: every classic member has protocols.
     classic: !classicMemberMetadata?.supportedProtocols.length ? null : {
       sessionTimeoutMs: classicMemberMetadata.sessionTimeoutMs,
       supportedProtocols: classicMemberMetadata.supportedProtocols.map(

@@ -16,7 +16,7 @@ export const NOTHING: Assignment = new Map();
 /**
  * Reads an assignment from a message or record.
  *
- * Repeated topics and partitions are taken once; order does not matter.
+ * Duplicate topics and partitions count once; order does not matter.
  */
 export function assignmentOf(topics: Iterable<TopicPartitions>): Assignment {
   const sets = new Map<string, Set<number>>();
@@ -42,7 +42,7 @@ export function topicPartitionsOf(
   }));
 }
 
-/** How many partitions there are. */
+/** The total number of partitions. */
 export function partitionCount(assignment: Assignment): number {
   let count = 0;
   for (const partitions of assignment.values()) count += partitions.length;
@@ -63,25 +63,25 @@ export function isSame(a: Assignment, b: Assignment): boolean {
   return true;
 }
 
-/** Those of the first that the second has too. */
+/** The partitions that are in both. */
 export function common(a: Assignment, b: Assignment): Assignment {
   return filter(a, (topicId, partition) => includes(b, topicId, partition));
 }
 
-/** Those of the first that the second has not. */
+/** The partitions of the first that are not in the second. */
 export function without(a: Assignment, b: Assignment): Assignment {
   if (b.size === 0) return a;
   return filter(a, (topicId, partition) => !includes(b, topicId, partition));
 }
 
-/** Those of either. */
+/** The partitions that are in either. */
 export function together(a: Assignment, b: Assignment): Assignment {
   if (b.size === 0) return a;
   if (a.size === 0) return b;
   return assignmentOf([...topicPartitionsOf(a), ...topicPartitionsOf(b)]);
 }
 
-/** Whether the second has all of the first. */
+/** Whether the first is a subset of the second. */
 export function isWithin(a: Assignment, b: Assignment): boolean {
   return without(a, b).size === 0;
 }

@@ -1,4 +1,4 @@
-// Groups of the newer protocol on whole brokers, over the wire.
+// KIP-848 consumer groups on whole brokers, over the wire.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { type Host, sleep } from "../../../platform/host/host.ts";
@@ -257,7 +257,7 @@ onBroker(
   },
 );
 
-Deno.test("a broker that starts again knows its members and their epochs", async () => {
+Deno.test("a restarted broker knows its members and their epochs", async () => {
   const sim = simHost(849);
   await sim.run(async () => {
     let broker = await TestBroker.start(sim.host, SETTINGS);
@@ -284,7 +284,7 @@ Deno.test("a broker that starts again knows its members and their epochs", async
   });
 });
 
-Deno.test("the newer protocol is refused where it is not configured", async () => {
+Deno.test("the KIP-848 consumer protocol is rejected if it is not enabled", async () => {
   const sim = simHost(850);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, {

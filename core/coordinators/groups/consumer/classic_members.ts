@@ -89,7 +89,7 @@ export class ClassicMembers {
           generationId: member.memberEpoch,
           protocolType: CONSUMER_PROTOCOL_TYPE,
           protocolName: request.protocols[0].name,
-          // The coordinator assigns.
+          // The coordinator computes the assignment.
           leader: "",
           memberId,
           members: [],
@@ -97,7 +97,7 @@ export class ClassicMembers {
       };
     });
     group.checkedTopics = rules.view.topics;
-    // It has to ask for its assignment in time.
+    // It must send SyncGroup in time.
     this.#watch.hasLived(shard, group, group.members.get(memberId)!, {
       waiting: "anew",
     });
@@ -160,7 +160,7 @@ export class ClassicMembers {
     return isCalled ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   }
 
-  /** Lets members go; gives the error code of each, in their order. */
+  /** Removes members; returns the error code of each, in order. */
   leave(
     shard: GroupShard,
     group: ConsumerGroup,

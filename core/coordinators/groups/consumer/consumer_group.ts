@@ -27,7 +27,7 @@ type ConsumerGroupState =
   | "Reconciling"
   | "Stable";
 
-/** From this version of OffsetCommit on a commit can say a member epoch. */
+/** From this version of OffsetCommit on, a commit can carry a member epoch. */
 const COMMIT_WITH_EPOCH_SINCE = 9;
 
 export class ConsumerGroup implements Group {
@@ -41,29 +41,29 @@ export class ConsumerGroup implements Group {
   /** By name. */
   topics: ReadonlyMap<string, SubscribedTopic> = new Map();
   /**
-   * The topics of the cluster by which `topics` was last looked through; another
-   * map has to be looked through again. In memory alone.
+   * The cluster's topic map against which `topics` was last checked; a different map
+   * requires a new check. In memory only.
    */
   checkedTopics: unknown = null;
-  /** In memory alone. */
+  /** In memory only. */
   readonly deadlines = new MemberDeadlines();
   readonly #members = new Map<string, ConsumerMember>();
   /** Member ids by instance id. */
   readonly #instances = new Map<string, string>();
   readonly #targets = new Map<string, Assignment>();
-  /** How many members have each partition, by topic id; 0 is left out. */
+  /** How many members own each partition, by topic id; 0 is left out. */
   readonly #holders = new Map<string, Map<number, number>>();
 
   constructor(groupId: string) {
     this.groupId = groupId;
   }
 
-  /** By member id, in the order in which they came. */
+  /** By member id, in the order in which they joined. */
   get members(): ReadonlyMap<string, ConsumerMember> {
     return this.#members;
   }
 
-  /** What each member shall have; one without an entry is to have nothing. */
+  /** Each member's target assignment; a member without an entry has an empty target. */
   get targets(): ReadonlyMap<string, Assignment> {
     return this.#targets;
   }
@@ -91,7 +91,7 @@ export class ConsumerGroup implements Group {
     return memberId === undefined ? null : this.#members.get(memberId) ?? null;
   }
 
-  /** Whether some member has a partition, be it to let go of. */
+  /** Whether some member owns a partition, even one pending revocation. */
   isHeld(topicId: string, partition: number): boolean {
     return this.#holders.get(topicId)?.has(partition) === true;
   }
@@ -105,7 +105,7 @@ export class ConsumerGroup implements Group {
     const { memberId, generationIdOrMemberEpoch: epoch, apiVersion } = by;
     // Tools commit for a group without members.
     if (epoch < 0 && this.isEmpty) return 0;
-    // Producers that are older than KIP-447 do not say for whom.
+    // Producers older than KIP-447 do not identify a member.
     const isUnsaid = epoch < 0 && memberId === "" &&
       by.groupInstanceId === null;
     if (by.isTransactional && isUnsaid) return 0;
@@ -147,7 +147,7 @@ export class ConsumerGroup implements Group {
     ];
   }
 
-  /** Puts a member in its place; only for applying records. */
+  /** Adds or replaces a member; only for applying records. */
   putMember(member: ConsumerMember): void {
     const before = this.#members.get(member.memberId);
     if (before !== undefined) this.#unlink(before);
@@ -176,7 +176,7 @@ export class ConsumerGroup implements Group {
 
   #unlink(member: ConsumerMember): void {
     const { instanceId, memberId } = member;
-    // Another may have taken over the instance id before the old one's end.
+    // Another member may have taken over the instance id before the old one was removed.
     if (instanceId !== null && this.#instances.get(instanceId) === memberId) {
       this.#instances.delete(instanceId);
     }

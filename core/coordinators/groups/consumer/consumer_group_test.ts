@@ -1,5 +1,5 @@
-// What a group of the newer protocol lets others do with its offsets, and who has an
-// instance id in it.
+// Which offset operations a KIP-848 consumer group allows, and which member holds an
+// instance id.
 
 import { strictEqual } from "node:assert/strict";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
@@ -9,7 +9,7 @@ import { newMember } from "./consumer_member.ts";
 
 const CLASSIC = { sessionTimeoutMs: 10_000, supportedProtocols: [] };
 
-/** A group in which `m` speaks the newer protocol, and `c` the classic one. */
+/** A group in which `m` uses the KIP-848 consumer protocol, and `c` the classic one. */
 function newGroup(): ConsumerGroup {
   const group = new ConsumerGroup("g");
   const member = { ...newMember("m"), memberEpoch: 3, instanceId: "i" };
@@ -26,7 +26,7 @@ const STRANGER: Committer = {
 };
 const MEMBER = { ...STRANGER, memberId: "m", generationIdOrMemberEpoch: 3 };
 
-Deno.test("checkCommit() takes members in their epoch, and producers that do not say for whom", () => {
+Deno.test("checkCommit() accepts members in their epoch, and producers that name no member", () => {
   const unknown = ErrorCode.UNKNOWN_MEMBER_ID;
   const inTransaction = { isTransactional: true, apiVersion: 3 };
   const cases: [Committer, number][] = [
@@ -56,7 +56,7 @@ Deno.test("checkCommit() takes members in their epoch, and producers that do not
   strictEqual(empty.checkCommit(MEMBER), unknown);
 });
 
-Deno.test("checkFetch() holds who says that it is a member to its epoch", () => {
+Deno.test("checkFetch() checks the epoch of a client that claims to be a member", () => {
   const cases: [memberId: string | null, memberEpoch: number, code: number][] =
     [
       [null, -1, 0],
@@ -72,7 +72,7 @@ Deno.test("checkFetch() holds who says that it is a member to its epoch", () => 
   }
 });
 
-Deno.test("an instance id is its last member's, until that gives it up", () => {
+Deno.test("an instance id belongs to its latest member, until that member releases it", () => {
   const group = newGroup();
   const next = { ...newMember("n"), instanceId: "i" };
   group.putMember(next);

@@ -41,7 +41,7 @@ export class ConsumerGroups {
     this.classicMembers = new ClassicMembers(settings, this.#watch);
   }
 
-  /** The groups of a shard that has been loaded: all members have a session's time. */
+  /** Starts the groups of a newly loaded shard: every member gets a full session timeout. */
   begin(shard: GroupShard): void {
     this.#watch.begin(shard);
   }
@@ -81,7 +81,7 @@ export class ConsumerGroups {
       };
     });
     const group = shard.state.groups.get(groupId);
-    // A first heartbeat that is refused throws, so there is one.
+    // A rejected first heartbeat throws, so the group exists.
     if (group instanceof ConsumerGroup) {
       // A group that this heartbeat created is a new object.
       notePatternAccess(group, named.memberId, mayDescribe);
@@ -152,8 +152,8 @@ export class ConsumerGroups {
   }
 
   /**
-   * The group that a heartbeat is about; a new one where it joins one that is not
-   * there, or that is of the classic kind.
+   * The group of a heartbeat; a new one if the member joins a group that is missing or
+   * classic.
    *
    * @throws {KafkaError} GROUP_ID_NOT_FOUND.
    */
@@ -174,11 +174,11 @@ export class ConsumerGroups {
     return { group: knownGroup(state, groupId), records: [] };
   }
 
-  /** null where the classic group has to stay one. */
+  /** null if the classic group cannot be converted. */
   #fromClassic(classicGroup: ClassicGroup) {
     const { groupId, isEmpty, protocolType } = classicGroup;
     if (isEmpty) {
-      // One that only has offsets has no record to end.
+      // A group that only has offsets has no record to tombstone.
       const records = protocolType === "" ? [] : classicGroup.tombstones();
       return { group: new ConsumerGroup(groupId), records };
     }

@@ -13,13 +13,13 @@ import { type Assignment, NOTHING } from "./assignment.ts";
 export const MemberState = {
   /** It has all of its target. */
   STABLE: 0,
-  /** It is to let go of partitions first. */
+  /** It must revoke partitions first. */
   UNREVOKED_PARTITIONS: 1,
-  /** It waits for partitions that others have not let go of. */
+  /** It waits for partitions that other members have not released. */
   UNRELEASED_PARTITIONS: 2,
 } as const;
 
-/** Epochs with a meaning. */
+/** Special epochs. */
 export const JOINING_EPOCH = 0;
 export const LEAVING_EPOCH = -1;
 /** A static member that will be back. */
@@ -40,11 +40,11 @@ export interface ConsumerMember {
   readonly rackId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
-  /** How long it may take to let go of partitions; -1 until it said. */
+  /** How long it may take to revoke partitions; -1 until it has sent a value. */
   readonly rebalanceTimeoutMs: number;
-  /** Ascending, each once. */
+  /** Ascending, without duplicates. */
   readonly subscribedTopicNames: readonly string[];
-  /** null or empty where there is none. */
+  /** null or empty if there is none. */
   readonly subscribedTopicRegex: string | null;
   readonly serverAssignor: string | null;
   /** null for a member of the KIP-848 consumer protocol. */
@@ -54,13 +54,13 @@ export interface ConsumerMember {
   readonly previousMemberEpoch: number;
   /** One of `MemberState`; another number was written by a newer coordinator. */
   readonly state: number;
-  /** What it has and keeps. */
+  /** The partitions that it owns and keeps. */
   readonly assigned: Assignment;
-  /** What it has and is to let go of. */
+  /** The partitions that it owns and must revoke. */
   readonly pendingRevocation: Assignment;
 }
 
-/** A member before anything is known of it. */
+/** A member in its initial state. */
 export function newMember(memberId: string): ConsumerMember {
   return {
     memberId,
@@ -81,7 +81,7 @@ export function newMember(memberId: string): ConsumerMember {
   };
 }
 
-/** Whether it has all that the target of an epoch gives it. */
+/** Whether it has reached its target assignment of an epoch. */
 export function isReconciled(
   member: ConsumerMember,
   targetEpoch: number,
@@ -90,7 +90,7 @@ export function isReconciled(
     member.memberEpoch === targetEpoch;
 }
 
-/** Whether what it subscribes to is the same for both. */
+/** Whether both have the same subscription. */
 export function hasSameSubscription(
   a: ConsumerMember,
   b: ConsumerMember,

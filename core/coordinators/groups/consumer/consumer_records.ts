@@ -24,7 +24,7 @@ export function groupMetadataRecord(
   };
 }
 
-/** Racks are not kept: no assignor looks at them. */
+/** Racks are not stored: no assignor uses them. */
 export function partitionMetadataRecord(
   groupId: string,
   topics: ReadonlyMap<string, SubscribedTopic> | null,
@@ -96,7 +96,7 @@ export function targetRecord(
   };
 }
 
-/** What a member has now. */
+/** A member's current assignment. */
 export function currentRecord(
   groupId: string,
   member: ConsumerMember,
@@ -128,7 +128,7 @@ function currentPartitionsOf(
   }));
 }
 
-/** The end of a member. */
+/** The tombstones that remove a member. */
 export function memberTombstones(
   groupId: string,
   memberId: string,

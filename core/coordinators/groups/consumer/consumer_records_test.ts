@@ -7,8 +7,8 @@ import { ConsumerGroup } from "./consumer_group.ts";
 import { newMember } from "./consumer_member.ts";
 import { memberRecord } from "./consumer_records.ts";
 
-// Written by Kafka 4.1; the tagged field at the end says that the member does not
-// speak the classic protocol.
+// Written by Kafka 4.1; the tagged field at the end marks the member as not using the
+// classic protocol.
 const MEMBER_VALUE = "000000000574657374" + "0b2f3132372e302e302e31" + "0101" +
   "0000ea60" + "0672616e6765" + "01000100";
 
@@ -31,7 +31,7 @@ Deno.test("memberRecord() is written byte for byte as Kafka writes it", () => {
   deepEqual(group.members.get("m"), MEMBER);
 });
 
-Deno.test("memberRecord() keeps what a classic member has said", () => {
+Deno.test("memberRecord() keeps a classic member's metadata", () => {
   const member = {
     ...MEMBER,
     classic: {

@@ -11,10 +11,10 @@ import type { TopicsView } from "./topics_view.ts";
 
 export interface ConsumerSettings {
   readonly host: Host;
-  /** The configuration now in force. */
+  /** The current configuration. */
   readonly config: () => BrokerConfig;
   readonly groupConfig: (groupId: string) => GroupConfig;
-  /** The cluster's topics now. */
+  /** The cluster's current topics. */
   readonly view: () => TopicsView;
   /**
    * The shard of a group, ready to decide.
@@ -22,12 +22,12 @@ export interface ConsumerSettings {
    * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS…
    */
   readonly shardOf: (groupId: string) => GroupShard;
-  /** Asks the members of a group that has just become a classic one to join again. */
+  /** Makes the members of a group that has just become a classic one rejoin. */
   readonly rebalanceClassic: (shard: GroupShard, group: ClassicGroup) => void;
   readonly logger: (line: string) => void;
 }
 
-/** What decisions go by, as of now. */
+/** The current rules for decisions. */
 export function rulesOf(
   { config, groupConfig, view }: ConsumerSettings,
   groupId: string,
@@ -41,7 +41,7 @@ export function rulesOf(
   };
 }
 
-/** Whether groups may change their kind with members in them. */
+/** Whether non-empty groups may migrate between protocols. */
 export function mayMigrate(
   { config }: ConsumerSettings,
   direction: "upgrade" | "downgrade",

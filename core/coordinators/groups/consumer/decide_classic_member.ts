@@ -36,10 +36,10 @@ interface ClassicJoinDecision {
 }
 
 /**
- * Decides about a JoinGroup.
+ * Decides a JoinGroup.
  *
- * @param request Has a member id, if need be a new one.
- * @param isNewcomer Whether the member came without an id.
+ * @param request Has a member id, a new one if necessary.
+ * @param isNewcomer Whether the member joined without an id.
  * @throws {KafkaError} INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED,
  * UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
  */
@@ -72,7 +72,7 @@ export function decideClassicJoin(
     serverAssignor: null,
     classic: {
       sessionTimeoutMs: request.sessionTimeoutMs,
-      // The request's bytes are the connection's.
+      // The request's bytes are views of the connection's buffer.
       supportedProtocols: request.protocols.map(({ name, metadata }) => ({
         name,
         metadata: metadata.slice(),
@@ -101,7 +101,7 @@ export function decideClassicJoin(
 }
 
 /**
- * The member that a SyncGroup or Heartbeat is of.
+ * The member that sent a SyncGroup or Heartbeat.
  *
  * @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID,
  * ILLEGAL_GENERATION.
@@ -132,13 +132,13 @@ export function classicMemberOf(
   return { member, classic: member.classic };
 }
 
-/** Whether a member may have what it was given when it joined; else it joins again. */
+/** Whether a member may receive the assignment from its join; otherwise it rejoins. */
 export function canSync(group: ConsumerGroup, member: ConsumerMember): boolean {
   return member.memberEpoch >= group.groupEpoch ||
     member.state === MemberState.UNREVOKED_PARTITIONS;
 }
 
-/** Whether a member that is alive is to join again: something waits for it, or it for something that is there now. */
+/** Whether a live member must rejoin: the group waits for it, or partitions that it waits for are now free. */
 export function mustRejoin(
   group: ConsumerGroup,
   member: ConsumerMember,
@@ -165,7 +165,7 @@ export function classicLeavers(
   const memberIds = new Set<string>();
   const errorCodes = leaving.map(({ memberId, groupInstanceId }) => {
     try {
-      // An administrator names a static member by its instance alone.
+      // An administrator names a static member only by its instance id.
       const member = memberId === "" && groupInstanceId !== null
         ? group.staticMember(groupInstanceId)
         : groupInstanceId === null
@@ -190,7 +190,7 @@ function hasWhatItWaitsFor(
   if (isSame(target, member.assigned)) return true;
   for (const [topicId, partitions] of target) {
     for (const partition of partitions) {
-      // Its own are held too: by itself.
+      // Its own partitions also count as held.
       if (!group.isHeld(topicId, partition)) return true;
     }
   }

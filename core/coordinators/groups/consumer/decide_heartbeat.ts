@@ -37,7 +37,7 @@ import { reconcile } from "./reconcile.ts";
 import type { TopicsView } from "./topics_view.ts";
 import { assert } from "../../../platform/base/assert.ts";
 
-/** What the broker's configuration and the cluster say. */
+/** The inputs from the broker's configuration and the cluster. */
 export interface ConsumerRules {
   readonly view: TopicsView;
   /** At least one; the default first. */
@@ -46,7 +46,7 @@ export interface ConsumerRules {
   readonly sizeMax: number;
 }
 
-/** Who sends a request. */
+/** The sender of a request. */
 export interface Sender {
   readonly clientId: string;
   readonly clientHost: string;
@@ -57,13 +57,12 @@ export interface HeartbeatDecision {
   readonly response: ConsumerGroupHeartbeatResponse;
   /** The member as it is after the records. */
   readonly member: ConsumerMember;
-  /** Whether it took a step, so that its time to let go of partitions starts over. */
+  /** Whether it took a step, so that its revocation timeout starts over. */
   readonly hasMoved: boolean;
 }
 
 /**
- * Decides about a member that is in the group or joins it; leaving is
- * `decideLeave`.
+ * Decides the heartbeat of an existing or joining member; for leaving, see `decideLeave`.
  *
  * @param request Has passed `checkHeartbeat`, and has a member id.
  * @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH,
@@ -95,7 +94,7 @@ export function decideHeartbeat(
     rules,
     owned,
     replaced: admitted.replaced,
-    // A member that wants nothing changes nothing; a group begins with epoch 1.
+    // A member without a subscription changes nothing; a group begins with epoch 1.
     isChanged: group.groupEpoch === 0 ||
       !hasSameSubscription(admitted.member, wanted),
     records,
@@ -120,12 +119,12 @@ export function decideHeartbeat(
 }
 
 /**
- * Brings group and member forward after a change: the group's epoch, its target,
+ * Advances the group and the member after a change: the group's epoch, its target, and
  * the member's step.
  *
- * @param member As it is after what has been decided so far; the rest of the
- * group is as it stands.
- * @returns The member after its step; the same one where it took none.
+ * @param member The member after the decisions so far; the rest of the group is
+ * unchanged.
+ * @returns The member after its step; the same object if it took none.
  */
 export function settle(
   group: ConsumerGroup,
@@ -133,10 +132,10 @@ export function settle(
   { rules, owned, replaced, isChanged, records }: {
     readonly rules: Pick<ConsumerRules, "view" | "assignors">;
     readonly owned: Assignment | null;
-    /** The member id under which a static member was here before. */
+    /** A static member's previous member id. */
     readonly replaced: string | null;
     readonly isChanged: boolean;
-    /** Takes what is decided. */
+    /** Collects the resulting records. */
     readonly records: CoordinatorRecord[];
   },
 ): ConsumerMember {
@@ -157,7 +156,7 @@ export function settle(
   records.push(...epoch.records);
   let targetEpoch = group.targetEpoch;
   let target = before(memberId) ?? NOTHING;
-  // Also if a member has left, and the target for that is still to be made.
+  // Also if a member has left, and the target for that has not been computed yet.
   if (epoch.groupEpoch > targetEpoch) {
     const next = nextTarget({
       groupId,
@@ -185,7 +184,7 @@ export function settle(
   return moved;
 }
 
-/** The member with what a request changes of it; the same one where it changes nothing. */
+/** The member with a request's changes applied; the same object if nothing changes. */
 function withWishes(
   member: ConsumerMember,
   request: ConsumerGroupHeartbeatRequest,

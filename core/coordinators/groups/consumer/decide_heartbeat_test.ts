@@ -1,4 +1,4 @@
-// What a heartbeat is answered, and what a log with holes makes of a group.
+// The responses to heartbeats, and how a log with gaps is replayed into a group.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import {
@@ -50,7 +50,7 @@ function newGroup() {
   return { groups, beat };
 }
 
-Deno.test("a member that tells all about itself is told all, any other only what is new", () => {
+Deno.test("a full heartbeat gets a full response, any other only the changes", () => {
   const { beat } = newGroup();
   beat(SUBSCRIBED);
   const all = { ...SUBSCRIBED, memberEpoch: 1, topicPartitions: OWNED };
@@ -74,7 +74,7 @@ Deno.test("a member that tells all about itself is told all, any other only what
   }
 });
 
-Deno.test("a member that is away does not come back by an old heartbeat", () => {
+Deno.test("a member that has left temporarily is not revived by an old heartbeat", () => {
   const { groups, beat } = newGroup();
   beat({ ...SUBSCRIBED, instanceId: "i" });
   const group = groups.get("g") as ConsumerGroup;
@@ -95,7 +95,7 @@ Deno.test("a member that is away does not come back by an old heartbeat", () => 
   );
 });
 
-Deno.test("what compaction has left of a member makes no member, and keeps no partition", () => {
+Deno.test("a member's records left over by compaction create no member, and hold no partition", () => {
   const groups = new Map<string, Group>();
   const apply = applyConsumerRecord.bind(null, groups);
   const assigned = new Map([["t", [0]]]);

@@ -10,9 +10,9 @@ import { knownMember, knownStaticMember } from "./admit_member.ts";
 import { nextEpoch } from "./next_target.ts";
 import type { TopicsView } from "./topics_view.ts";
 
-/** What a member that goes wants, and what that takes. */
+/** How a member leaves, and what that requires. */
 type Leaving =
-  /** It goes for good. */
+  /** It leaves permanently. */
   | { readonly kind: "gone"; readonly memberId: string }
   /** A static member keeps its partitions until its session ends. */
   | {
@@ -22,7 +22,7 @@ type Leaving =
   };
 
 /**
- * Decides about a member that says it leaves.
+ * Decides a member's request to leave.
  *
  * @throws {KafkaError} UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
  */
@@ -50,7 +50,7 @@ export function decideLeave(
   };
 }
 
-/** The records that end members; the group moves on to its next epoch. */
+/** The records that remove members; the group advances to its next epoch. */
 export function decideRemoval(
   group: ConsumerGroup,
   memberIds: ReadonlySet<string>,

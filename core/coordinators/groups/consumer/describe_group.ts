@@ -11,7 +11,7 @@ import type { TopicsView } from "./topics_view.ts";
 export type DescribedGroup = ConsumerGroupDescribeResponse["groups"][number];
 type DescribedMember = DescribedGroup["members"][number];
 
-/** Numbers of `memberType`. */
+/** The values of `memberType`. */
 const CLASSIC_TYPE = 0;
 const CONSUMER_TYPE = 1;
 
@@ -42,7 +42,7 @@ export function describeGroup(
   };
 }
 
-/** What stands for a group that cannot be shown. */
+/** The response entry for a group that cannot be described. */
 export function undescribedGroup(
   groupId: string,
   { errorCode, errorMessage }: {
@@ -84,7 +84,7 @@ function describeMember(
   };
 }
 
-/** Topics that are gone are left out: they have no name any more. */
+/** Deleted topics are left out: they have no name any more. */
 function describeAssignment(
   assignment: Assignment,
   view: TopicsView,

@@ -26,7 +26,7 @@ import type { TopicsView } from "./topics_view.ts";
 
 const VERSION_MAX = consumerProtocolSubscription.versions[1];
 
-/** A member's subscription, or null where the bytes are none. */
+/** A member's subscription, or null if the bytes are malformed. */
 export function parseSubscription(
   bytes: Uint8Array,
 ): ConsumerProtocolSubscription | null {
@@ -37,12 +37,12 @@ export function parseSubscription(
   );
 }
 
-/** What the bytes assign, of topics that exist; null where they are no assignment. */
+/** The assigned partitions of existing topics; null if the bytes are not an assignment. */
 export function parseAssignment(
   bytes: Uint8Array,
   view: TopicsView,
 ): Assignment | null {
-  // A member that has not been given anything yet.
+  // A member that has no assignment yet.
   if (bytes.length === 0) return NOTHING;
   const found = parse(
     bytes,
@@ -52,7 +52,7 @@ export function parseAssignment(
   return found && byTopicId(found.assignedPartitions, view);
 }
 
-/** The bytes that assign, in the version in which the member has subscribed. */
+/** Encodes an assignment in the version of the member's subscription. */
 export function formatAssignment(
   assignment: Assignment,
   { subscription, view }: {

@@ -12,7 +12,7 @@ import {
 } from "./consumer_member.ts";
 import { parseTopicPattern } from "./topic_pattern.ts";
 
-/** From this version on the member makes up its own id. */
+/** From this version on, the member generates its own id. */
 const MEMBER_NAMES_ITSELF_SINCE = 1;
 
 /**

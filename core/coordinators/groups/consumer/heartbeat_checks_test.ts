@@ -2,7 +2,7 @@ import { doesNotThrow, throws } from "node:assert/strict";
 import { BLANK_HEARTBEAT } from "../../../testing/fixtures/consumer_group_fixture.ts";
 import { checkHeartbeat } from "./heartbeat_checks.ts";
 
-Deno.test("only the first version of a heartbeat lets the coordinator name a member", () => {
+Deno.test("only the first heartbeat version lets the coordinator assign a member id", () => {
   const check = (memberId: string, memberEpoch: number, apiVersion: number) => {
     const joining = {
       rebalanceTimeoutMs: 1,
@@ -23,7 +23,7 @@ Deno.test("only the first version of a heartbeat lets the coordinator name a mem
   }
 });
 
-Deno.test("who leaves, for a while or for good, is not asked for an assignor that is there", () => {
+Deno.test("a member that leaves, temporarily or permanently, need not name a valid assignor", () => {
   const check = (memberEpoch: number) =>
     checkHeartbeat(
       {

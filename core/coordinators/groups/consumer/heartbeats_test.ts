@@ -1,5 +1,5 @@
-// Groups of the newer kind by their heartbeats alone, without a log: what a
-// decision says is applied at once.
+// KIP-848 consumer groups driven only by heartbeats, without a log: each decision is
+// applied at once.
 
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
@@ -28,7 +28,7 @@ class World {
   readonly groups = new Map<string, Group>();
   view: TopicsView;
   sizeMax = 100;
-  /** All records so far, as bytes would give them back. */
+  /** All records so far, as they would decode from bytes. */
   readonly log: CoordinatorRecord[] = [];
 
   constructor(topics: Record<string, number>) {
@@ -103,7 +103,7 @@ class World {
   }
 }
 
-/** A member as a client plays it: lets go of what is taken from it, takes what it gets. */
+/** A simulated client: it releases revoked partitions, and takes assigned ones. */
 class Client {
   readonly world: World;
   readonly memberId: string;
@@ -168,7 +168,7 @@ Deno.test("the first member gets everything at once", () => {
   strictEqual(world.group.stateName, "Stable");
 });
 
-Deno.test("a heartbeat that changes nothing stores nothing and says nothing", () => {
+Deno.test("a heartbeat that changes nothing stores nothing and returns no assignment", () => {
   const world = new World({ t: 3 });
   world.join("a");
   const before = world.log.length;
@@ -177,13 +177,13 @@ Deno.test("a heartbeat that changes nothing stores nothing and says nothing", ()
   strictEqual(response.assignment, null);
 });
 
-Deno.test("a partition moves only after its holder has let go of it", () => {
+Deno.test("a partition moves only after its owner has released it", () => {
   const world = new World({ t: 4 });
   const a = new Client(world, "a");
   const b = new Client(world, "b");
   a.beat();
   b.beat();
-  // Everything is a's still: b is in the new epoch and waits.
+  // Member a still owns everything: b is in the new epoch and waits.
   deepStrictEqual([b.epoch, partitionsOf(b)], [2, []]);
   strictEqual(world.group.stateName, "Reconciling");
 
@@ -199,7 +199,7 @@ Deno.test("a partition moves only after its holder has let go of it", () => {
   strictEqual(world.group.stateName, "Stable");
 });
 
-Deno.test("what a member leaves goes to the others", () => {
+Deno.test("a leaving member's partitions go to the others", () => {
   const world = new World({ t: 4 });
   const a = new Client(world, "a");
   const b = new Client(world, "b");
@@ -230,8 +230,8 @@ Deno.test("an epoch that is not the member's fences it", () => {
   );
   const cases: [number, typeof all | null][] = [
     [3, null],
-    [1, null], // an epoch behind without saying what it has
-    [1, all], // … or having more than it is known to have
+    [1, null], // an epoch behind without reporting its partitions
+    [1, all], // … or owning more than it is known to own
   ];
   for (const [memberEpoch, topicPartitions] of cases) {
     throws(
@@ -246,11 +246,11 @@ Deno.test("an epoch that is not the member's fences it", () => {
     topicPartitions: asTopics(a.owned),
   })!;
   strictEqual(response.memberEpoch, 2);
-  // It does not come back under its id before its session has ended.
+  // It cannot rejoin under its id before its session has expired.
   throws(() => world.join("a"), rejection("FENCED_MEMBER_EPOCH"));
 });
 
-Deno.test("a static member that is away keeps its partitions for who comes back", () => {
+Deno.test("a static member that has left temporarily keeps its partitions for its successor", () => {
   const world = new World({ t: 4 });
   const a = new Client(world, "a");
   a.beat({ instanceId: "i" });
@@ -288,7 +288,7 @@ Deno.test("a static member that is away keeps its partitions for who comes back"
   );
 });
 
-Deno.test("a change of the topics moves the group on at the next heartbeat", () => {
+Deno.test("a topic change advances the group at the next heartbeat", () => {
   const world = new World({ t: 2 });
   const a = new Client(world, "a");
   a.beat({ subscribedTopicRegex: "t.*" });
@@ -296,11 +296,11 @@ Deno.test("a change of the topics moves the group on at the next heartbeat", () 
   a.beat();
   strictEqual(a.epoch, 2);
   deepStrictEqual([partitionsOf(a), partitionsOf(a, "t2")], [[0, 1, 2], [0]]);
-  // A topic that nobody wants changes nothing.
+  // A topic without subscribers changes nothing.
   world.view = testTopics({ t: 3, t2: 1, other: 6 });
   a.beat();
   strictEqual(a.epoch, 2);
-  // One of the same name that took its place is another topic.
+  // A recreated topic of the same name is a different topic.
   world.view = testTopics({ t: 3, t2: 1 }, "B");
   a.beat();
   a.beat();
@@ -308,7 +308,7 @@ Deno.test("a change of the topics moves the group on at the next heartbeat", () 
   deepStrictEqual(partitionsOf(a), [0, 1, 2]);
 });
 
-Deno.test("members may want different topics, and change their minds", () => {
+Deno.test("members may subscribe to different topics, and change their subscriptions", () => {
   const world = new World({ t: 2, u: 2 });
   const a = new Client(world, "a");
   const b = new Client(world, "b");
@@ -328,7 +328,7 @@ Deno.test("members may want different topics, and change their minds", () => {
   ]);
 });
 
-Deno.test("the assignor that most ask for is taken", () => {
+Deno.test("the assignor that most members request is used", () => {
   const world = new World({ t: 4, u: 4 });
   const topics = { subscribedTopicNames: ["t", "u"] };
   world.join("a", { ...topics, serverAssignor: "range" });
@@ -349,7 +349,7 @@ Deno.test("the assignor that most ask for is taken", () => {
   );
 });
 
-Deno.test("a full group takes nobody in, and keeps those who are in it", () => {
+Deno.test("a full group admits no new member, and keeps its current ones", () => {
   const world = new World({ t: 1 });
   world.sizeMax = 1;
   world.join("a");
@@ -357,7 +357,7 @@ Deno.test("a full group takes nobody in, and keeps those who are in it", () => {
   strictEqual(world.join("a").memberEpoch, 1);
 });
 
-Deno.test("requests that make no sense are refused", () => {
+Deno.test("invalid requests are rejected", () => {
   const world = new World({ t: 1 });
   world.join("a");
   const join = {
@@ -393,7 +393,7 @@ Deno.test("requests that make no sense are refused", () => {
   }
 });
 
-Deno.test("commits are good in the member's own epoch only", () => {
+Deno.test("commits are valid only in the member's own epoch", () => {
   const world = new World({ t: 1 });
   world.join("a");
   const check = (memberId: string, epoch: number, apiVersion = 9) =>
@@ -509,7 +509,7 @@ Deno.test("whatever members do, a partition has one owner, and in the end the gr
   }));
 });
 
-/** The records alone give the same group again. */
+/** Replaying only the records gives the same group. */
 function assertReplays(world: World): void {
   const replayed = new Map<string, Group>();
   for (const record of world.log) applyConsumerRecord(replayed, record);

@@ -6,21 +6,21 @@ interface Deadlines {
   rebalanceMs: number;
 }
 
-/** By the monotonic clock throughout. */
+/** All times are on the monotonic clock. */
 export class MemberDeadlines {
   readonly #byMember = new Map<string, Deadlines>();
 
-  /** The member lives: its session ends at another time. */
+  /** Extends the session of a live member. */
   renew(memberId: string, sessionMs: number): void {
     this.#of(memberId).sessionMs = sessionMs;
   }
 
-  /** @param rebalanceMs `Infinity` where the member has nothing to let go of. */
+  /** @param rebalanceMs `Infinity` if the member has nothing to revoke. */
   expectRelease(memberId: string, rebalanceMs: number): void {
     this.#of(memberId).rebalanceMs = rebalanceMs;
   }
 
-  /** Whether the member already has a time by which to let go. */
+  /** Whether the member already has a revocation deadline. */
   expectsRelease(memberId: string): boolean {
     return (this.#byMember.get(memberId)?.rebalanceMs ?? Infinity) < Infinity;
   }
@@ -29,7 +29,7 @@ export class MemberDeadlines {
     this.#byMember.delete(memberId);
   }
 
-  /** Members that are over time. */
+  /** The members that have missed a deadline. */
   overdue(nowMs: number): string[] {
     const found: string[] = [];
     for (const [memberId, { sessionMs, rebalanceMs }] of this.#byMember) {
@@ -38,7 +38,7 @@ export class MemberDeadlines {
     return found;
   }
 
-  /** When the next one is; `Infinity` if there is none. */
+  /** The next deadline; `Infinity` if there is none. */
   get nextMs(): number {
     let next = Infinity;
     for (const { sessionMs, rebalanceMs } of this.#byMember.values()) {

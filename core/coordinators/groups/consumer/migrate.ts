@@ -32,18 +32,17 @@ import { Subscriptions, type TopicsView } from "./topics_view.ts";
 
 /** A KIP-848 consumer group with the members of a classic one. */
 interface Upgrade {
-  /** They end the classic group and make the other. */
+  /** They delete the classic group and create the new one. */
   readonly records: readonly CoordinatorRecord[];
   /** As it will be once the records are applied. */
   readonly group: ConsumerGroup;
 }
 
 /**
- * Converts a classic group to a KIP-848 consumer group; members keep what they have,
+ * Converts a classic group to a KIP-848 consumer group; members keep their partitions,
  * and their generation becomes their epoch.
  *
- * @returns null where the members are no consumers, or say it in bytes that
- * cannot be read.
+ * @returns null if the members are not consumers, or their metadata cannot be decoded.
  */
 export function upgrade(
   classicGroup: ClassicGroup,
@@ -126,10 +125,10 @@ export function canDowngrade(
 }
 
 /**
- * The records that make a classic group out of a group and those of its members
- * that stay; they are in the group's epoch as their generation.
+ * The records that convert a group and its remaining members to a classic group; the
+ * group's epoch becomes their generation.
  *
- * @param leaving Members that do not stay; all others speak the classic protocol.
+ * @param leaving The members that leave; all others use the classic protocol.
  */
 export function downgradeRecords(
   group: ConsumerGroup,

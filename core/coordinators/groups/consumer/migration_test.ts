@@ -1,4 +1,4 @@
-// Groups that change their protocol with members in them, on whole brokers.
+// Non-empty groups that migrate between protocols, on whole brokers.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { type Host, sleep } from "../../../platform/host/host.ts";
@@ -74,16 +74,16 @@ const SETTINGS = {
 };
 const REBALANCE_TIMEOUT_MS = 20_000;
 
-/** A member as a client plays it, step by step. */
+/** A simulated member, driven step by step. */
 interface Player {
   client: TestClient;
   readonly owned: Assignment;
-  /** Says that it lives, and does what it is told. */
+  /** Sends a heartbeat, and acts on the response. */
   step(): Promise<void>;
   leave(): Promise<void>;
 }
 
-/** A member of the classic protocol that lets go of what it must, and keeps the rest. */
+/** A classic protocol member that revokes what it must, and keeps the rest. */
 class ClassicPlayer implements Player {
   client: TestClient;
   readonly #view: () => TopicsView;
@@ -153,11 +153,11 @@ class ClassicPlayer implements Player {
       partitions.some((each) => !given.get(topicId)?.includes(each))
     );
     this.owned = given;
-    // What it lost is let go of by now, and it says so.
+    // It has revoked the lost partitions by now, and reports that by rejoining.
     if (hasLost) await this.#join();
   }
 
-  /** Gives everything in turn; a real assignor would let members keep more. */
+  /** Assigns everything round-robin; a real assignor would let members keep more. */
   #assign(members: readonly { readonly memberId: string }[]) {
     const [topic] = this.#view().topics.values().filter(({ name }) =>
       name === "t"
@@ -257,7 +257,7 @@ class World {
     return new NewPlayer(await this.broker.connect(), memberId);
   }
 
-  /** Lets members live until each has as many partitions as said; at no time do two have one. */
+  /** Steps the members until each has the given number of partitions; no partition ever has two owners. */
   async settle(...wanted: readonly [Player, number][]): Promise<void> {
     const players = wanted.map(([player]) => player);
     for (let round = 0; round < 60; round++) {
@@ -443,7 +443,7 @@ Deno.test("parseAssignment() reads what formatAssignment() writes", () => {
     });
     deepEqual(parseAssignment(bytes, view), assignment);
   }
-  // A topic that has gone meanwhile is left out.
+  // A topic that was deleted meanwhile is left out.
   const withGone = new Map(assignment).set("gone", [0]);
   const subscription = new Uint8Array([0, 1]);
   const bytes = formatAssignment(withGone, { subscription, view });

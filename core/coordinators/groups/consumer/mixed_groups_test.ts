@@ -1,4 +1,4 @@
-// Groups with members of both protocols, by their requests to one coordinator.
+// Groups with members of both protocols, driven by requests to one coordinator.
 
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import {
@@ -39,7 +39,7 @@ function newerGroup({ shard }: TestCoordinator): ConsumerGroup | null {
   return group instanceof ConsumerGroup ? group : null;
 }
 
-/** Joins by the classic protocol, wanting `t`. */
+/** Joins with the classic protocol, subscribing to `t`. */
 async function joinClassic(
   { coordinator }: TestCoordinator,
   options: {
@@ -47,7 +47,7 @@ async function joinClassic(
     readonly groupInstanceId?: string;
     readonly owned?: number[];
     readonly apiVersion?: number;
-    /** Names, with the topics that are said to each. */
+    /** Protocol names, each with its subscribed topics. */
     readonly protocols?: { readonly [name: string]: string[] };
   } = {},
 ) {
@@ -66,7 +66,7 @@ async function joinClassic(
   }, { ...CALLER, apiVersion: options.apiVersion ?? CALLER.apiVersion });
 }
 
-/** Asks for its part; gives partitions of `t`. A leader gives itself all. */
+/** Requests the member's assignment; returns its partitions of `t`. A leader assigns all to itself. */
 async function partOf(
   { coordinator }: TestCoordinator,
   joined: Awaited<ReturnType<typeof joinClassic>>,
@@ -95,13 +95,13 @@ const having = (...partitions: number[]) => [{
   partitions,
 }];
 
-Deno.test("a static member keeps its partitions when it comes back by the other protocol", async () => {
+Deno.test("a static member keeps its partitions when it rejoins with the other protocol", async () => {
   await withGroup(async (test) => {
     const groupInstanceId = "i";
     const before = await joinClassic(test, { groupInstanceId });
     const { memberId } = before;
     await partOf(test, before, { [memberId]: [0, 1, 2, 3] });
-    // A classic consumer does not say that it is away.
+    // A classic consumer does not announce a temporary leave.
     const newer = await beat(test, "n", { instanceId: "i" });
     deepStrictEqual(newer.assignment?.topicPartitions, having(0, 1, 2, 3));
     deepStrictEqual([...newerGroup(test)!.members.keys()], ["n"]);
@@ -122,7 +122,7 @@ Deno.test("a static member keeps its partitions when it comes back by the other 
   });
 });
 
-Deno.test("a new static member of the classic protocol gets its part of a newer group", async () => {
+Deno.test("a new static classic member gets its share of a KIP-848 group", async () => {
   await withGroup(async (test) => {
     await beat(test, "n");
     const joined = await joinClassic(test, { groupInstanceId: "i" });
@@ -133,7 +133,7 @@ Deno.test("a new static member of the classic protocol gets its part of a newer 
     await beat(test, "n", { ...n, topicPartitions: having(0, 1, 2, 3) });
     const free = await beat(test, "n", { ...n, topicPartitions: having(0, 1) });
     strictEqual(free.memberEpoch, 2);
-    // It is called for what is there now.
+    // It is made to rejoin for the partitions that are free now.
     strictEqual(
       testBeat(test, joined.memberId, 2, "i"),
       ErrorCode.REBALANCE_IN_PROGRESS,
@@ -145,7 +145,7 @@ Deno.test("a new static member of the classic protocol gets its part of a newer 
   });
 });
 
-Deno.test("a full group stays as it is, whoever comes", async () => {
+Deno.test("a full group is unchanged, whichever member tries to join", async () => {
   const full = { errorName: "GROUP_MAX_SIZE_REACHED" };
   await withGroup(async (test) => {
     await beat(test, "n");
@@ -174,7 +174,7 @@ Deno.test("a full group stays as it is, whoever comes", async () => {
   }
 });
 
-Deno.test("a group that has only classic members left is theirs, with what they all can", async () => {
+Deno.test("a group with only classic members left becomes classic, with a protocol that all support", async () => {
   const leave = async (test: TestCoordinator) => {
     await beat(test, "n");
     await joinClassic(test, { protocols: { a: ["u"], b: ["t"] } });
@@ -203,7 +203,7 @@ Deno.test("a group that has only classic members left is theirs, with what they 
   }, { config: { "group.max.size": 1 } });
 });
 
-Deno.test("members of the classic protocol in a newer group share a protocol", async () => {
+Deno.test("classic members in a KIP-848 group must share a protocol", async () => {
   await withGroup(async (test) => {
     await beat(test, "n");
     const { memberId } = await joinClassic(test, { protocols: { a: ["t"] } });
@@ -211,13 +211,13 @@ Deno.test("members of the classic protocol in a newer group share a protocol", a
     await rejects(joinClassic(test, other), {
       errorName: "INCONSISTENT_GROUP_PROTOCOL",
     });
-    // One that is the only one may change its own.
+    // The only classic member may change its protocol.
     await joinClassic(test, { memberId, ...other });
     await joinClassic(test, other);
   });
 });
 
-Deno.test("a classic member that comes to a newer group is told its id first, a static one is not", async () => {
+Deno.test("a classic member that joins a KIP-848 group gets its id first, a static one does not", async () => {
   await withGroup(async (test) => {
     await beat(test, "n");
     const { errorCode, memberId } = await joinClassic(test, { apiVersion: 4 });

@@ -32,8 +32,9 @@ interface NextEpoch {
 /**
  * The epoch of a group after a change of its members.
  *
- * @param members As they are after the change.
- * @param isChanged Whether the change alone makes a new epoch; the topics may too.
+ * @param members The members after the change.
+ * @param isChanged Whether the change by itself requires a new epoch; a topic change may
+ * too.
  */
 export function nextEpoch(
   group: ConsumerGroup,
@@ -64,9 +65,9 @@ export function nextEpoch(
 
 interface TargetInput {
   readonly groupId: string;
-  /** As they are after the change. */
+  /** The members after the change. */
   readonly members: readonly ConsumerMember[];
-  /** What each member was to have until now; `undefined` if that is not stored. */
+  /** Each member's previous target; `undefined` if that is not stored. */
   readonly before: (memberId: string) => Assignment | undefined;
   readonly epoch: NextEpoch;
   readonly assignors: readonly ServerAssignor[];
@@ -75,7 +76,7 @@ interface TargetInput {
 
 interface NextTarget {
   readonly targets: ReadonlyMap<string, Assignment>;
-  /** Only of those whose target changes, and the epoch. */
+  /** Only for the members whose target changes, and for the epoch. */
   readonly records: readonly CoordinatorRecord[];
 }
 
@@ -110,7 +111,7 @@ export function nextTarget(input: TargetInput): NextTarget {
   return { targets, records };
 }
 
-/** The assignor that most members ask for; the default where none does. */
+/** The assignor that most members request; the default if none does. */
 export function preferredAssignor(
   members: Iterable<ConsumerMember>,
   assignors: readonly ServerAssignor[],

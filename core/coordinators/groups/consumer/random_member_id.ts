@@ -7,7 +7,7 @@ import type { Host } from "../../../platform/host/host.ts";
 export function randomMemberId(host: Host): string {
   for (;;) {
     const id = encodeBase64Url(host.randomBytes(16));
-    // A tool would take it for a flag.
+    // A tool would mistake it for a flag.
     if (!id.startsWith("-")) return id;
   }
 }

@@ -26,17 +26,17 @@ import { type ConsumerMember, MemberState } from "./consumer_member.ts";
 interface ReconcileInput {
   readonly targetEpoch: number;
   readonly target: Assignment;
-  /** What the member says it has; null where it does not say. */
+  /** The partitions that the member reports as owned; null if it does not report them. */
   readonly owned: Assignment | null;
-  /** Whether some member has a partition, be it to let go of. */
+  /** Whether some member owns a partition, even one pending revocation. */
   readonly isHeld: (topicId: string, partition: number) => boolean;
 }
 
 /**
- * Takes one step; gives the same member where there is none to take.
+ * Takes one step; returns the same member if there is none to take.
  *
- * @throws {KafkaError} FENCED_MEMBER_EPOCH where the member is in a state that
- * is not known and has more than is known of.
+ * @throws {KafkaError} FENCED_MEMBER_EPOCH if the member is in an unknown state and owns
+ * more than it is known to.
  */
 export function reconcile(
   member: ConsumerMember,
@@ -49,10 +49,10 @@ export function reconcile(
         ? member
         : step(member, member.memberEpoch, input);
     case MemberState.UNREVOKED_PARTITIONS:
-      // Only the member can say that it has let go.
+      // Only the member can confirm that it has revoked its partitions.
       return owned === null || overlaps(owned, member.pendingRevocation)
         ? member
-        // Having let go, it is past the epoch in which it was asked to.
+        // After revoking, it moves past the epoch in which the revocation was requested.
         : step(member, member.memberEpoch + 1, input);
     case MemberState.UNRELEASED_PARTITIONS:
       return step(member, member.memberEpoch, input);
@@ -84,7 +84,7 @@ function step(
     });
   }
   const missing = without(target, kept);
-  // What the member itself has just let go of is free at its next step.
+  // The partitions that the member itself has just revoked are free at its next step.
   const free = filter(
     missing,
     (topicId, partition) => !isHeld(topicId, partition),
@@ -106,7 +106,7 @@ function changed(
     "state" | "memberEpoch" | "assigned" | "pendingRevocation"
   >,
 ): ConsumerMember {
-  // A member that is heard of in its epoch has left the one before for good.
+  // A member that has sent a heartbeat in its epoch has left the previous one for good.
   const isTheSame = next.state === member.state &&
     next.memberEpoch === member.memberEpoch &&
     member.previousMemberEpoch === member.memberEpoch &&

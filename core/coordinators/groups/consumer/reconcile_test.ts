@@ -12,11 +12,11 @@ import { reconcile } from "./reconcile.ts";
 
 const { STABLE, UNREVOKED_PARTITIONS, UNRELEASED_PARTITIONS } = MemberState;
 
-/** Partitions of one topic; none where none are named. */
+/** Partitions of one topic; empty if none are given. */
 const of = (...partitions: number[]): Assignment =>
   new Map(partitions.length === 0 ? [] : [["t", partitions]]);
 
-/** In epoch 1, with nothing. */
+/** A member in epoch 1, without partitions. */
 function member(fields: Partial<ConsumerMember>): ConsumerMember {
   return {
     ...newMember("m"),
@@ -32,7 +32,7 @@ function step(
     targetEpoch?: number;
     target?: Assignment;
     owned?: Assignment | null;
-    /** Partitions that somebody has. */
+    /** Partitions that some member owns. */
     held?: number[];
   },
 ) {
@@ -54,32 +54,32 @@ function plain(found: ConsumerMember) {
   ];
 }
 
-Deno.test("a member keeps its epoch until it has let go, and then is asked for more in the next", () => {
+Deno.test("a member keeps its epoch until it has revoked, and must then revoke more in the next", () => {
   const stable = member({ assigned: of(0, 1, 2) });
   const asked = step(stable, { target: of(0, 1) });
   deepStrictEqual(plain(asked), [UNREVOKED_PARTITIONS, 1, 1, [0, 1], [2]]);
-  // It says nothing, or still has it.
+  // It reports nothing, or still owns the partition.
   strictEqual(step(asked, { target: of(0, 1) }), asked);
   strictEqual(step(asked, { target: of(0, 1), owned: of(0, 1, 2) }), asked);
   const free = step(asked, { target: of(0, 1), owned: of(0, 1) });
   deepStrictEqual(plain(free), [STABLE, 2, 1, [0, 1], []]);
-  // The target has moved on meanwhile.
+  // The target has advanced meanwhile.
   const more = step(asked, { targetEpoch: 5, target: of(0), owned: of(0, 1) });
   deepStrictEqual(plain(more), [UNREVOKED_PARTITIONS, 2, 1, [0], [1]]);
 });
 
-Deno.test("a member that does not have what is taken from it goes on at once", () => {
+Deno.test("a member that does not own the revoked partitions advances at once", () => {
   const stable = member({ assigned: of(0, 1) });
   const moved = step(stable, { target: of(0, 3), owned: of(0) });
   deepStrictEqual(plain(moved), [STABLE, 2, 1, [0, 3], []]);
 });
 
-Deno.test("a member that waits for others is written down once, and gets what becomes free", () => {
+Deno.test("a member that waits for others is stored once, and gets partitions as they become free", () => {
   const stable = member({ assigned: of(0) });
   const input = { target: of(0, 1, 2), held: [0, 1, 2] };
   const waiting = step(stable, input);
   deepStrictEqual(plain(waiting), [UNRELEASED_PARTITIONS, 2, 1, [0], []]);
-  // It has been heard of in its epoch, and has left the one before for good.
+  // It has sent a heartbeat in its epoch, and has left the previous one for good.
   const heard = step(waiting, input);
   deepStrictEqual(plain(heard), [UNRELEASED_PARTITIONS, 2, 2, [0], []]);
   strictEqual(step(heard, input), heard);
@@ -90,7 +90,7 @@ Deno.test("a member that waits for others is written down once, and gets what be
   strictEqual(step(all, input), all);
 });
 
-Deno.test("a member in a state of a later release goes on if it has no more than is known", () => {
+Deno.test("a member in a later release's state continues if it owns no more than is known", () => {
   const odd = member({ state: 9, assigned: of(0, 1) });
   for (const owned of [null, of(0, 2)]) {
     throws(

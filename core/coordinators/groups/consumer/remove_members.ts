@@ -10,7 +10,7 @@ import { type ConsumerSettings, mayMigrate } from "./consumer_settings.ts";
 import { decideRemoval } from "./decide_removal.ts";
 import { canDowngrade, downgradeRecords } from "./migrate.ts";
 
-/** The records that end members, and what follows from that for the group. */
+/** The records that remove members, and the consequences for the group. */
 export function removal(
   settings: ConsumerSettings,
   group: ConsumerGroup,

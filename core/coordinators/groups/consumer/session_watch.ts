@@ -9,15 +9,14 @@ import type { ConsumerSettings } from "./consumer_settings.ts";
 import { removal, removed } from "./remove_members.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
-/** Sets the deadlines apart from those of a classic group of the same id. */
+/** Keeps these deadlines separate from those of a classic group with the same id. */
 const TIMER_PREFIX = "\0consumer:";
 
-/** What a sign of life says. */
+/** How a sign of life affects the member's deadlines. */
 interface LifeSign {
   /**
-   * `anew`: what the member is waited for begins now; `still`: it may already have
-   * begun; `over`: there is nothing to wait for; `unchanged`: that is not for this sign
-   * to say.
+   * `anew`: the wait for the member starts now; `still`: it may already have started;
+   * `over`: there is nothing to wait for; `unchanged`: this sign does not affect it.
    */
   readonly waiting: "anew" | "still" | "over" | "unchanged";
 }
@@ -29,14 +28,14 @@ export class SessionWatch {
     this.#settings = settings;
   }
 
-  /** The groups of a shard that has been loaded: all members have a session's time. */
+  /** Starts the groups of a newly loaded shard: every member gets a full session timeout. */
   begin(shard: GroupShard): void {
     for (const group of shard.state.groups.values()) {
       if (group instanceof ConsumerGroup) this.beginGroup(shard, group);
     }
   }
 
-  /** All members have a session's time from now on. */
+  /** Gives every member a full session timeout from now. */
   beginGroup(shard: GroupShard, group: ConsumerGroup): void {
     for (const member of group.members.values()) {
       const isLettingGo = member.state === MemberState.UNREVOKED_PARTITIONS;
@@ -47,7 +46,7 @@ export class SessionWatch {
     this.#arm(shard, group);
   }
 
-  /** A member has shown that it lives. */
+  /** Records that a member is alive. */
   hasLived(
     shard: GroupShard,
     group: ConsumerGroup,
@@ -86,7 +85,7 @@ export class SessionWatch {
     );
   }
 
-  /** Ends members that are over time. */
+  /** Removes the members that have missed a deadline. */
   #expire(shard: GroupShard, groupId: string): void {
     const group = shard.state.groups.get(groupId);
     if (!shard.isActive || !(group instanceof ConsumerGroup)) return;

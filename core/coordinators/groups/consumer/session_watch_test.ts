@@ -1,4 +1,4 @@
-// How long members of the newer protocol may be silent, or keep what they lose.
+// How long KIP-848 members may be silent, or keep partitions that they must revoke.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { sleep } from "../../../platform/host/host.ts";
@@ -22,7 +22,7 @@ function membersOf({ shard }: TestCoordinator): string[] | null {
   return group instanceof ConsumerGroup ? [...group.members.keys()] : null;
 }
 
-Deno.test("silent members end once the log takes it, which is tried every second", async () => {
+Deno.test("silent members are removed once the log accepts the write, which is retried every second", async () => {
   let isFull = false;
   let tries = 0;
   await withTestCoordinator(async (test, { host: { clock } }) => {
@@ -44,7 +44,7 @@ Deno.test("silent members end once the log takes it, which is tried every second
   });
 });
 
-Deno.test("who was to let go of partitions has the time for it once more after a restart", async () => {
+Deno.test("a member that had to revoke partitions gets its full timeout again after a restart", async () => {
   const sim = simHost(705);
   await sim.run(async () => {
     const { clock } = sim.host;

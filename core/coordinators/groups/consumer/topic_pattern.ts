@@ -24,7 +24,7 @@ type ParsedPattern =
   | { readonly kind: "pattern"; readonly pattern: TopicPattern }
   | { readonly kind: "bad"; readonly reason: string };
 
-/** Most steps that a program may have. */
+/** The maximum number of steps in a program. */
 const PROGRAM_SIZE_MAX = 10_000;
 
 type Step =
@@ -33,11 +33,11 @@ type Step =
     readonly kind: "at";
     readonly test: (name: string, index: number) => boolean;
   }
-  /** Goes on in several places. */
+  /** Continues at several targets. */
   | { readonly kind: "fork"; readonly targets: number[] }
   | { readonly kind: "match" };
 
-/** Reads a pattern; `bad` where it is no pattern or too large a one. */
+/** Parses a pattern; `bad` if it is invalid or too large. */
 export function parseTopicPattern(text: string): ParsedPattern {
   try {
     const program: Step[] = [];

@@ -41,7 +41,7 @@ Deno.test("a pattern matches names as a whole", () => {
   }
 });
 
-Deno.test("what is not of RE2's language is refused", () => {
+Deno.test("syntax that RE2 lacks is rejected", () => {
   const bad = [
     "(",
     ")",
@@ -77,13 +77,13 @@ Deno.test("a pattern may go up to the limits of its length and its repetitions",
   }
 });
 
-Deno.test("a pattern that makes backtracking explode is done in a moment", () => {
+Deno.test("a pattern that causes catastrophic backtracking matches quickly", () => {
   strictEqual(matches("(a*)*b", "a".repeat(249)), false);
   strictEqual(matches("(a|aa)+$", "a".repeat(248) + "!"), false);
   strictEqual(matches("(.*)(.*)(.*)(.*)x", "a".repeat(249)), false);
 });
 
-Deno.test("patterns mean what JavaScript means by them, where both have them", () => {
+Deno.test("patterns match as in JavaScript, for the syntax that both support", () => {
   const atom = fc.constantFrom("a", "b", ".", "[ab]", "[^a]", "\\w", "\\.");
   const { pattern } = fc.letrec<{ pattern: string }>((tie) => ({
     pattern: fc.oneof(

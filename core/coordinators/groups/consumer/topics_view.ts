@@ -10,7 +10,7 @@ import type { SubscribedTopic } from "./consumer_records.ts";
 import type { ConsumerMember } from "./consumer_member.ts";
 import { parseTopicPattern, type TopicPattern } from "./topic_pattern.ts";
 
-/** The cluster's topics; another map wherever one has changed. */
+/** The cluster's topics; a new map whenever one has changed. */
 export interface TopicsView {
   readonly topics: ReadonlyMap<string, TopicFacts>;
   readonly topicsById: ReadonlyMap<string, TopicFacts>;
@@ -22,7 +22,7 @@ interface TopicFacts {
   readonly partitions: readonly unknown[];
 }
 
-/** What members subscribe to, by one view of the topics. */
+/** The members' subscriptions, resolved against one view of the topics. */
 export class Subscriptions {
   readonly #view: TopicsView;
   readonly #byPattern = new Map<string, readonly TopicFacts[]>();
@@ -38,7 +38,7 @@ export class Subscriptions {
     this.#view = view;
   }
 
-  /** The topics that a member wants and that exist; by name or pattern, maybe both. */
+  /** The existing topics that a member subscribes to, by name, by pattern, or both. */
   topicsOf(member: ConsumerMember): TopicFacts[] {
     const named = member.subscribedTopicNames.flatMap((name) =>
       this.#view.topics.get(name) ?? []
@@ -52,7 +52,7 @@ export class Subscriptions {
     ];
   }
 
-  /** The topics that any of the members wants, by name. */
+  /** The topics that any of the members subscribes to, by name. */
   topicsOfAll(
     members: Iterable<ConsumerMember>,
   ): Map<string, SubscribedTopic> {
@@ -92,7 +92,7 @@ export function hasSameTopics(
   return true;
 }
 
-/** A pattern that was taken before, perhaps by Kafka; one that kq cannot read matches nothing. */
+/** A pattern that was accepted earlier, perhaps by Kafka; one that kq cannot parse matches nothing. */
 function storedPattern(regex: string): TopicPattern | null {
   const parsed = parseTopicPattern(regex);
   return parsed.kind === "pattern" ? parsed.pattern : null;

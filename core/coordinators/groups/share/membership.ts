@@ -47,7 +47,7 @@ export function knownMember(group: ShareGroup, memberId: string): ShareMember {
 }
 
 /**
- * Adds a member, or updates what a known one says about itself.
+ * Adds a member, or updates the metadata of a known one.
  *
  * @throws {KafkaError} GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH.
  */

@@ -33,7 +33,7 @@ export class ShareGroup implements Group {
   readonly assignments = new Map<string, CurrentAssignment>();
   /** Rises when the target assignment is outdated, and before state is initialized. */
   groupEpoch = 0;
-  /** Of the assignable partitions of the subscribed topics. */
+  /** The hash of the assignable partitions of the subscribed topics. */
   metadataHash = 0;
   /** The group epoch for which the target assignment was computed. */
   assignmentEpoch = 0;

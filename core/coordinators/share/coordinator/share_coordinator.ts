@@ -45,7 +45,7 @@ type StateShard = Shard<PartitionStates, StateRecord>;
 interface ShareCoordinatorOptions {
   readonly host: Host;
   readonly config: () => BrokerConfig;
-  /** Of the state topic; the configured number while it does not exist. */
+  /** The state topic's partition count; the configured one while it does not exist. */
   readonly partitionCount: () => number;
   readonly hasPartition: (topicId: string, partition: number) => boolean;
   readonly logger: Logger;

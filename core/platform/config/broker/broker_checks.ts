@@ -17,14 +17,14 @@ export function dataDirectories(config: BrokerConfig): string[] {
     .filter((path) => path !== "");
 }
 
-/** What is known of a key that is set: does it mean something, nothing, or is it not there at all? */
+/** Whether a setting is used, accepted without effect, or unknown. */
 export function brokerKeyEffect(key: string): "used" | "none" | "unknown" {
   const row = brokerConfig.row(baseKey(key));
   if (row !== undefined) return row.effect ?? "used";
   return isIgnoredBrokerKey(baseKey(key)) ? "none" : "unknown";
 }
 
-/** The error for a key that no row knows. */
+/** The error for an unknown setting. */
 export function unknownKeyError(key: string): ConfigError {
   return new ConfigError(
     `${key}: expected a broker setting, got an unknown one` +
@@ -34,9 +34,9 @@ export function unknownKeyError(key: string): ConfigError {
 }
 
 /**
- * Rejects a configuration whose keys contradict each other.
+ * Rejects a configuration whose settings contradict each other.
  *
- * @throws {ConfigError} `key` is the key to change.
+ * @throws {ConfigError} `key` is the setting to change.
  */
 export function checkBrokerConfig(config: BrokerConfig): void {
   checkIds(config);
@@ -195,7 +195,7 @@ function checkConnectionLimits(config: BrokerConfig): void {
   }
 }
 
-/** Kafka's two classes decide alike; another one may keep out whom kq would let in. */
+/** Kafka's two classes behave the same; another one may deny what kq would allow. */
 const AUTHORIZERS = [
   "kafka.security.authorizer.AclAuthorizer",
   "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -203,7 +203,7 @@ const AUTHORIZERS = [
 /** The name of the first one before Kafka 2.4. */
 const FORMER_AUTHORIZER = "kafka.security.auth.SimpleAclAuthorizer";
 
-/** Those to whom everything is allowed: `User:NAME` by semicolon. */
+/** The super users: `User:NAME`, separated by semicolons. */
 export function superUsersOf(text: string): ReadonlySet<string> {
   const names = text.split(";").map((name) => name.trim());
   return new Set(names.filter((name) => name !== ""));
@@ -230,7 +230,7 @@ function checkAccess(config: BrokerConfig): void {
   }
 }
 
-/** The members' times have to lie within the limits that the broker sets itself. */
+/** The members' timeouts and intervals must lie within the broker's own limits. */
 function checkConsumerGroups(config: BrokerConfig): void {
   const bounded = [
     [
@@ -266,17 +266,17 @@ function checkConsumerGroups(config: BrokerConfig): void {
   }
 }
 
-/** What a batch has before what its size counts, as Kafka's defaults allow for. */
+/** The bytes of a batch that its size field does not count, which Kafka's defaults allow for. */
 const BATCH_OVERHEAD_BYTES = 12;
 
 const SELECTORS: readonly string[] = [
   "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-  // Both mean leaders.
+  // Both select the leader.
   "org.apache.kafka.common.replica.LeaderSelector",
   "",
 ];
 
-/** What can be started, and yet is probably a mistake; one line each. */
+/** Settings that allow a start but are probably mistakes; one line each. */
 export function doubtfulSettings(config: BrokerConfig): string[] {
   const doubts: string[] = [];
   const inSync = config["min.insync.replicas"];

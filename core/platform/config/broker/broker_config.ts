@@ -21,7 +21,7 @@ import { brokerRowsMonitor } from "../monitor_rows.ts";
 import { configTable, type Values } from "../table.ts";
 import { type ConfigRows, INT_MAX, LONG_MAX } from "../row.ts";
 
-/** Keys of a broker that change what it does. */
+/** Broker settings that have an effect. */
 export const brokerRowsUsed = {
   "advertised.listeners": {
     type: "string",
@@ -1366,7 +1366,7 @@ export const brokerRowsUsed = {
   },
 } as const satisfies ConfigRows;
 
-/** All keys of a broker. */
+/** All broker settings. */
 export const brokerConfig = configTable({
   ...brokerRowsUsed,
   ...brokerRowsEnsemble,
@@ -1380,5 +1380,5 @@ export const brokerConfig = configTable({
   ...brokerRowsUnused,
 });
 
-/** A broker's configuration by Kafka's own key names. */
+/** A broker's configuration by Kafka's own setting names. */
 export type BrokerConfig = Values<typeof brokerConfig>;

@@ -5,7 +5,7 @@
 
 import type { ConfigRows } from "../row.ts";
 
-/** Rows of the keys that say who may do what, and how much. */
+/** Rows of the settings for authorization and quotas. */
 export const brokerRowsAccess = {
   "allow.everyone.if.no.acl.found": {
     type: "boolean",

@@ -5,7 +5,7 @@
 import { MINUTE_MS } from "../../base/units.ts";
 import { type ConfigRows, INT_MAX } from "../row.ts";
 
-/** Rows of the keys `group.consumer.*`, and of which protocols are served. */
+/** Rows of the settings `group.consumer.*`, and of those that select the protocols. */
 export const brokerRowsGroups = {
   "group.consumer.assignors": {
     type: "list",

@@ -32,17 +32,17 @@ import { pluginWarnings } from "./java_plugins.ts";
 import { ignoreVariable } from "./unknown_variables.ts";
 
 interface BrokerConfigSources {
-  /** A `.properties` file; `name` is how errors call it. */
+  /** A `.properties` file; `name` is used in error messages. */
   readonly file?: { readonly name: string; readonly bytes: Uint8Array };
-  /** Of the environment; they win over the file. */
+  /** Settings from the environment; they win over the file. */
   readonly variables?: readonly Setting[];
   /** `key=value` each; they win over both, and the last one wins. */
   readonly overrides?: readonly string[];
-  /** What the command sets where neither file nor overrides do. */
+  /** The command's defaults, used if neither the file nor the overrides set a value. */
   readonly fallbacks?: ReadonlyMap<string, string>;
-  /** Where `config.providers` look. */
+  /** The sources that `config.providers` read. */
   readonly provisions?: Provisions;
-  /** Rejects what is otherwise only remarked on. */
+  /** Rejects what otherwise only causes a warning. */
   readonly strict?: boolean;
 }
 
@@ -50,9 +50,9 @@ export interface LoadedBrokerConfig {
   readonly config: BrokerConfig;
   /** The texts as given, which DescribeConfigs shows as static. */
   readonly texts: ReadonlyMap<string, string>;
-  /** Keys that were given and mean nothing in kq, in the order of the alphabet. */
+  /** Settings that were given and have no effect in kq, in alphabetical order. */
   readonly withoutEffect: readonly string[];
-  /** Keys that are none of a broker's, in the order of the alphabet. */
+  /** Settings that are not broker settings, in alphabetical order. */
   readonly unknown: readonly string[];
   /** Listeners that are open to any client that can reach them, one line each. */
   readonly open: readonly string[];
@@ -63,7 +63,7 @@ export interface LoadedBrokerConfig {
 /**
  * Reads a broker's configuration.
  *
- * @throws {ConfigError} For the first mistake, with its place.
+ * @throws {ConfigError} For the first mistake, with its location.
  */
 export function loadBrokerConfig(
   sources: BrokerConfigSources,
@@ -88,7 +88,7 @@ export function loadBrokerConfig(
     const variable = sources.variables?.findLast((each) =>
       each.key === key && each.source === positions.get(key)?.source
     );
-    // Other programs' keys may be in the file; a misspelled one may not.
+    // The file may have other programs' settings, but no misspelled ones.
     if (
       sources.strict || !variable && nearMiss(key, brokerConfig.keys) !== null
     ) {
@@ -137,7 +137,7 @@ export function loadBrokerConfig(
   return { config, texts, withoutEffect, unknown, doubts, open };
 }
 
-/** A topic's key in a broker's file is a mistake that Kafka passes over, too. */
+/** A topic setting in a broker's file is a mistake that Kafka ignores too. */
 function topicKeyDoubt(key: string): string[] {
   const [own] = topicConfig.row(key)?.synonyms ?? [];
   return own === undefined ? [] : [
@@ -145,7 +145,7 @@ function topicKeyDoubt(key: string): string[] {
   ];
 }
 
-/** A line of users belongs to one listener and one mechanism; Kafka passes over others. */
+/** A JAAS line of users belongs to one listener and one mechanism; Kafka ignores others. */
 function jaasDoubt(texts: ReadonlyMap<string, string>): string[] {
   return texts.has("sasl.jaas.config")
     ? [
@@ -200,7 +200,7 @@ function collect(sources: BrokerConfigSources): Collected {
     fallbacks.get("listeners") ?? brokerConfig.rows.listeners.default,
   );
   const replaced = replaceFormerKeys({ texts, positions }, address);
-  // The one directory's key is the older name of the other.
+  // The single-directory setting is the older name of the other.
   const isSet = (key: string) =>
     texts.has(key) || (key === "log.dirs" && texts.has("log.dir"));
   for (const [key, text] of fallbacks) {
@@ -209,7 +209,7 @@ function collect(sources: BrokerConfigSources): Collected {
   return { texts, positions, doubts: [...doubts, ...replaced] };
 }
 
-/** Two keys for one number: who sets one has set both. */
+/** Two names for one number: setting one sets both. */
 function nameTwice(texts: Map<string, string>): boolean {
   const [brokerId, nodeId] = ["broker.id", "node.id"];
   if (texts.has(brokerId) === texts.has(nodeId)) return false;

@@ -1,4 +1,4 @@
-// Bad input of configuration files: each mistake gets one line with its place.
+// Invalid configuration files: each mistake gets a one-line error with its location.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { loadBrokerConfig } from "./broker_config_load.ts";
@@ -63,7 +63,7 @@ Deno.test("loadBrokerConfig() lets overrides win, the last first, then the file"
   equal(texts.get("num.partitions"), " 4");
 });
 
-Deno.test("loadBrokerConfig() refuses an unknown key and says what was meant", () => {
+Deno.test("loadBrokerConfig() rejects an unknown setting and suggests the correct name", () => {
   equal(
     messageOf("# mine\nlog.dirss=/a"),
     "s.properties:2 log.dirss: expected a broker setting, got an unknown " +
@@ -76,14 +76,14 @@ Deno.test("loadBrokerConfig() refuses an unknown key and says what was meant", (
   );
 });
 
-Deno.test("loadBrokerConfig() takes keys of one listener and of plugins", () => {
+Deno.test("loadBrokerConfig() accepts per-listener and plugin settings", () => {
   const { withoutEffect } = load(
     "listener.name.internal.ssl.client.auth=none\nrsm.config.bucket=b\n",
   );
   equal(withoutEffect.at(-1), "rsm.config.bucket");
 });
 
-Deno.test("loadBrokerConfig() names file, line, key, what it wants and what it got", () => {
+Deno.test("loadBrokerConfig() reports file, line, setting, and the expected and actual value", () => {
   const range = "expected a whole number from 14 to 2147483647";
   const cases: [text: string, message: string][] = [
     [
@@ -103,11 +103,11 @@ Deno.test("loadBrokerConfig() names file, line, key, what it wants and what it g
   }
   equal(messageOf("\ufefflog.segment.bytes=1048576  \t\r\n"), "taken");
   equal(messageOf("log.segment.bytes\t=\t1048576\r\n"), "taken");
-  // More than a request may have, which Apache Kafka takes as well.
+  // More than the maximum request size, which Apache Kafka accepts as well.
   equal(messageOf("message.max.bytes=200000000"), "taken");
 });
 
-Deno.test("loadBrokerConfig() refuses keys that contradict each other", () => {
+Deno.test("loadBrokerConfig() rejects settings that contradict each other", () => {
   const cases: [text: string, message: string][] = [
     ["log.dirs=/a,/b,/a/", "expected each directory once, got /a twice"],
     [
@@ -157,7 +157,7 @@ Deno.test("loadBrokerConfig() refuses keys that contradict each other", () => {
   }
 });
 
-Deno.test("loadBrokerConfig() with strict refuses what it else remarks on", () => {
+Deno.test("loadBrokerConfig() with strict rejects what it otherwise warns about", () => {
   equal(load("min.insync.replicas=2").doubts.length, 1);
   equal(
     messageOf("auto.include.jmx.reporter=true", [], true),
@@ -170,14 +170,14 @@ Deno.test("loadBrokerConfig() with strict refuses what it else remarks on", () =
   );
 });
 
-Deno.test("loadBrokerConfig() refuses an override without value", () => {
+Deno.test("loadBrokerConfig() rejects an override without a value", () => {
   equal(
     messageOf("", ["log.dirs"]),
     '--override expected KEY=VALUE, got "log.dirs"',
   );
 });
 
-Deno.test("loadBrokerConfig() takes broker.id and node.id for one", () => {
+Deno.test("loadBrokerConfig() treats broker.id and node.id as one setting", () => {
   for (const text of ["broker.id=7", "node.id=7"]) {
     const { config, texts } = load(text);
     deepEqual([config["broker.id"], config["node.id"]], [7, 7]);
@@ -186,9 +186,10 @@ Deno.test("loadBrokerConfig() takes broker.id and node.id for one", () => {
   equal(load("").texts.has("node.id"), false);
 });
 
-Deno.test("loadBrokerConfig() names keys of others, and refuses them with strict", () => {
+Deno.test("loadBrokerConfig() reports other programs' settings, and rejects them with strict", () => {
   const lines = [
-    // As images make them of their environment, and other makers' programs read them.
+    // As container images derive them from their environment, and other vendors' programs
+    // read them.
     ...["heap.opts=-Xmx1g", "version=3.9", "opts=", "home=/opt/kafka"],
     ...["confluent.balancer.enable=true", "log4j.loggers=kafka=INFO"],
     ...["rmi.port=9999", "log.cleanup.interval.mins=1", "=1"],
@@ -206,7 +207,7 @@ Deno.test("loadBrokerConfig() names keys of others, and refuses them with strict
   }
 });
 
-Deno.test("loadBrokerConfig() refuses slips of the pen in files of any origin", () => {
+Deno.test("loadBrokerConfig() rejects misspelled settings in files of any origin", () => {
   for (
     const [slip, key] of [
       ["advertised.isteners", "advertised.listeners"],

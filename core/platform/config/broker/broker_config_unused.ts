@@ -13,7 +13,7 @@ import { unused } from "../unused_row.ts";
 
 const DYNAMIC = { dynamic: "cluster-wide" } as const;
 
-/** Rows of keys that are accepted without effect. */
+/** Rows of settings that are accepted without effect. */
 export const brokerRowsUnused = {
   ...sharedRows,
   "alter.config.policy.class.name": unused("class", null, "low"),

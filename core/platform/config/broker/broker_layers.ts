@@ -8,7 +8,7 @@ import { ConfigError, ConfigValueError } from "../config_error.ts";
 import { readBrokerConfig } from "./release_defaults.ts";
 import { parseValue } from "../value.ts";
 
-/** Texts by key, as each place holds them. */
+/** The values of each layer as text, by setting name. */
 export interface BrokerConfigLayers {
   /** From the file and the command line. */
   readonly fixed: ReadonlyMap<string, string>;
@@ -19,8 +19,8 @@ export interface BrokerConfigLayers {
 }
 
 /**
- * The configuration now in force. A dynamic text that does not fit its row, or is no
- * dynamic key, is skipped, so that a bad znode stops no broker.
+ * The effective configuration. A dynamic value that is invalid, or whose setting is not
+ * dynamic, is skipped, so that a bad znode stops no broker.
  */
 export function effectiveBrokerConfig(
   layers: BrokerConfigLayers,
@@ -45,7 +45,7 @@ function merged(layers: BrokerConfigLayers): BrokerConfig {
 function isUsable(key: string, text: string): boolean {
   const row = brokerConfig.row(key);
   if ((row?.dynamic ?? "no") === "no" || row === undefined) return false;
-  // Those are kept encrypted, and count for single listeners only.
+  // Passwords are stored encrypted, and apply to single listeners only.
   if (row.type === "password") return false;
   try {
     parseValue(row, key, text);

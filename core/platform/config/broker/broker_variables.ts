@@ -9,16 +9,16 @@ const PREFIX = "KAFKA_";
 const BITNAMI_PREFIX = "KAFKA_CFG_";
 const SEPARATORS = [".", "_", "-"];
 
-/** Those of Java and of Apache Kafka's scripts. */
+/** Variables of Java and of Apache Kafka's scripts. */
 const OF_JAVA = /_OPTS$|_LOG4J_|^KAFKA_(VERSION|HOME|DEBUG|JMX_HOSTNAME)$/;
-/** Those that Kubernetes sets for each service whose name begins with kafka. */
+/** Variables that Kubernetes sets for each service whose name begins with kafka. */
 const OF_SERVICES = /_SERVICE_(HOST$|PORT)|_PORT_\d+_(TCP|UDP)/;
 
 /** The settings among variables, each with its variable's name as its source. */
 export function settingsOfVariables(
   variables: Iterable<readonly [name: string, text: string]>,
 ): Setting[] {
-  // A few keys have capitals.
+  // A few setting names have upper-case letters.
   const known = new Map(
     [...brokerConfig.keys].map((key) => [key.toLowerCase(), key]),
   );

@@ -5,7 +5,7 @@ import { settingsOfVariables } from "./broker_variables.ts";
 const settings = (env: Record<string, string>) =>
   settingsOfVariables(Object.entries(env));
 
-Deno.test("variables become keys, but for those of Java and Kubernetes", () => {
+Deno.test("variables become settings, except those of Java and Kubernetes", () => {
   const keys = settings({
     KAFKA_LISTENER_NAME_SASL__SSL_SCRAM___SHA___256_SASL_JAAS_CONFIG: "",
     KAFKA_SASL_KERBEROS_SERVICE_NAME: "",

@@ -9,7 +9,7 @@ import { ConfigError } from "../config_error.ts";
 const KEY = "log.cleaner.dedupe.buffer.size";
 
 /**
- * Rejects a map of keys too small to clean with.
+ * Rejects a key map that is too small for the cleaner.
  *
  * @throws {ConfigError}
  */

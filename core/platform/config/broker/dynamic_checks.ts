@@ -18,7 +18,7 @@ import { baseKey, isChangeableForListener } from "./listener_keys.ts";
 /** Where dynamic broker configuration is written. */
 export type DynamicScope = "cluster-wide" | "per-broker";
 
-/** Counts of threads go up to the double and down to the half at a time, as in Kafka. */
+/** A thread count may at most double or halve in one change, as in Kafka. */
 const THREAD_COUNTS = [
   "background.threads",
   "log.cleaner.threads",
@@ -28,19 +28,19 @@ const THREAD_COUNTS = [
   "num.replica.fetchers",
 ] as const;
 
-/** Limits that may be 0 in a file, and not in a broker that runs. */
+/** Limits that may be 0 in a file, but not in a dynamic change. */
 const POSITIVE = ["max.connections", "max.connection.creation.rate"] as const;
 
-/** Keys of TLS and logins that Kafka changes for one listener at a time only. */
+/** TLS and authentication settings that Kafka changes only for one listener at a time. */
 const OF_ONE_LISTENER = /^ssl\./;
 
-/** Keys that Kafka changes by binding other listeners. */
+/** Settings that Kafka changes by binding other listeners. */
 const BOUND: readonly string[] = [
   "listener.security.protocol.map",
   "listeners",
 ];
 
-/** A change of the dynamic texts of one scope. */
+/** A change of the dynamic settings of one scope. */
 interface DynamicChange {
   readonly scope: DynamicScope;
   readonly before: BrokerConfigLayers;
@@ -48,11 +48,11 @@ interface DynamicChange {
 }
 
 /**
- * Checks the dynamic texts that a scope would have after a change. Texts that
- * stay as they were are taken as they are: another broker may have stored them.
+ * Checks the dynamic settings that a scope would have after a change. Unchanged values
+ * are accepted as they are: another broker may have stored them.
  *
- * @throws {ConfigError} If a key is unknown, cannot be changed while the broker runs,
- *   cannot be changed for all brokers at once, has a bad value, or contradicts another.
+ * @throws {ConfigError} If a setting is unknown, cannot be changed while the broker runs,
+ * cannot be changed for all brokers at once, has a bad value, or contradicts another.
  */
 export function checkDynamicConfig(
   { scope, before, after }: DynamicChange,

@@ -26,7 +26,7 @@ function check(
   checkDynamicConfig({ scope, before: layers(stored), after: layers(wanted) });
 }
 
-Deno.test("checkDynamicConfig() refuses what a running broker cannot take", () => {
+Deno.test("checkDynamicConfig() rejects changes that a running broker cannot apply", () => {
   const cases: [wanted: Texts, message: RegExp][] = [
     [{ "log.dirs": "/a" }, /^Cannot update these configs dynamically: log\.d/],
     [{ "max.conections": "1" }, /did you mean "max\.connections"/],
@@ -65,14 +65,14 @@ Deno.test("checkDynamicConfig() refuses what a running broker cannot take", () =
   }
 });
 
-Deno.test("keys of one broker are refused for all of them", () => {
+Deno.test("per-broker settings are rejected as cluster-wide defaults", () => {
   throws(
     () => check({ "listeners": "A://b:1" }, { scope: "cluster-wide" }),
     /at default cluster level, broker id must be specified: listeners/,
   );
 });
 
-Deno.test("checkDynamicConfig() takes what a running broker can", () => {
+Deno.test("checkDynamicConfig() accepts changes that a running broker can apply", () => {
   const fine: Texts[] = [
     { "max.connections": "1" },
     { "num.io.threads": "16" },
@@ -89,7 +89,7 @@ Deno.test("checkDynamicConfig() takes what a running broker can", () => {
   for (const wanted of fine) check(wanted);
 });
 
-Deno.test("what another broker stored does not keep the rest from changing", () => {
+Deno.test("values that another broker stored do not block other changes", () => {
   const stored = { "a.plugin.has": "1", "log.dirs": "/a" };
   check({ ...stored, "message.max.bytes": "5" }, { stored });
   throws(

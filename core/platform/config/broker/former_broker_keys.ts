@@ -2,7 +2,7 @@
 // settings work as they did there:
 //
 //   listeners             PLAINTEXT://[host.name]:[port]
-//   advertised.listeners  PLAINTEXT://[advertised.host.name]:[advertised.port], where
+//   advertised.listeners  PLAINTEXT://[advertised.host.name]:[advertised.port], if
 //                         either is set; the other is as in host.name and port
 //
 // Source: Kafka documentation 2.8, "Broker Configs"; observed: the listeners that
@@ -11,7 +11,7 @@
 import type { ConfigPosition } from "../config_error.ts";
 import type { Properties } from "../properties.ts";
 
-/** Keys that had no part in addresses, and what is to be said of them. */
+/** Former settings that are not about addresses, with the message for each. */
 const OTHERS: { readonly [key: string]: string } = {
   "quota.consumer.default": "kq does not limit clients yet",
   "quota.producer.default": "kq does not limit clients yet",
@@ -25,9 +25,9 @@ interface DefaultAddress {
 }
 
 /**
- * Puts what stands for them now in the place of former keys.
+ * Replaces former settings with their current equivalents.
  *
- * @returns What to tell, one line for each key.
+ * @returns One message for each setting.
  */
 export function replaceFormerKeys(
   { texts, positions }: Properties,

@@ -10,7 +10,7 @@ const load = (text: string, overrides: string[] = []) =>
     fallbacks: new Map([["listeners", "PLAINTEXT://:9092"]]),
   });
 
-Deno.test("former keys of addresses do what they did", () => {
+Deno.test("former address settings work as they used to", () => {
   const cases: [text: string, listeners: string, advertised: string | null][] =
     [
       ["host.name=a", "PLAINTEXT://a:9092", null],
@@ -45,7 +45,7 @@ Deno.test("former keys of addresses do what they did", () => {
         "PLAINTEXT://:9092",
         "PLAINTEXT://q:7",
       ],
-      // What Kubernetes gives to every container beside a service named kafka.
+      // Kubernetes sets this in every container if there is a service named kafka.
       ["port=tcp://10.0.0.1:9092", "PLAINTEXT://:9092", null],
     ];
   for (const [text, listeners, advertised] of cases) {
@@ -57,7 +57,7 @@ Deno.test("former keys of addresses do what they did", () => {
   }
 });
 
-Deno.test("former keys are told by what stands for them now", () => {
+Deno.test("former settings are reported with their current replacements", () => {
   const { doubts } = load(
     "zookeeper.sync.time.ms=2000\nquota.producer.default=1000\nport=9093",
     ["host.name=127.0.0.1"],

@@ -5,7 +5,7 @@ import { formerDefaults } from "./former_defaults.ts";
 import { defaultValue } from "../table.ts";
 import { formatValue, parseValue } from "../value.ts";
 
-Deno.test("former defaults are valid, and other than those of today", () => {
+Deno.test("former defaults are valid, and differ from the current ones", () => {
   const tables = {
     broker: brokerConfig,
     producer: producerConfig,

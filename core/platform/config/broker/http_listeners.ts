@@ -9,7 +9,7 @@ import { brokerListeners, isDedicatedController } from "./listeners.ts";
 const KEY = "http.listeners";
 const OPEN_KEY = "http.metrics.open";
 
-/** Where Strimzi has its exporter. */
+/** The port of Strimzi's metrics exporter. */
 export const USUAL_HTTP_PORT = 9404;
 
 export interface HttpListener {

@@ -9,7 +9,7 @@ const parse = (text: string, isOpen = false) =>
     }).config,
   );
 
-Deno.test("http.listeners takes this machine's addresses, and others only when told", () => {
+Deno.test("http.listeners accepts local addresses, and others only on explicit request", () => {
   deepStrictEqual(parse(""), []);
   deepStrictEqual(parse("127.0.0.1:9404, [::1]:0"), [
     { host: "127.0.0.1", port: 9404, kind: "local" },

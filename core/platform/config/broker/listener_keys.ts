@@ -10,13 +10,13 @@ import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import type { ConfigValue } from "../row.ts";
 import { parseValue } from "../value.ts";
 
-/** What keys of one listener begin with. */
+/** The prefix of one listener's settings. */
 export function listenerPrefix(listener: string, mechanism?: string): string {
   const rest = mechanism === undefined ? "" : `${mechanism.toLowerCase()}.`;
   return `listener.name.${listener.toLowerCase()}.${rest}`;
 }
 
-/** A key without its listener and mechanism. */
+/** A setting's name without its listener and mechanism. */
 export function baseKey(key: string): string {
   return /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.)?(.+)$/
     .exec(key)?.[1] ?? key;
@@ -27,24 +27,24 @@ export function isPassword(key: string): boolean {
   return brokerConfig.row(baseKey(key))?.type === "password";
 }
 
-/** Whether a key is about one listener's own key, or about whom it trusts. */
+/** Whether a setting is about one listener's key store or trust store. */
 export function isOfListenerStore(key: string): boolean {
   return /^listener\.name\.[^.]+\.ssl\.(key|keystore|truststore)\./.test(key) &&
     brokerConfig.row(baseKey(key)) !== undefined;
 }
 
-/** Whether a key is one listener's, and a running broker takes a new value of it. */
+/** Whether a setting is per-listener, and can be changed on a running broker. */
 export function isChangeableForListener(key: string): boolean {
   return isOfListenerStore(key) ||
     /^listener\.name\.[^.]+\.max\.connection(s|\.creation\.rate)$/.test(key);
 }
 
 /**
- * The configuration as one listener has it: its own keys win over those of all.
+ * The configuration of one listener: its own settings win over the broker-wide ones.
  *
- * @param config What holds for all.
- * @param texts All keys as they were given.
- * @throws {ConfigError} If a value does not fit its row.
+ * @param config The broker-wide configuration.
+ * @param texts All settings as they were given.
+ * @throws {ConfigError} If a value is invalid.
  */
 export function configOfListener(
   config: BrokerConfig,

@@ -28,7 +28,7 @@ const PROTOCOLS: readonly string[] = [
 
 /** One address under its listener's name. */
 export interface ListenerAddress {
-  /** In capitals. */
+  /** In upper case. */
   readonly name: string;
   /** Without the brackets of IPv6; `""` is every interface, or this machine's name. */
   readonly host: string;
@@ -39,14 +39,14 @@ export interface ListenerAddress {
 export interface BrokerListener extends ListenerAddress {
   readonly securityProtocol: SecurityProtocol;
   /**
-   * The advertised address, if `advertised.listeners` says so; `null`: the listener's
-   * own address once it is bound.
+   * The advertised address, if `advertised.listeners` has one; `null`: the listener's own
+   * address once it is bound.
    */
   readonly advertised: ListenerAddress | null;
 }
 
 /**
- * Parses a list of addresses; nothing in it, no addresses.
+ * Parses a list of addresses; an empty text has none.
  *
  * @throws {ConfigError} If one is not NAME://HOST:PORT, or two share a name.
  */
@@ -64,7 +64,7 @@ export function parseAddresses(key: string, text: string): ListenerAddress[] {
 }
 
 function parseAddress(key: string, item: string): ListenerAddress {
-  // The brackets may be missing: what stands behind the last colon is the port.
+  // The brackets may be missing: the port follows the last colon.
   const match = /^([^:/]+):\/\/(?:\[([\w:.%-]*)\]|([\w:.%-]*)):(\d+)$/.exec(
     item,
   );
@@ -93,8 +93,8 @@ function reject(key: string, expected: string, got: string): ConfigError {
 /**
  * The listeners of a broker, with what each advertises.
  *
- * @throws {ConfigError} If the keys contradict each other: a listener without protocol,
- *   two on one port, an address that no client can connect to.
+ * @throws {ConfigError} If the settings contradict each other: a listener without
+ * protocol, two on one port, an address that no client can connect to.
  */
 export function brokerListeners(config: BrokerConfig): BrokerListener[] {
   const own = withoutControllers(
@@ -254,7 +254,7 @@ function familyOf(host: string): "4" | "6" | "name" {
   return /^\d+(\.\d+){3}$/.test(host) ? "4" : "name";
 }
 
-/** It listens everywhere, and nobody can connect to it. */
+/** It binds all interfaces, but no client can connect to it. */
 const NOT_FOR_CLIENTS = "0.0.0.0";
 
 function checkAdvertised(

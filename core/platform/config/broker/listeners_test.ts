@@ -26,7 +26,7 @@ Deno.test("parseAddresses() reads names, hosts and ports", () => {
   }
 });
 
-Deno.test("parseAddresses() refuses what is no address", () => {
+Deno.test("parseAddresses() rejects invalid addresses", () => {
   const cases = [
     "9092",
     "localhost:9092",
@@ -71,7 +71,7 @@ Deno.test("brokerListeners() joins listeners with protocols and advertised addre
   ]);
 });
 
-Deno.test("brokerListeners() refuses two listeners on one port", () => {
+Deno.test("brokerListeners() rejects two listeners on one port", () => {
   for (
     const [one, other] of [["a", "b"], ["", "[::1]"], ["1.2.3.4", "1.2.3.5"]]
   ) {
@@ -90,7 +90,7 @@ Deno.test("brokerListeners() refuses two listeners on one port", () => {
   );
 });
 
-Deno.test("brokerListeners() lets this machine's own name and port stand for what is not said", () => {
+Deno.test("brokerListeners() defaults to this machine's own name and port", () => {
   const cases: [listeners: string, advertised: string | null][] = [
     ["PLAINTEXT://:9092", null],
     ["PLAINTEXT://[::]:9092", null],

@@ -8,11 +8,11 @@
 
 import { ConfigError, type ConfigPosition } from "../config_error.ts";
 
-/** One key, or with a dot at its end all that begin so. */
+/** One setting, or with a trailing dot all settings with that prefix. */
 interface MissingProtection {
-  /** What is so instead, and what to do about it. */
+  /** The actual behavior, and what to do about it. */
   readonly instead: string;
-  /** The values that ask for nothing, the first to be recommended; `""` is one always. */
+  /** The values that request nothing, the recommended one first; `""` is always one. */
   readonly harmless?: readonly string[];
 }
 
@@ -28,7 +28,7 @@ const CLIENT_NO_LOGIN =
   "kq runs no Java classes: its clients authenticate with sasl.username and " +
   "sasl.password";
 
-/** Classes of Apache Kafka's whose work kq does itself: both places that they were in. */
+/** Apache Kafka's classes whose work kq does itself, in both of their packages. */
 function bearerClasses(name: string): string[] {
   const place = "org.apache.kafka.common.security.oauthbearer";
   return [`${place}.${name}`, `${place}.secured.${name}`];
@@ -41,7 +41,7 @@ const UNSECURED_CLASSES =
 export const UNSECURED_VALIDATOR =
   `${UNSECURED_CLASSES}.OAuthBearerUnsecuredValidatorCallbackHandler`;
 
-/** Keys of a broker. */
+/** Broker settings. */
 export const brokerProtections: MissingProtections = {
   "alter.config.policy.class.name": { instead: NO_POLICY },
   "client.quota.callback.class": {
@@ -87,7 +87,7 @@ export const brokerProtections: MissingProtections = {
   "zookeeper.ssl.ocsp.enable": { instead: NO_REVOCATION, harmless: ["false"] },
 };
 
-/** Keys of a server of the coordinator. */
+/** Settings of a coordinator ensemble server. */
 export const coordinatorProtections: MissingProtections = {
   "DigestAuthenticationProvider.digestAlg": {
     instead: "kq supports only SHA1 digests",
@@ -118,7 +118,7 @@ export const coordinatorProtections: MissingProtections = {
   "ssl.quorum.ocsp": { instead: NO_REVOCATION, harmless: ["false"] },
 };
 
-/** Keys of producers, consumers and admin clients. */
+/** Settings of producers, consumers and admin clients. */
 export const clientProtections: MissingProtections = {
   "sasl.client.callback.handler.class": { instead: CLIENT_NO_LOGIN },
   "sasl.login.callback.handler.class": {
@@ -135,14 +135,14 @@ interface ProtectionsAsked {
   readonly protections: MissingProtections;
   readonly texts: ReadonlyMap<string, string>;
   readonly positions: ReadonlyMap<string, ConfigPosition>;
-  /** What stands before KEY=VALUE on the command line, which wins over the file. */
+  /** The command-line option that precedes KEY=VALUE, and wins over the file. */
   readonly option: string;
 }
 
 /**
- * Rejects a configuration that asks for what is not there.
+ * Rejects a configuration that requests a missing protection.
  *
- * @throws {ConfigError} For the first such key, with the names of all others.
+ * @throws {ConfigError} For the first such setting, with the names of all others.
  */
 export function rejectMissingProtection(
   { protections, texts, positions, option }: ProtectionsAsked,
@@ -165,7 +165,7 @@ export function rejectMissingProtection(
   );
 }
 
-/** `listener.name.internal.ssl.client.auth` asks for one listener what its end asks for all. */
+/** `listener.name.internal.ssl.client.auth` requests for one listener what its suffix requests for all. */
 function protectionOf(
   protections: MissingProtections,
   key: string,

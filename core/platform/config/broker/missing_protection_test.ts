@@ -1,4 +1,4 @@
-// Whoever asks for a protection that is not there gets no server that looks as if.
+// A server must not start, and look protected, if a requested protection is missing.
 
 import { equal, match, throws } from "node:assert/strict";
 import { loadBrokerConfig } from "./broker_config_load.ts";
@@ -27,7 +27,7 @@ const broker = (text: string) => loadBrokerConfig({ file: file(text) });
 const coordinator = (text: string) =>
   loadCoordinatorConfig({ file: file(text) });
 
-Deno.test("a broker does not start where a key asks for a missing protection", () => {
+Deno.test("a broker does not start if a setting requests a missing protection", () => {
   const asking = [
     "create.topic.policy.class.name=com.example.Policy",
     "listener.name.inside.sasl.server.callback.handler.class=com.example.Users",
@@ -50,7 +50,7 @@ Deno.test("a broker does not start where a key asks for a missing protection", (
   }
 });
 
-Deno.test("a broker names all keys that ask in vain, in one line", () => {
+Deno.test("a broker names all settings that request missing protections, in one line", () => {
   throws(
     () =>
       broker(
@@ -60,7 +60,7 @@ Deno.test("a broker names all keys that ask in vain, in one line", () => {
   );
 });
 
-Deno.test("a coordinator does not start where a key asks for a missing protection", () => {
+Deno.test("a coordinator does not start if a setting requests a missing protection", () => {
   for (
     const line of [
       "ssl.crl=True",
@@ -81,7 +81,7 @@ Deno.test("a coordinator does not start where a key asks for a missing protectio
   }
 });
 
-/** Keys at their defaults ask for nothing, and neither do the values that are recommended. */
+/** Defaults request no protection, and neither do the recommended values. */
 function checkHarmless(
   protections: MissingProtections,
   tables: readonly (typeof brokerConfig | typeof adminConfig)[],
@@ -94,7 +94,7 @@ function checkHarmless(
   }
 }
 
-Deno.test("no default asks for a missing protection", () => {
+Deno.test("no default requests a missing protection", () => {
   checkHarmless(brokerProtections, [brokerConfig]);
   checkHarmless(
     clientProtections,

@@ -12,7 +12,7 @@ import { isLoopback } from "../../base/ip_network.ts";
  * One line for each non-local listener that requires no authentication, or accepts
  * passwords in clear text.
  *
- * @param texts All keys as they were given.
+ * @param texts All settings as they were given.
  */
 export function openListeners(
   config: BrokerConfig,

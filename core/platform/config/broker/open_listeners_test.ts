@@ -3,7 +3,7 @@ import { loadBrokerConfig } from "./broker_config_load.ts";
 
 const load = (...overrides: string[]) => loadBrokerConfig({ overrides });
 
-Deno.test("listeners beyond this machine that ask for nothing are named", () => {
+Deno.test("non-local listeners without authentication are reported", () => {
   const cases: [string[], RegExp | null][] = [
     [[], null],
     [["listeners=PLAINTEXT://127.0.0.1:9092"], null],
@@ -38,7 +38,7 @@ Deno.test("listeners beyond this machine that ask for nothing are named", () => 
   }
 });
 
-Deno.test("security.strict refuses them", () => {
+Deno.test("security.strict rejects open listeners", () => {
   throws(
     () => load("security.strict=true", "listeners=PLAINTEXT://:9092"),
     /security\.strict: listener PLAINTEXT is open to the network/,

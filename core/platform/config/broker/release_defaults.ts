@@ -25,7 +25,7 @@ const KAFKA_4: Texts = new Map([
   ["remote.log.manager.thread.pool.size", "2"],
 ]);
 
-/** Kafka's defaults where kq's are others, because it serves other group protocols. */
+/** Kafka's defaults where kq's differ, because it serves other group protocols. */
 const DIFFERING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "3": {
     "group.consumer.migration.policy": "disabled",

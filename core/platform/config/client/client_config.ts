@@ -9,7 +9,7 @@ import { configTable, type Values } from "../table.ts";
 import { INT_MAX } from "../row.ts";
 import { unused } from "../unused_row.ts";
 
-/** Keys of a producer. */
+/** Producer settings. */
 export const producerConfig = configTable({
   ...commonClientRows,
   "acks": {
@@ -198,7 +198,7 @@ export const producerConfig = configTable({
   "value.serializer": unused("class", null, "high"),
 });
 
-/** Keys of a consumer. */
+/** Consumer settings. */
 export const consumerConfig = configTable({
   ...commonClientRows,
   "allow.auto.create.topics": {
@@ -385,10 +385,10 @@ export const consumerConfig = configTable({
   "value.deserializer": unused("class", null, "high"),
 });
 
-/** A consumer's configuration by Kafka's own key names. */
+/** A consumer's configuration by Kafka's own setting names. */
 export type ConsumerConfig = Values<typeof consumerConfig>;
 
-/** Keys of an admin client. */
+/** Admin client settings. */
 export const adminConfig = configTable({
   ...commonClientRows,
   "bootstrap.controllers": unused("list", [], "high"),
@@ -437,5 +437,5 @@ export const adminConfig = configTable({
   },
 });
 
-/** An admin's configuration by Kafka's own key names. */
+/** An admin client's configuration by Kafka's own setting names. */
 export type AdminConfig = Values<typeof adminConfig>;

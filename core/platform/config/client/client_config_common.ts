@@ -11,7 +11,7 @@ import type { ConfigRows } from "../row.ts";
 import { sharedRows } from "../shared_rows.ts";
 import { unused } from "../unused_row.ts";
 
-/** Keys that are the same for all clients. */
+/** Settings that are the same for all clients. */
 export const commonClientRows = {
   ...sharedRows,
   ...clientRowsPem,

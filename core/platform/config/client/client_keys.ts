@@ -16,11 +16,11 @@ const TABLES = [
   shareConsumerConfig,
 ];
 
-/** What other programs, and people, call the brokers to ask first. */
+/** Names that other programs, and users, have for the bootstrap servers. */
 const SERVERS =
   /^((metadata|kafka)[._-])?(bootstrap|brokers?|servers?|hosts?)([._-](servers?|brokers?|list))?$/i;
 
-/** Whether any client of kq has such a key. */
+/** Whether any client of kq has this setting. */
 export function isClientKey(key: string): boolean {
   return TABLES.some((table) => table.row(key) !== undefined);
 }
@@ -32,12 +32,12 @@ export function likelyClientKey(key: string): string {
     : didYouMean(key, TABLES.flatMap((table) => table.keys));
 }
 
-/** Whether an unknown key was to say which cluster is meant. */
+/** Whether an unknown setting was meant to name the cluster's brokers. */
 export function namesServers(key: string): boolean {
   return SERVERS.test(key) || didYouMean(key, ["bootstrap.servers"]) !== "";
 }
 
-/** @throws {ConfigError} If the value does not fit its key. */
+/** @throws {ConfigError} If the value is invalid for its setting. */
 export function checkClientValue(key: string, text: string): void {
   const row = TABLES.find((table) => table.row(key) !== undefined)?.row(key);
   if (row !== undefined) parseValue(row, key, text);

@@ -8,7 +8,7 @@ import { INT_MAX } from "../row.ts";
 import { configTable, type Values } from "../table.ts";
 import { unused } from "../unused_row.ts";
 
-/** Keys of a stream application. */
+/** The settings of a stream application. */
 export const streamsConfig = configTable({
   "acceptable.recovery.lag": {
     type: "long",

@@ -15,7 +15,7 @@ import { coordinatorRowsMonitor } from "../monitor_rows.ts";
 import { configTable, type Values } from "../table.ts";
 import { type ConfigRows, INT_MAX, LONG_MAX } from "../row.ts";
 
-/** Keys that change what a server does. */
+/** Settings that have an effect. */
 export const coordinatorRowsUsed = {
   "4lw.commands.whitelist": {
     type: "list",
@@ -337,7 +337,7 @@ export const coordinatorRowsUsed = {
   },
 } as const satisfies ConfigRows;
 
-/** Every key that a `zoo.cfg` may have, except for `server.N` and its like. */
+/** Every setting that a `zoo.cfg` may have, except for `server.N` and similar lines. */
 export const coordinatorConfig = configTable({
   ...coordinatorRowsUsed,
   ...coordinatorRowsTls,
@@ -346,5 +346,5 @@ export const coordinatorConfig = configTable({
   ...coordinatorRowsUnused,
 });
 
-/** A server's configuration, by ZooKeeper's own key names. */
+/** A server's configuration, by ZooKeeper's own setting names. */
 export type CoordinatorConfig = Values<typeof coordinatorConfig>;

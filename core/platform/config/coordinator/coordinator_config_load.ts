@@ -18,7 +18,7 @@ import {
 import { parseProperties, type Properties } from "../properties.ts";
 import { readConfig } from "../table.ts";
 
-/** A file of Java's `.properties` form; `name` is how errors call it. */
+/** A file in Java's `.properties` format; `name` is used in error messages. */
 export interface ConfigFile {
   readonly name: string;
   readonly bytes: Uint8Array;
@@ -29,17 +29,17 @@ export interface CoordinatorConfigSources {
   readonly file?: ConfigFile;
   /** JVM flags (`-Dzookeeper.*`). As in ZooKeeper, the file wins over them. */
   readonly properties?: readonly Setting[];
-  /** What the command line says, by key; it wins over the file. */
+  /** Settings from the command line; they win over the file. */
   readonly overrides?: readonly Setting[];
-  /** What the command sets where neither does. */
+  /** The command's defaults, used if neither sets a value. */
   readonly fallbacks?: ReadonlyMap<string, string>;
   /** Reads the file that `dynamicConfigFile` names. @throws {ConfigError} */
   readonly readDynamic?: (path: string) => ConfigFile;
-  /** Rejects what is otherwise only remarked on. */
+  /** Rejects what otherwise only causes a warning. */
   readonly strict?: boolean;
 }
 
-/** One key, and where it was given. */
+/** One setting, and where it was given. */
 export interface Setting {
   readonly key: string;
   readonly text: string;
@@ -49,7 +49,7 @@ export interface Setting {
 
 /** A `server.N` line. */
 export interface ServerLine {
-  /** What stands between `server.` and `=`. */
+  /** The text between `server.` and `=`. */
   readonly id: string;
   readonly text: string;
   readonly position: ConfigPosition;
@@ -61,7 +61,7 @@ export interface LoadedCoordinatorConfig {
   readonly texts: ReadonlyMap<string, string>;
   readonly positions: ReadonlyMap<string, ConfigPosition>;
   readonly servers: readonly ServerLine[];
-  /** Keys that were given and mean nothing in kq. */
+  /** Settings that were given and have no effect in kq. */
   readonly withoutEffect: readonly string[];
   /** What looks like a mistake, one line each. */
   readonly doubts: readonly string[];
@@ -70,7 +70,7 @@ export interface LoadedCoordinatorConfig {
 const SYSTEM_PREFIX = "zookeeper.";
 const SERVER_PREFIX = "server.";
 
-/** Families of keys, by how they begin, that kq takes no notice of. */
+/** Prefixes of settings that kq ignores. */
 const UNUSED_FAMILIES = [
   "X509AuthenticationProvider.",
   "authProvider.",
@@ -82,7 +82,7 @@ const UNUSED_FAMILIES = [
   "ssl.",
 ];
 
-/** Keys that ask for something that is not there: to go on without would be wrong. */
+/** Settings that request a missing feature: continuing without it would be wrong. */
 const REJECTED: { readonly [key: string]: string } = {
   "group.": "all servers have equal votes, in one group; remove it",
   "weight.": "all servers have equal votes; remove it",
@@ -91,7 +91,7 @@ const REJECTED: { readonly [key: string]: string } = {
 /**
  * Reads a server's configuration.
  *
- * @throws {ConfigError} For the first mistake, with its place.
+ * @throws {ConfigError} For the first mistake, with its location.
  */
 export function loadCoordinatorConfig(
   sources: CoordinatorConfigSources,
@@ -113,7 +113,8 @@ export function loadCoordinatorConfig(
     if (row?.effect === "none" || isUnusedFamily(key)) withoutEffect.push(key);
     else if (row === undefined && !/^superUser\.\d+$/.test(key)) {
       const remark = unknownKey(key, positions);
-      // Quotes, or a blank that is none of Java's, around a key that is needed.
+      // Quotes, or white space that Java does not strip, around a required setting's
+      // name.
       const bare = key.replaceAll(/[^\w.-]/g, "");
       if (bare !== key && coordinatorConfig.row(bare) !== undefined) {
         throw new ConfigError(remark);
@@ -121,7 +122,7 @@ export function loadCoordinatorConfig(
       doubts.push(remark);
     }
   }
-  // What nothing reads may have any value, as in ZooKeeper.
+  // An unused setting may have any value, as in ZooKeeper.
   const read = new Map(texts);
   for (const key of withoutEffect) read.delete(key);
   const config = readConfig(coordinatorConfig, read, { positions });
@@ -155,7 +156,7 @@ function collect(sources: CoordinatorConfigSources): Given {
   }
   if (file !== undefined) addFile(given, file);
   const isServerGiven = overrides.some(({ key }) => isServer(key));
-  // Whoever names servers on the command line names all of them.
+  // Servers on the command line replace all of the file's.
   if (isServerGiven) given.servers.length = 0;
   for (const { key, text, source } of overrides) {
     add(given, key, text, { source });
@@ -194,12 +195,12 @@ function isServer(key: string): boolean {
   return /^server\.[^.]*$/.test(key);
 }
 
-/** Java reads this one key's `0xfffff` as a number too. */
+/** For this one setting, Java also reads `0xfffff` as a number. */
 function fromHex(text: string): string {
   return /^0x[0-9a-f]{1,8}$/i.test(text.trim()) ? String(Number(text)) : text;
 }
 
-/** The dynamic file says who is in the ensemble, and nothing else. */
+/** The dynamic file lists the ensemble's members, and nothing else. */
 function addDynamic(
   given: Given,
   readDynamic: ((path: string) => ConfigFile) | undefined,
@@ -260,7 +261,7 @@ function unknownKey(
   return error.message;
 }
 
-/** @throws {ConfigError} If two keys contradict each other. */
+/** @throws {ConfigError} If two settings contradict each other. */
 function check(
   config: CoordinatorConfig,
   positions: ReadonlyMap<string, ConfigPosition>,

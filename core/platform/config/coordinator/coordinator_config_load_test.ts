@@ -1,5 +1,5 @@
-// A zoo.cfg, read: what ZooKeeper takes is taken, each mistake gets one line with
-// its place.
+// Loading a zoo.cfg: what ZooKeeper accepts is accepted, and each mistake gets a one-line
+// error with its location.
 
 import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import { ConfigError } from "../config_error.ts";
@@ -93,7 +93,7 @@ Deno.test("loadCoordinatorConfig() reads the members of a dynamic file", () => {
   ]);
 });
 
-Deno.test("loadCoordinatorConfig() names file, line and key of each mistake", () => {
+Deno.test("loadCoordinatorConfig() names file, line and setting of each mistake", () => {
   const mistakes: [string, RegExp][] = [
     [
       "tickTime=2s",
@@ -116,7 +116,7 @@ Deno.test("loadCoordinatorConfig() names file, line and key of each mistake", ()
   equal(messageOf("sslQuorum=false"), "taken");
 });
 
-Deno.test("loadCoordinatorConfig() corrects what ZooKeeper corrects, and says so", () => {
+Deno.test("loadCoordinatorConfig() corrects what ZooKeeper corrects, and reports it", () => {
   const corrected: [text: string, key: string, value: unknown][] = [
     ["autopurge.snapRetainCount=1", "autopurge.snapRetainCount", 3],
     ["autopurge.purgeInterval=24h", "autopurge.purgeInterval", 1],
@@ -144,13 +144,13 @@ Deno.test("loadCoordinatorConfig() corrects what ZooKeeper corrects, and says so
   equal(load("peerType=OBSERVER").doubts.length, 0);
 });
 
-Deno.test("loadCoordinatorConfig() takes the last of a key, and says which one", () => {
+Deno.test("loadCoordinatorConfig() uses the last value of a repeated setting, and reports it", () => {
   const { config, doubts } = load("tickTime=1\r\nclientPort=1\r\ntickTime=2");
   equal(config.tickTime, 2);
   deepEqual(doubts, ["zoo.cfg:1 tickTime: overridden by line 3"]);
 });
 
-Deno.test("loadCoordinatorConfig() with strict refuses what it else remarks on", () => {
+Deno.test("loadCoordinatorConfig() with strict rejects what it otherwise warns about", () => {
   for (const text of ["my.plugin=1", "forceSync=no", "snapCount=1"]) {
     equal(load(text).config.tickTime, 2000);
     throws(
@@ -160,7 +160,7 @@ Deno.test("loadCoordinatorConfig() with strict refuses what it else remarks on",
   }
 });
 
-Deno.test("loadCoordinatorConfig() goes on with unknown keys, and says what may be meant", () => {
+Deno.test("loadCoordinatorConfig() accepts unknown settings, and suggests the likely name", () => {
   const { doubts } = load("tickTimes=2000\nmy.plugin=1");
   deepEqual(doubts, [
     'zoo.cfg:2 unknown configuration key "my.plugin"',
@@ -168,13 +168,13 @@ Deno.test("loadCoordinatorConfig() goes on with unknown keys, and says what may 
   ]);
 });
 
-Deno.test("every key of a coordinator says in a line what it does", () => {
+Deno.test("every coordinator setting has a one-line description", () => {
   for (const key of coordinatorConfig.keys) {
     match(coordinatorConfig.row(key)!.doc, /^[A-Z\d].*\.$/, key);
   }
 });
 
-Deno.test("a key of a coordinator that has an effect is read somewhere", () => {
+Deno.test("every coordinator setting that has an effect is read somewhere", () => {
   const root = new URL("../../../../", import.meta.url);
   const readers = [
     "commands/coordinator/_authentication.ts",
@@ -193,9 +193,9 @@ Deno.test("a key of a coordinator that has an effect is read somewhere", () => {
   ];
   const text = readers.map((path) => Deno.readTextFileSync(new URL(path, root)))
     .join("\n");
-  // Refused, or with one value only.
+  // Rejected, or with only one valid value.
   const byRow = ["electionAlg"];
-  // Keys of clients and of servers are read in one place.
+  // The client and quorum settings are read in one place.
   const prefix = /^ssl\.(quorum\.)?/;
   const isRead = (key: string) =>
     text.includes(`["${key}"]`) ||

@@ -35,7 +35,7 @@ const CLIENT_AUTH: ConfigRow & { readonly type: "string" } = {
     "Whether a client certificate (mTLS) is required, requested or not used.",
 };
 
-/** Rows of TLS. */
+/** The rows of the TLS settings. */
 export const coordinatorRowsTls = {
   "X509AuthenticationProvider.superUser": text(
     "Certificate subject of the super user, who bypasses ACLs.",

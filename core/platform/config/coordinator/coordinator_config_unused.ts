@@ -7,7 +7,7 @@
 import type { ConfigRows } from "../row.ts";
 import { unused } from "../unused_row.ts";
 
-/** Rows of keys that are accepted without effect. */
+/** Rows of settings that are accepted without effect. */
 export const coordinatorRowsUnused = {
   "admin.enableJmx": unused("string", null, "low"),
   "admin.idleTimeout": unused("int", 30_000, "low"),

@@ -4,16 +4,16 @@
 // Source: observed: QuorumPeerConfig and ZooKeeperServer of ZooKeeper 3.8.4; units
 // of autopurge.purgeInterval are those of 3.9.
 
-/** What ZooKeeper makes of a value; `undefined` if it stays as it is. */
+/** Returns ZooKeeper's correction of a value; `undefined` if it is unchanged. */
 type Correct = (text: string) => string | undefined;
 
 const atLeast = (least: number): Correct => (text) =>
   isWhole(text) && Number(text) < least ? String(least) : undefined;
 
-/** A limit of 0 is none, and so are all below. */
+/** A limit of 0 means no limit, and so does any negative value. */
 const noneBelowZero = atLeast(0);
 
-/** 0 is as good as not set. */
+/** 0 counts as not set. */
 const notSet = (otherwise: string): Correct => (text) =>
   isWhole(text) && Number(text) <= 0 ? otherwise : undefined;
 
@@ -21,7 +21,7 @@ const CORRECTIONS: { readonly [key: string]: Correct } = {
   "autopurge.purgeInterval": (text) =>
     /^\d+\s*(ms|s|m|h|d)$/.test(text) ? "1" : noneBelowZero(text),
   "autopurge.snapRetainCount": atLeast(3),
-  // Java finds its own machine under the empty name, and takes brackets away.
+  // Java resolves the empty name to the local machine, and strips brackets.
   "clientPortAddress": (text) =>
     text === "" ? "127.0.0.1" : /^\[(.*)\]$/.exec(text)?.[1],
   "commitLogCount": atLeast(1),
@@ -35,13 +35,13 @@ const CORRECTIONS: { readonly [key: string]: Correct } = {
   "syncLimit": notSet("5"),
 };
 
-/** What goes without saying: nobody is told of these. */
+/** Obvious corrections, which are not reported. */
 const SILENT = ["clientPortAddress"];
 
 /**
  * Corrects values in place.
  *
- * @returns One line for each that says something else now.
+ * @returns One line for each changed value.
  */
 export function correctValues(texts: Map<string, string>): string[] {
   const remarks: string[] = [];

@@ -11,8 +11,8 @@ const IGNORED_KEYS = ["internal.segment.bytes"];
 /**
  * Rejects overrides that a topic cannot have.
  *
- * @param overrides Texts by topic key, all that the topic would then have.
- * @throws {ConfigError} `reason` is what the response to the client says.
+ * @param overrides All values that the topic would then have, by setting name.
+ * @throws {ConfigError} `reason` is the error message for the client's response.
  */
 export function checkTopicOverrides(
   overrides: ReadonlyMap<string, string>,

@@ -18,7 +18,7 @@ const SUBJECT_STRATEGIES = ["TopicName", "RecordName", "TopicRecordName"].map(
   (name) => `io.confluent.kafka.serializers.subject.${name}Strategy`,
 );
 
-/** All keys of a topic; `synonyms` are the broker's keys behind them, first the one that wins. */
+/** All topic settings; `synonyms` are the broker settings that provide the default, in order of precedence. */
 export const topicConfig = configTable({
   "cleanup.policy": {
     type: "list",
@@ -386,5 +386,5 @@ export const topicConfig = configTable({
   },
 });
 
-/** A topic's configuration by Kafka's own key names. */
+/** A topic's configuration by Kafka's own setting names. */
 export type TopicConfig = Values<typeof topicConfig>;

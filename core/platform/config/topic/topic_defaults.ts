@@ -13,7 +13,7 @@ import { type TopicConfig, topicConfig } from "./topic_config.ts";
 type Overrides = ReadonlyMap<string, string>;
 type Derive = (broker: BrokerConfig, overrides: Overrides) => TopicConfig;
 
-/** Thousands of logs that have no overrides read one object, which stays in the processor's cache. */
+/** Thousands of logs that have no overrides read one object, which stays in the CPU cache. */
 function shared(derive: Derive): Derive {
   const plain = new WeakMap<BrokerConfig, TopicConfig>();
   return (broker, overrides) => {
@@ -27,12 +27,12 @@ const sharedInForce = shared(inForce);
 const sharedKeyByKey = shared(keyByKey);
 
 /**
- * A topic's configuration as it is in force: its own overrides over the broker's
- * defaults, and the older limit of timestamps taken into the newer ones.
+ * A topic's effective configuration: its overrides over the broker's defaults, with the
+ * older timestamp limit folded into the newer ones.
  *
- * @param overrides Texts by topic key, as the topic's znode holds them; keys
- * that are no topic keys are ignored.
- * @throws {ConfigError} If an override does not fit its row.
+ * @param overrides Values by setting name, as the topic's znode holds them; names that
+ * are not topic settings are ignored.
+ * @throws {ConfigError} If an override is invalid.
  */
 export function topicConfigFromBroker(
   broker: BrokerConfig,
@@ -60,11 +60,11 @@ function inForce(broker: BrokerConfig, overrides: Overrides): TopicConfig {
 }
 
 /**
- * A topic's configuration key by key, as DescribeConfigs shows it.
+ * A topic's configuration setting by setting, as DescribeConfigs shows it.
  *
- * @param overrides Texts by topic key, as the topic's znode holds them; keys
- * that are no topic keys are ignored.
- * @throws {ConfigError} If an override does not fit its row.
+ * @param overrides Values by setting name, as the topic's znode holds them; names that
+ * are not topic settings are ignored.
+ * @throws {ConfigError} If an override is invalid.
  */
 export function configuredTopic(
   broker: BrokerConfig,
@@ -84,7 +84,7 @@ function keyByKey(broker: BrokerConfig, overrides: Overrides): TopicConfig {
   return values as TopicConfig;
 }
 
-// The few keys that a broker may give in several units, or leave to another.
+// The few settings that a broker may have in several units, or derive from another.
 function brokerDefault(broker: BrokerConfig, key: string): ConfigValue {
   switch (key) {
     case "log.retention.ms":

@@ -27,10 +27,10 @@ import {
   type OpenMode,
 } from "../host.ts";
 
-/** Linux has a random number there that lasts until the kernel ends; other systems have not. */
+/** On Linux this file has a random id that lasts until the next boot; other systems lack it. */
 const BOOT_ID_PATH = "/proc/sys/kernel/random/boot_id";
 
-/** Where the cursor stands is not known: a call failed half-way. */
+/** The cursor position is unknown: a call failed halfway. */
 const UNKNOWN_POSITION = -1;
 
 /** A read from the page cache takes less than this, plus its size at this rate. */
@@ -40,7 +40,7 @@ const CACHED_BYTES_PER_MS = 1_000_000;
 class DenoFile implements File {
   readonly path: string;
   readonly #file: Deno.FsFile;
-  /** Where the system's cursor stands, in bytes. */
+  /** The position of the system's cursor, in bytes. */
   #cursor = 0;
   #isOpen = true;
 
@@ -111,8 +111,8 @@ class DenoFile implements File {
 
   truncate(sizeBytes: number): void {
     this.#mustBeOpen();
-    // ext4 takes an emptied file for one that is being replaced: whoever closes it next
-    // waits until all that was written since is on its way to the device.
+    // ext4 treats an emptied file as one that is being replaced: the next close waits
+    // until everything written since is submitted to the device.
     if (sizeBytes === 0 && this.size() === 0) return;
     const beganMs = monotonicMs();
     try {
@@ -324,10 +324,10 @@ export class DenoDisk implements Disk {
 }
 
 /**
- * An advisory lock of the system (flock): it ends with the process, however that
- * ends, so a file that a killed process left behind locks nobody out. The number
- * in the file only tells the next one who holds it. A record lock is checked and taken
- * too, because Apache Kafka uses that kind.
+ * An advisory lock (flock): it ends with the process, however that ends, so a file that a
+ * killed process left behind blocks no other. The number in the file only tells the next
+ * process which one holds it. A record lock is checked and taken too, because Apache
+ * Kafka uses that kind.
  */
 function lockFile(path: string): { release(): void } {
   const file = attempt(

@@ -15,12 +15,12 @@ import { sharedBytes } from "./shared_bytes.ts";
 
 /** Indexes into `control`. The counters wrap around. */
 export const SUBMITTED = 0;
-/** Changes whenever the writer has something new to look at. */
+/** Changes whenever the writer has something new to handle. */
 export const WAKE_UPS = 1;
 export const IS_CLOSED = 2;
 /** The fields that the writer changes are in another cache line. */
 export const FINISHED = 16;
-/** Changes whenever the main thread has something new to look at. */
+/** Changes whenever the main thread has something new to handle. */
 export const REPORTS = 17;
 /** Not 0 while the writer has stopped at a failure. */
 export const ERROR_BYTES = 18;

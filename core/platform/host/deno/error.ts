@@ -24,12 +24,12 @@ const KIND_BY_CODE: Readonly<Record<string, HostErrorKind>> = {
   ENOTCONN: "reset",
   ETIMEDOUT: "timedOut",
   EBADF: "closed",
-  // Of Node's resolver.
+  // From Node's resolver.
   ENOTFOUND: "unresolved",
   EAI_AGAIN: "unresolved",
 };
 
-/** Errors that Deno raises itself, without a code of the system's. */
+/** Errors that Deno raises itself, without a system error code. */
 const KIND_BY_NAME: Readonly<Record<string, HostErrorKind>> = {
   NotFound: "notFound",
   AlreadyExists: "exists",
@@ -47,7 +47,7 @@ const KIND_BY_NAME: Readonly<Record<string, HostErrorKind>> = {
 };
 
 /**
- * Puts an error of Deno's into the host's words.
+ * Converts a Deno error into a `HostError`.
  *
  * @param action What was tried and where, as in `open "/data/x"`; the message
  * becomes `Cannot open "/data/x": no such file or directory`.
@@ -62,7 +62,7 @@ export function hostError(action: string, cause: unknown): HostError {
   );
 }
 
-/** The kind of an error of Deno's; `other` where nothing fits. */
+/** The kind of a Deno error; `other` if none matches. */
 export function errorKind(error: Error): HostErrorKind {
   const { code } = error as { code?: unknown };
   if (typeof code === "string" && Object.hasOwn(KIND_BY_CODE, code)) {
@@ -74,7 +74,7 @@ export function errorKind(error: Error): HostErrorKind {
     : "other";
 }
 
-/** "No such file or directory (os error 2): open '/x'" without all but the reason. */
+/** Extracts the reason from "No such file or directory (os error 2): open '/x'". */
 function reason(error: Error): string {
   const text = error.message
     .replace(/ \(os error \d+\).*$/s, "")

@@ -2,7 +2,7 @@
 //
 // Source: systemd.exec(5), $JOURNAL_STREAM.
 
-/** @param stream `DEVICE:INODE`. Programs inherit it whose output goes elsewhere, so it is compared. */
+/** @param stream `DEVICE:INODE`. It is compared, because programs whose output goes elsewhere inherit it too. */
 export function isJournal(stream: string | undefined): boolean {
   if (!stream) return false;
   try {

@@ -37,16 +37,16 @@ import { connectTls } from "../tls/client.ts";
 import { listenTls } from "../tls/listener.ts";
 import type { TlsListening } from "../tls/tls.ts";
 
-/** How long accepting rests when the process has no file descriptors left. */
+/** How long accepting pauses when the process has no file descriptors left. */
 const ACCEPT_PAUSE_MS = 100;
 
 /** Connections that the kernel keeps until they are accepted, as far as it allows. */
 const BACKLOG = 4096;
 
-/** After a large read more is likely to be there; after so many, others have their turn. */
+/** After a large read more data is likely; after this many reads, yield to other work. */
 const READS_AT_ONCE = 4;
 
-/** How long a closed connection waits for room for the rest of an offloaded write. */
+/** How long a closed connection waits for buffer space for the rest of an offloaded write. */
 const LINGER_MS = 2000;
 
 /** A TCP connection. `accepted` is `null` on the side that connected. */
@@ -210,8 +210,8 @@ class DenoListener implements Listener {
       try {
         socket = await this.#listener.accept();
       } catch {
-        // Out of file descriptors, or a peer that left before its turn: what is
-        // open lives on, and accepting goes on after a rest.
+        // Out of file descriptors, or a peer that left before it was accepted: open
+        // connections stay, and accepting resumes after a pause.
         if (this.#isOpen) {
           await new Promise((done) => setTimeout(done, ACCEPT_PAUSE_MS));
         }
@@ -222,7 +222,7 @@ class DenoListener implements Listener {
         socket.setNoDelay(true);
         connection = new DenoConnection(socket, this.#sockets);
       } catch {
-        socket.close(); // The peer reset it before its turn.
+        socket.close(); // The peer reset it before it was accepted.
         continue;
       }
       this.#accept(connection);
@@ -320,7 +320,7 @@ async function listenEncrypted(
   return listener;
 }
 
-/** `""` is both families where the machine has IPv6, else IPv4 alone. */
+/** `""` is both families if the machine has IPv6, otherwise only IPv4. */
 function listenAt({ host, port }: Address): Deno.TcpListener {
   if (host !== "") {
     return Deno.listen({ hostname: host, port, tcpBacklog: BACKLOG });

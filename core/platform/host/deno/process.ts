@@ -23,7 +23,7 @@ const HAS_PARENT = "KQ_HAS_PARENT";
 
 class DenoProcess implements Process {
   readonly id = Deno.pid;
-  /** True while standard output takes its time. */
+  /** True while a write to standard output is pending. */
   #isWriting = false;
 
   env(name: string): string | undefined {
@@ -79,7 +79,7 @@ class DenoProcess implements Process {
 
   writeStderr(bytes: Uint8Array): void {
     if (this.#isWriting && this.stderrIsTerminal) {
-      // A terminal that was stopped would hold this process, signals included.
+      // A stopped terminal would block this process, including its signal handlers.
       Deno.stderr.write(bytes).catch(() => {});
       return;
     }
@@ -88,8 +88,8 @@ class DenoProcess implements Process {
       try {
         count += Deno.stderr.writeSync(bytes.subarray(count));
       } catch {
-        // Nobody reads diagnostics, or the reader is slower than we may wait:
-        // there is no other place to say so.
+        // The diagnostics have no reader, or it is too slow to wait for: there is nowhere
+        // else to report that.
         return;
       }
     }
@@ -202,14 +202,14 @@ function backOff(attempt: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs));
 }
 
-/** A bundle brings all that it needs; the source finds it by its configuration. */
+/** A bundle includes all its dependencies; the source finds them through its configuration. */
 const RUN_BUNDLE = [
   ...["run", "--quiet", "--no-prompt", "--no-config", "--no-lock"],
   ...["--no-remote", "--no-npm", "-A"],
 ];
 const RUN_SOURCE = ["run", "--quiet", "--no-prompt", "--cached-only", "-A"];
 
-/** The arguments of the runtime that run this program with these words. */
+/** The runtime's arguments for running this program with these arguments. */
 function argumentsOf(words: readonly string[]): string[] {
   const main = Deno.mainModule;
   const run = main.endsWith(".js") ? RUN_BUNDLE : RUN_SOURCE;
@@ -226,7 +226,7 @@ function startChild(
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
-    // Ctrl-C is for this process, which then tells the others.
+    // Ctrl-C goes to this process, which then notifies the others.
     detached: true,
   }).spawn();
   const streams = [child.stdout, child.stderr];
@@ -268,7 +268,7 @@ async function readLines(
   if (text !== "") onLine(text);
 }
 
-/** A reader that has gone is `closed`, whatever the system calls it. */
+/** A reader that has gone is `closed`, whatever error the system reports. */
 function outputError(error: unknown): HostError {
   if (error instanceof Error && errorKind(error) === "reset") {
     return new HostError(
@@ -280,7 +280,7 @@ function outputError(error: unknown): HostError {
   return hostError("write to standard output", error);
 }
 
-/** The process that runs this. */
+/** The current process. */
 export function denoProcess(): Process {
   return new DenoProcess();
 }

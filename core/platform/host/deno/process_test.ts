@@ -61,7 +61,7 @@ Deno.test("lock() outlives no process, however it ends", async () => {
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("listen() goes on when file descriptors run out and come back", async () => {
+Deno.test("listen() recovers after running out of file descriptors", async () => {
   const child = start(
     `
     // As a broker does at its start: Deno itself cannot begin with signals later,
@@ -98,7 +98,7 @@ Deno.test("listen() goes on when file descriptors run out and come back", async 
   await child.stdout.cancel();
 });
 
-Deno.test("writeStdout() is `closed` where the reader has gone", async () => {
+Deno.test("writeStdout() fails with `closed` if the reader has gone", async () => {
   const child = start(`
     const process = denoProcess();
     try {
@@ -163,7 +163,7 @@ Deno.test("writeStdout() and readStdin() wait on non-blocking pipes", {
   ok(new TextDecoder().decode(stdout) === text);
 });
 
-Deno.test("onSignal() hears signals until it is stopped", async () => {
+Deno.test("onSignal() receives signals until it is stopped", async () => {
   const child = start(`
     const process = denoProcess();
     const timer = setInterval(() => {}, 1000);
@@ -182,7 +182,7 @@ Deno.test("onSignal() hears signals until it is stopped", async () => {
   deepStrictEqual([stderr, code], ["heard", 0]);
 });
 
-Deno.test("residentBytes() is what a process takes", () => {
+Deno.test("residentBytes() reports the process's resident memory", () => {
   const residentBytes = denoProcess().residentBytes();
   ok(residentBytes > 10_000_000 && residentBytes < 4_000_000_000);
 });

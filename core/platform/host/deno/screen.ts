@@ -9,9 +9,9 @@ export interface ScreenSize {
 
 interface Screen {
   size(): ScreenSize;
-  /** Replaces all that is shown; what is too long for a line is cut. */
+  /** Replaces the screen's content; lines that are too long are truncated. */
   show(lines: readonly string[]): void;
-  /** Goes back to the shell until that continues this process: Ctrl-Z is a key here. */
+  /** Returns to the shell until it continues this process: Ctrl-Z is an ordinary key here. */
   suspend(): void;
   close(): void;
 }
@@ -21,16 +21,16 @@ const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 /**
- * Takes the terminal; keys come by standard input from then on, as they are typed.
+ * Takes over the terminal; from then on, keys arrive on standard input as they are typed.
  *
- * @param redraw Called when all has to be shown again.
+ * @param redraw Called when the whole screen must be redrawn.
  */
 export function openScreen(redraw: () => void): Screen {
   const leave = () => take(false);
   const signals = [
     ["SIGWINCH", redraw],
     ["SIGCONT", () => (take(true), redraw())],
-    // These would end the process without a word to anybody.
+    // These signals would otherwise end the process without any cleanup.
     ["SIGHUP", () => Deno.exit(129)],
     ["SIGQUIT", () => Deno.exit(131)],
   ] as const;
@@ -66,7 +66,7 @@ function take(wanted: boolean): void {
   try {
     Deno.stdin.setRaw(wanted);
   } catch {
-    // The terminal has gone, which the reader of keys finds out.
+    // The terminal is gone; the key reader will detect that.
   }
 }
 
@@ -76,6 +76,6 @@ function write(text: string): void {
       rest = rest.subarray(Deno.stdout.writeSync(rest));
     }
   } catch {
-    // The same.
+    // As above.
   }
 }

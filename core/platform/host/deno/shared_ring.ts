@@ -60,7 +60,7 @@ class Ring {
 
 /** The writing side. It never blocks: callers must bound what they have outstanding. */
 export class RingWriter extends Ring {
-  /** Messages that found no room, in order. */
+  /** Messages that did not fit, in order. */
   readonly #backlog: Parameters<RingHandler>[] = [];
   readonly #later: (run: () => void) => void;
   #isPublishing = false;
@@ -94,7 +94,7 @@ export class RingWriter extends Ring {
     Atomics.notify(this.counters, WRITTEN);
   };
 
-  /** False if there is no room. */
+  /** False if there is no space. */
   #put(kind: number, id: number, value: number, payload: Uint8Array): boolean {
     const sizeBytes = messageBytes(payload.length);
     const usedBytes = this.count - Atomics.load(this.counters, READ) | 0;

@@ -3,7 +3,7 @@
 
 import type { Socket } from "node:net";
 
-/** The encrypted side, which Deno reads on whether the socket is paused or not. */
+/** The encrypted side, which Deno keeps reading whether the socket is paused or not. */
 export interface Wire {
   readStart(): void;
   readStop(): void;
@@ -22,28 +22,28 @@ function handleOf(socket: Socket): TlsHandle | null {
   return (socket as { _handle?: TlsHandle })._handle ?? null;
 }
 
-/** `undefined` if to pause the socket is enough, or it is closed. */
+/** `undefined` if pausing the socket is enough, or it is closed. */
 export function wireOf(socket: Socket): Wire | undefined {
   return handleOf(socket)?._nativeTcpHandle;
 }
 
-/** The certificates of the other side, byte for byte as they came; its own first. */
+/** The peer's certificates, byte for byte as received; its own first. */
 export function shownChain(socket: Socket): readonly Uint8Array[] {
   return handleOf(socket)?.getPeerCertificateChain?.()?.certificates ?? [];
 }
 
-/** A second descriptor of a plain socket, which the caller owns; `null` if there is none to be had. */
+/** A duplicate descriptor of a plain socket, which the caller owns; `null` if none is available. */
 export function duplicateDescriptor(socket: Socket): number | null {
   const descriptor = handleOf(socket)?.fdForIpc?.() ?? -1;
   return descriptor < 0 ? null : descriptor;
 }
 
-/** What one read of a busy wire may bring. */
+/** The largest single read of a busy wire. */
 export const BULK_BYTES = 256 * 1024;
 let bulk: Uint8Array | undefined;
 
 /**
- * Has a wire that is being read go on with one buffer, which all wires of the thread share,
+ * Switches a wire that is being read to one buffer that all wires of the thread share,
  * instead of 64 KiB of new memory for each read: a third less CPU time.
  *
  * @param readMaxBytes At most `BULK_BYTES`.

@@ -6,7 +6,7 @@
 import type { Collections, Vitals } from "../vitals.ts";
 import { loopStalls, slowDiskCalls } from "./stalls.ts";
 
-/** Of /proc/self/stat, on every machine. */
+/** The unit of /proc/self/stat, the same on every machine. */
 const TICKS_PER_SECOND = 100;
 /** The runtime keeps 4 kB for each collection until they are taken. */
 const TAKE_COLLECTIONS_MS = 500;
@@ -46,7 +46,7 @@ export function denoVitals(): Vitals {
 
 const v8 = () => process.getBuiltinModule("node:v8");
 
-/** Of the numbers that a pattern finds in a file below /proc. */
+/** The sum of the numbers that a pattern finds in a file below /proc. */
 function sumIn(file: string, pattern: RegExp): number {
   try {
     const found = pattern.exec(Deno.readTextFileSync(`/proc/${file}`));
@@ -60,7 +60,7 @@ function secondsOf({ user, system }: { user: number; system: number }): number {
   return (user + system) / 1e6;
 }
 
-/** Since Linux 6.2 the folder's size is the count; to list thousands takes milliseconds. */
+/** Since Linux 6.2 the folder's size is the count; listing thousands takes milliseconds. */
 function openFileCount(): number {
   try {
     const size = Deno.build.os === "linux" ? Deno.statSync("/dev/fd").size : 0;
@@ -83,7 +83,7 @@ function countCollections(): ReadonlyMap<string, Collections> {
       const counted = byKind.get(gcType);
       if (counted === undefined) continue;
       counted.count++;
-      counted.seconds += cost / 1e9; // Node tells microseconds, Deno nanoseconds.
+      counted.seconds += cost / 1e9; // Node reports microseconds, Deno nanoseconds.
     }
     profiler.start();
   }, TAKE_COLLECTIONS_MS));

@@ -13,12 +13,12 @@ import { linux } from "./libc.ts";
 const SCHED_OTHER = 0;
 const SCHED_BATCH = 3;
 
-/** Records pour in at so many bytes in so long, of reads that are no smaller. */
+/** Traffic counts as bulk from this many bytes in this time, in reads of at least this size. */
 const BULK_BYTES = MIB;
 const LOOK_MS = 200;
 export const BULK_READ_BYTES = 8192;
 
-/** Tells when bytes begin and cease to pour in; without them it sets no timer. */
+/** Detects when bulk traffic begins and ends; without any it sets no timer. */
 export class BulkWatch {
   readonly #later: typeof unlessEnded;
   readonly #onChange: (isBulk: boolean) => void;
@@ -67,7 +67,7 @@ export function withoutBulkScheduling<T>(start: () => T): T {
   }
 }
 
-/** Of the calling thread. A policy that it was started with stays. */
+/** Sets the calling thread's policy. A policy that it was started with stays. */
 export function scheduleForBulk(isBulk: boolean): void {
   const system = linux();
   if (system === null) return;

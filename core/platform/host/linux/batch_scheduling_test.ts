@@ -25,7 +25,7 @@ Deno.test("bulk begins with many large reads and ends without them", () => {
 });
 
 Deno.test({
-  name: "the kernel is told of bulk, and of its end",
+  name: "the kernel is notified when bulk traffic begins and ends",
   ignore: linux()?.sched_getscheduler(0) !== 0,
   fn() {
     scheduleForBulk(true);

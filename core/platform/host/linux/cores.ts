@@ -1,4 +1,4 @@
-// What Linux tells and allows about sharing the cores among threads.
+// Linux's statistics and controls for sharing the cores among threads.
 //
 // Source: proc_stat(5), Linux "Scheduler Statistics", nice(2).
 

@@ -104,7 +104,7 @@ export function processorCrc32c(): Crc32cOfMany | null {
     const hasBoth = /^flags\b(?=.*\bsse4_2\b).*\bpclmulqdq\b/m.test(flags);
     return hasBoth ? load() : null;
   } catch {
-    return null; // No such file, or no right to call foreign functions.
+    return null; // No such file, or no permission to call foreign functions.
   }
 }
 

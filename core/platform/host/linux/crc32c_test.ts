@@ -6,7 +6,7 @@ import { processorCrc32c } from "./crc32c.ts";
 const compute = processorCrc32c();
 
 Deno.test({
-  name: "the processor's CRC-32C equals ours at every length and alignment",
+  name: "the hardware CRC-32C equals ours at every length and alignment",
   ignore: compute === null,
   fn() {
     fc.assert(fc.property(
@@ -26,11 +26,11 @@ Deno.test({
 });
 
 Deno.test({
-  name: "the processor's CRC-32C takes inputs of many pages",
+  name: "the hardware CRC-32C accepts inputs of many pages",
   ignore: compute === null,
   fn() {
     const bytes = Uint8Array.from({ length: 1_000_003 }, (_, i) => i * i);
-    // In parts, which are never given to the processor.
+    // In parts that are too small for the hardware path.
     let sum = 0;
     for (let at = 0; at < bytes.length; at += 1000) {
       sum = crc32c(bytes.subarray(at, at + 1000), sum);

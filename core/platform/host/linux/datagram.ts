@@ -21,8 +21,8 @@ const MSG_DONTWAIT = 0x40;
 /**
  * Sends a text, and never waits.
  *
- * @param path Of the socket; with `@` in front, its abstract name.
- * @returns False if it was not taken.
+ * @param path The socket's path; with `@` in front, its abstract name.
+ * @returns False if it was not sent.
  */
 export function sendDatagram(path: string, text: string): boolean {
   if (Deno.build.os !== "linux") return false;

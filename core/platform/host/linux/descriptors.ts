@@ -8,11 +8,11 @@ import { type Linux, linux } from "./libc.ts";
 const AF_INET = 2;
 const AF_INET6 = 10;
 
-/** How struct sockaddr begins: the family, then the port in the network's order. */
+/** The start of struct sockaddr: the family, then the port in network byte order. */
 const address = new DataView(new ArrayBuffer(4));
 const addressFamily = new Uint16Array(address.buffer);
 
-/** By family and ports, as they were at the last look: many connections may time out together. */
+/** By family and ports, as of the last scan: many connections may time out together. */
 let seen = new Map<string, number>();
 
 /** @param peerPort 0 for a listener. */
@@ -45,6 +45,6 @@ function openDescriptors(): number[] {
   try {
     return Array.from(Deno.readDirSync("/proc/self/fd"), ({ name }) => +name);
   } catch {
-    return []; // No such folder, or no right to it.
+    return []; // No such folder, or no permission to read it.
   }
 }

@@ -77,7 +77,7 @@ const pathBytes = new Uint8Array(4096);
 
 let loaded: Linux | null | undefined;
 
-/** `null` on other systems, with another C library, or without the right to call it. */
+/** `null` on other systems, with another C library, or without permission to call it. */
 export function linux(): Linux | null {
   return loaded === undefined ? loaded = load() : loaded;
 }
@@ -91,7 +91,7 @@ function load(): Linux | null {
   }
 }
 
-/** @returns Below 0 where the file cannot be opened. */
+/** @returns Below 0 if the file cannot be opened. */
 export function openDescriptor(
   system: Linux,
   path: string,
@@ -107,13 +107,13 @@ export function isKnownMissing(path: string): boolean {
     system.access(pathBytes, F_OK) !== 0 && lastErrno(system) === ENOENT;
 }
 
-/** @returns False if the C library cannot take this path. */
+/** @returns False if this path cannot be passed to the C library. */
 function encodePath(path: string): boolean {
   return !path.includes("\0") &&
     utf8.encodeInto(`${path}\0`, pathBytes).read > path.length;
 }
 
-/** Of this thread's last failed call. */
+/** The errno of this thread's last failed call. */
 export function lastErrno(system: Linux): number {
   return new Deno.UnsafePointerView(system.__errno_location()!).getInt32();
 }
@@ -125,7 +125,7 @@ export function lastError(): Error {
   return Object.assign(new Error(code), { code, errno });
 }
 
-/** Of the file system that a path is on; `null` if that cannot be determined here. */
+/** Statistics of the file system that a path is on; `null` if that cannot be determined here. */
 export function fileSystemFacts(
   path: string,
 ): { bsize: number; blocks: number; bavail: number } | null {

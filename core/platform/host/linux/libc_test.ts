@@ -10,20 +10,20 @@ import {
 const ON_LINUX = { ignore: linux() === null };
 
 Deno.test(
-  "a file system is as large and as free as node:fs says",
+  "a file system's size and free space match node:fs",
   ON_LINUX,
   () => {
     const [ours, theirs] = [fileSystemFacts(".")!, statfsSync(".")];
     strictEqual(ours.bsize, theirs.bsize);
     strictEqual(ours.blocks, theirs.blocks);
-    // Others write meanwhile.
+    // Other processes write meanwhile.
     ok(Math.abs(ours.bavail - theirs.bavail) < theirs.blocks / 100);
     strictEqual(fileSystemFacts("/dev/null/nowhere"), null);
   },
 );
 
 Deno.test(
-  "a path that is too long opens nothing, and leaves nothing to the next",
+  "a path that is too long opens nothing, and does not affect the next call",
   ON_LINUX,
   () => {
     ok(openDescriptor(linux()!, "/".repeat(5000), "read") < 0);

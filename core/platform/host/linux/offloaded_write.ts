@@ -7,7 +7,7 @@ import type { SendOwner, SocketSender } from "./socket_sender.ts";
 /** What an offloaded write needs of its connection. */
 interface OffloadedSocket {
   readonly descriptor: number;
-  /** The socket's own write, which waits for room. */
+  /** The socket's own write, which waits for buffer space. */
   write(bytes: Uint8Array): Promise<void>;
   /** Ends the connection, because it is unknown what the peer has got. */
   abort(): void;

@@ -69,7 +69,7 @@ export async function bringIn(
   if (nowhere < 0) return;
   const place = new BigInt64Array(new ArrayBuffer(8)).fill(BigInt(position));
   await system.sendfileOffLoop(nowhere, file, place, BigInt(sizeBytes));
-  // Until here the other thread has used it: it may not be collected before.
+  // The other thread has used it until here, so it must not be collected earlier.
   place.fill(0n);
   system.close(nowhere);
 }
@@ -77,7 +77,7 @@ export async function bringIn(
 /** See `Disk.uncache`. */
 export async function uncache(path: string, sizeBytes: number): Promise<void> {
   const system = linux();
-  // To the kernel a size of 0 is all of the file.
+  // To the kernel a size of 0 means the whole file.
   if (system === null || sizeBytes === 0) return;
   const file = openDescriptor(system, path, "read");
   if (file < 0) return;

@@ -14,11 +14,11 @@ const POLLERR = 8;
 
 let library: Deno.DynamicLibrary<typeof POLL> | null | undefined;
 
-/** @returns True also where the system does not tell. */
+/** @returns True also if the system cannot tell. */
 export function hasReader(fd: number): boolean {
   if (library === undefined) library = open();
   if (library === null) return true;
-  // struct pollfd: the descriptor, what is asked for, what is so.
+  // struct pollfd: the descriptor, the requested events, the returned events.
   const entry = new DataView(new ArrayBuffer(8));
   entry.setInt32(0, fd, true);
   const count = library.symbols.poll(entry, 1n, 0);
@@ -31,7 +31,7 @@ function open(): Deno.DynamicLibrary<typeof POLL> | null {
     try {
       return Deno.dlopen(name, POLL);
     } catch {
-      // Another name, or none: nobody tells then.
+      // Try the next library name; without any, the state is unknown.
     }
   }
   return null;

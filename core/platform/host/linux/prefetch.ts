@@ -26,7 +26,7 @@ let probingUntilMs = -Infinity;
 /** As of the last slow read. */
 let deviceReadBytes = 0;
 let suspendedUntilMs = -Infinity;
-/** The files that were probed in the present period. */
+/** The files that were probed in the current period. */
 const sampledPaths = new Set<string>();
 let sampledUntilMs = -Infinity;
 /** The last load that was started for each path. */
@@ -146,7 +146,8 @@ async function load(system: Linux, range: FileRange): Promise<void> {
   const file = openDescriptor(system, range.path, "read");
   if (file < 0) return;
   await bringIn(system, file, range.position, range.sizeBytes);
-  // After an I/O error, or without room in the cache, callers must go on to read by themselves.
+  // After an I/O error, or without space in the cache, callers must fall back to reading
+  // by themselves.
   if (lacksEnds(system, file, range)) {
     suspendedUntilMs = monotonicMs() + SUSPENDED_MS;
   } else if (lacksPages(system, file, range.position, 1)) {

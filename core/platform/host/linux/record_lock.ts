@@ -29,8 +29,8 @@ export function hasRecordLock(path: string): boolean {
 }
 
 /**
- * Takes a record lock if it can, and returns how to release it. On NFS it cannot, and
- * need not: the caller's flock is a record lock there.
+ * Takes a record lock if it can, and returns a function that releases it. On NFS it
+ * cannot, and need not: the caller's flock is a record lock there.
  */
 export function tryRecordLock(path: string): () => void {
   const system = linux();

@@ -19,9 +19,9 @@ import { isReadingCold, noteColdRead, prefetch } from "./prefetch.ts";
 import { sendAtOnce } from "./socket.ts";
 import { HostError } from "../host.ts";
 
-/** Sent by an ordinary write where the socket is full. */
+/** Sent by an ordinary write if the socket is full. */
 const WAITING_BYTES = 4096;
-/** Who reads what is on the device only will want what follows. */
+/** A reader of data that is not in the page cache will want what follows too. */
 const AHEAD_BYTES = 4 * MIB;
 
 /** Where in its file a call of sendfile begins. */
@@ -29,17 +29,17 @@ const place = new BigInt64Array(new ArrayBuffer(8));
 
 /** A socket of this process, by its descriptor. */
 interface Sending {
-  /** Holds only while the socket is open: then it may be another's. @throws {HostError} `closed`. */
+  /** Valid only while the socket is open: afterwards it may be another's. @throws {HostError} `closed`. */
   descriptor(): number;
-  /** The socket's own way, which waits for room. */
+  /** The socket's own write, which waits for buffer space. */
   write(bytes: Uint8Array): Promise<void>;
 }
 
 /**
  * Sends pieces in order.
  *
- * @throws {HostError} If a file is gone or ends too early; the other side then waits
- *   for bytes that never come, so the connection must go.
+ * @throws {HostError} If a file is gone or ends too early; the peer then waits for bytes
+ * that never come, so the connection must be closed.
  */
 export async function sendPieces(
   socket: Sending,

@@ -19,7 +19,7 @@ const TCP_CONGESTION = 13;
 /** The one congestion control that every kernel has and allows. */
 const RENO = new TextEncoder().encode("reno");
 
-/** Of an accepted connection; `null` if none of this can be done. */
+/** The descriptor of an accepted connection; `null` if direct access is not available. */
 export function descriptorOf(socket: Deno.TcpConn): number | null {
   return linux() === null ? null : internalField(socket, "fd");
 }
@@ -36,7 +36,7 @@ export function internalField(
   return typeof value === "number" ? value : null;
 }
 
-/** The kernel no longer sizes it by itself then, and gives at most `net.core.rmem_max`. */
+/** This turns off the kernel's auto-tuning, and is capped at `net.core.rmem_max`. */
 export function setReceiveBuffer(
   socket: Deno.TcpConn,
   sizeBytes: number,
@@ -44,9 +44,9 @@ export function setReceiveBuffer(
   setOption(socket, SO_RCVBUF, Int32Array.of(sizeBytes));
 }
 
-/** What has not arrived when the socket is closed is not sent any more. */
+/** Makes a close discard the data that has not arrived yet. */
 export function resetAtClose(socket: Deno.TcpConn): void {
-  // struct linger: on, for no seconds.
+  // struct linger: on, for 0 seconds.
   setOption(socket, SO_LINGER, Int32Array.of(1, 0));
 }
 
@@ -60,7 +60,7 @@ function setOption(
   linux()!.setsockopt(descriptor, SOL_SOCKET, name, value, value.byteLength);
 }
 
-/** For a peer on this machine: there is no link to spare, and BBR's pacing costs a timer for each packet. */
+/** For a peer on this machine: there is no link to congest, and BBR's pacing costs a timer for each packet. */
 export function sendUnpaced(descriptor: number): void {
   linux()!.setsockopt(
     descriptor,
@@ -72,8 +72,8 @@ export function sendUnpaced(descriptor: number): void {
 }
 
 /**
- * The same for all that a listener on loopback accepts. A connection that BBR has begun
- * keeps its timers under Reno too; one that inherits Reno never has any.
+ * The same for all connections that a loopback listener accepts. A connection that
+ * started with BBR keeps its timers under Reno too; one that inherits Reno never has any.
  */
 export function acceptUnpaced(addr: Deno.NetAddr): void {
   if (addr.hostname !== "::1" && !addr.hostname.startsWith("127.")) return;
@@ -81,7 +81,7 @@ export function acceptUnpaced(addr: Deno.NetAddr): void {
   if (descriptor !== null) sendUnpaced(descriptor);
 }
 
-/** @returns How many bytes the socket has taken without waiting; 0 also where it has failed. */
+/** @returns How many bytes the socket accepted without waiting; 0 also on failure. */
 export function sendAtOnce(
   descriptor: number,
   bytes: Uint8Array,
@@ -99,7 +99,7 @@ export function sendAtOnce(
   );
 }
 
-/** @returns How many bytes were there; 0 also where the socket has ended or failed. */
+/** @returns How many bytes were available; 0 also if the socket has ended or failed. */
 export function receiveAtOnce(descriptor: number, target: Uint8Array): number {
   const bytes = target as Uint8Array<ArrayBuffer>;
   return Math.max(

@@ -44,7 +44,7 @@ testConnected(
   },
 );
 
-testConnected("a socket that was found is not when it is closed", (client) => {
+testConnected("a socket is no longer found once it is closed", (client) => {
   ok(foundOf(client) !== null);
   client.close();
   strictEqual(foundOf(client), null);
@@ -58,20 +58,20 @@ testConnected("connections to loopback begin with Reno", (_, accepted) => {
 testConnected("a receive buffer is as large as it was set", (client) => {
   setReceiveBuffer(client, 100_000);
   const [size] = new Int32Array(optionOf(client, SOL_SOCKET, SO_RCVBUF));
-  // The kernel takes as much again for its own accounts.
+  // The kernel doubles the size for its own bookkeeping.
   strictEqual(size, 200_000);
 });
 
 for (const net of [new DenoNet(), new NodeNet()]) {
   Deno.test(
-    `${net.constructor.name}: what an aborted connection has not sent never comes`,
+    `${net.constructor.name}: an aborted connection's unsent data never arrives`,
     { ignore: linux() === null },
     async () => {
       const port = freePorts();
       using listener = Deno.listen({ hostname: "127.0.0.1", port });
       const client = await net.connect({ host: "127.0.0.1", port });
       using accepted = await listener.accept();
-      // More than both sides hold.
+      // More than the buffers of both sides hold.
       const writing = client.write(new Uint8Array(2 ** 26)).catch(() => {});
       await accepted.read(new Uint8Array(1));
       client.abort!();

@@ -36,7 +36,7 @@ export class WarmRanges {
   }
 }
 
-/** The smallest range that `add` takes and that includes this one. */
+/** The smallest range that `add` accepts and that includes this one. */
 export function wholeParts(range: FileRange): FileRange {
   const position = firstPart(range) * PART_BYTES;
   const sizeBytes = endPart(range) * PART_BYTES - position;

@@ -43,6 +43,6 @@ export function systemZstd(): Decoder | null {
       },
     };
   } catch {
-    return null; // No such library, or no right to call it.
+    return null; // No such library, or no permission to call it.
   }
 }

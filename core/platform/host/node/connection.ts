@@ -81,7 +81,7 @@ export class NodeConnection implements Connection {
   }
 
   abort(): void {
-    // Node resets no encrypted socket.
+    // Node cannot reset an encrypted socket.
     const isPlain = !("encrypted" in this.#socket);
     if (isPlain && !this.#socket.destroyed) this.#socket.resetAndDestroy();
     this.close();
@@ -107,7 +107,7 @@ export class NodeConnection implements Connection {
 /**
  * Waits until a new socket can be used.
  *
- * @param event What the socket says then.
+ * @param event The event that the socket emits then.
  */
 export function connected(
   socket: Socket,
@@ -140,9 +140,9 @@ export function peerOf(socket: Socket): string {
   return joinHostPort(socket.remoteAddress ?? "", socket.remotePort);
 }
 
-/** Puts an error of Node's into the host's words. */
+/** Converts a Node error into a `HostError`. */
 export function nodeError(action: string, thrown: unknown): HostError {
-  // Where a name has several addresses, each has failed.
+  // If a name has several addresses, each has failed.
   const cause = thrown instanceof AggregateError ? thrown.errors[0] : thrown;
   const { errno, code } = cause as { errno?: number; code?: string };
   const untrusted = tlsError(action, cause);

@@ -1,5 +1,5 @@
-// Databases in SQLite, by the module that Deno and Node (from 22.13 on) have built in, or
-// by a package with the same interface where the program has installed it.
+// Databases in SQLite, through the module that Deno and Node (from 22.13 on) have built
+// in, or a package with the same interface if the program has installed it.
 //
 // A commit ends in the page cache: it survives the process, and after a power cut the
 // database is that of an earlier commit, never half of one.
@@ -17,11 +17,11 @@ import { HostError } from "../host.ts";
 
 type Sqlite = typeof import("node:sqlite");
 
-/** Rows that one statement writes: at 64 a row takes a third of what it takes alone. */
+/** Rows per write statement: at 64, a row takes a third of the time of a single write. */
 const ROWS_AT_ONCE = 64;
-/** Of SQLite's own pages that a database keeps in memory. */
+/** The size of a database's SQLite page cache. */
 const PAGE_CACHE_KIB = 2048;
-/** Begins the names of tables, so that none of them is one of SQLite's own. */
+/** The prefix of table names, so that none collides with SQLite's own. */
 const PREFIX = "t:";
 const EMPTY_BLOB = new Uint8Array(1).subarray(0, 0);
 const FILES_OF_DATABASE = ["", "-wal", "-shm", "-journal"];
@@ -86,7 +86,7 @@ function withPromptClose(sqlite: Sqlite): Sqlite {
   return { ...sqlite, DatabaseSync };
 }
 
-/** Node takes no bytes for NULL where no memory is behind them. */
+/** Node treats an empty array without backing memory as NULL. */
 function blob(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? EMPTY_BLOB : bytes;
 }
@@ -95,7 +95,7 @@ function guarded<T>(path: string, job: () => T): T {
   try {
     return job();
   } catch (error) {
-    // Deno gives no code with it.
+    // Deno's error has no code.
     const { message } = error as Error;
     const isLocked = /is locked$/.test(message);
     const advice = /malformed/.test(message)

@@ -17,7 +17,7 @@ type Response = ServerResponse | Http2ServerResponse;
 
 const PREFACE = "PRI";
 const WEBSOCKET = /^GET [^]*^upgrade: *websocket/im;
-/** A connection that says nothing for so long is closed. */
+/** A connection that is idle for this long is closed. */
 const IDLE_MS = 120_000;
 const HANDSHAKE_MS = 10_000;
 
@@ -33,14 +33,15 @@ export const serveHttp: ServeHttp = ({ host, port }, respond, tls = null) => {
     requestTimeout: 0,
     keepAliveTimeout: IDLE_MS,
   }, take);
-  // The runtime closes each connection after one answer where a server does not listen itself.
+  // The runtime closes each connection after one response if a server does not listen
+  // itself.
   Object.defineProperty(first, "listening", { value: true });
   const second = http2.createServer(take);
-  // A server of its own: one that listens for upgrades would get those to h2c, too.
+  // A separate server: one that listens for upgrades would get those to h2c too.
   const third = http.createServer(take).on(
     "upgrade",
     (request, socket, head) => {
-      // Else it looks for a native module, which no executable has.
+      // Otherwise it looks for a native module, which no executable has.
       process.env.WS_NO_BUFFER_UTIL = "1";
       import("./websocket.ts")
         .then(({ socketReply }) =>
@@ -66,7 +67,8 @@ export const serveHttp: ServeHttp = ({ host, port }, respond, tls = null) => {
         socket.resume();
       } else {
         (WEBSOCKET.test(text) ? third : first).emit("connection", socket);
-        // At once: its parser reads on by itself, ahead of what is put back.
+        // At once: its parser continues reading by itself, ahead of any bytes that are
+        // put back.
         socket.emit("data", bytes);
       }
     });
@@ -132,7 +134,7 @@ function requestOf(request: Request) {
     header: (name: string) =>
       (headers[name] ?? (name === "host" ? headers[":authority"] : null))
         ?.toString() ?? null,
-    // Who stops reading can still answer.
+    // A handler that stops reading can still respond.
     body: request.iterator({ destroyOnReturn: false }) as AsyncIterable<
       Uint8Array
     >,
@@ -160,7 +162,8 @@ function exchangeOf(request: Request, response: Response): HttpExchange {
       });
     },
     end() {
-      // Without one, HTTP/2 ends by an empty piece, which clients take for a broken row.
+      // Without a trailer, HTTP/2 ends with an empty chunk, which clients mistake for a
+      // broken row.
       if (request.httpVersionMajor === 2) to.addTrailers({ "kq-end": "1" });
       to.end();
       request.resume();

@@ -39,7 +39,7 @@ Deno.test("HTTP/1.1 and HTTP/2 are served on one port, piece by piece", async ()
   await server.close();
 });
 
-Deno.test("a connection of HTTP/1.1 takes one request after another", async () => {
+Deno.test("an HTTP/1.1 connection serves one request after another", async () => {
   const server = await serveHttp({ host: "127.0.0.1", port: 0 }, (exchange) => {
     exchange.begin(204, {});
     return Promise.resolve(exchange.end());

@@ -10,7 +10,7 @@ export function nodeHost(): ClientHost {
   return { ...systemHost, net: new NodeNet(), warn: nodeWarning };
 }
 
-/** A line on stderr, in the way that programs can silence or listen to. */
+/** Prints a warning on stderr that programs can silence or listen to. */
 export function nodeWarning(line: string): void {
   process.emitWarning(line, "kq");
 }

@@ -18,7 +18,7 @@ export function openPrompt({ words, history }: PromptOptions): Prompt {
         : words().filter((word) =>
           word.toUpperCase().startsWith(begun.toUpperCase())
         );
-      // What is typed stays, and the rest follows in its case.
+      // The typed text stays, and the completion follows its case.
       const isSmall = begun === begun.toLowerCase();
       const rests = found.map((word) =>
         (isSmall ? word.toLowerCase() : word.toUpperCase()).slice(begun.length)
@@ -54,7 +54,7 @@ export function openPrompt({ words, history }: PromptOptions): Prompt {
   reader.on("SIGINT", () => {
     prompt.onInterrupt();
     if (waiting === null) return;
-    // What was typed so far is given up.
+    // Discards what was typed so far.
     reader.write(null, { ctrl: true, name: "u" });
     waiting("\x03");
     waiting = null;
@@ -62,7 +62,7 @@ export function openPrompt({ words, history }: PromptOptions): Prompt {
   return prompt;
 }
 
-/** Of standard output, where that is a terminal. */
+/** The width of standard output, if it is a terminal. */
 export function terminalWidth(): number {
   return process.stdout.columns || 80;
 }

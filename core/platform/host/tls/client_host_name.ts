@@ -5,7 +5,7 @@ import { denoNames } from "../deno/names.ts";
 import { namesHost } from "./names.ts";
 import { parseCertificate } from "./x509.ts";
 
-/** Whether a verified certificate names one of `hosts`, or the machine that shows it. */
+/** Whether a verified certificate names one of `hosts`, or the machine that presents it. */
 export async function namesItsHost(
   remoteAddress: string,
   certificate: Uint8Array,
@@ -16,8 +16,8 @@ export async function namesItsHost(
   const address = remoteAddress.replace(/^::ffff:/i, "");
   if ([address, ...hosts].some(names)) return true;
   try {
-    // One that is about to join. Who has an address can give it any name: the name
-    // has to lead back to it.
+    // A server that is about to join. An address's owner can give it any name, so the
+    // name must resolve back to it.
     const name = await denoNames.nameOf(address);
     return names(name) && (await denoNames.addressesOf(name)).includes(address);
   } catch {

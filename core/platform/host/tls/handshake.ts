@@ -50,8 +50,8 @@ export function startHandshake(
   });
   const begin = () => {
     if (socket.destroyed) return;
-    // All that is there at once: a second piece would meet a handshake that has
-    // failed by the first.
+    // Read all available bytes at once: a second piece would reach a handshake that the
+    // first has already failed.
     const start = socket.read() as Uint8Array | null;
     if (start === null) return void socket.destroy();
     const isTls = start[0] === HANDSHAKE_RECORD;

@@ -34,10 +34,7 @@ const ALERTS: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/**
- * What a client meets that gets no encrypted connection; `null` if TLS is not the
- * reason.
- */
+/** The error for a client that gets no encrypted connection; `null` if TLS is not the reason. */
 export function tlsError(action: string, thrown: unknown): HostError | null {
   const { code = "", message = "" } = thrown as {
     code?: string;
@@ -62,7 +59,7 @@ function rejection(action: string, reason: string, cause: unknown): HostError {
   return new HostError("untrusted", `Cannot ${action}: ${reason}`, { cause });
 }
 
-/** What an alert, or the lack of one, says in words; `null` if no row knows it. */
+/** Describes an alert, or the lack of one; `null` if it is unknown. */
 export function alertReason(text: string): string | null {
   return ALERTS.find(([pattern]) => pattern.test(text))?.[1] ?? null;
 }

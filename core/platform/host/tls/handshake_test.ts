@@ -1,4 +1,4 @@
-// Connections that are encrypted, on this machine.
+// TLS connections on this machine.
 
 import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
 import { subjectOf } from "../../security/tls/subject.ts";
@@ -34,7 +34,7 @@ const authority = testAuthority();
 const stranger = testAuthority("stranger");
 const { clock, net } = denoHost();
 
-/** A listener that keeps what it served and what it refused. */
+/** A listener that records the connections that it served and rejected. */
 async function listening(
   server: TlsServer | (() => TlsServer),
   rest: Partial<TlsListening> = {},
@@ -65,7 +65,7 @@ async function listening(
     port,
     connect: (tls: TlsClient | null, host = "localhost") =>
       net.connect({ host, port }, { tls, timeoutMs: 60_000 }),
-    /** Waits for a number of them, served and refused. */
+    /** Waits for a number of connections, served or rejected. */
     until: async (count: number) => {
       const endMs = clock.monotonicMs() + 60_000;
       while (served.length + rejected.length < count) {
@@ -129,7 +129,7 @@ testBothWays(
 );
 
 testBothWays(
-  "a client's certificate is given where it is verified",
+  "a client's certificate is exposed if it is verified",
   async (listening) => {
     for (const clientCertificate of ["required", "requested"] as const) {
       using side = await listening(tlsServer(authority, { clientCertificate }));
@@ -141,7 +141,7 @@ testBothWays(
   },
 );
 
-Deno.test("a certificate counts nowhere where nobody asks for it", async () => {
+Deno.test("a client certificate is ignored if the listener does not request one", async () => {
   using side = await listening(tlsServer(authority));
   const alice = identity(authority, "alice");
   (await side.connect(tlsClient(authority, { identity: alice }))).close();
@@ -149,7 +149,7 @@ Deno.test("a certificate counts nowhere where nobody asks for it", async () => {
   equal(side.served[0].certificate, null);
 });
 
-/** Connects, and reads until the server's refusal shows. */
+/** Connects, and reads until the server's rejection shows. */
 async function meet(connecting: Promise<Connection>): Promise<never> {
   const connection = await connecting;
   try {
@@ -161,7 +161,7 @@ async function meet(connecting: Promise<Connection>): Promise<never> {
 }
 
 testBothWays(
-  "clients that a listener does not trust are refused by name",
+  "untrusted clients are rejected with the reason",
   async (listening) => {
     const clientCertificate = "required";
     using side = await listening(tlsServer(authority, { clientCertificate }));
@@ -192,7 +192,7 @@ testBothWays(
 );
 
 testBothWays(
-  "who is asked for a certificate and has none is nobody, and a wrong one is refused",
+  "with optional client authentication, no certificate is anonymous, and a wrong one is rejected",
   async (listening) => {
     const clientCertificate = "requested";
     using side = await listening(tlsServer(authority, { clientCertificate }));
@@ -207,7 +207,7 @@ testBothWays(
   },
 );
 
-Deno.test("a server's certificate that is not believed is named with the reason", async () => {
+Deno.test("an untrusted server certificate is reported with the reason", async () => {
   const hosts = ["localhost"];
   const cases: [TlsServer["identity"], RegExp][] = [
     [
@@ -234,7 +234,7 @@ Deno.test("a server's certificate that is not believed is named with the reason"
   }
 });
 
-Deno.test("a certificate for another host is taken where names do not matter", async () => {
+Deno.test("a certificate for another host is accepted if host names are not verified", async () => {
   const server = tlsServer(authority, {
     identity: identity(authority, "server", { hosts: ["other.example"] }),
   });
@@ -245,7 +245,7 @@ Deno.test("a certificate for another host is taken where names do not matter", a
 });
 
 testBothWays(
-  "new keys count for new connections, and open ones stay",
+  "new keys apply to new connections, and open ones stay",
   async (listening) => {
     let server = tlsServer(authority);
     using side = await listening(() => server);
@@ -264,7 +264,7 @@ testBothWays(
 );
 
 testBothWays(
-  "who does not speak TLS is refused by name, or served where that is allowed",
+  "a plaintext client is rejected with the reason, or served if that is allowed",
   async (listening) => {
     using side = await listening(tlsServer(authority));
     const plain = await side.connect(null);
@@ -294,7 +294,7 @@ testBothWays(
 );
 
 testBothWays(
-  "a handshake has to end in time, and counts until then",
+  "a handshake must finish in time, and counts as a connection until then",
   async (listening) => {
     using side = await listening(tlsServer(authority), { handshakeMs: 200 });
     const silent = await side.connect(null);
@@ -310,7 +310,7 @@ testBothWays(
 );
 
 testBothWays(
-  "nothing that a stranger sends ends the listener",
+  "no input from an unknown peer stops the listener",
   async (listening) => {
     using side = await listening(tlsServer(authority));
     const starts = [
@@ -339,13 +339,13 @@ testBothWays(
   },
 );
 
-Deno.test("a listener that admits nobody closes at once", async () => {
+Deno.test("a listener closes a connection at once if it does not admit it", async () => {
   using side = await listening(tlsServer(authority), { admit: () => null });
   await rejects(side.connect(tlsClient(authority)), { name: "HostError" });
   deepEqual(side.served, []);
 });
 
-Deno.test("a client of TLS is told that a port does not speak it", async () => {
+Deno.test("a TLS client reports that a port does not speak TLS", async () => {
   const listener = await net.listen(
     { host: "127.0.0.1", port: freePorts() },
     (io) => {
@@ -375,7 +375,7 @@ Deno.test("between servers a certificate has to name one of them, or its own mac
   match(side.rejected[1], /names neither its machine nor one of the servers/);
 });
 
-Deno.test("servers are believed by signatures of each kind, and by no certificate of version 1", async () => {
+Deno.test("servers are trusted with every kind of signature, but never with a version 1 certificate", async () => {
   for (const [name, { chain, authorities }] of Object.entries(made.chains)) {
     const own = { chain, privateKey: made.privateKey };
     using side = await listening(tlsServer(authority, { identity: own }));
@@ -388,7 +388,7 @@ Deno.test("servers are believed by signatures of each kind, and by no certificat
   }
 });
 
-Deno.test("a client's certificate of version 1 does not count by being in the trust store", async () => {
+Deno.test("a client's version 1 certificate is not trusted just for being in the trust store", async () => {
   const { chain } = made.chains.version1;
   using side = await listening(
     tlsServer(authority, { authorities: chain, clientCertificate: "required" }),
@@ -414,7 +414,7 @@ Deno.test("an untrusted self-signed certificate is reported as self-signed", () 
   );
 });
 
-Deno.test("an authority's name is no signature, and a certificate ends with its own", () => {
+Deno.test("a CA's name does not replace its signature; trailing bytes and expired certificates are rejected", () => {
   const own = derOf(identity(authority, "server").chain);
   equal(chainProblem([own], authority.certificate, Date.now()), null);
   match(
@@ -437,7 +437,7 @@ Deno.test("an authority's name is no signature, and a certificate ends with its 
 });
 
 testBothWays(
-  "who is not read has to wait, and loses nothing by it",
+  "a peer that is not read from must wait, and loses no data",
   async (listening) => {
     using side = await listening(tlsServer(authority));
     const unread = await side.connect(tlsClient(authority));

@@ -17,7 +17,7 @@ const BACKLOG = 4096;
 /**
  * Listens with TLS.
  *
- * @param address Its host is no name; `""` is all interfaces.
+ * @param address Its host must be an address, not a name; `""` is all interfaces.
  * @param pool `null` keeps all connections on this thread.
  */
 export async function listenTls(
@@ -52,7 +52,7 @@ function listening(server: Server, host: string, port: number): Promise<void> {
     server.once("error", reject);
     server.listen({ host, port, backlog: BACKLOG }, () => {
       server.off("error", reject);
-      server.on("error", () => {}); // Of one that left before its turn.
+      server.on("error", () => {}); // Errors of a peer that left before it was accepted.
       done();
     });
   });
@@ -128,7 +128,7 @@ class Arrival {
     else connection.close();
   }
 
-  /** False if it was over before. */
+  /** False if it had already ended. */
   #end(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;

@@ -33,7 +33,7 @@ export function suiteProblem(
     : `the negotiated cipher suite ${suite} is not in ssl.cipher.suites`;
 }
 
-/** The bounds that node:tls takes instead of a list. */
+/** The version bounds that node:tls accepts instead of a list. */
 export function versionRange(versions: TlsClient["versions"]) {
   return {
     minVersion: versions.includes("TLSv1.2") ? "TLSv1.2" : "TLSv1.3",

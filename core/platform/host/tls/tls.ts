@@ -3,20 +3,20 @@
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
-/** What one side shows of itself. */
+/** One side's certificate chain and private key. */
 export interface TlsIdentity {
-  /** The own certificate, then those that lead to its CA. */
+  /** Its own certificate, then those that lead to its CA. */
   readonly chain: string;
   /** PKCS #8, not encrypted. */
   readonly privateKey: string;
 }
 
-/** What a client shows and trusts. */
+/** A client's identity and trust store. */
 export interface TlsClient {
   readonly identity: TlsIdentity | null;
-  /** Certificates of those whose signature counts; `null` for the well-known ones. */
+  /** The trusted CA certificates; `null` for the well-known ones. */
   readonly authorities: string | null;
-  /** Whether the server's certificate has to name the host that was asked for. */
+  /** Whether the server's certificate has to name the requested host. */
   readonly checksHost: boolean;
   /** Accepts any certificate: the connection is encrypted, but the peer is unknown. */
   readonly trustsAll?: boolean;
@@ -25,43 +25,41 @@ export interface TlsClient {
   readonly cipherSuites?: readonly string[];
 }
 
-/** What a server shows, trusts and asks for. */
+/** A server's identity, trust store and client authentication. */
 export interface TlsServer {
   readonly identity: TlsIdentity;
-  /** Of clients; `null` for the well-known ones. */
+  /** The CAs trusted for clients; `null` for the well-known ones. */
   readonly authorities: string | null;
-  /** Whether a client has to, may, or need not show a certificate. */
+  /** Whether a client has to, may, or need not present a certificate. */
   readonly clientCertificate: "required" | "requested" | "none";
   readonly versions: readonly TlsVersion[];
   /** The allowed cipher suites by IANA name; all of the runtime's if absent. */
   readonly cipherSuites?: readonly string[];
 }
 
-/** How a listener speaks TLS. */
+/** The TLS options of a listener. */
 export interface TlsListening {
-  /**
-   * Asked for each new connection: another object than before counts from then on,
-   * and connections that are open stay.
-   */
+  /** Called for each new connection: a different object applies from then on, and open connections stay. */
   readonly server: () => TlsServer;
-  /** Whether who does not begin with TLS is served as well, unencrypted. */
+  /** Whether clients that do not begin with TLS are served as well, unencrypted. */
   readonly allowsPlain: boolean;
   /**
-   * Where clients are servers themselves: a certificate has to name one of these hosts,
+   * Set if clients are servers themselves: a certificate has to name one of these hosts,
    * or the machine that it comes from.
    */
   readonly clientHosts?: () => readonly string[];
-  /** A connection that is not encrypted after so long is closed. */
+  /** A connection that is not encrypted after this long is closed. */
   readonly handshakeMs: number;
   /**
-   * Asked before each handshake.
+   * Called before each handshake.
    *
-   * @returns What to call when it is over; `null` to close the connection at once.
+   * @returns A function to call when the handshake is over; `null` to close the
+   * connection at once.
    */
   readonly admit: (peer: string) => (() => void) | null;
   /** Notified of each connection that ended before it was encrypted. */
   readonly rejected: (peer: string, reason: string) => void;
-  /** If set, connections run on worker threads where the host can. Not with `allowsPlain`. */
+  /** If set, connections run on worker threads if the host supports that. Not with `allowsPlain`. */
   readonly threads?: TlsThreading;
 }
 

@@ -27,7 +27,7 @@ const arrayOf = (name: string, uid: bigint): JavaClass => ({
 
 const flags = ClassFlag.WRITES_MORE;
 const STRING = typeOf("java.lang.String");
-/** Java asks of a field's type only whether it is a primitive. */
+/** Java only checks whether a field's type is a primitive. */
 const OBJECT = typeOf("java.lang.Object");
 
 const NUMBER = lang("Number", -8742448824652078965n);
@@ -80,7 +80,7 @@ export const ATTRIBUTE_LIST = jmx("AttributeList", -4077085769279709076n, {
     fields: { size: "I" },
   }),
 });
-/** Without operations, constructors and notifications, which Java then takes as none. */
+/** Without operations, constructors and notifications, which Java then treats as empty. */
 export const MBEAN_INFO = jmx("MBeanInfo", -6451021435135161911n, {
   flags,
   fields: { attributes: OBJECT, className: STRING, description: STRING },

@@ -12,12 +12,12 @@ import {
   STREAM_START,
 } from "./java_stream.ts";
 
-/** Bytes that no more bytes can make sense of. */
+/** The bytes are invalid, however many more arrive. */
 export class RmiError extends Error {
   override readonly name = "RmiError";
 }
 
-/** Of an object only that is kept which its classes write after their fields. */
+/** Only what an object's classes write after their fields is kept. */
 export class ReadObject {
   readonly more: unknown[] = [];
 }
@@ -26,7 +26,7 @@ class ReadClass {
   flags = 0;
   /** The first letter of each field's type. */
   readonly fields: string[] = [];
-  /** The classes above it, and itself. */
+  /** Its superclasses, and itself. */
   line: readonly ReadClass[] = [];
   constructor(readonly name: string) {}
 }
@@ -44,7 +44,7 @@ const PRIMITIVE_BYTES: Readonly<Record<string, number>> = {
 const DEPTH_MAX = 32;
 
 /**
- * One stream.
+ * Reads one stream.
  *
  * @throws {DecodeError} If the bytes end too early.
  * @throws {RmiError}

@@ -41,7 +41,7 @@ export function utfSize(text: string): number {
   return size;
 }
 
-/** With its size in front, in two bytes where that fits, else in eight. */
+/** Writes a string with its size in front: two bytes if that fits, otherwise eight. */
 export function writeUtf(
   writer: Writer,
   text: string,

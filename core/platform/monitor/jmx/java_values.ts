@@ -7,7 +7,7 @@ import { block, type JavaValue } from "./java_writer.ts";
 
 /** 0.75, as a float. */
 const LOAD_FACTOR = 0x3f400000;
-/** How a description says that it has no descriptor. */
+/** The encoding of a missing descriptor. */
 const NO_DESCRIPTOR = [Uint8Array.of(0), null];
 
 const ints = (...all: number[]) =>
@@ -28,7 +28,7 @@ export function instanceOf(mbean: Mbean): JavaValue {
   };
 }
 
-/** Its items are made while they are written. */
+/** Its items are built while they are written. */
 export function setOf(
   all: readonly Mbean[],
   itemOf: (mbean: Mbean) => JavaValue,

@@ -17,9 +17,9 @@ export interface JavaClass {
   /** Its `serialVersionUID`. */
   readonly uid: bigint;
   readonly above?: JavaClass;
-  /** Their types as the JVM writes them, by name: primitives first, then by the alphabet. */
+  /** Their types as the JVM writes them, by name: primitives first, then alphabetically. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** Besides that it is serializable. */
+  /** In addition to the serializable flag. */
   readonly flags?: number;
 }
 
@@ -40,17 +40,17 @@ export type JavaValue =
   | { readonly of: JavaClass; readonly constant: string };
 
 const BLOCK_BYTES_MAX = 255;
-/** Made in a fraction of a millisecond. */
+/** Built in a fraction of a millisecond. */
 const PIECE_BYTES = 8192;
 
-/** Primitives, as they stand between objects. */
+/** A block of primitives, as written between objects. */
 export function block(write: (writer: Writer) => void): Uint8Array {
   const writer = new Writer(new Uint8Array(32));
   write(writer);
   return writer.written();
 }
 
-/** One stream after a first byte, in pieces: each holds until the next is asked for. */
+/** One stream after a first byte, in pieces: each is valid until the next is requested. */
 export function* serialized(
   firstByte: number,
   values: readonly JavaValue[],
@@ -154,7 +154,7 @@ class JavaWriter {
       writeUtf(out, name);
       if (type.length > 1) this.#string(type);
     }
-    // Where RMI would say from where to load the class.
+    // RMI would put the class's code base here.
     out.int8(Mark.NULL);
     out.int8(Mark.END);
     this.#class(of.above);

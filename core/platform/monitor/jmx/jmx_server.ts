@@ -28,7 +28,7 @@ const THIS_MACHINE = /^(localhost|::1|127(\.\d+){3})$/;
 export interface JmxOptions {
   readonly host: Host;
   readonly config: MonitorConfig;
-  /** That of the environment, for where the configuration names none. */
+  /** The port from the environment, used if the configuration has none. */
   readonly inheritedPort?: number;
   readonly table: () => MbeanTable;
   /** The server's own keys, on a port that allows plain connections. */
@@ -37,8 +37,8 @@ export interface JmxOptions {
 }
 
 /**
- * @returns `null` if the port is the environment's and taken: several servers may have
- *   inherited it.
+ * @returns `null` if the port is from the environment and in use: several servers may
+ * have inherited it.
  * @throws {ConfigError}
  */
 export async function startJmxServer(
@@ -88,7 +88,7 @@ function rejectUnprotected(config: MonitorConfig): void {
   );
 }
 
-/** Few at a time: who has been still for longest makes room, and Java connects again. */
+/** Allows few connections at a time: the longest idle one is closed for a new one, and Java reconnects. */
 class Clients {
   readonly #open = new Set<RmiConnection>();
   readonly #objects: RemoteObjects;

@@ -1,4 +1,5 @@
-// The guards of the port. That Java understands it shows scripts/conformance/monitoring.
+// The guards of the JMX port. scripts/conformance/monitoring checks that Java understands
+// it.
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import fc from "fast-check";
@@ -78,7 +79,7 @@ class Scene {
     return this.host.net.connect({ host: "127.0.0.1", port: 9999 });
   }
 
-  /** What comes back after the greeting, until the server closes at a byte too many. */
+  /** Returns what the server sends after the greeting, until it closes at a surplus byte. */
   async ask(sent: Uint8Array, greeting = GREETING): Promise<Uint8Array> {
     const io = await this.connect();
     await io.write(concatBytes([greeting, sent, Uint8Array.of(0)])).catch(
@@ -122,7 +123,7 @@ test("with an access file, only its users can connect", async (scene) => {
   }
 });
 
-test("only who has logged in can read MBeans", async (scene) => {
+test("only authenticated clients can read MBeans", async (scene) => {
   await scene.start("jmx.password.file=/passwords");
   for (
     const wrong of [[], ["ann"], ["ann", "Secret"], ["bob", "secret"], [
@@ -163,7 +164,7 @@ test("a plain connection does not get around required client certificates", asyn
   );
 });
 
-test("JMX does not start unprotected beyond this machine, nor on a port in use", async (scene) => {
+test("JMX does not start unprotected on a non-local address, nor on a port in use", async (scene) => {
   for (const half of ["jmx.ssl=true", "jmx.password.file=/passwords"]) {
     await rejects(
       scene.start("jmx.host=0.0.0.0", half),
@@ -180,7 +181,7 @@ test("JMX does not start unprotected beyond this machine, nor on a port in use",
   equal(await scene.start(), null, "a port of the environment's ends no start");
 });
 
-test("bad calls and silent clients cost their own connections alone", async (scene) => {
+test("bad calls and silent clients lose only their own connections", async (scene) => {
   await scene.start();
   const first = await scene.connect();
   await sleep(scene.host.clock, 100);
@@ -206,7 +207,7 @@ Deno.test("strings are in Java's own UTF-8", () => {
   );
 });
 
-Deno.test("damaged objects are read or refused, nothing else", () => {
+Deno.test("corrupt objects are either read or rejected, with no other failure", () => {
   const name = { of: OBJECT_NAME, more: ["a:b=c"] };
   const whole = bytesOf([{ of: STRINGS, items: [name, name, null] }]).subarray(
     1,

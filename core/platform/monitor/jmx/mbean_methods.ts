@@ -85,7 +85,7 @@ function reading(table: () => MbeanTable): Methods {
     [`getObjectInstance(${NAME}${USER})${INSTANCE}`]: ([name]) =>
       instanceOf(find(name)),
     [`getMBeanInfo(${NAME}${USER})${INFO}`]: ([name]) => infoOf(find(name)),
-    // Asked by who wants a proxy, such as a MemoryMXBean.
+    // Called by clients that want a proxy, such as a MemoryMXBean.
     [`isInstanceOf(${NAME}${STRING}${USER})Z`]: ([name, wanted]) => {
       const { domain, keys } = find(name).row;
       return Uint8Array.of(
@@ -124,7 +124,7 @@ function listening(): Methods {
     [`removeNotificationListeners(${NAME}[${INTEGER}${USER})V`]: () => {},
     [`fetchNotifications(JIJ)${NEWS}`]: async (_, { primitives, wait }) => {
       primitives.skip(12);
-      // Who is answered at once asks again at once.
+      // A client that gets its response at once polls again at once.
       await wait(Math.max(0, Math.min(primitives.int64(), NEWS_WAIT_MAX_MS)));
       const targetedNotifications = { of: java.NOTIFICATIONS, items: [] };
       return {
@@ -146,7 +146,7 @@ export function rejectChange(): never {
   );
 }
 
-/** They are known, so that the connection can go on after them. */
+/** They are known, so that the connection can continue after them. */
 const changing: Methods = Object.fromEntries([
   `invoke(${NAME}${STRING}${PACKED}[${STRING}${USER})${OBJECT}`,
   `setAttribute(${NAME}${PACKED}${USER})V`,
@@ -161,7 +161,7 @@ const changing: Methods = Object.fromEntries([
   `removeNotificationListener(${NAME}${NAME}${USER})V`,
 ].map((signature) => [signature, rejectChange]));
 
-/** Of a string or an ObjectName; empty for all else. */
+/** The text of a string or an ObjectName; empty for anything else. */
 function textOf(value: unknown): string {
   const text = value instanceof ReadObject ? value.more[0] : value;
   return typeof text === "string" ? text : "";

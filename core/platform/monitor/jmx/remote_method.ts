@@ -15,7 +15,7 @@ export interface RemoteCall
   /** The arguments before the first object. */
   readonly primitives: Reader;
   readonly turn: JobTurn;
-  /** Ends early where the connection is closed. */
+  /** Ends early if the connection is closed. */
   wait(delayMs: number): Promise<void>;
 }
 
@@ -26,12 +26,12 @@ export type MethodHandler = (
 ) => JavaValue | void | Promise<JavaValue>;
 
 export interface RemoteMethod {
-  /** Of the values after a call's head. Only this tells where a call ends. */
+  /** The number of values after a call's head. Only this shows where a call ends. */
   readonly valueCount: number;
   readonly respond: MethodHandler;
 }
 
-/** Thrown at the client. */
+/** An exception that is sent to the client. */
 export class JavaException extends Error {
   override readonly name = "JavaException";
   constructor(readonly of: JavaClass, message: string) {

@@ -34,7 +34,7 @@ const REJECTION_MS = 1000;
 interface RemoteOptions {
   readonly host: Host;
   readonly table: () => MbeanTable;
-  /** Where clients are sent; `null` for the address by which they came. */
+  /** The host that clients are redirected to; `null` for the address that they connected to. */
   readonly advertisedHost: string | null;
   readonly usesTls: boolean;
   /** Checked at authentication, because the port also accepts plain connections for the registry. */
@@ -44,7 +44,7 @@ interface RemoteOptions {
   readonly logger: Logger;
 }
 
-/** By their hashes; RMI's own objects go by numbers. */
+/** By their hashes; RMI's own objects use numbers. */
 type Methods = ReadonlyMap<bigint | number, RemoteMethod>;
 
 /** Dispatches RMI calls to the four remote objects of a JMX port. */
@@ -123,7 +123,7 @@ export class RemoteObjects {
     );
   }
 
-  /** What tells a client where an object is, and how to get there. */
+  /** The stub that tells a client where an object is, and how to connect. */
   #stub(of: JavaClass, id: Uint8Array, { local }: RemoteCall): JavaValue {
     const { advertisedHost, usesTls } = this.#options;
     const { host, port } = addressOf(local);
@@ -152,7 +152,7 @@ function idOf(number: number): Uint8Array {
   return new Uint8Array(OBJECT_ID_BYTES).fill(number, 7, 8);
 }
 
-/** Of one side of a connection. */
+/** The address of one side of a connection. */
 export function addressOf(side: string) {
   const [, host, port] = /^\[?(?:::ffff:)?(.*?)\]?:(\d+)$/.exec(side)!;
   return { host, port: Number(port) };

@@ -37,7 +37,7 @@ const READS_PER_CALL_MAX = 128;
 
 /** Serves one RMI connection: the handshake, then its calls in order. */
 export class RmiConnection {
-  /** When it last sent something whole, or took something. */
+  /** When the client last sent a complete message, or read something. */
   movedMs: number;
   readonly #io: Connection;
   readonly #clock: Clock;
@@ -62,7 +62,7 @@ export class RmiConnection {
     try {
       for (;;) await this.#serveOne();
     } catch (error) {
-      // Of a call that is not known, nobody knows where it ends.
+      // The end of an unknown call cannot be found.
       await this.#throw(error, new JobTurn(this.#clock));
     }
   }
@@ -124,7 +124,8 @@ export class RmiConnection {
     } catch (error) {
       await this.#throw(error, turn);
     }
-    // Java waits for each response; who does not shall not have the loop for itself.
+    // Java waits for each response; a client that does not must not monopolize the event
+    // loop.
     if (this.#unread.length > 0) await turn.next();
   }
 
@@ -171,7 +172,7 @@ export class RmiConnection {
     await promise.finally(this.#clock.after(delayMs, resolve));
   }
 
-  /** Waits until there is enough for `parse`, and takes what that has used. */
+  /** Waits until there are enough bytes for `parse`, and consumes those that it has used. */
   async #read<T>(parse: (reader: Reader) => T): Promise<T> {
     if (this.#unread.length === 0) await this.#readMore();
     for (let left = READS_PER_CALL_MAX; left > 0; left--) {
@@ -193,7 +194,7 @@ export class RmiConnection {
   }
 
   async #readMore(): Promise<void> {
-    // It may lie in the chunk.
+    // It may be a view of the chunk.
     const left = this.#unread.slice();
     const count = await this.#io.read(this.#chunk);
     if (count === null) {

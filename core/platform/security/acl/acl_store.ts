@@ -48,7 +48,7 @@ interface AclStoreOptions {
   readonly znodes: ZnodeClient;
   readonly clock: Clock;
   readonly logger: (line: string) => void;
-  /** Called where the rules cannot be followed any more. */
+  /** Called if the ACLs can no longer be watched. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -65,7 +65,7 @@ export class AclStore {
   readonly #znodes: ZnodeClient;
   readonly #serial = new Serial();
   readonly #seen: Record<PatternType, number> = { Literal: -1, Prefixed: -1 };
-  /** One function for each folder is one watch, however often it is set. */
+  /** One function per folder, so that setting a watch repeatedly registers only one. */
   readonly #watchers: Readonly<Record<PatternType, ZnodeWatcher>>;
   /** The same for the notification that follows the last one seen. */
   readonly #nextWatchers: Readonly<Record<PatternType, ZnodeWatcher>>;
@@ -97,7 +97,7 @@ export class AclStore {
   }
 
   /**
-   * Reads all rules, and follows them from then on.
+   * Reads all ACLs, and watches them from then on.
    *
    * @throws {AclLayoutError} If an ACL cannot be read: skipping it might admit a
    *   principal that it denies.
@@ -233,7 +233,7 @@ export class AclStore {
       this.#listedCounts[patternType] = names.length;
     }
     const book = new RuleBook(await this.#readAll());
-    // Whoever remembers a version must see that this is another book.
+    // Bump the version, so that callers that cached it notice the reload.
     book.version = this.#book.version + 1;
     this.#book = book;
     this.#session = sessionId;
@@ -278,7 +278,7 @@ export class AclStore {
     return found === null ? [] : parseRules(path, found.data);
   }
 
-  /** Reads what notes tell of that are new, and removes those that all have read. */
+  /** Applies new change notifications, and deletes those that all brokers have read. */
   async #readChanges(patternType: PatternType): Promise<void> {
     const folder = changesPath(patternType);
     const { names } = await this.#znodes.children(
@@ -322,7 +322,7 @@ export class AclStore {
     this.#book.set(pattern, await this.#readOrKeep(pattern));
   }
 
-  /** Where rules cannot be read, those known before hold on. */
+  /** If the ACLs cannot be read, the previous ones stay in force. */
   async #readOrKeep(pattern: ResourcePattern): Promise<readonly Rule[]> {
     try {
       return await this.#readRules(pattern);
@@ -335,7 +335,7 @@ export class AclStore {
     }
   }
 
-  /** @param paths From the oldest on. */
+  /** @param paths Oldest first. */
   async #removeOld(paths: readonly string[]): Promise<void> {
     const endMs = this.#options.clock.wallMs() - NOTE_LIFE_MS;
     for (const path of paths) {
@@ -369,7 +369,7 @@ function changePath(patternType: PatternType, number: number): string {
   return `${changesPath(patternType)}/${CHANGE_PREFIX}${digits}`;
 }
 
-/** -1 if the name is none of a change. */
+/** -1 if the name is not that of a change notification. */
 function changeNumber(name: string): number {
   if (!name.startsWith(CHANGE_PREFIX)) return -1;
   const number = Number(name.slice(CHANGE_PREFIX.length));

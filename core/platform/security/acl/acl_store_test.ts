@@ -70,7 +70,7 @@ async function withCoordinator(test: (world: World) => Promise<void>) {
   });
 }
 
-Deno.test("rules lie where Apache Kafka has them, in its bytes", () =>
+Deno.test("ACLs are stored with Apache Kafka's paths and bytes", () =>
   withCoordinator(async ({ znodes, open }) => {
     const store = await open();
     await store.change(ORDERS, () => [rule("alice")]);
@@ -91,7 +91,7 @@ Deno.test("rules lie where Apache Kafka has them, in its bytes", () =>
     );
   }));
 
-Deno.test("a rule that goes leaves those beside it, here, elsewhere and after a new start", () =>
+Deno.test("deleting an ACL keeps the others, on this broker, on another and after a restart", () =>
   withCoordinator(async ({ znodes, open, pause }) => {
     const [here, elsewhere] = [await open(), await open()];
     const names = ["alice", "bob", "carol", "dave"];
@@ -115,7 +115,7 @@ Deno.test("a rule that goes leaves those beside it, here, elsewhere and after a 
     equal(await znodes.exists("/kafka-acl/Topic/orders"), null);
   }));
 
-Deno.test("changes that meet each other are all kept", () =>
+Deno.test("concurrent changes are all kept", () =>
   withCoordinator(async ({ open, pause }) => {
     const stores = [await open(), await open(), await open()];
     const names = Array.from({ length: 12 }, (_, index) => `u${index}`);
@@ -130,7 +130,7 @@ Deno.test("changes that meet each other are all kept", () =>
     }
   }));
 
-Deno.test("notes of changes go after a quarter of an hour", () =>
+Deno.test("change notifications are deleted after 15 minutes", () =>
   withCoordinator(async ({ znodes, open, pause }) => {
     const store = await open();
     await store.change(ORDERS, () => [rule("alice")]);
@@ -146,7 +146,7 @@ Deno.test("notes of changes go after a quarter of an hour", () =>
     ]);
   }));
 
-Deno.test("rules that cannot be read let nobody start, and change nothing in who runs", () =>
+Deno.test("unreadable ACLs prevent a start, and change nothing on a running broker", () =>
   withCoordinator(async ({ znodes, open, pause, lines }) => {
     const store = await open();
     await store.change(ORDERS, () => [rule("alice")]);

@@ -5,7 +5,7 @@ import { addressBits, inNetwork, type Network } from "../../base/ip_network.ts";
 
 const MAPPED_IPV4 = 0xffffn;
 
-/** One text for each address; what is no address stays as it is. */
+/** The canonical form of an address; other text is returned unchanged. */
 export function plainAddress(text: string): string {
   const bits = addressBits(text);
   if (bits === null) return text;
@@ -25,7 +25,7 @@ export function rangeField(host: string): { readonly isRange?: true } {
   return host.includes("/") ? { isRange: true } : {};
 }
 
-/** @param address As `plainAddress` gives it. */
+/** @param address As returned by `plainAddress`. */
 export function isInRange(address: string, range: Network): boolean {
   const bits = addressBits(address);
   return bits !== null && inNetwork(bits, range);

@@ -25,11 +25,11 @@ import {
 } from "./rule.ts";
 import type { Entry, KnownRule, RuleBook } from "./rule_book.ts";
 
-/** Who asks. */
+/** The principal and host of a request. */
 export interface Asker {
   /** `User:NAME`. */
   readonly principal: string;
-  /** As `plainAddress` gives it. */
+  /** As returned by `plainAddress`. */
   readonly host: string;
 }
 
@@ -38,7 +38,7 @@ export interface AccessSettings {
   readonly allowsWhereNoRule: boolean;
 }
 
-/** A response with its reason. */
+/** An authorization decision with its reason. */
 export type Verdict =
   | { readonly isAllowed: true; readonly by: "superUser" }
   | { readonly isAllowed: boolean; readonly by: "noRules" }
@@ -50,7 +50,7 @@ export type Verdict =
   }
   | { readonly isAllowed: false; readonly by: "noneAllows" | "auditTopic" };
 
-/** Rights that come with others. */
+/** Operations that are implied by others. */
 const GIVEN_BY: Partial<Record<Operation, readonly Operation[]>> = {
   Describe: ["Read", "Write", "Delete", "Alter"],
   DescribeConfigs: ["AlterConfigs"],

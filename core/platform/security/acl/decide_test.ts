@@ -47,7 +47,7 @@ function may(
   return decide(question, new RuleBook(entries), settings).isAllowed;
 }
 
-Deno.test("without a rule about the resource the configuration decides", () => {
+Deno.test("the configuration decides if the resource has no ACLs", () => {
   const open = { superUsers: new Set<string>(), allowsWhereNoRule: true };
   equal(may("Read", []), false);
   equal(may("Read", [], { settings: open }), true);
@@ -55,14 +55,14 @@ Deno.test("without a rule about the resource the configuration decides", () => {
   equal(may("Read", others, { settings: open }), false);
 });
 
-Deno.test("a super user may do what is denied", () => {
+Deno.test("a super user is allowed despite a deny ACL", () => {
   const entries = [about("*", [rule("All", { permission: "Deny" })])];
   equal(may("Write", entries), false);
   const settings = { ...STRICT, superUsers: new Set(["User:alice"]) };
   equal(may("Write", entries, { settings }), true);
 });
 
-Deno.test("a rule of a name, of all names or of a prefix allows", () => {
+Deno.test("a literal, wildcard or prefixed ACL allows access", () => {
   equal(may("Read", [about("orders", [rule("Read")])]), true);
   equal(may("Read", [about("*", [rule("Read")])]), true);
   equal(may("Read", [about("ord", [rule("Read")], "Prefixed")]), true);
@@ -74,7 +74,7 @@ Deno.test("a rule of a name, of all names or of a prefix allows", () => {
   equal(may("Write", [about("orders", [rule("All")])]), true);
 });
 
-Deno.test("what denies wins, wherever it stands", () => {
+Deno.test("a deny ACL wins, wherever it appears", () => {
   const allowed = about("orders", [rule("All")]);
   const deny = (operation: Operation) =>
     rule(operation, { permission: "Deny", principal: "User:*" });
@@ -83,7 +83,7 @@ Deno.test("what denies wins, wherever it stands", () => {
   equal(may("Read", [allowed, about("*", [deny("Write")])]), true);
 });
 
-Deno.test("rights that come with others are not denied with them", () => {
+Deno.test("denying an operation does not deny the operations that it implies", () => {
   for (const operation of ["Read", "Write", "Delete", "Alter"] as const) {
     equal(may("Describe", [about("orders", [rule(operation)])]), true);
     const entries = [about("orders", [
@@ -118,7 +118,7 @@ Deno.test("hosts are compared as addresses, and as networks only if they are mar
   equal(from("2001:DB8::1", "2001:db8:0:0:0:0:0:1"), true);
 });
 
-Deno.test("a verdict names the rule that decides", () => {
+Deno.test("a verdict names the deciding ACL", () => {
   const deny = rule("Write", { permission: "Deny" });
   const book = new RuleBook([
     about("orders", [rule("Write")]),
@@ -142,7 +142,7 @@ Deno.test("a verdict names the rule that decides", () => {
   });
 });
 
-Deno.test("who may write to some topic", () => {
+Deno.test("whether a principal may write to at least one topic", () => {
   const some = (entries: readonly RulesAbout[], allowsWhereNoRule = false) =>
     mayToSome(
       { asker: ALICE, operation: "Write", resourceType: "Topic" },
@@ -167,7 +167,7 @@ Deno.test("who may write to some topic", () => {
   equal(some([about("a", [rule("Write")]), about("*", [deny])], true), false);
 });
 
-Deno.test("the book finds what a search through all rules finds", () => {
+Deno.test("the index finds the same ACLs as a linear search", () => {
   const name = fc.stringMatching(/^[ab*]{1,4}$/);
   const entry = fc.record({
     resourceType: fc.constantFrom<ResourceType>("Topic", "Group"),
@@ -190,7 +190,7 @@ Deno.test("the book finds what a search through all rules finds", () => {
     fc.constantFrom<Operation>(...operationsOf.Topic),
     name,
     (entries, operation, name) => {
-      // The last of those about one pattern stands.
+      // The last entry for a pattern wins.
       const standing = new Map(
         entries.map((each) => [
           `${each.resourceType} ${each.patternType} ${each.name}`,

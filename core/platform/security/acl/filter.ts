@@ -16,7 +16,7 @@ import {
   type Rule,
 } from "./rule.ts";
 
-/** What rules are wanted; `null` leaves it open. */
+/** Selects ACLs; `null` matches any value. */
 export interface RuleFilter {
   readonly resourceType: ResourceType | null;
   readonly name: string | null;

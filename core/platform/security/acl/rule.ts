@@ -4,7 +4,7 @@
 //
 // Source: Kafka protocol guide; KIP-140, KIP-290 (prefixes), KIP-373 (users).
 
-/** What may be done to a resource; `All` is every one of them. */
+/** The operations on a resource; `All` includes every one of them. */
 export const operations = {
   All: 2,
   Read: 3,
@@ -23,7 +23,7 @@ export const operations = {
 } as const;
 export type Operation = keyof typeof operations;
 
-/** What rules are about, by name. */
+/** The resource types, by name. */
 export const resourceTypes = {
   Topic: 2,
   Group: 3,
@@ -34,7 +34,7 @@ export const resourceTypes = {
 } as const;
 export type ResourceType = keyof typeof resourceTypes;
 
-/** Whether a rule holds for one name, or for all that begin so. */
+/** Whether an ACL applies to one name, or to all names with that prefix. */
 export const patternTypes = { Literal: 3, Prefixed: 4 } as const;
 export type PatternType = keyof typeof patternTypes;
 
@@ -48,7 +48,7 @@ export const CLUSTER_NAME = "kafka-cluster";
 export const ANY = "*";
 export const ANY_PRINCIPAL = "User:*";
 
-/** Resources of one name, or of all that begin so. */
+/** The resources with one name, or with one prefix. */
 export interface ResourcePattern {
   readonly resourceType: ResourceType;
   /** `*` in a literal pattern is every name. */
@@ -56,7 +56,7 @@ export interface ResourcePattern {
   readonly patternType: PatternType;
 }
 
-/** Who may or may not do what to them. */
+/** Allows or denies a principal an operation on those resources. */
 export interface Rule {
   /** `User:NAME`. */
   readonly principal: string;
@@ -71,7 +71,7 @@ export interface Rule {
   readonly permission: Permission;
 }
 
-/** What of a resource can be allowed at all, in the order of their numbers. */
+/** The operations that apply to each resource type, in the order of their codes. */
 export const operationsOf: Readonly<
   Record<ResourceType, readonly Operation[]>
 > = {
@@ -100,7 +100,7 @@ export const operationsOf: Readonly<
   User: ["CreateTokens", "DescribeTokens"],
 };
 
-/** The word that has a number; `undefined` if none has. */
+/** The name for a code; `undefined` if there is none. */
 export function wordOf<T extends string>(
   words: Readonly<Record<T, number>>,
   code: number,
@@ -108,7 +108,7 @@ export function wordOf<T extends string>(
   return (Object.keys(words) as T[]).find((word) => words[word] === code);
 }
 
-/** Finds a word however it is written: `TransactionalId`, `transactional-id`, `TRANSACTIONAL_ID`. */
+/** Finds a name in any spelling: `TransactionalId`, `transactional-id`, `TRANSACTIONAL_ID`. */
 export function findWord<T extends string>(
   words: Readonly<Record<T, number>>,
   text: string,

@@ -14,18 +14,18 @@ import {
   type Rule,
 } from "./rule.ts";
 
-/** A rule with its host as addresses are compared. */
+/** An ACL with its host normalized for comparison. */
 export interface KnownRule extends Rule {
   readonly address: string;
   readonly range?: Network | null;
 }
 
-/** Rules about one pattern. */
+/** The ACLs of one pattern. */
 export interface Entry extends ResourcePattern {
   readonly rules: readonly KnownRule[];
 }
 
-/** What a book is made of. */
+/** The input from which the index is built. */
 export interface RulesAbout extends ResourcePattern {
   readonly rules: readonly Rule[];
 }
@@ -39,7 +39,7 @@ interface Shelf {
 
 /** An index of ACLs by resource type and by literal name or prefix. */
 export class RuleBook {
-  /** Another number after each change: what was decided before may not hold. */
+  /** Changes with each update, which invalidates cached decisions. */
   version = 0;
   readonly #shelves: Readonly<Record<ResourceType, Shelf>>;
 
@@ -54,7 +54,7 @@ export class RuleBook {
     for (const entry of entries) this.set(entry, entry.rules);
   }
 
-  /** Puts rules in place of all that were about the very pattern; none forgets it. */
+  /** Replaces all ACLs of exactly this pattern; an empty list removes the pattern. */
   set(pattern: ResourcePattern, rules: readonly Rule[]): void {
     this.version++;
     const { resourceType, name, patternType } = pattern;
@@ -82,13 +82,13 @@ export class RuleBook {
     }
   }
 
-  /** The rules about the very pattern. */
+  /** The ACLs of exactly this pattern. */
   rulesOf({ resourceType, name, patternType }: ResourcePattern) {
     const entries = entriesOf(this.#shelves[resourceType], patternType);
     return entries.get(name)?.rules ?? [];
   }
 
-  /** All that hold for a name. */
+  /** All entries that apply to a name. */
   about(resourceType: ResourceType, name: string): Entry[] {
     const { literal, prefixed, lengths } = this.#shelves[resourceType];
     const found = [literal.get(name)];
@@ -101,7 +101,7 @@ export class RuleBook {
     return found.filter((entry) => entry !== undefined);
   }
 
-  /** All of a type, or all. */
+  /** All entries, or those of one resource type. */
   *entries(resourceType?: ResourceType): Generator<Entry> {
     const types = resourceType === undefined
       ? Object.keys(resourceTypes) as ResourceType[]

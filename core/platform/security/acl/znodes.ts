@@ -45,7 +45,7 @@ const CHANGES: Readonly<Record<PatternType, string>> = {
 
 export const CHANGE_PREFIX = "acl_changes_";
 
-/** Persistent znodes of a cluster without rules, parents first. */
+/** The persistent znodes of a cluster without ACLs, parents first. */
 export const ACL_PATHS: readonly string[] = [
   ROOTS.Literal,
   "/kafka-acl-extended",
@@ -113,7 +113,7 @@ export function patternAt(path: string): ResourcePattern | null {
   throw wrong(path, "a resource name that is not encoded correctly");
 }
 
-/** The znode whose children tell of changes. */
+/** The znode whose children are the change notifications. */
 export function changesPath(patternType: PatternType): string {
   return CHANGES[patternType];
 }

@@ -10,9 +10,9 @@ import {
 } from "./quota_book.ts";
 import { QuotaRate, type QuotaWindows, TokenBucket } from "./quota_rate.ts";
 
-/** Who uses something. */
+/** The user and client id that usage is charged to. */
 export interface QuotaUser {
-  /** Without its type: `alice`. */
+  /** Without the principal type: `alice`. */
   readonly user: string;
   readonly clientId: string;
 }
@@ -20,7 +20,7 @@ export interface QuotaUser {
 interface ClientQuotasOptions {
   readonly nowMs: () => number;
   readonly windows: () => QuotaWindows;
-  /** Of changes to topics. */
+  /** The windows of the quota on topic mutations. */
   readonly mutationWindows: () => QuotaWindows;
   /** How many brokers share this machine's quotas. */
   readonly brokerCount?: number;
@@ -29,7 +29,7 @@ interface ClientQuotasOptions {
 /** As in Kafka. */
 const CONNECTION_WAIT_MAX_MS = 1000;
 
-/** Buckets of clients that are gone go when there are so many. */
+/** Buckets of departed clients are evicted when there are this many. */
 const BUCKETS_MAX = 10_000;
 
 /** Records client usage against quotas and returns throttle times. */
@@ -43,7 +43,7 @@ export class ClientQuotas {
     this.#options = options;
   }
 
-  /** Puts other quotas in the place of all; what was used stays counted. */
+  /** Replaces all quotas; recorded usage is kept. */
   set(entries: Iterable<QuotaEntry>): void {
     this.#book = new QuotaBook(entries, this.#options.brokerCount);
   }
@@ -53,15 +53,16 @@ export class ClientQuotas {
     return this.#book.has(key);
   }
 
-  /** Counts what a client has used. @returns How long it has to wait, in milliseconds. */
+  /** Records a client's usage. @returns Its throttle time, in milliseconds. */
   use(key: QuotaKey, { user, clientId }: QuotaUser, amount: number): number {
     return this.#use(key, this.#book.ofClient(key, user, clientId), amount);
   }
 
   /**
-   * Counts a connection of an address.
+   * Records a new connection from an address.
    *
-   * @returns How long one that is too many waits to be closed; that one does not count.
+   * @returns How long a connection over the quota waits before it is closed; such a
+   * connection is not counted.
    */
   connect(ip: string): number {
     const key = "connection_creation_rate";
@@ -72,8 +73,9 @@ export class ClientQuotas {
   }
 
   /**
-   * How long a client has to wait before it may have so many bytes; they do not count.
-   * Who has had nothing lately need not: a batch larger than its quota would never come.
+   * How long a client must wait before it may fetch this many bytes, which are not
+   * recorded. A client without recent usage does not wait, or a batch larger than its
+   * quota could never be fetched.
    */
   fetchWaitMs({ user, clientId }: QuotaUser, byteCount: number): number {
     const key = "consumer_byte_rate";
@@ -83,7 +85,7 @@ export class ClientQuotas {
     return this.#rateOf(key, quota).takeBack(byteCount) > 0 ? waitMs : 0;
   }
 
-  /** What those who are limited use now, and how long they wait for it. */
+  /** The current usage and throttle times of the clients that have a quota. */
   *usage() {
     const { nowMs, windows } = this.#options;
     for (const [name, rate] of this.#rates) {
@@ -96,7 +98,7 @@ export class ClientQuotas {
     }
   }
 
-  /** What a client may fetch at once, so that it is not kept waiting for longer than all windows. */
+  /** The most that a client may fetch at once without being throttled for longer than all windows together. */
   fetchMaxBytes({ user, clientId }: QuotaUser): number {
     const quota = this.#book.ofClient("consumer_byte_rate", user, clientId);
     if (quota === null) return Infinity;
@@ -112,7 +114,7 @@ export class ClientQuotas {
     return bucket.waitMs(limit, burst, nowMs);
   }
 
-  /** Counts partitions that a client has made or deleted. */
+  /** Records partitions that a client has created or deleted. */
   mutate(who: QuotaUser, count: number): void {
     const found = this.#mutations(who);
     if (found === null) return;
@@ -154,7 +156,7 @@ export class ClientQuotas {
   }
 }
 
-/** What is under a key, made where it is missing; the oldest make room. */
+/** Returns the entry for a key, and creates it if it is missing; the oldest entries are evicted. */
 function entryOf<T>(entries: Map<string, T>, key: string, make: () => T): T {
   let entry = entries.get(key);
   if (entry === undefined) {

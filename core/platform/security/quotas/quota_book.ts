@@ -7,7 +7,7 @@
 //
 // Source: Kafka documentation, "Quota Configuration"; KIP-55.
 
-/** What can be limited. */
+/** The kinds of quota. */
 export type QuotaKey =
   | "producer_byte_rate"
   | "consumer_byte_rate"
@@ -15,7 +15,7 @@ export type QuotaKey =
   | "controller_mutation_rate"
   | "connection_creation_rate";
 
-/** Who it is set for; a name of `null` is all that have no own. */
+/** The entity that a quota is set for; a name of `null` is the default entity. */
 export interface QuotaEntity {
   readonly user?: string | null;
   readonly clientId?: string | null;
@@ -29,7 +29,7 @@ export interface QuotaEntry {
 
 export interface Quota {
   readonly limit: number;
-  /** Names those who share it. */
+  /** Identifies the clients that share the quota. */
   readonly bucket: string;
 }
 
@@ -99,14 +99,14 @@ export class QuotaBook {
   }
 }
 
-/** One text for each entity, whatever letters are in its names. */
+/** A unique string for each entity, whatever characters its names contain. */
 function nameOf({ user, clientId, ip }: QuotaEntity): string {
   return JSON.stringify(
     [user, clientId, ip].map((name) => name === undefined ? 0 : name),
   );
 }
 
-/** Who shares a bucket. */
+/** The entity that shares a bucket. */
 export function sharersOf(
   bucket: string,
 ): { user?: string; clientId?: string; ip?: string } {

@@ -14,10 +14,7 @@ export interface QuotaWindows {
 
 interface Sample {
   startMs: number;
-  /**
-   * It is forgotten by its last use: by its start, a first burst would come again
-   * forever.
-   */
+  /** A sample expires by its last use: if it expired by its start, the initial burst could repeat forever. */
   lastMs: number;
   amount: number;
   waitCount: number;
@@ -31,7 +28,7 @@ export class QuotaRate {
   /**
    * Counts an amount.
    *
-   * @param perSecond What is allowed.
+   * @param perSecond The allowed rate.
    * @returns How long to wait now, in milliseconds; 0 if it is within the limit.
    */
   use(
@@ -53,13 +50,13 @@ export class QuotaRate {
     return waitMs;
   }
 
-  /** Takes back what was counted just now. @returns What is left in all windows. */
+  /** Undoes the amount just recorded. @returns The remaining total of all windows. */
   takeBack(amount: number): number {
     this.#samples.at(-1)!.amount -= amount;
     return this.#sum("amount");
   }
 
-  /** The rate as of now, and the mean of the waits within its windows. */
+  /** The current rate, and the mean throttle time within its windows. */
   usage(nowMs: number, windows: QuotaWindows) {
     this.#forget(nowMs, windows);
     return {
@@ -103,12 +100,12 @@ export class QuotaRate {
   }
 }
 
-/** Tokens that come back at a rate; who is behind waits until there is one again. */
+/** A token bucket that refills at a fixed rate; a client in debt waits until a token is available. */
 export class TokenBucket {
   #tokens: number;
   #lastMs: number;
 
-  /** @param burst The most that there can be. */
+  /** @param burst The bucket's capacity. */
   constructor(burst: number, nowMs: number) {
     this.#tokens = burst;
     this.#lastMs = nowMs;
@@ -122,7 +119,7 @@ export class TokenBucket {
     return this.#tokens >= 0 ? 0 : Math.ceil(-this.#tokens / perSecond * 1000);
   }
 
-  /** Takes tokens, also those that are not there. */
+  /** Takes tokens; the balance may become negative. */
   take(count: number): void {
     this.#tokens -= count;
   }

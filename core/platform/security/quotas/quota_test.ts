@@ -10,18 +10,18 @@ import { QuotaRate, TokenBucket } from "./quota_rate.ts";
 
 const WINDOWS = { count: 11, sizeMs: 1000 };
 
-Deno.test("the wait is what brings the rate back to the limit", () => {
+Deno.test("the throttle time brings the rate back to the limit", () => {
   // 10 windows count from the start on, so 1000 a second allows 10,000 at once.
   equal(new QuotaRate().use(10_000, 1000, 0, WINDOWS), 0);
   equal(new QuotaRate().use(15_000, 1000, 0, WINDOWS), 5000);
   const rate = new QuotaRate();
   equal(rate.use(15_000, 1000, 0, WINDOWS), 5000);
   equal(rate.use(0, 1000, 5000, WINDOWS), 5000);
-  // What is older than all windows is forgotten.
+  // Usage older than all windows expires.
   equal(rate.use(0, 1000, 20_000, WINDOWS), 0);
 });
 
-Deno.test("a client that waits as it is told keeps to its limit", () => {
+Deno.test("a client that honors its throttle time stays within its quota", () => {
   const limit = 10_000_000;
   const rate = new QuotaRate();
   let [nowMs, sent] = [0, 0];
@@ -31,7 +31,7 @@ Deno.test("a client that waits as it is told keeps to its limit", () => {
       nowMs += 5 + rate.use(1_000_000, limit, nowMs, WINDOWS);
     }
   };
-  // What could have been sent before the start is sent at once.
+  // The initial burst allowance is sent at once.
   sendUntil(20_000);
   const [beganMs, before] = [nowMs, sent];
   sendUntil(50_000);
@@ -47,7 +47,7 @@ Deno.test("a window counts until its last use is as old as all windows", () => {
   equal(rate.use(0, 1000, 11_900, WINDOWS), 0);
 });
 
-Deno.test("tokens come back at their rate, and are never more than the bucket holds", () => {
+Deno.test("tokens refill at their rate, up to the bucket's capacity", () => {
   const bucket = new TokenBucket(22, 0);
   bucket.take(20);
   equal(bucket.waitMs(2, 22, 0), 0);
@@ -62,7 +62,7 @@ Deno.test("tokens come back at their rate, and are never more than the bucket ho
   equal(bucket.waitMs(2, 22, 100_000), 500);
 });
 
-/** From the one that wins to the one that all others win over. */
+/** From the highest precedence to the lowest. */
 const ORDER: readonly QuotaEntity[] = [
   { user: "u", clientId: "c" },
   { user: "u", clientId: null },
@@ -80,7 +80,7 @@ function entry(entity: QuotaEntity, limit: number): QuotaEntry {
   return { entity, config: new Map([[KEY, String(limit)]]) };
 }
 
-Deno.test("of several quotas the nearest holds, and says who shares it", () => {
+Deno.test("the most specific quota applies, and names who shares it", () => {
   const all = ORDER.map((entity, index) => entry(entity, index + 1));
   for (const [index] of all.entries()) {
     const book = new QuotaBook(all.slice(index));
@@ -104,7 +104,7 @@ Deno.test("of several quotas the nearest holds, and says who shares it", () => {
   equal(bucketOf({ user: "<default>" }, "u", "c"), undefined);
 });
 
-Deno.test("another quota holds at once, for what was used, too", () => {
+Deno.test("a changed quota applies at once, to past usage too", () => {
   let nowMs = 0;
   const windows = () => WINDOWS;
   const quotas = new ClientQuotas({

@@ -29,20 +29,20 @@ import {
   WRONG_CREDENTIALS,
 } from "./mechanism.ts";
 
-/** Who is spoken to: `zookeeper` for clients, `zookeeper-quorum` between servers. */
+/** The target service: `zookeeper` for clients, `zookeeper-quorum` between servers. */
 interface DigestPlace {
   readonly service: string;
   /** The realm, which is the host as well. */
   readonly realm: string;
 }
 
-/** A server of ZooKeeper's clients. */
+/** For client connections to ZooKeeper. */
 export const CLIENT_PLACE: DigestPlace = {
   service: "zookeeper",
   realm: "zk-sasl-md5",
 };
 
-/** A server of its ensemble's. */
+/** For connections between the servers of an ensemble. */
 export const QUORUM_PLACE: DigestPlace = {
   service: "zookeeper-quorum",
   realm: "zk-quorum-sasl-md5",
@@ -105,7 +105,7 @@ export class DigestServer implements SaslServer {
       );
     }
     const password = users.get(user);
-    // Not all clients keep to the rule of Latin-1: Python's do not.
+    // Not all clients follow the Latin-1 rule: Python's do not.
     const proof = [false, true].map((isAllUtf8) => (subject: string) =>
       digestProof({
         said,
@@ -129,7 +129,7 @@ export class DigestServer implements SaslServer {
     }
     return {
       token: encodeUtf8(`rspauth=${proof(`:${uri}`)}`),
-      // Whom the client would act for changes nothing.
+      // The client's authorization id is ignored.
       login: { user, endsMs: null, isByToken: false },
     };
   }
@@ -200,7 +200,7 @@ export function digestProof({ said, password, subject, isAllUtf8 }: {
   readonly said: ReadonlyMap<string, string>;
   readonly password: string;
   readonly subject: string;
-  /** Else a name or password is hashed in Latin-1 where it fits into that. */
+  /** Otherwise a name or password is hashed in Latin-1 if it can be represented in it. */
   readonly isAllUtf8?: boolean;
 }): string {
   const of = (key: string) => said.get(key) ?? "";
@@ -231,7 +231,7 @@ export function digestProof({ said, password, subject, isAllUtf8 }: {
 const DIRECTIVE =
   /\s*([a-z-]+)\s*=\s*(?:"((?:[^"\\]|\\[^])*)"|([^\s",]*))\s*(?:,|$)/gy;
 
-/** `key=value` by comma. */
+/** Parses comma-separated `key=value` pairs. */
 function directivesOf(token: Uint8Array): ReadonlyMap<string, string> {
   const text = textOf(token);
   const said = new Map<string, string>();

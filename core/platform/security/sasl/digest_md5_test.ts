@@ -29,7 +29,7 @@ function sides(user: string, password: string, place = CLIENT_PLACE) {
   };
 }
 
-Deno.test("digestProof() gives what RFC 2831 prints", () => {
+Deno.test("digestProof() matches the example in RFC 2831", () => {
   const said = new Map([
     ["charset", "utf-8"],
     ["username", "chris"],
@@ -45,7 +45,7 @@ Deno.test("digestProof() gives what RFC 2831 prints", () => {
   equal(proof(`:${uri}`), "ea40f60335c427b5527b84dbabcdfffd");
 });
 
-Deno.test("a user logs in by DIGEST-MD5, whatever letters name and password have", () => {
+Deno.test("a user authenticates with DIGEST-MD5, whatever characters the name and password contain", () => {
   for (const [user, password] of [["bob", "gehéim"], ['Z"ë,=\\', "😀"]]) {
     const { server, client } = sides(user, password);
     const challenge = server.respond(client.first());
@@ -57,7 +57,7 @@ Deno.test("a user logs in by DIGEST-MD5, whatever letters name and password have
   }
 });
 
-Deno.test("a wrong password, an unknown user and another service are refused", () => {
+Deno.test("a wrong password, an unknown user and a wrong service are rejected", () => {
   for (
     const { server, client } of [
       sides("bob", "wrong"),
@@ -70,7 +70,7 @@ Deno.test("a wrong password, an unknown user and another service are refused", (
   }
 });
 
-Deno.test("an answer holds for its own challenge alone, and malformed ones for none", () => {
+Deno.test("a response is valid only for its own challenge, and malformed responses are rejected", () => {
   const { server, client } = sides("bob", "gehéim");
   const response = client.next(server.respond(client.first()).token)!;
   const other = sides("bob", "gehéim").server;
@@ -91,7 +91,7 @@ Deno.test("an answer holds for its own challenge alone, and malformed ones for n
   }
 });
 
-Deno.test("a name or a password is hashed in Latin-1 where it fits, each by itself", () => {
+Deno.test("the name and the password are each hashed in Latin-1 if they fit it", () => {
   const said = new Map(
     Object.entries({
       charset: "utf-8",

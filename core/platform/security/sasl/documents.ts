@@ -26,15 +26,18 @@ export interface DocumentRequest {
   /** Sent with POST; without a form the request is a GET. */
   readonly form?: URLSearchParams;
   readonly headers?: { readonly [name: string]: string };
-  /** Its `ssl.*` say whom to trust and what to show; without any, the well-known CAs. */
+  /**
+   * Its `ssl.*` options set the trusted CAs and the client certificate; without any, the
+   * well-known CAs are trusted.
+   */
   readonly options: ReadonlyMap<string, string>;
 }
 
 /**
- * What reads a document, each time again.
+ * Returns a function that reloads the document on each call.
  *
- * @param key The configuration key that names it, for errors.
- * @throws {ConfigError} If the address is none.
+ * @param key The setting that names it, for errors.
+ * @throws {ConfigError} If the URL is invalid.
  */
 export function documentAt(
   host: ClientHost,
@@ -52,7 +55,7 @@ export function documentAt(
   }
   if (url.protocol === "file:") {
     const path = decodeURIComponent(url.pathname);
-    // In a promise, so that a file that is not there is told like any failure.
+    // In a promise, so that a missing file is reported like any other failure.
     return () => Promise.resolve().then(() => host.readFile(path));
   }
   const ssl = readConfig(adminConfig, options);

@@ -13,7 +13,7 @@ import { ConfigError } from "../../config/config_error.ts";
 export interface JaasEntry {
   /** The Java class, such as `org.apache.kafka.common.security.plain.PlainLoginModule`. */
   readonly module: string;
-  /** Texts by key; may hold passwords. */
+  /** Option values by name; may contain passwords. */
   readonly options: ReadonlyMap<string, string>;
 }
 
@@ -31,7 +31,7 @@ const ESCAPES: { readonly [letter: string]: string } = {
 /**
  * Reads the value of `sasl.jaas.config`.
  *
- * @param key How errors call it; they never show the text, which holds passwords.
+ * @param key Its name in errors, which never show the text because it contains passwords.
  * @throws {ConfigError} If it is not of this form.
  */
 export function parseJaasLine(text: string, key: string): JaasEntry {
@@ -96,7 +96,7 @@ interface Token {
   readonly text: string;
 }
 
-/** Words, texts in quotes and signs, without blanks and comments. */
+/** Words, quoted strings and punctuation, without whitespace and comments. */
 class Tokens {
   readonly #name: string;
   readonly #tokens: readonly Token[];

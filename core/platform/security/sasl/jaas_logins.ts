@@ -25,15 +25,15 @@ const MODULES: { readonly [mechanism: string]: string } = {
 const SECTION = "KafkaServer";
 const USER_PREFIX = "user_";
 
-/** The key of a listener's line for a mechanism. */
+/** The name of a listener's JAAS setting for a mechanism. */
 export function jaasKey(listener: string, mechanism: string): string {
   return listenerPrefix(listener, mechanism) + "sasl.jaas.config";
 }
 
 /**
- * What is said of a mechanism on a listener; `null` if nothing is.
+ * The JAAS options of a mechanism on a listener; `null` if there are none.
  *
- * @throws {ConfigError} If a line is malformed, or of another mechanism.
+ * @throws {ConfigError} If a line is malformed, or is for another mechanism.
  */
 export function jaasOptions(
   { listener, mechanism, texts, sections }: {
@@ -56,7 +56,7 @@ export function jaasOptions(
   return found?.options ?? null;
 }
 
-/** @throws {ConfigError} If an entry is not of a mechanism. */
+/** @throws {ConfigError} If the entry's module does not belong to the mechanism. */
 export function requireModule(
   { module }: JaasEntry,
   mechanism: string,

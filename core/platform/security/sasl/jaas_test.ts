@@ -5,7 +5,7 @@ import { requireModule } from "./jaas_logins.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
-Deno.test("a JAAS line gives its class and options, whatever letters are in them", () => {
+Deno.test("a JAAS line parses to its class and options, whatever characters they contain", () => {
   const line = parseJaasLine(
     `${PLAIN} required username="al\\"ice" password='p;a s=s\\\\{ü}' debug=true;`,
     "sasl.jaas.config",
@@ -18,7 +18,7 @@ Deno.test("a JAAS line gives its class and options, whatever letters are in them
   ]);
 });
 
-Deno.test("a JAAS file gives its sections, without comments", () => {
+Deno.test("a JAAS file parses to its sections, without comments", () => {
   const sections = parseJaasFile(
     `/* for ZooKeeper */ Server { // users
        org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -33,7 +33,7 @@ Deno.test("a JAAS file gives its sections, without comments", () => {
   equal(sections.get("Client")?.length, 2);
 });
 
-Deno.test("a malformed JAAS line is refused without showing the password", () => {
+Deno.test("a malformed JAAS line is rejected without showing the password", () => {
   const lines = [
     `${PLAIN} required username="a" password="geheim"`,
     `${PLAIN} username="a" password="geheim";`,

@@ -12,12 +12,12 @@ export interface JwksOptions {
   readonly clock: Clock;
   /** Reads the document. */
   readonly load: () => Promise<Uint8Array>;
-  /** How old a reading may become. */
+  /** The maximum age of the loaded keys. */
   readonly refreshMs: number;
   readonly logger: (line: string) => void;
 }
 
-/** Tokens with names of keys that there are not must not have them read all the time. */
+/** Tokens with unknown key ids must not cause constant reloads. */
 const AGAIN_MS = 10_000;
 const REFRESH_WAIT_MS = 2000;
 
@@ -36,7 +36,7 @@ export class Jwks {
   /**
    * The keys that a token may be signed with.
    *
-   * @param keyId `null` where it does not say.
+   * @param keyId `null` if the token names no key.
    * @throws {HostError} If they could never be read.
    */
   async keysOf(keyId: string | null): Promise<readonly Jwk[]> {
@@ -87,7 +87,7 @@ export class Jwks {
       this.#readMs = clock.monotonicMs();
     } catch (error) {
       if (this.#keys === null) throw error;
-      // The former ones do until it can be read again.
+      // The previous keys stay in use until a reload succeeds.
       this.#readMs = clock.monotonicMs();
       logger(
         `Keeping the current token signing keys: ${(error as Error).message}`,
@@ -96,7 +96,7 @@ export class Jwks {
   }
 }
 
-/** @throws {SaslError} If it is no set of keys. */
+/** @throws {SaslError} If it is not a key set. */
 export function parseJwks(bytes: Uint8Array): readonly Jwk[] {
   try {
     const { keys } = JSON.parse(decodeUtf8(bytes)) as { keys: readonly Jwk[] };

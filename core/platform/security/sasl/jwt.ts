@@ -19,18 +19,15 @@ export type Jwk = NodeJwk & {
   readonly use?: string;
 };
 
-/** What a token has to say. */
+/** The requirements on a token's claims. */
 export interface JwtRules {
-  /** The claim that is the name: `sub`, mostly. */
+  /** The claim that holds the principal name, usually `sub`. */
   readonly nameClaim: string;
-  /**
-   * One of them has to be its audience; a token with one is rejected where none is
-   * named.
-   */
+  /** One of these must be the token's audience; if none is configured, a token with an audience is rejected. */
   readonly audiences: readonly string[];
   /** `null` for any. */
   readonly issuer: string | null;
-  /** How much clocks may differ. */
+  /** The allowed clock skew. */
   readonly skewMs: number;
 }
 
@@ -52,7 +49,7 @@ export interface ParsedJwt {
 
 type Claims = { readonly [name: string]: unknown };
 
-/** @throws {SaslError} If it is no JWT. */
+/** @throws {SaslError} If it is not a JWT. */
 export function parseJwt(token: string): ParsedJwt {
   const parts = token.split(".");
   try {
@@ -63,7 +60,7 @@ export function parseJwt(token: string): ParsedJwt {
     if (typeof header.alg !== "string" || !isRecord(claims)) {
       throw new TypeError();
     }
-    // What a reader must understand, and this one does not.
+    // Critical extensions must be understood, and none is supported here.
     if (header.crit !== undefined) throw new TypeError();
     return {
       algorithm: header.alg,
@@ -84,8 +81,8 @@ function isRecord(value: unknown): value is Claims {
 /**
  * Checks a token.
  *
- * @param keys Those that it may be signed with.
- * @throws {SaslError} If it proves nothing.
+ * @param keys The keys that it may be signed with.
+ * @throws {SaslError} If the token is not valid.
  */
 export function checkJwt(
   jwt: ParsedJwt,
@@ -145,7 +142,7 @@ export function timeOf(claims: Claims, name: string): number {
 
 const crypto = () => process.getBuiltinModule("node:crypto");
 
-/** The curve of each signature by elliptic curves. */
+/** The curve of each elliptic-curve signature algorithm. */
 const CURVES: { readonly [algorithm: string]: string } = {
   ES256: "P-256",
   ES384: "P-384",
@@ -182,6 +179,6 @@ function isSignedBy(jwt: ParsedJwt, jwk: Jwk): boolean {
       signature,
     );
   } catch {
-    return false; // A key, or a signature, that is none.
+    return false; // A malformed key or signature.
   }
 }

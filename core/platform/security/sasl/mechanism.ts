@@ -5,29 +5,29 @@
 //
 // Source: RFC 4422.
 
-/** Whom a client has proved to be. */
+/** The authenticated identity of a client. */
 export interface SaslLogin {
   /** The name, as in the principal `User:NAME`. */
   readonly user: string;
-  /** Milliseconds since 1970 UTC after which the proof no longer holds; `null`: it has no end. */
+  /** When the authentication expires, in milliseconds since 1970 UTC; `null` for never. */
   readonly endsMs: number | null;
-  /** True if a delegation token proved it, which may not make further tokens. */
+  /** True if the client authenticated with a delegation token; it may then not create further tokens. */
   readonly isByToken: boolean;
 }
 
-/** What a server says to one token of the client. */
+/** The server's response to one token of the client. */
 export interface SaslReply {
   readonly token: Uint8Array;
-  /** `null` while the client has more to prove. */
+  /** `null` until authentication is complete. */
   readonly login: SaslLogin | null;
 }
 
 /** The server's side of one exchange. */
 export interface SaslServer {
   /**
-   * Takes the client's next token.
+   * Processes the client's next token.
    *
-   * @throws {SaslError} If the client has not proved who it is; the exchange is over.
+   * @throws {SaslError} If authentication fails; the exchange is over.
    */
   respond(token: Uint8Array): SaslReply | Promise<SaslReply>;
 }
@@ -37,11 +37,11 @@ export interface SaslClient {
   readonly mechanism: string;
   first(): Uint8Array;
   /**
-   * Takes the server's response.
+   * Processes the server's response.
    *
-   * @returns The next token; `null` if the exchange has come to its good end.
-   * @throws {SaslError} If the server makes no sense, or does not know the password
-   *   itself.
+   * @returns The next token; `null` if the exchange has succeeded.
+   * @throws {SaslError} If the server's response is malformed, or the server does not
+   * know the password.
    */
   next(response: Uint8Array): Uint8Array | null;
 }
@@ -49,7 +49,7 @@ export interface SaslClient {
 /** A failed authentication. */
 export class SaslError extends Error {
   override readonly name = "SaslError";
-  /** What the client may know: never whether the user exists. */
+  /** The message for the client, which never reveals whether the user exists. */
   readonly clientMessage: string;
 
   /** @param reason For the operator: never a password or a token. */

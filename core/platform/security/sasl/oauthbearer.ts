@@ -2,7 +2,7 @@
 //
 //   client: "n,[a=authzid],^A" "auth=Bearer TOKEN^A" *("key=value^A") "^A"
 //   server: nothing; or {"status":"invalid_token"}, upon which the client sends ^A and
-//           is refused then
+//           is then rejected
 //
 // Source: RFC 7628; KIP-255; observed: refusals of Apache Kafka 3.9.1.
 
@@ -48,7 +48,7 @@ export function signedValidator(
 }
 
 const INVALID = '{"status":"invalid_token"}';
-/** Stands behind each part of a message, and once more at its end. */
+/** Follows each part of a message, and appears once more at its end. */
 const END = "\x01";
 const HEADER = /^n,(?:a=([^,]*))?,$/;
 const TOKEN = /^auth=bearer +([\w.~+/=-]+)$/i;
@@ -94,7 +94,7 @@ function parseFirst(message: Uint8Array): [authorized: string, token: string] {
   try {
     text = decodeUtf8(message);
   } catch {
-    // No text, and so no message.
+    // Not valid text, and so not a valid message.
   }
   const [header, ...pairs] = text.split(END);
   const match = HEADER.exec(header);

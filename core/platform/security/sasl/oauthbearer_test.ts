@@ -77,7 +77,7 @@ async function rejectionOf(token: string, rules: Partial<JwtRules> = {}) {
   return reason;
 }
 
-Deno.test("a token by each kind of key says who a client is", async () => {
+Deno.test("a token signed with each kind of key authenticates a client", async () => {
   const ways: [string, string, KeyObject][] = [
     ["RS256", "rsa", rsa.privateKey],
     ["PS256", "rsa", rsa.privateKey],
@@ -98,7 +98,7 @@ Deno.test("a token by each kind of key says who a client is", async () => {
   }
 });
 
-Deno.test("what is not signed by the issuer's key proves nothing", async () => {
+Deno.test("a token that is not signed by the issuer's key is rejected", async () => {
   const es = { alg: "ES256", kid: "ec" };
   const good = tokenOf(es, CLAIMS, ec.privateKey);
   const [, claims, signature] = good.split(".");
@@ -124,7 +124,7 @@ Deno.test("what is not signed by the issuer's key proves nothing", async () => {
   }
 });
 
-Deno.test("a token has to hold now, be for this server, and have a name", async () => {
+Deno.test("a token must be valid now, be for this server, and have a principal name", async () => {
   const cases: [object, RegExp, Partial<JwtRules>?][] = [
     [{ exp: NOW_S - 31 }, /has expired/],
     [{ exp: undefined }, /no time exp/],
@@ -146,7 +146,7 @@ Deno.test("a token has to hold now, be for this server, and have a name", async 
   }
 });
 
-Deno.test("malformed messages and acting for others are refused", async () => {
+Deno.test("malformed messages and acting for another user are rejected", async () => {
   const token = tokenOf({ alg: "ES256", kid: "ec" }, CLAIMS, ec.privateKey);
   for (
     const text of [
@@ -166,7 +166,7 @@ Deno.test("malformed messages and acting for others are refused", async () => {
   equal((await as("alice")).login?.user, "alice");
 });
 
-Deno.test("keys are read again hourly, and for an unknown one at most each 10 s", async () => {
+Deno.test("keys are reloaded hourly, and at most every 10 s for an unknown key", async () => {
   let nowMs = 0, count = 0, isThere = true;
   const lines: string[] = [];
   const jwks = new Jwks({

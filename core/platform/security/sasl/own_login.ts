@@ -27,7 +27,7 @@ import { LOGIN_PREFIX, unsecuredIssuer } from "./unsecured_jwt.ts";
 /** The SASL credentials with which a client or broker authenticates itself. */
 export interface OwnLogin {
   readonly mechanism: string;
-  /** For messages; with a token only the server knows. */
+  /** For messages; with a token, only the server knows the user. */
   readonly user: string;
   /** Begins an exchange. */
   begin(host: ClientHost): Promise<SaslClient>;
@@ -70,21 +70,21 @@ export function passwordLogin(login: PasswordLogin): OwnLogin {
 }
 
 export interface TokenSource {
-  /** Where the token is: a file, or who gives it for the id and secret. */
+  /** The token's source: a file, or an issuer that returns it for the id and secret. */
   readonly address: string | null;
   readonly clientId: string | null;
   readonly clientSecret: Secret | null;
   readonly scope: string | null;
   /** Replaces the secret. */
   readonly assertion?: AssertionFields | null;
-  /** With the `ssl.*` of the way there. */
+  /** Includes the `ssl.*` options for the connection to the issuer. */
   readonly options: ReadonlyMap<string, string>;
 }
 
 /**
  * Authentication with a token. A token file is read each time; an issuer's token is cached.
  *
- * @throws {ConfigError} If the configuration does not say where from.
+ * @throws {ConfigError} If the configuration names no token source.
  */
 export function bearerLogin(source: TokenSource): OwnLogin {
   const { address, clientId } = source;
@@ -173,14 +173,14 @@ export function unsecuredLogin(
   };
 }
 
-/** The token itself, or the response of who gives it. */
+/** Extracts the token from text that is either the token itself or the issuer's response. */
 function tokenIn(text: string, key: string): string {
   if (!text.startsWith("{")) return text;
   try {
     const { access_token } = JSON.parse(text);
     if (typeof access_token === "string") return access_token;
   } catch {
-    // Told below, without what may be secret.
+    // Reported below, without anything that may be secret.
   }
   throw new ConfigError(`${key}: the response has no access_token`, { key });
 }
@@ -188,7 +188,7 @@ function tokenIn(text: string, key: string): string {
 /**
  * The credentials that the options of a JAAS config specify.
  *
- * @param key The line's, for errors.
+ * @param key The JAAS setting, for errors.
  * @param address `sasl.oauthbearer.token.endpoint.url`.
  * @throws {ConfigError} If they name no user or no password.
  */

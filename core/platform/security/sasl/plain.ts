@@ -37,7 +37,7 @@ function check(token: Uint8Array, users: PlainUsers): SaslReply {
       `Authentication failed: no ${user === "" ? "user name" : "password"}`,
     );
   }
-  // One comparison whether the user exists or not, of hashes, which are all as long.
+  // Always one comparison of equal-length hashes, whether or not the user exists.
   const known = users.get(user);
   const isRight = isSameSecret(
     hash("SHA-256", encodeUtf8(password)),

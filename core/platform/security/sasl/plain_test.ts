@@ -13,7 +13,7 @@ function login(token: string) {
   return plainServer(USERS).respond(encodeUtf8(token)) as SaslReply;
 }
 
-Deno.test("PLAIN knows a user by the password", () => {
+Deno.test("PLAIN authenticates a user by password", () => {
   for (const [user, password] of USERS) {
     const client = plainClient(user, password);
     const reply = plainServer(USERS).respond(client.first()) as SaslReply;
@@ -24,7 +24,7 @@ Deno.test("PLAIN knows a user by the password", () => {
   equal(login("alice\0alice\0geheim").login?.user, "alice");
 });
 
-Deno.test("PLAIN refuses all else, and tells nobody whether a user exists", () => {
+Deno.test("PLAIN rejects everything else, and does not reveal whether a user exists", () => {
   const reported = new Set<string>();
   for (const token of ["\0alice\0wrong", "\0bob\0geheim", "\0alice\0geheim "]) {
     throws(() => login(token), (error) => {

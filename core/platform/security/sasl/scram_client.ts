@@ -26,7 +26,7 @@ export interface ScramClientOptions {
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** More would be a server that keeps its clients busy. */
+/** With more, a server could keep its clients busy. */
 const ITERATIONS_MAX = 1_000_000;
 const NONCE_BYTES = 24;
 const HEADER = "n,,";
@@ -36,7 +36,7 @@ export class ScramClient implements SaslClient {
   readonly #options: ScramClientOptions;
   readonly #nonce: string;
   readonly #bare: string;
-  /** What the server has to answer the proof with. */
+  /** The server's expected response to the proof. */
   #expected: string | null = null;
 
   constructor(options: ScramClientOptions) {

@@ -9,9 +9,9 @@
 import { decodeBase64, encodeBase64, encodeUtf8 } from "../../base/bytes.ts";
 import { hash, type HashName, hmac } from "../../base/hash.ts";
 
-/** A way to prove a password. */
+/** A SCRAM mechanism. */
 export interface ScramMechanism {
-  /** As requests have it. */
+  /** Its code in requests. */
   readonly type: number;
   readonly name: "SCRAM-SHA-256" | "SCRAM-SHA-512";
   readonly hash: HashName;
@@ -37,7 +37,7 @@ export interface SaltedPassword {
   readonly iterations: number;
 }
 
-/** What a server knows of a password. */
+/** What a server stores for a password. */
 export interface ScramCredential {
   readonly salt: Uint8Array;
   readonly storedKey: Uint8Array;
@@ -45,7 +45,7 @@ export interface ScramCredential {
   readonly iterations: number;
 }
 
-/** Makes the two keys of a salted password. */
+/** Derives the two keys from a salted password. */
 export function scramCredential(
   mechanism: ScramMechanism,
   { salt, saltedPassword, iterations }: SaltedPassword,
@@ -60,7 +60,7 @@ export function scramCredential(
   };
 }
 
-/** The value that is kept. */
+/** The value to store. */
 export function formatScramCredential(
   mechanism: ScramMechanism,
   password: SaltedPassword,
@@ -79,7 +79,7 @@ export function encodeScramCredential(
 const KEPT =
   /^salt=([^,]+),stored_key=([^,]+),server_key=([^,]+),iterations=(\d{1,9})$/;
 
-/** Reads the value that is kept; `null` if it is corrupt. */
+/** Parses the stored value; `null` if it is corrupt. */
 export function parseScramCredential(text: string): ScramCredential | null {
   const [, salt, storedKey, serverKey, iterations] = KEPT.exec(text) ?? [];
   if (iterations === undefined) return null;
@@ -95,7 +95,7 @@ export function parseScramCredential(text: string): ScramCredential | null {
   }
 }
 
-/** How often the password was hashed; 0 if the value does not say. */
+/** The iteration count; 0 if the value has none. */
 export function scramIterations(credential: string): number {
   return Number(/(?:^|,)iterations=(\d+)/.exec(credential)?.[1] ?? 0);
 }

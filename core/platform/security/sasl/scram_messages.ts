@@ -17,9 +17,9 @@ import { hmac } from "../../base/hash.ts";
 import { SaslError } from "./mechanism.ts";
 import type { ScramMechanism } from "./scram_credential.ts";
 
-/** What is said of a client-first message. */
+/** A parsed client-first message. */
 export interface ClientFirst {
-  /** `n,[a=authzid],`: comes again, in base64, as the channel binding. */
+  /** `n,[a=authzid],`: repeated in base64 as the channel binding. */
   readonly header: string;
   /** The rest, which is signed. */
   readonly bare: string;
@@ -95,7 +95,7 @@ export function parseClientFinal(token: Uint8Array): ClientFinal {
   };
 }
 
-/** What both sides sign: all that was said before the proof. */
+/** What both sides sign: all messages before the proof. */
 export function authMessage(
   clientFirstBare: string,
   serverFirst: string,
@@ -104,12 +104,12 @@ export function authMessage(
   return encodeUtf8(`${clientFirstBare},${serverFirst},${withoutProof}`);
 }
 
-/** A key and the signature made with its hash, each hidden by the other. */
+/** XORs a key with the signature made with its hash. */
 export function xor(one: Uint8Array, other: Uint8Array): Uint8Array {
   return one.map((byte, index) => byte ^ other[index]);
 }
 
-/** A signature of what was said. */
+/** The signature of the exchanged messages. */
 export function signed(
   { hash }: ScramMechanism,
   key: Uint8Array,
@@ -118,7 +118,7 @@ export function signed(
   return hmac(hash, key, message);
 }
 
-/** A user's name as it stands in a message, where a comma and `=` mean something. */
+/** Escapes a user name for a message, in which a comma and `=` are special. */
 export function toSaslName(name: string): string {
   return name.replaceAll("=", "=3D").replaceAll(",", "=2C");
 }

@@ -29,7 +29,7 @@ import {
 /** A user, or a delegation token, that may authenticate. */
 export interface ScramAccount {
   readonly credential: ScramCredential;
-  /** Who it is then: a token's owner. */
+  /** The authenticated user; for a token, its owner. */
   readonly user: string;
   readonly endsMs: number | null;
 }
@@ -42,12 +42,12 @@ interface ScramServerOptions {
     isToken: boolean,
   ) => Promise<ScramAccount | null>;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Makes the salts of users that do not exist. */
+  /** Used to derive the salts of users that do not exist. */
   readonly decoyKey: Uint8Array;
 }
 
 const NONCE_BYTES = 24;
-/** As long as those of users that Apache Kafka's tools make. */
+/** The same length as the salts that Apache Kafka's tools create. */
 const DECOY_SALT_BYTES = 26;
 
 interface Challenge {
@@ -123,7 +123,7 @@ export class ScramServer implements SaslServer {
         `${account === null ? `no ${who}` : `wrong password of ${who}`} ${
           JSON.stringify(first.user)
         }`,
-        // Programs know it by these words.
+        // Clients recognize the error by this wording.
         "Authentication failed during authentication due to invalid " +
           `credentials with SASL mechanism ${mechanism.name}`,
       );

@@ -64,7 +64,7 @@ function clientOf(
   });
 }
 
-Deno.test("a SCRAM client sends what RFC 7677 prints", () => {
+Deno.test("a SCRAM client sends the example messages of RFC 7677", () => {
   const client = new ScramClient({
     mechanism: SHA256,
     user: "user",
@@ -85,7 +85,7 @@ Deno.test("a SCRAM client sends what RFC 7677 prints", () => {
   equal(client.next(encodeUtf8(end)), null);
 });
 
-Deno.test("a user logs in by SCRAM, whatever letters name and password have", async () => {
+Deno.test("a user authenticates with SCRAM, whatever characters the name and password contain", async () => {
   for (const mechanism of [SHA256, SHA512]) {
     for (const user of ["alice", "a,b=c", "=2C", "Zoë 😀", "o'x\"\\"]) {
       const password = `${user},=\0 `;
@@ -120,7 +120,7 @@ Deno.test("a wrong password and an unknown user look the same to the client", as
   equal(reported.size, 1);
 });
 
-Deno.test("a proof is taken once, for its own nonce and header", async () => {
+Deno.test("a proof is accepted once, for its own nonce and header", async () => {
   const users = { alice: kept(SHA256, "right") };
   const client = clientOf(SHA256, "alice", "right");
   const server = serverOf(SHA256, users);
@@ -140,7 +140,7 @@ Deno.test("a proof is taken once, for its own nonce and header", async () => {
   throws(() => server.respond(proof), SaslError);
 });
 
-Deno.test("a user may log in for nobody else, and malformed messages are refused", async () => {
+Deno.test("a user may not act for another, and malformed messages are rejected", async () => {
   const users = { alice: kept(SHA256, "right") };
   for (
     const text of [
@@ -165,12 +165,12 @@ Deno.test("a user may log in for nobody else, and malformed messages are refused
   );
 });
 
-Deno.test("a client of librdkafka that says its nonce twice logs in", async () => {
+Deno.test("a librdkafka client that repeats its nonce authenticates", async () => {
   const server = serverOf(SHA256, { alice: kept(SHA256, "right") });
   const client = clientOf(SHA256, "alice", "right");
   const nonce = /r=(.*)/.exec(decodeUtf8(client.first()))![1];
   const challenge = decodeUtf8((await server.respond(client.first())).token);
-  // The proof signs what was said, so the client has to say it so itself.
+  // The proof signs the exchanged messages, so the client itself must use this form.
   const [, all, salt, count] = /r=(.*),s=(.*),i=(.*)/.exec(challenge)!;
   const salted = pbkdf2(
     "SHA-256",
@@ -192,7 +192,7 @@ Deno.test("a client of librdkafka that says its nonce twice logs in", async () =
   equal(login?.user, "alice");
 });
 
-Deno.test("a delegation token logs its owner in", async () => {
+Deno.test("a delegation token authenticates as its owner", async () => {
   const server = serverOf(SHA512, { id: kept(SHA512, "secret") });
   const client = clientOf(SHA512, "id", "secret", true);
   const challenge = await server.respond(client.first());
@@ -200,7 +200,7 @@ Deno.test("a delegation token logs its owner in", async () => {
   deepEqual(login, { user: "owner", endsMs: null, isByToken: true });
 });
 
-Deno.test("a client does not take a server that does not know the password", async () => {
+Deno.test("a client rejects a server that does not know the password", async () => {
   const client = clientOf(SHA256, "alice", "right");
   const server = serverOf(SHA256, { alice: kept(SHA256, "right") });
   client.next((await server.respond(client.first())).token);

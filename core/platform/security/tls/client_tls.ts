@@ -14,9 +14,9 @@ import { Renewed } from "./renewed.ts";
 import { cipherSuites, type SslConfig, tlsVersions } from "./ssl_config.ts";
 
 /**
- * What a client shows and trusts.
+ * A client's certificate and trusted CAs.
  *
- * @throws {ConfigError} If that cannot be used.
+ * @throws {ConfigError} If they cannot be used.
  */
 export async function tlsClientOf(
   config: SslConfig,
@@ -41,15 +41,15 @@ export async function tlsClientOf(
   };
 }
 
-/** Whether a server's certificate has to name it: a slip of the pen does not turn that off. */
+/** Whether the server's hostname is verified. A typo in the setting does not turn that off. */
 export function checksHosts(config: SslConfig): boolean {
   return !/^(none)?$/i.test(config["ssl.endpoint.identification.algorithm"]);
 }
 
 /**
- * The same for each new connection, so that renewed files count.
+ * The same, for each new connection, so that renewed files take effect.
  *
- * @param prefix What the keys of the configuration begin with, for errors.
+ * @param prefix The prefix of the setting names, for errors.
  */
 export function renewedTlsClient(
   config: () => SslConfig,

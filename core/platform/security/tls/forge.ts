@@ -4,7 +4,7 @@
 import { decodeLatin1, encodeLatin1, encodeUtf8 } from "../../base/bytes.ts";
 import { derOf, toPem } from "./pem.ts";
 
-/** A value of the library's; only it looks inside. */
+/** An opaque value of the library. */
 export type Asn1 = { readonly value: unknown };
 
 /** An entry of a PKCS #12 store. */
@@ -22,7 +22,7 @@ export interface Bag {
   };
 }
 
-/** What is used of it: it comes without types. */
+/** The part of the library that is used; it ships without types. */
 export interface Forge {
   readonly asn1: {
     fromDer(bytes: string): Asn1;
@@ -64,7 +64,7 @@ export async function loadForge(): Promise<Forge> {
   return forge as Forge;
 }
 
-/** @throws Where the bytes are no DER. */
+/** @throws If the bytes are not DER. */
 export function parseDer({ asn1 }: Forge, bytes: Uint8Array): Asn1 {
   return asn1.fromDer(decodeLatin1(bytes));
 }
@@ -74,9 +74,9 @@ export function printDer({ asn1 }: Forge, value: Asn1): Uint8Array {
 }
 
 /**
- * Opens a private key: PKCS #8, encrypted.
+ * Decrypts an encrypted PKCS #8 private key.
  *
- * @returns PKCS #8 as it was before; `null` if the password is wrong.
+ * @returns The unencrypted PKCS #8; `null` if the password is wrong.
  */
 export async function openPrivateKey(
   encrypted: Uint8Array,
@@ -88,7 +88,7 @@ export async function openPrivateKey(
     const opened = forge.pki.decryptPrivateKeyInfo(info, password);
     return opened === null ? null : printDer(forge, opened);
   } catch {
-    return null; // What a wrong password makes is mostly no DER.
+    return null; // A wrong password usually yields bytes that are not DER.
   }
 }
 

@@ -55,7 +55,7 @@ export function makeAuthority(
 /**
  * A CA that was created earlier.
  *
- * @throws Where the two are not a certificate and its key.
+ * @throws If the two are not a certificate and its key.
  */
 export function knownAuthority(
   host: Pick<ClientHost, "randomBytes">,
@@ -70,7 +70,7 @@ export function knownAuthority(
   return authorityOf(host, issuerOf(name, key), known);
 }
 
-/** Who signs: a name in DER, and the key. */
+/** The signer: its name in DER, and its key. */
 interface Issuer {
   readonly name: Uint8Array;
   readonly key: KeyObject;
@@ -92,7 +92,7 @@ function authorityOf(
   };
 }
 
-/** Names a key, so that a chain is found at once. */
+/** Identifies a key, so that a chain is found quickly. */
 function keyId(key: KeyObject): Uint8Array {
   return hash("SHA-1", key.export({ type: "spki", format: "der" }));
 }
@@ -109,7 +109,7 @@ function issued(
   isAuthority: boolean,
 ): Issued {
   const serial = host.randomBytes(16);
-  serial[0] = serial[0] & 0x7f | 0x40; // Positive, and of one length.
+  serial[0] = serial[0] & 0x7f | 0x40; // Positive, and of fixed length.
   const spki = key.publicKey.export({ type: "spki", format: "der" });
   const tbs = der(
     Tag.SEQUENCE,
@@ -179,7 +179,7 @@ function extensions(
   if (isAuthority) {
     return [
       extension("2.5.29.19", der(Tag.SEQUENCE, YES), true),
-      // It signs certificates, and lists of revoked ones.
+      // It signs certificates and revocation lists.
       extension("2.5.29.15", der(Tag.BIT_STRING, Uint8Array.of(1, 0x06)), true),
     ];
   }

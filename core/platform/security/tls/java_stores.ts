@@ -5,7 +5,7 @@ import type { Secret } from "../../config/secret.ts";
 
 /** One key with its certificates. */
 export interface StoredKey {
-  /** Its alias; `""` where the store gives none. */
+  /** Its alias; `""` if the store has none. */
   readonly name: string;
   /** PEM of PKCS #8, not encrypted. */
   readonly privateKey: string;
@@ -21,16 +21,16 @@ export interface StoreContent {
 
 export interface StorePasswords {
   readonly store: Secret | null;
-  /** The keys' own; that of the store where `null`. */
+  /** The password of the keys; the store's password if `null`. */
   readonly key: Secret | null;
   /** If set, the private keys are skipped and need no password. */
   readonly isTrustStore?: boolean;
 }
 
-/** A store that does not open. */
+/** A store cannot be opened. */
 export class StoreError extends Error {
   override readonly name = "StoreError";
-  /** Whose password is wrong, if one is. */
+  /** Which password is wrong, if any. */
   readonly password: "store" | "key" | null;
   constructor(message: string, password: "store" | "key" | null) {
     super(message);
@@ -45,7 +45,7 @@ const JCEKS_MAGIC = 0xcececece;
 /** What PKCS #12 begins with: a sequence. */
 const SEQUENCE = 0x30;
 
-/** What a file is by its first bytes; `null` for none of these, which may be PEM. */
+/** Detects a file's type from its first bytes; `null` for any other type, which may be PEM. */
 export function storeKind(bytes: Uint8Array): StoreKind | null {
   if (bytes.length < 4) return null;
   const [a, b, c, d] = bytes;

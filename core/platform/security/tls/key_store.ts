@@ -42,9 +42,9 @@ const reject = (key: string, reason: string): never => {
 };
 
 /**
- * The own key with its certificates; `null` if the configuration names none.
+ * This side's private key with its certificates; `null` if the configuration names none.
  *
- * @throws {ConfigError} If they cannot be used, or not together.
+ * @throws {ConfigError} If they cannot be used, or do not match.
  */
 export async function identityOf(
   config: SslConfig,
@@ -98,8 +98,7 @@ export async function identityOf(
 }
 
 /**
- * The certificates of those who are trusted, in PEM; `null` if the configuration names
- * none.
+ * The trusted CA certificates, in PEM; `null` if the configuration names none.
  *
  * @throws {ConfigError} If they cannot be read.
  */
@@ -124,7 +123,7 @@ async function readAuthorities(
   }
   const location = config["ssl.truststore.location"];
   if (!location) {
-    // That word has librdkafka look for the well-known ones.
+    // This value makes librdkafka look for the well-known CAs.
     if (config["ssl.ca.location"] === "probe") return null;
     const trusted = pemOf(config, "ssl.ca.pem", "ssl.ca.location", host);
     return trusted && certificates(trusted.text, trusted.place);
@@ -134,7 +133,7 @@ async function readAuthorities(
   return certificates(text, `ssl.truststore.location: ${location}`);
 }
 
-/** What one of two keys of librdkafka's gives. */
+/** The PEM from either of two librdkafka settings. */
 function pemOf(
   config: SslConfig,
   inline: `ssl.${"ca" | "certificate" | "key"}.pem`,
@@ -175,7 +174,7 @@ function mustBePem(
   reject(key, `expected PEM, as ${given} is a text, got ${config[key]}`);
 }
 
-/** What is in a store of Java's; a text for a file in PEM. */
+/** The content of a Java store; the text for a PEM file. */
 async function openStore(
   host: FileReader,
   config: SslConfig,
@@ -227,7 +226,7 @@ async function unlock(
   try {
     return crypto().createPrivateKey({ key: text, passphrase });
   } catch {
-    // The runtime's own words name neither the password nor the key.
+    // The runtime's own error names neither the password nor the key.
     if (!text.includes("ENCRYPTED")) {
       return reject(place, "its private key cannot be read (PKCS #8 can be)");
     }
@@ -271,7 +270,7 @@ function checked(key: KeyObject, chain: string, place: string): TlsIdentity {
   return { chain, privateKey };
 }
 
-/** The certificates of a text, each of them tried. */
+/** The certificates in a text, each validated. */
 function certificates(text: string, place: string): string {
   const found = pemBlocks(text).filter(({ label }) =>
     label.endsWith("CERTIFICATE")

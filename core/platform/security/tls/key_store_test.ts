@@ -21,7 +21,7 @@ const folder = new URL("../../../../testdata/certificates/", import.meta.url);
 const pathOf = (name: string) => new URL(name, folder).pathname;
 const textOf = (name: string) => Deno.readTextFileSync(pathOf(name));
 
-/** Keys without `ssl.` in front. */
+/** Setting names without the `ssl.` prefix. */
 function ssl(texts: Readonly<Record<string, string>>): SslConfig {
   return readConfig(
     brokerConfig,
@@ -68,7 +68,7 @@ Deno.test("identityOf() reads PEM, JKS and PKCS #12 alike", async () => {
   equal(pemBlocks(rsa!.chain).length, 1);
 });
 
-Deno.test("identityOf() takes texts in place of files", async () => {
+Deno.test("identityOf() accepts inline text in place of files", async () => {
   const [key, chain] = pemBlocks(textOf("server.pem"));
   const texts = {
     "keystore.key": key.text,
@@ -85,7 +85,7 @@ Deno.test("identityOf() takes texts in place of files", async () => {
   equal(await identityOf(ssl({}), systemHost), null);
 });
 
-Deno.test("identityOf() names the key that is wrong, and never what is secret", async () => {
+Deno.test("identityOf() names the wrong setting, and never shows a secret", async () => {
   const wrong: [string, string, Record<string, string>, RegExp][] = [
     ["ssl.keystore.location", "missing.pem", {}, /Cannot read .*no such file/],
     ["ssl.keystore.location", "authority.pem", {}, /no private key is in it/],
@@ -155,7 +155,7 @@ Deno.test("authoritiesOf() reads trust stores of each kind", async () => {
   });
 });
 
-Deno.test("tlsVersions() offers what is asked for, or refuses", () => {
+Deno.test("tlsVersions() offers the requested versions, or fails", () => {
   deepEqual(tlsVersions(ssl({})), ["TLSv1.2", "TLSv1.3"]);
   deepEqual(tlsVersions(ssl({ "enabled.protocols": "TLSv1,TLSv1.2" })), [
     "TLSv1.2",

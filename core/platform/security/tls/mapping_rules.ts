@@ -13,7 +13,7 @@
 import { ConfigError } from "../../config/config_error.ts";
 import { translateJavaPattern } from "./java_pattern.ts";
 
-/** A longer subject is none that a person has, and patterns take their time. */
+/** No real subject is longer, and pattern matching can be slow. */
 const SUBJECT_MAX_LENGTH = 1024;
 
 const KEY = "ssl.principal.mapping.rules";
@@ -38,7 +38,7 @@ export function mappingRules(text: string): NameRule {
   };
 }
 
-/** Commas inside a pattern or a replacement part nothing. */
+/** Commas inside a pattern or a replacement are not separators. */
 function splitRules(text: string): string[] {
   const item =
     /\s*(RULE:(?:\\.|[^\\/])*\/(?:\\.|[^\\/])*\/[^,]*|[^,]*)(?:,|$)/y;
@@ -77,7 +77,7 @@ function parseRule(
     try {
       const name = subject.replace(each, (...found) => {
         const end = found.findIndex((value) => typeof value === "number");
-        // The groups with names come last, where there are any.
+        // Named groups come last, if there are any.
         const names = found.slice(end + 2)[0] ?? {};
         return expand(replacement, found.slice(0, end), names);
       });
@@ -90,7 +90,7 @@ function parseRule(
   };
 }
 
-/** @throws {RangeError} If it asks for a group, and the pattern has none. */
+/** @throws {RangeError} If it refers to a group that the pattern does not have. */
 function expand(
   replacement: string,
   groups: readonly string[],
@@ -102,7 +102,7 @@ function expand(
       if (plain !== undefined) return plain;
       if (name !== undefined && name in names) return names[name] ?? "";
       if (digits === undefined) throw new RangeError("A $ without a number");
-      // As many digits as make the number of a group; the rest is text.
+      // As many digits as form a valid group number; the rest is literal text.
       for (let length = digits.length; length > 0; length--) {
         const group = Number(digits.slice(0, length));
         if (group < groups.length) {

@@ -29,7 +29,7 @@ function factsOf(server: TlsServer) {
   };
 }
 
-/** Whose it is, and until when. */
+/** The certificate's subject and expiry. */
 export function certificateLine(server: TlsServer): string {
   const { subject, toMs } = factsOf(server);
   return `${subject}, valid until ${timeOf(toMs)}`;
@@ -43,7 +43,7 @@ function dateProblem(server: TlsServer, nowMs: number): string | null {
     : null;
 }
 
-/** What is wrong with keys that can be used all the same, a line each. */
+/** Warnings about keys that are still usable, one line each. */
 export function keyRemarks(
   server: TlsServer,
   config: SslConfig,
@@ -61,16 +61,16 @@ export function keyRemarks(
 interface Renewal {
   readonly before: TlsServer;
   readonly after: TlsServer;
-  /** That `after` is made of. */
+  /** The configuration that `after` was built from. */
   readonly config: SslConfig;
   readonly nowMs: number;
   readonly keepsSubject?: boolean;
   readonly keepsNames?: boolean;
-  /** Whether servers show it to each other, and judge it by the same trust store. */
+  /** Whether servers present it to each other, and verify it with the same trust store. */
   readonly isBetweenServers?: boolean;
 }
 
-/** @throws {ConfigError} If who is served now would not be any more. */
+/** @throws {ConfigError} If peers that can connect now could no longer do so. */
 export function checkRenewal(renewal: Renewal): void {
   const problem = dateProblem(renewal.after, renewal.nowMs) ??
     nameProblem(renewal) ?? trustProblem(renewal);

@@ -9,7 +9,7 @@ export interface PemBlock {
   readonly text: string;
 }
 
-/** The blocks of a text; what stands around them is a comment. */
+/** The PEM blocks in a text; anything around them is a comment. */
 export function pemBlocks(text: string): PemBlock[] {
   const blocks = text.matchAll(
     /-----BEGIN ([A-Z0-9 ]+)-----((?:[^-]|-(?!----))*)-----END \1-----/g,
@@ -33,12 +33,12 @@ export function pemBlocks(text: string): PemBlock[] {
   });
 }
 
-/** What is between the lines of dashes. */
+/** Decodes the content between the lines of dashes. */
 export function derOf(block: string): Uint8Array {
   return decodeBase64(block.replace(/-----[^-]+-----|\s/g, ""));
 }
 
-/** A DER value as such a block. */
+/** Encodes a DER value as a PEM block. */
 export function toPem(label: string, der: Uint8Array): string {
   const lines = encodeBase64(der).match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${

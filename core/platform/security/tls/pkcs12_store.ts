@@ -183,7 +183,7 @@ async function withPlainKeys(
   return der(Tag.SEQUENCE, version.whole, dataOf(rewritten));
 }
 
-/** What joins a key and its certificate. */
+/** The id that links a key to its certificate. */
 function idOf({ attributes }: Bag): string {
   return attributes?.localKeyId?.[0] ?? "";
 }

@@ -4,18 +4,18 @@
 import type { Clock } from "../../host/host.ts";
 import { Serial } from "../../base/serial.ts";
 
-/** How old a reading may become. */
+/** The maximum time before the files are reread. */
 export const RENEW_MS = 60_000;
 
 export interface RenewedOptions<T> {
   readonly clock: Clock;
-  /** Names all that it is made of: while this stays, nothing is recreated. */
+  /** Identifies all inputs: while it is unchanged, nothing is reloaded. */
   readonly source: () => string;
-  /** Given what it would replace. */
+  /** Receives the value that it would replace. */
   readonly load: (before: T | null) => Promise<T>;
-  /** Notified of another content than before. */
+  /** Called when the content has changed. */
   readonly renewed?: (value: T) => void;
-  /** Called if a new content cannot be used, so that the one before stays. */
+  /** Called if the new content cannot be used, so that the previous value stays. */
   readonly kept?: (error: unknown) => void;
 }
 
@@ -27,7 +27,7 @@ export class Renewed<T> {
   readonly #options: RenewedOptions<T>;
   #value: T | null = null;
   #source: string | null = null;
-  /** Of what could not be used at the last look. */
+  /** The source that was unusable at the last check. */
   #rejected: string | null = null;
   #readMs = -Infinity;
   readonly #readings = new Serial();
@@ -36,15 +36,15 @@ export class Renewed<T> {
     this.#options = options;
   }
 
-  /** What was read last; `null` before the first reading. */
+  /** The value loaded last; `null` before the first load. */
   get current(): T | null {
     return this.#value;
   }
 
   /**
-   * What is in force now.
+   * The current value.
    *
-   * @throws Whatever the very first reading meets.
+   * @throws Any error of the first load.
    */
   get(): Promise<T> {
     const ageMs = this.#options.clock.monotonicMs() - this.#readMs;
@@ -53,7 +53,7 @@ export class Renewed<T> {
       : this.refresh();
   }
 
-  /** Looks now, whatever the age. */
+  /** Checks the files now, regardless of age. */
   refresh(): Promise<T> {
     return this.#readings.run(() => this.#read());
   }
@@ -73,7 +73,7 @@ export class Renewed<T> {
       return value;
     } catch (error) {
       if (before === null) throw error;
-      // It is tried at each look, as its time may come, and said once.
+      // It is retried at each check, since it may become valid later, but reported once.
       if (now !== this.#rejected) kept?.(error);
       this.#rejected = now;
       return before;

@@ -2,7 +2,7 @@ import { deepEqual, equal, rejects } from "node:assert/strict";
 import { simHost } from "../../../testing/sim/host.ts";
 import { RENEW_MS, Renewed } from "./renewed.ts";
 
-Deno.test("Renewed makes anew what has another source, and keeps what works", async () => {
+Deno.test("Renewed reloads when the source changes, and keeps the last working value", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { clock } = sim.host;
@@ -40,7 +40,7 @@ Deno.test("Renewed makes anew what has another source, and keeps what works", as
   });
 });
 
-Deno.test("Renewed fails where there is nothing to keep, and tries again", async () => {
+Deno.test("Renewed fails if there is no previous value, and retries", async () => {
   let isThere = false;
   const renewed = new Renewed({
     clock: simHost(1).host.clock,

@@ -4,19 +4,19 @@ import type { ClientNet, Net } from "../../host/host.ts";
 import type { TlsClient, TlsListening, TlsServer } from "../../host/tls/tls.ts";
 import { type Logger, WARN } from "../../base/logger.ts";
 
-/** Handshakes at once: each holds some 60 kB and can be begun by anybody. */
+/** The maximum of concurrent handshakes: each holds about 60 kB, and any peer can start one. */
 const HANDSHAKES_MAX = 250;
 const HANDSHAKE_MS = 10_000;
 
 interface ListeningOptions {
   readonly server: () => TlsServer;
-  /** Whether who does not begin with TLS is served as well. */
+  /** Whether plaintext clients are served as well. */
   readonly allowsPlain: boolean;
   readonly clientHosts?: TlsListening["clientHosts"];
   readonly logger: Logger;
 }
 
-/** How a port speaks TLS that has no limits of its own. */
+/** The TLS options for a port that has no limits of its own. */
 export function tlsListening(
   { server, allowsPlain, clientHosts, logger }: ListeningOptions,
 ): TlsListening {

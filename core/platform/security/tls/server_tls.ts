@@ -11,10 +11,10 @@ import {
 import { cipherSuites, type SslConfig, tlsVersions } from "./ssl_config.ts";
 
 /**
- * What a listener shows, trusts and asks for.
+ * A listener's certificate, trusted CAs and client authentication mode.
  *
  * @param listener Its name, for errors.
- * @throws {ConfigError} If that cannot be used.
+ * @throws {ConfigError} If they cannot be used.
  */
 export async function tlsServerOf(
   listener: string,

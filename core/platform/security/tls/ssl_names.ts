@@ -27,7 +27,7 @@ function nameOf(prefix: SslPrefix, name: string): string {
   return `${family}.${own}`;
 }
 
-/** Runs something that fails by Kafka's names. */
+/** Runs a function whose errors use Kafka's setting names, and translates the names. */
 export async function withNamesOf<T>(
   prefix: SslPrefix,
   run: () => Promise<T>,

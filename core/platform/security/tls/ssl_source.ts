@@ -8,7 +8,7 @@ import { HostError } from "../../host/host.ts";
 import type { FileReader } from "./key_store.ts";
 import type { SslConfig } from "./ssl_config.ts";
 
-/** Names the settings of TLS with the content of their files. */
+/** A fingerprint of the TLS settings and the content of their files. */
 export function sourceOf(config: SslConfig, host: FileReader): string {
   const settings = Object.entries(config)
     .filter(([key]) => key.startsWith("ssl."))
@@ -36,6 +36,6 @@ function contentOf(
     return hash("SHA-256", host.readFile(path));
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    return encodeUtf8(error.message); // Who opens it says so.
+    return encodeUtf8(error.message); // The code that opens the file reports the error.
   }
 }

@@ -22,7 +22,7 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   "0.9.2342.19200300.100.1.1": "UID",
 };
 
-/** Texts by the encoding of their bytes; another value is shown in hex. */
+/** The encoding of each string type; other values are shown in hex. */
 const ENCODINGS: Readonly<Record<number, string>> = {
   [Tag.UTF8]: "utf-8",
   0x13: "latin1", // PrintableString
@@ -35,7 +35,7 @@ const ENCODINGS: Readonly<Record<number, string>> = {
 /**
  * The subject of a certificate.
  *
- * @throws {RangeError} If the bytes are no certificate.
+ * @throws {RangeError} If the bytes are not a certificate.
  */
 export function subjectOf(certificate: Uint8Array): string {
   const [subject] = derValues(subjectBytes(certificate));
@@ -44,7 +44,7 @@ export function subjectOf(certificate: Uint8Array): string {
     .join(",");
 }
 
-/** The subject as it lies in a certificate. */
+/** The subject as encoded in a certificate. */
 export function subjectBytes(certificate: Uint8Array): Uint8Array {
   const [outer] = derValues(certificate);
   const [tbs] = derValues(outer.content);

@@ -16,14 +16,14 @@ Deno.test("subjectOf() prints a subject as Java does", () => {
   }
 });
 
-Deno.test("subjectOf() refuses what is cut off", () => {
+Deno.test("subjectOf() rejects a truncated certificate", () => {
   const certificate = decodeBase64(read("subjects.tsv")[0][0]);
   for (const length of [0, 1, 3, 40, certificate.length - 1]) {
     throws(() => subjectOf(certificate.subarray(0, length)), Error);
   }
 });
 
-Deno.test("mappingRules() gives the names that Apache Kafka gives", () => {
+Deno.test("mappingRules() returns the same names as Apache Kafka", () => {
   const [[, ...subjects], ...rows] = read("mapping_rules.tsv");
   strictEqual(rows.length, 22);
   for (const [rules, ...expected] of rows) {
@@ -40,7 +40,7 @@ Deno.test("mappingRules() gives the names that Apache Kafka gives", () => {
   }
 });
 
-Deno.test("mappingRules() refuses a pattern that cannot be used, and passes over endless subjects", () => {
+Deno.test("mappingRules() rejects an unusable pattern, and skips overlong subjects", () => {
   throws(
     () => mappingRules("RULE:CN=(.*+)/$1/"),
     /a Java regular expression that kq supports/,

@@ -18,7 +18,7 @@ const NOTHING_INLINE = {
   "ssl.truststore.certificates": null,
 } as const;
 
-/** How a broker reaches the servers of its ensemble. */
+/** The TLS settings for a broker's connections to its ensemble. */
 export function brokerToEnsemble(config: BrokerConfig): SslConfig {
   return {
     ...NOTHING_INLINE,
@@ -37,9 +37,9 @@ export function brokerToEnsemble(config: BrokerConfig): SslConfig {
 }
 
 /**
- * How a server of the ensemble speaks to clients, or to other servers.
+ * The TLS settings of an ensemble server, for clients or for other servers.
  *
- * @throws {HostError} If the file of a password cannot be read.
+ * @throws {HostError} If a password file cannot be read.
  */
 export function ensembleSsl(
   config: CoordinatorConfig,

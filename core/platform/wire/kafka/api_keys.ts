@@ -9,11 +9,11 @@ interface ApiRow {
   readonly key: number;
   /** First version with compact types, tag buffers and the newer headers. */
   readonly flexibleSince: number | null;
-  /** What can be read and written here. */
+  /** The versions that kq can read and write. */
   readonly versions: readonly [first: number, last: number];
   /**
-   * What Kafka 3.9.1 has, and brokers of that time offer; `null` if it is newer or
-   * unstable there.
+   * The versions that Kafka 3.9.1 and brokers of that time offer; `null` if the API is
+   * newer or unstable there.
    */
   readonly versions39: readonly [first: number, last: number] | null;
 }
@@ -560,7 +560,8 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
-  // Keys of kq's own: no other broker has them, and no other client hears of them.
+  // kq's own API keys: no other broker has them, and they are not advertised to other
+  // clients.
   CompactPartitions: {
     key: 15000,
     flexibleSince: 0,
@@ -745,7 +746,7 @@ export function requestHeaderVersion(key: number, version: number): 0 | 1 | 2 {
 
 /** The version of the header in front of a response. */
 export function responseHeaderVersion(key: number, version: number): 0 | 1 {
-  // The client reads this answer before it knows what the broker understands.
+  // The client reads this response before it knows which versions the broker supports.
   if (key === apiKeys.ApiVersions) return 0;
   return isFlexibleApi(key, version) ? 1 : 0;
 }

@@ -1,5 +1,5 @@
-// The messages of every API, by key: for a server that dispatches, and for
-// tools that read any frame. What needs one API imports its file alone.
+// The messages of every API, by key: for a server that dispatches, and for tools that
+// read any frame. Code that needs one API imports only its file.
 
 import { type ApiName, apiRows } from "./api_keys.ts";
 import { produceRequest, produceResponse } from "./messages/produce.ts";

@@ -20,21 +20,21 @@ export interface Codec<T, I = T> {
   /**
    * Reads one value; what follows it is left in the reader.
    *
-   * @throws {DecodeError} If the bytes are no such message.
+   * @throws {DecodeError} If the bytes are not such a message.
    */
   decode(reader: Reader): T;
   /**
    * Writes one value after what the writer holds.
    *
-   * @throws {KafkaError} UNSUPPORTED_VERSION where a field is set that the
-   * version lacks, unless it may be ignored.
+   * @throws {KafkaError} UNSUPPORTED_VERSION if a field is set that the version lacks,
+   * unless it may be ignored.
    * @throws {EncodeError} If a value does not fit its type.
    */
   encode(writer: Writer, value: I): void;
   /**
    * Bytes of all record data in a value, to reserve before encoding.
    *
-   * @param sizeOf `copiedSize` where the frame leaves out what it can.
+   * @param sizeOf `copiedSize` if the frame omits the data that is sent from files.
    */
   recordBytes(value: I, sizeOf?: (data: RecordData) => number): number;
 }
@@ -48,7 +48,7 @@ const plainCodecs: CodecTable = new WeakMap();
 const exactCodecs: CodecTable = new WeakMap();
 
 /**
- * Gives the codec of a message in one version.
+ * Returns the codec of a message in one version.
  *
  * @param options `exact`: int64 is read as bigint, for values beyond ±2^53.
  */
@@ -76,7 +76,7 @@ export function codecFor(
 /**
  * Decodes a body that fills its bytes.
  *
- * @throws {DecodeError} Also where bytes are left after it.
+ * @throws {DecodeError} Also if there are trailing bytes.
  */
 export function decodeWhole<const M extends MessageSchema>(
   schema: M,

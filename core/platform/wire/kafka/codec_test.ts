@@ -61,7 +61,7 @@ Deno.test("decode() fills in what the version lacks", () => {
   ok(again.forgottenTopicsData !== request.forgottenTopicsData);
 });
 
-Deno.test("encode() refuses a value that the version would lose", () => {
+Deno.test("encode() rejects a value that the version would lose", () => {
   const codec = codecFor(heartbeatRequest, 2);
   const write = (groupInstanceId: string | null) =>
     encode((writer) => codec.encode(writer, { ...heartbeat, groupInstanceId }));
@@ -74,7 +74,7 @@ Deno.test("encode() refuses a value that the version would lose", () => {
   );
 });
 
-Deno.test("encode() refuses what the type cannot hold", () => {
+Deno.test("encode() rejects a value that the type cannot hold", () => {
   const codec = codecFor(heartbeatRequest, 4);
   const cases: [InferInput<typeof heartbeatRequest>, RegExp][] = [
     [{ ...heartbeat, groupId: "g".repeat(32768) }, /groupId.*32768 bytes/],
@@ -95,7 +95,7 @@ Deno.test("encode() refuses what the type cannot hold", () => {
   }
 });
 
-Deno.test("int64 keeps the safe range and is cut to 64 bits beyond", () => {
+Deno.test("int64 keeps the safe range and is limited to 64 bits beyond it", () => {
   const schema = message({
     name: "Probe",
     versions: [0, 0],
@@ -169,7 +169,7 @@ Deno.test("bytes and records are views of the frame", () => {
   strictEqual(records!.buffer, bytes.buffer);
 });
 
-Deno.test("codecFor() keeps what it built and refuses unknown versions", () => {
+Deno.test("codecFor() caches its codecs and rejects unknown versions", () => {
   strictEqual(codecFor(metadataRequest, 5), codecFor(metadataRequest, 5));
   throws(() => codecFor(metadataRequest, 14), /MetadataRequest.*0 to 13/);
   throws(() => codecFor(metadataRequest, -1), /no version -1/);
@@ -189,7 +189,7 @@ function rejected(
   );
 }
 
-Deno.test("a count is held against the frame before anything is made", () => {
+Deno.test("a count is checked against the frame size before anything is allocated", () => {
   // Metadata v1: topics, an array that may be null.
   rejected(metadataRequest, 1, "7fffffff", /2147483647 elements in 0 bytes/);
   rejected(metadataRequest, 1, "fffffffe", /size -2/);
@@ -200,7 +200,7 @@ Deno.test("a count is held against the frame before anything is made", () => {
   rejected(joinGroupRequest, 0, join + "ffffffff", /protocols is null/);
 });
 
-Deno.test("a nested count is held against the frame as well", () => {
+Deno.test("a nested count is checked against the frame size as well", () => {
   const oneBroker = "00000000";
   const topic = "00000001" + "0000" + "0001" + "61" + "7fffffff";
   rejected(metadataResponse, 0, oneBroker + topic, /2147483647 elements/);
@@ -272,13 +272,13 @@ Deno.test("a frame of tiny elements cannot fill the memory", () => {
   throws(() => decodeWhole(metadataRequest, 1, bytes), /too many/);
 });
 
-Deno.test("defaultStruct() gives a request as its defaults say", () => {
+Deno.test("defaultStruct() returns a request with its default values", () => {
   const request = defaultStruct(fetchRequest.fields, false);
   strictEqual(request.maxBytes, 0x7fffffff);
   strictEqual(request.sessionEpoch, -1);
 });
 
-Deno.test("an array that cannot be null is refused when written", () => {
+Deno.test("encoding null for a non-nullable array is rejected", () => {
   const request = {
     groupId: "g",
     sessionTimeoutMs: 1,
@@ -313,7 +313,7 @@ const changing = message({
   },
 });
 
-Deno.test("what a version lacks may be left out or say nothing, and is refused otherwise", () => {
+Deno.test("a field that a version lacks may be omitted or default, and is rejected otherwise", () => {
   const codec = codecFor(changing, 0);
   const none = new Uint8Array(0);
   const some = new Uint8Array(1);
@@ -344,7 +344,7 @@ Deno.test("what a version lacks may be left out or say nothing, and is refused o
   throws(() => write({ always: undefined }), /always: no value given/);
 });
 
-Deno.test("tagged fields are written by their numbers, without those that say nothing", () => {
+Deno.test("tagged fields are written in tag order, without those that have their default", () => {
   const tagsOf = (more: { first?: number; second?: number }) => {
     const codec = codecFor(changing, 2);
     const bare = encode((writer) => codec.encode(writer, { always: 1 }));
@@ -358,7 +358,7 @@ Deno.test("tagged fields are written by their numbers, without those that say no
   strictEqual(tagsOf({ first: 8, second: 9 }), "02" + "000108" + "010109");
 });
 
-Deno.test("a number takes the whole range of its type, and nothing beyond", () => {
+Deno.test("a number accepts the whole range of its type, and nothing beyond", () => {
   const ranges = [
     ["int8", -128, 127],
     ["int16", -32768, 32767],

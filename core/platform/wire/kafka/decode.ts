@@ -106,7 +106,7 @@ function literal(value: unknown, program: Program): string {
   return `{ ${members.join(", ")} }`;
 }
 
-/** Most are never met, and so never built. */
+/** Most never occur, and so are never built. */
 function taggedDecoder(field: FullField, place: Place): Decode {
   let decode: Decode | undefined;
   const build = (program: Program) =>
@@ -170,7 +170,7 @@ function arrayPart(element: Element, place: Place): Part {
     ? scalarPart(element, inside)
     : structPart(element, inside);
   const count = sizePart(4, place);
-  // No element is free of charge, else a count alone could cost memory.
+  // Every element counts as at least one byte, or a count alone could cost memory.
   const sizeMin = Math.max(1, part.sizeMin);
   const name = place.program.define("reader", [
     `const count = ${count.text};`,
@@ -206,7 +206,7 @@ function scalarPart(type: Scalar, place: Place): Part {
     }
     case "bytes":
     case "records": {
-      // Kafka's readers take null for records in every version.
+      // Kafka's readers accept null for records in every version.
       const nullable = place.nullable || type === "records";
       const { text, sizeMin } = sizePart(4, { ...place, nullable });
       return { text: call(readBytes, place, text), sizeMin };
@@ -221,7 +221,7 @@ function scalarPart(type: Scalar, place: Place): Part {
   }
 }
 
-/** A size or count: -1 for null, where null may be, else 0 or more. */
+/** A size or count: -1 for null if the field is nullable, otherwise 0 or more. */
 function sizePart(width: 2 | 4, place: Place): Part {
   const size = place.flexible
     ? "reader.uvarint() - 1"

@@ -127,7 +127,8 @@ function writeTagged(
   value: unknown,
 ): void {
   writer.uvarint(tag);
-  // Its size comes first, and only writing tells it. To write so little twice costs less than a copy.
+  // The size comes first, but is only known after writing. Writing so little twice costs
+  // less than a copy.
   const content = new Writer(new Uint8Array(64));
   encode(content, value);
   writer.uvarint(content.position);
@@ -143,7 +144,7 @@ function missingValue(field: FullField, place: Place): string {
     : rejection("no value given", place);
 }
 
-/** Whether a value is the one that its absence stands for. */
+/** Tests whether a value is the field's default. */
 export function defaultTest(field: FullField): (value: unknown) => boolean {
   if (field.default === null) return (value) => value === null;
   if ("array" in field) {
@@ -235,7 +236,7 @@ function scalarStatement(type: Scalar, place: Place): string {
   }
 }
 
-/** @param write Comes behind the size or count, which it has as `size`. */
+/** @param write Follows the size or count, which it can use as `size`. */
 function sized(
   { width, size }: { readonly width: 2 | 4; readonly size: string },
   write: string,

@@ -435,7 +435,7 @@ const namesByCode = new Map(
   ) => [row.code as number, name as ErrorName]),
 );
 
-/** Gives the name and row of a code; an unknown code counts as UNKNOWN_SERVER_ERROR. */
+/** Returns the name and row of a code; an unknown code counts as UNKNOWN_SERVER_ERROR. */
 export function errorByCode(
   code: number,
 ): ErrorRow & { readonly name: ErrorName } {

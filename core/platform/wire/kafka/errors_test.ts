@@ -17,7 +17,7 @@ Deno.test("codes are dense, and each has a text", () => {
   });
 });
 
-Deno.test("errors that a later try may get past are retriable", () => {
+Deno.test("errors that may not recur on a retry are retriable", () => {
   const names: ErrorName[] = [
     "NOT_LEADER_OR_FOLLOWER",
     "COORDINATOR_LOAD_IN_PROGRESS",
@@ -30,7 +30,7 @@ Deno.test("errors that a later try may get past are retriable", () => {
   }
 });
 
-Deno.test("KafkaError says what exactly is wrong, or what its row says", () => {
+Deno.test("KafkaError has the given message, or the default from its row", () => {
   const own = new KafkaError("TOPIC_ALREADY_EXISTS", "Topic 'a' exists.");
   strictEqual(own.code, 36);
   strictEqual(own.message, "Topic 'a' exists.");

@@ -9,7 +9,7 @@ import type { InferInput, MessageSchema } from "./schema.ts";
 
 /** Bytes of the size in front of a frame; the size does not count itself. */
 export const FRAME_SIZE_BYTES = 4;
-/** Room for a header and the small fields around record data. */
+/** Space for a header and the small fields around record data. */
 const RESERVE_BYTES = 1024;
 
 /** A message of an API, which has a key. */
@@ -19,16 +19,16 @@ interface FrameOptions<M extends MessageSchema> {
   readonly version: number;
   readonly correlationId: number;
   readonly body: InferInput<M>;
-  /** Where to write while it lasts; the frame may be a view of it. */
+  /** The buffer to write into while the frame fits; the frame may be a view of it. */
   readonly buffer?: Uint8Array<ArrayBuffer>;
-  /** Takes the records that are sent from their files; the frame's size counts them. */
+  /** Collects the records that are sent from their files; the frame's size includes them. */
   readonly leftOut?: LeftOut[];
 }
 
 /**
  * Writes a request as a frame, size included.
  *
- * @throws {KafkaError} UNSUPPORTED_VERSION where the body says what the version cannot.
+ * @throws {KafkaError} UNSUPPORTED_VERSION if the version cannot represent the body.
  * @throws {EncodeError} If a value does not fit its type.
  */
 export function encodeRequestFrame<const M extends KeyedSchema>(
@@ -48,7 +48,7 @@ export function encodeRequestFrame<const M extends KeyedSchema>(
  * Writes a response as a frame, size included. Record data that lies elsewhere is read
  * straight into it.
  *
- * @throws {KafkaError} UNSUPPORTED_VERSION where the body says what the version cannot.
+ * @throws {KafkaError} UNSUPPORTED_VERSION if the version cannot represent the body.
  * @throws {EncodeError} If a value does not fit its type.
  */
 export function encodeResponseFrame<const M extends KeyedSchema>(

@@ -23,7 +23,7 @@ Deno.test("encodeRequestFrame() puts size and header in front", () => {
   reader.expectEnd();
 });
 
-Deno.test("encodeResponseFrame() uses the buffer given while it lasts", () => {
+Deno.test("encodeResponseFrame() uses the given buffer while the frame fits", () => {
   const frameOf = (recordBytes: number, buffer: Uint8Array<ArrayBuffer>) => {
     const records = new Uint8Array(recordBytes).fill(7);
     const partition = {

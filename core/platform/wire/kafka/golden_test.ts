@@ -38,7 +38,7 @@ for (const [index, [file, count]] of files.entries()) {
   });
 }
 
-Deno.test("checkMessageLine() names what differs", () => {
+Deno.test("checkMessageLine() reports what differs", () => {
   const line = lines[0].find((each) => each.name === "HeartbeatResponse")!;
   const wrongJson = { ...line, json: { errorCode: 1, extra: 2 } };
   ok(checkMessageLine(wrongJson)?.includes("decodes to"));
@@ -47,7 +47,7 @@ Deno.test("checkMessageLine() names what differs", () => {
   ok(checkMessageLine({ ...line, name: "Nothing" })?.includes("no schema"));
 });
 
-/** Decodes a message that must fill its bytes; the error where it is refused. */
+/** Decodes a message that must fill its bytes; returns the error if it is rejected. */
 function decodeLine(line: MessageLine, bytes: Uint8Array): DecodeError | null {
   const [schema] = schemasNamed(line.name);
   const reader = new Reader(bytes);
@@ -61,7 +61,7 @@ function decodeLine(line: MessageLine, bytes: Uint8Array): DecodeError | null {
   }
 }
 
-Deno.test("a message cut off anywhere is refused with the place", () => {
+Deno.test("a message truncated anywhere is rejected with the position", () => {
   for (const line of lines[0]) {
     if (schemasNamed(line.name).length > 1) continue;
     const bytes = Uint8Array.fromHex(line.hex);
@@ -75,7 +75,7 @@ Deno.test("a message cut off anywhere is refused with the place", () => {
   }
 });
 
-Deno.test("changed bytes decode or are refused, in bounded memory", () => {
+Deno.test("mutated bytes decode or are rejected, in bounded memory", () => {
   const seed = 20240917;
   const all = lines.flat();
   const property = fc.property(

@@ -3,7 +3,7 @@
 //   request v0: apiKey int16, apiVersion int16, correlationId int32
 //   request v1: and clientId, a nullable string with a size of two bytes
 //   request v2: and a tag buffer
-//   answer v0: correlationId int32; v1: and a tag buffer
+//   response v0: correlationId int32; v1: and a tag buffer
 //
 // Source: Kafka protocol guide, "Headers"; KIP-482, KIP-511.
 
@@ -18,7 +18,7 @@ import { codecFor } from "./codec.ts";
 import { KafkaError } from "./errors.ts";
 import { requestHeader, responseHeader } from "./messages/headers.ts";
 
-/** What a request says about itself. */
+/** The header of a request. */
 export interface RequestHeader {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -28,11 +28,11 @@ export interface RequestHeader {
 }
 
 /**
- * Reads the header of a request. Its version may be unknown: the newest header is taken
- * to stand in front of it.
+ * Reads the header of a request. For an unknown API version, the newest header version is
+ * assumed.
  *
- * @throws {KafkaError} INVALID_REQUEST where no API has the key.
- * @throws {DecodeError} If the bytes are no header.
+ * @throws {KafkaError} INVALID_REQUEST if no API has the key.
+ * @throws {DecodeError} If the bytes are not a header.
  */
 export function decodeRequestHeader(reader: Reader): RequestHeader {
   const start = reader.position;
@@ -87,7 +87,7 @@ export function encodeResponseHeader(
  *
  * @param request The request that it must belong to; a client finds it by the
  * correlation id, the first four bytes.
- * @throws {DecodeError} If the bytes are no header.
+ * @throws {DecodeError} If the bytes are not a header.
  */
 export function decodeResponseHeader(
   reader: Reader,

@@ -49,7 +49,7 @@ Deno.test("a client id may be null, empty and long", () => {
   }
 });
 
-Deno.test("a header that is cut off or of no API is refused", () => {
+Deno.test("a truncated header, or one of an unknown API, is rejected", () => {
   const header = "0003" + "0009" + "00000005" + "0002" + "6b71" + "00";
   for (let size = 0; size < header.length; size += 2) {
     const reader = new Reader(Uint8Array.fromHex(header.slice(0, size)));
@@ -61,7 +61,7 @@ Deno.test("a header that is cut off or of no API is refused", () => {
   );
 });
 
-Deno.test("an answer's header has tags in flexible versions, save ApiVersions'", () => {
+Deno.test("a response header has tags in flexible versions, except for ApiVersions", () => {
   const cases: [key: number, version: number, hex: string][] = [
     [apiKeys.Metadata, 8, "00000005"],
     [apiKeys.Metadata, 9, "00000005" + "00"],
@@ -77,7 +77,7 @@ Deno.test("an answer's header has tags in flexible versions, save ApiVersions'",
   }
 });
 
-Deno.test("the table of keys says what the schemas say", () => {
+Deno.test("the table of API keys agrees with the schemas", () => {
   strictEqual(apis.size, Object.keys(apiRows).length);
   for (const [key, { name, request, response }] of apis) {
     const row = apiRows[name];

@@ -28,7 +28,7 @@ export type Json =
   | Json[]
   | { [name: string]: Json };
 
-/** Gives the JSON form of what an exact codec decoded. */
+/** Returns the JSON form of what an exact codec decoded. */
 export function toJson(
   schema: MessageSchema,
   version: number,
@@ -52,9 +52,9 @@ export function fromJson(
 }
 
 /**
- * Gives the same JSON in the words of `toJson`: fields that 4.1 renamed under
- * their newer names, tagged fields that have their default left out. Members
- * that the message does not have stay.
+ * Returns the same JSON in the form of `toJson`: fields that 4.1 renamed get their newer
+ * names, and tagged fields that have their default are omitted. Members that the message
+ * does not have are kept.
  */
 export function canonicalJson(
   schema: MessageSchema,

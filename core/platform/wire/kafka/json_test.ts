@@ -43,7 +43,7 @@ Deno.test("fromJson() reads it back and fills in what was left out", () => {
   });
 });
 
-Deno.test("canonicalJson() renames, drops defaults and keeps strangers", () => {
+Deno.test("canonicalJson() renames, drops defaults and keeps unknown members", () => {
   const json = { position: 1, data: null, late: 0, note: "none", extra: 1 };
   deepStrictEqual(canonicalJson(probe, 1, json), {
     position: 1,

@@ -10,13 +10,13 @@ export class Program {
   readonly #outside: unknown[] = [];
   readonly #functions: string[] = [];
 
-  /** @returns What a value is called in the text. */
+  /** @returns The value's name in the generated code. */
   use(value: unknown): string {
     if (!this.#outside.includes(value)) this.#outside.push(value);
     return `v${this.#outside.indexOf(value)}`;
   }
 
-  /** @returns What the new function is called in the text. */
+  /** @returns The new function's name in the generated code. */
   define(parameters: string, statements: readonly string[]): string {
     const name = `f${this.#functions.length}`;
     this.#functions.push(
@@ -25,7 +25,7 @@ export class Program {
     return name;
   }
 
-  /** The function of a name that `define` gave. */
+  /** Compiles the function with a name that `define` returned. */
   compile<F>(name: string): F {
     return new Function(
       ...this.#outside.map((value) => this.use(value)),

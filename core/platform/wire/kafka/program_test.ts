@@ -15,7 +15,7 @@ const FIELDS: Fields = {
 };
 const VALUE = { list: [{ [ODD]: 0 }, { [ODD]: 2 }], [ODD]: 5, later: ODD };
 
-Deno.test("names, paths and defaults of a schema stay text in its codec", () => {
+Deno.test("a schema's names, paths and defaults stay string literals in its codec", () => {
   const writer = new Writer();
   const encode = structEncoder(FIELDS, FORM, ODD);
   encode(writer, VALUE);
@@ -27,7 +27,7 @@ Deno.test("names, paths and defaults of a schema stay text in its codec", () => 
   });
 });
 
-Deno.test("a walk meets what is set, a struct's own before that of its arrays", () => {
+Deno.test("a walk visits the fields that are set, a struct's own before those of its arrays", () => {
   const walk = walkOf<number>(FIELDS, (name) => name === ODD);
   const met: number[] = [];
   walk(VALUE, (value) => met.push(value));

@@ -8,11 +8,11 @@ import { type ApiName, apiRows } from "./api_keys.ts";
 
 type Row = readonly [
   release: string,
-  /** The highest version of each API that had another one, or none, before. */
+  /** The highest version of each API that is new or changed in this release. */
   versions: { readonly [name in ApiName]?: number },
 ];
 
-/** From the oldest on. */
+/** Oldest first. */
 export const kafkaReleases: readonly Row[] = [
   ["0.10.0", {
     Produce: 2,
@@ -309,7 +309,7 @@ export const kafkaReleases: readonly Row[] = [
   }],
 ];
 
-/** The first release that serves an API in a version; `null` if none is known to. */
+/** The first release that supports a version of an API; `null` if none is known to. */
 export function releaseWith(apiKey: number, version: number): string | null {
   const row = kafkaReleases.find(([, versions]) =>
     Object.entries(versions).some(([name, highest]) =>
@@ -320,8 +320,8 @@ export function releaseWith(apiKey: number, version: number): string | null {
 }
 
 /**
- * The release that a broker is of, by the APIs that it serves: the newest that
- * brought one of them in its highest version.
+ * Infers a broker's release from its APIs: the newest release that introduced the highest
+ * version of one of them.
  */
 export function releaseServing(
   ranges: ReadonlyMap<number, { readonly maxVersion: number }>,

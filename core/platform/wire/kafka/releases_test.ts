@@ -9,8 +9,8 @@ const served = (versions: { readonly [key: number]: number }) =>
     ) => [Number(key), { maxVersion }]),
   );
 
-Deno.test("releaseServing() tells the release of a broker by its highest versions", () => {
-  // What the real ones answer to ApiVersions, shortened.
+Deno.test("releaseServing() infers a broker's release from its highest versions", () => {
+  // The ApiVersions responses of real brokers, shortened.
   strictEqual(releaseServing(served({ 0: 2, 1: 2, 3: 1, 9: 1 })), "0.10.0");
   strictEqual(
     releaseServing(served({ 0: 2, 1: 3, 3: 2, 9: 2, 19: 1 })),

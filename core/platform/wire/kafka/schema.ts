@@ -10,7 +10,7 @@
 import type { Int64 } from "../../base/int64.ts";
 import type { RecordData } from "../writer.ts";
 
-/** Wire types without parts. `records` is null or bytes that hold record batches. */
+/** The scalar wire types. `records` is null or bytes that hold record batches. */
 export type Scalar = keyof ScalarValues;
 
 interface ScalarValues {
@@ -21,7 +21,7 @@ interface ScalarValues {
   int32: number;
   /** Beyond ±2^53 the nearest double. */
   int64: number;
-  /** An int64 with full precision, for what is written or shown again. */
+  /** An int64 with full precision, for values that are written back or displayed. */
   wideInt64: Int64;
   float64: number;
   string: string;
@@ -34,7 +34,7 @@ interface ScalarValues {
 
 /** What differs between versions; all version bounds are inclusive. */
 export interface FieldOptions {
-  /** First version that has the field; the message's first where absent. */
+  /** First version that has the field; the message's first if absent. */
   readonly since?: number;
   /** Last version that has the field. */
   readonly until?: number;
@@ -42,13 +42,13 @@ export interface FieldOptions {
   readonly nullableSince?: number;
   /** Last version in which the value may be null. */
   readonly nullableUntil?: number;
-  /** What a version without the field decodes to; where absent 0, "", false, empty. */
+  /** The value in versions without the field; if absent 0, "", false or empty. */
   readonly default?: string | number | boolean | bigint | null;
   /** Number of the tagged field; it goes into the tag buffer. */
   readonly tag?: number;
-  /** Where a version lacks the field, a value set by the writer is dropped silently. */
+  /** If a version lacks the field, a value set by the writer is dropped silently. */
   readonly ignorable?: true;
-  /** Keeps its form of the older versions in flexible ones; the header's client id only. */
+  /** Keeps its non-compact encoding in flexible versions; only the header's client id does. */
   readonly classic?: true;
   /** Its name in an older Kafka release, if it was renamed. */
   readonly formerName?: string;
@@ -115,12 +115,12 @@ export function isInt64(type: Scalar): boolean {
   return type === "int64" || type === "wideInt64";
 }
 
-/** What no characters of a uuid stand for: 16 zero bytes. */
+/** The zero uuid: 16 zero bytes. */
 export const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 const EMPTY_BYTES = new Uint8Array(0);
 
-/** A value for a field that nothing was said about; arrays and structs are new each time. */
+/** The default value of a field; arrays and structs are new each time. */
 export function defaultValue(field: FullField, exact: boolean): unknown {
   if ("array" in field) return field.default === null ? null : [];
   if ("struct" in field) {
@@ -171,21 +171,18 @@ export function struct<const F extends Fields>(fields: F): F {
   return fields;
 }
 
-/** What decoding gives: every field is there. */
+/** The decoded type: every field is present. */
 export type Infer<M extends MessageSchema> = StructValue<M["fields"]>;
 
-/**
- * What encoding takes: fields with a default, and those that not every version
- * has, may be left out.
- */
+/** The input type for encoding: fields with a default, and those that not every version has, are optional. */
 export type InferInput<M extends MessageSchema> = StructInput<M["fields"]>;
 
-/** What decoding a struct gives. */
+/** The decoded type of a struct. */
 export type StructValue<F> = {
   -readonly [N in keyof F]: FieldValue<F[N]>;
 };
 
-/** What encoding a struct takes. */
+/** The input type for encoding a struct. */
 export type StructInput<F> =
   & { readonly [N in RequiredNames<F>]: FieldInput<F[N]> }
   & {

@@ -4,7 +4,7 @@ import { DecodeError, Reader } from "../reader.ts";
 import { Writer } from "../writer.ts";
 import { readUuid, writeUuid } from "./uuids.ts";
 
-Deno.test("ids that differ in any one byte stay apart, whichever came last", () => {
+Deno.test("ids that differ in any one byte stay distinct, whichever was cached last", () => {
   const ids = Array.from(
     { length: 17 },
     (_, at) => new Uint8Array(16).fill(1, at, at + 1),

@@ -3,7 +3,7 @@
 import { Program, quote } from "./program.ts";
 import { type Fields, type FullField, fullField } from "./schema.ts";
 
-/** Gives `visit` each such field that is set. @returns The sum of what it gave back. */
+/** Calls `visit` for each such field that is set. @returns The sum of its results. */
 export type Walk<V> = (message: unknown, visit: (value: V) => number) => number;
 
 type Choice = (name: string, field: FullField) => boolean;

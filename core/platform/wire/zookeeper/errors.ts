@@ -79,13 +79,13 @@ export function zkErrorName(code: number): ZkErrorName {
   return namesByCode.get(code) ?? "SYSTEM_ERROR";
 }
 
-/** An error from a coordinator. */
+/** An error from the coordinator ensemble. */
 export class ZkError extends Error {
   override readonly name = "ZkError";
   readonly code: number;
 
   /**
-   * @param subject What it is about: mostly a path.
+   * @param subject What the error is about, usually a path.
    * @param operationIndex Which step of a `multi` failed.
    */
   constructor(
@@ -108,9 +108,9 @@ export function isZkError(
 }
 
 /**
- * The code that a client gets for what its request has thrown.
+ * The error code that a client gets for an error thrown by its request.
  *
- * @throws What was thrown, where it is neither a `ZkError` nor a `DecodeError`.
+ * @throws The same error, if it is neither a `ZkError` nor a `DecodeError`.
  */
 export function rejectionCode(error: unknown): number {
   if (error instanceof ZkError) return error.code;

@@ -8,7 +8,7 @@ Deno.test("zkErrorName() finds every row by its code", () => {
   equal(zkErrorName(-9999), "SYSTEM_ERROR");
 });
 
-Deno.test("ZkError names what, and which step", () => {
+Deno.test("ZkError names its subject and the failed step", () => {
   const error = new ZkError("NO_NODE", "/a", 2);
   equal(error.code, -101);
   equal(error.message, "NO_NODE: no such znode: /a");

@@ -68,11 +68,11 @@ interface JuteCodec<T> {
 
 /** Reads and writes a record. */
 interface RecordCodec<T> extends JuteCodec<T> {
-  /** Sets the record's fields on an object that has others already, and gives it back. */
+  /** Sets the record's fields on an object that already has others, and returns it. */
   decodeInto<O extends object>(reader: Reader, target: O): O & T;
 }
 
-/** States a record's schema. */
+/** Declares a record's schema. */
 export function record<const F extends JuteFields>(
   name: string,
   fields: F,

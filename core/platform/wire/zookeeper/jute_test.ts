@@ -106,7 +106,7 @@ Deno.test("every record decodes to what was encoded, and never reads beyond its 
   }
 });
 
-Deno.test("sizes and counts that cannot be are refused before anything is made of them", () => {
+Deno.test("invalid sizes and counts are rejected before anything is allocated", () => {
   const strings = record("Strings", { values: { vector: "ustring" } });
   const cases: [JuteRecord, string, RegExp][] = [
     [strings, "7fffffff", /array of 2147483647 elements in 0 bytes/],

@@ -8,14 +8,14 @@ import { type JuteRecord, type JuteValue, record } from "./jute.ts";
 
 // Access control and bookkeeping
 
-/** Whom a scheme means: `world:anyone`, `digest:user:base64`, … */
+/** An identity in a scheme: `world:anyone`, `digest:user:base64`, … */
 export const aclId = record("Id", {
   scheme: "ustring",
-  // Some clients have null where nothing is needed, as with `auth`.
+  // Some clients send null if no id is needed, as with `auth`.
   id: "looseUstring",
 });
 
-/** Who may do what: `perms` is a sum of read 1, write 2, create 4, delete 8, admin 16. */
+/** An identity's permissions: `perms` is a sum of read 1, write 2, create 4, delete 8, admin 16. */
 export const acl = record("ACL", { perms: "int", id: aclId });
 
 export const clientInfo = record("ClientInfo", {
@@ -23,7 +23,7 @@ export const clientInfo = record("ClientInfo", {
   user: "ustring",
 });
 
-/** A znode's bookkeeping as clients see it. */
+/** A znode's metadata as clients see it. */
 export const stat = record("Stat", {
   czxid: "long",
   mzxid: "long",
@@ -38,7 +38,7 @@ export const stat = record("Stat", {
   pzxid: "long",
 });
 
-/** The same as the disk has it: `cversion` counts the children ever created. */
+/** The same as stored on disk: `cversion` counts the children ever created. */
 export const statPersisted = record("StatPersisted", {
   czxid: "long",
   mzxid: "long",
@@ -114,7 +114,7 @@ export const txnDigest = record("TxnDigest", {
   treeDigest: "long",
 });
 
-/** What stands before each transaction. `time` is in milliseconds since 1970 UTC. */
+/** The header of each transaction. `time` is in milliseconds since 1970 UTC. */
 export const txnHeader = record("TxnHeader", {
   clientId: "long",
   cxid: "int",

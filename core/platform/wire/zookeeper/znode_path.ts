@@ -5,7 +5,7 @@
 /** The root's path. */
 export const ROOT = "/";
 
-/** The path above; the root's is the root. */
+/** The parent path; the root is its own parent. */
 export function parentOf(path: string): string {
   const slash = path.lastIndexOf("/");
   return slash <= 0 ? ROOT : path.slice(0, slash);
@@ -22,7 +22,7 @@ export function childPath(parent: string, name: string): string {
 }
 
 /**
- * Why a path is not one, or null where it is.
+ * Why a path is invalid, or null if it is valid.
  *
  * @param options `sequential`: a counter will be added, so that it may end in `/`.
  */

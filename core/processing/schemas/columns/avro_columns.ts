@@ -1,4 +1,4 @@
-// Columns as schemas of Avro, and schemas as columns.
+// Converts between SQL columns and Avro schemas.
 
 import {
   type Field,

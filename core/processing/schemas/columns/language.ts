@@ -1,5 +1,6 @@
-// What a language of schemas does for SQL: columns to schemas and back, and values
-// between its bytes and JSON, by which all formats share their rules for columns.
+// What a schema language provides to SQL: conversion between columns and schemas, and
+// between its encoded values and JSON, through which all formats share their column
+// rules.
 
 import type { Field } from "../../values/sql_type.ts";
 import type { RegisteredSchema, SchemaKind } from "../store.ts";
@@ -18,9 +19,9 @@ export interface SchemaOptions {
   readonly isBare: boolean;
   /** The name that the schema's record, or message, gets or has. */
   readonly fullName: string | null;
-  /** Whether a registry's clients read the bytes: PROTOBUF then says which message it is. */
+  /** Whether registry clients read the bytes: PROTOBUF then includes the message indexes. */
   readonly isFramed: boolean;
-  /** How PROTOBUF says NULL: not at all, by `optional`, or by a wrapper. */
+  /** How PROTOBUF represents NULL: not at all, by `optional`, or by a wrapper. */
   readonly nullable: "NONE" | "OPTIONAL" | "WRAPPER";
   /** Whether columns get types that hold all values unchanged, in place of ksqlDB's. */
   readonly isExact?: boolean;
@@ -42,7 +43,7 @@ export interface SchemaLanguage {
   /**
    * The columns that a schema describes.
    *
-   * @throws {Error} If the text is no schema, or has no columns.
+   * @throws {Error} If the text is not a schema, or has no columns.
    */
   columnsOf(
     schema: Pick<RegisteredSchema, "text" | "references">,

@@ -1,4 +1,4 @@
-// Columns as messages of Protocol Buffers, and messages as columns.
+// Converts between SQL columns and Protobuf messages.
 
 import {
   BIGINT,

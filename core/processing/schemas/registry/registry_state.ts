@@ -40,8 +40,9 @@ export class RegistryState {
   readonly configs = new Map<string | null, JsonMap>();
   readonly modes = new Map<string | null, string>();
   /**
-   * The contexts that have a CONTEXT record. Earlier versions of kq wrote none, and gave the
-   * subjects of all contexts ids of the default context. Such contexts go on sharing its ids.
+   * The contexts that have a CONTEXT record. Earlier versions of kq wrote none, and gave
+   * the subjects of all contexts ids of the default context. Such contexts keep sharing
+   * its ids.
    */
   readonly declaredContexts = new Set<string>();
   /** Why the last record of a key was not applied, or only in part; by the key's text. */

@@ -1,4 +1,4 @@
-// The registry that is built in, and schemas that others have written.
+// The built-in registry, and schemas that other software has written.
 
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import { bytesEqual, encodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -17,7 +17,7 @@ import {
 
 const { clock } = denoHost();
 
-Deno.test("writers at the same time never share an id, also after compaction", async () => {
+Deno.test("concurrent writers never share an id, even after compaction", async () => {
   const cluster = new MemoryCluster();
   const wanted = ["int", "long", "string", "bytes"].map((type, index) => ({
     subject: `s${index % 2}`,
@@ -56,7 +56,7 @@ Deno.test("writers at the same time never share an id, also after compaction", a
   }
 });
 
-Deno.test("Avro: references, unions, records that hold their like, and a write after one that failed", () => {
+Deno.test("Avro: references, unions, recursive records, and a write after a failed one", () => {
   const record = (name: string, fields: object) =>
     JSON.stringify({
       type: "record",
@@ -82,7 +82,7 @@ Deno.test("Avro: references, unions, records that hold their like, and a write a
   equal(codec.toJson(bytes), text);
 });
 
-Deno.test("Protocol Buffers: a message inside another is said by its path", () => {
+Deno.test("Protocol Buffers: a nested message is identified by its path", () => {
   const text =
     "message A {} message B { option deprecated = true; message C { oneof o { int32 n = 1; string s = 2; } } }";
   const codec = protobuf.codecOf({ text, references: NO_REFERENCES }, {

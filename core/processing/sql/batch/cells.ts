@@ -12,7 +12,7 @@ interface CellCodec {
 /** The most digits of a DECIMAL that is stored as an integer. */
 const INTEGER_DIGITS_MAX = 18;
 
-// The runtime cuts a string at NUL, so NUL is escaped in a way that keeps the order.
+// The runtime truncates a string at NUL, so NUL is escaped in a way that keeps the order.
 // deno-lint-ignore no-control-regex -- see above
 const NEEDS_ESCAPE = /[\0\x01]/;
 

@@ -21,7 +21,10 @@ export type ValueRange = readonly [min: Value, max: Value];
 export interface Scan {
   /** Indexes among the source's columns. */
   readonly columns: ReadonlySet<number>;
-  /** False if no row of a part with these ranges passes the filter. `rangeOf` gives `null` if it cannot tell. */
+  /**
+   * False if no row of a part with these ranges passes the filter. `rangeOf` returns
+   * `null` for an unknown range.
+   */
   mayMatch(rangeOf: (column: number) => ValueRange | null): boolean;
 }
 

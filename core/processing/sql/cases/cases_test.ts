@@ -16,7 +16,7 @@ function world(): TestWorld {
 
 for (const { name } of Deno.readDirSync(FOLDER)) {
   if (!name.endsWith(".sql")) continue;
-  Deno.test(`the queries in testdata/sql/${name} give what they say`, () => {
+  Deno.test(`the queries in testdata/sql/${name} return their expected results`, () => {
     const tests = readTests(Deno.readTextFileSync(new URL(name, FOLDER)));
     ok(tests.length > 3);
     deepStrictEqual(
@@ -33,14 +33,14 @@ const BEGIN = `--@test: x
 CREATE STREAM a (v STRING) WITH (kafka_topic='a', value_format='JSON');
 `;
 
-/** The line of a failure, and what it says. */
+/** The line and the message of a failure. */
 function failureOf(rest: string): string {
   const [test] = readTests(BEGIN + rest);
   const failure = runTest(test, world());
   return failure === null ? "passed" : failure.placedIn(test.text);
 }
 
-Deno.test("a failure says what was there, and on which line", () => {
+Deno.test("a failure reports the actual value and the line", () => {
   const insert = "INSERT INTO a VALUES ('x');\n";
   const cases: [rest: string, failure: RegExp][] = [
     [`${insert}ASSERT VALUES a (v) VALUES ('x');`, /^passed$/],
@@ -69,7 +69,7 @@ Deno.test("a failure says what was there, and on which line", () => {
   for (const [rest, failure] of cases) match(failureOf(rest), failure);
 });
 
-Deno.test("statements outside of tests are refused", () => {
+Deno.test("statements outside of tests are rejected", () => {
   for (
     const file of ["", "DROP STREAM a;", "-- x\nDROP STREAM a;\n--@test: y"]
   ) {

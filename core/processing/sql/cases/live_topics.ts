@@ -19,12 +19,12 @@ interface Running {
 }
 
 export class LiveTopics {
-  /** Others have one. */
+  /** Other topics have one partition. */
   readonly partitionCounts = new Map<string, number>();
   readonly #records = new Map<string, TopicRecord[]>();
   readonly #queries = new Map<string, Running>();
 
-  /** Starts a query on what is written from now on, with the state of the one that it replaces. */
+  /** Starts a query on records written from now on, with the state of the query that it replaces. */
   start(query: PersistentQuery, scope: Scope): void {
     const stores = this.#queries.get(query.id)?.stores ?? memoryStores();
     this.#queries.set(query.id, {
@@ -35,7 +35,7 @@ export class LiveTopics {
     });
   }
 
-  /** Ends all queries but these. */
+  /** Stops all queries except these. */
   keep(ids: ReadonlySet<string>): void {
     for (const id of this.#queries.keys()) {
       if (!ids.has(id)) this.#queries.delete(id);

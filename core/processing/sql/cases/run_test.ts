@@ -1,5 +1,5 @@
-// Runs one test of an SQL test file: no broker, every record at once through all
-// queries that the test has made.
+// Runs one test of an SQL test file without a broker: each record passes immediately
+// through all queries that the test has created.
 
 import { apply, scopeOf, type Surroundings } from "../engine/apply.ts";
 import { Catalog } from "../engine/catalog.ts";
@@ -33,7 +33,7 @@ export interface TestWorld {
 /**
  * Runs a test to its end, or to its first failure.
  *
- * @returns Why it failed, with its place in the test's text; `null` where it passed.
+ * @returns Why it failed, with the position in the test's text; `null` if it passed.
  */
 export function runTest(
   { text, isRejected }: SqlTest,

@@ -1,5 +1,5 @@
-// SQL test files: tests one after another, each begun by a comment with its name, in
-// the form that ksqlDB's test runner takes.
+// SQL test files in the format of ksqlDB's test runner: a sequence of tests, each
+// starting with a comment that names it.
 //
 //   --@test: counts orders
 //   --@expected.error: any
@@ -10,16 +10,16 @@ import { SqlError } from "../sql_error.ts";
 export interface SqlTest {
   readonly name: string;
   readonly text: string;
-  /** Its place in the file. */
+  /** Its position in the file. */
   readonly at: number;
-  /** Whether a statement of it has to fail. */
+  /** Whether one of its statements must fail. */
   readonly isRejected: boolean;
 }
 
 const TEST = /^--@test:[ \t]*(.*)$/gm;
 const ERROR = /^--@expected\.(error|message):/m;
 
-/** @throws {SqlError} If statements stand before the first test, or there is none. */
+/** @throws {SqlError} If there are statements before the first test, or there is no test. */
 export function readTests(file: string): SqlTest[] {
   const heads = [...file.matchAll(TEST)];
   if (heads.length === 0) {

@@ -9,10 +9,10 @@ export interface ListedTopic {
   readonly replicationFactor: number;
 }
 
-/** Records as they come; `null` at the end. */
+/** A stream of records; `null` at the end. */
 export interface Input {
   next(): Promise<readonly TopicRecord[] | null>;
-  /** Has those of all partitions come by their times. */
+  /** Makes the records of all partitions arrive in timestamp order. */
   order(): void;
   close(): void;
 }
@@ -20,7 +20,7 @@ export interface Input {
 export interface ReadOptions {
   /** Or an offset for each partition; the start for those without one. */
   readonly from: "earliest" | "latest" | readonly number[];
-  /** Up to the end as it stands now. */
+  /** Reads only up to the current end. */
   readonly hasEnd: boolean;
   readonly end?: AbortSignal;
   /** If given, offline partitions are skipped and added to it, as `topic:partition`. */
@@ -47,21 +47,21 @@ export interface SqlCluster {
   list(): Promise<readonly ListedTopic[]>;
   /** Changes when the topic is recreated; `null` if it does not exist. */
   topicId(topic: string): Promise<string | null>;
-  /** Leaves one that is there as it is. */
+  /** Leaves an existing topic unchanged. */
   make(topic: TopicToMake): Promise<void>;
   remove(topic: string): Promise<void>;
   /** @returns Its offset, once it is acknowledged. */
   write(topic: string, record: ResultRecord): Promise<number>;
-  /** Resolves when it is fixed where the records begin. */
+  /** Resolves once the start offsets are fixed. */
   read(topic: string, options: ReadOptions): Promise<Input>;
-  /** Of each partition. */
+  /** One offset per partition. */
   offsets(topic: string, which: "earliest" | "latest"): Promise<number[]>;
-  /** The members of all groups, with the topics that they have partitions of. */
+  /** The members of all groups, with the topics of their assigned partitions. */
   members(): Promise<
     { readonly group: string; readonly topics: readonly string[] }[]
   >;
   size(topic: string): Promise<InputSize>;
-  /** @throws {DeniedError} If the user may not. */
+  /** @throws {DeniedError} If the user lacks the permission. */
   require(right: TopicRight, topic: string): Promise<void>;
 }
 
@@ -83,7 +83,7 @@ export async function may(
   }
 }
 
-/** All lists of an input, which is closed after them. */
+/** Yields all record lists of an input, then closes it. */
 export async function* listsOf(
   input: Input,
 ): AsyncGenerator<readonly TopicRecord[]> {
@@ -98,7 +98,7 @@ export async function* listsOf(
   }
 }
 
-/** Lists that are in their order already. */
+/** An input of lists that are already in order. */
 export function inputOf(
   lists:
     | Iterator<readonly TopicRecord[]>
@@ -111,7 +111,7 @@ export function inputOf(
   };
 }
 
-/** Reads, each time, what a topic has got since the time before. */
+/** Reads the records that a topic has received since the previous read. */
 export class TopicTail {
   #next: number[] = [];
   /** The topic that the offsets belong to; `null` before the first read. */

@@ -9,8 +9,9 @@ import { columnsRead } from "../text/walk.ts";
 import type { ListedTopic, SqlCluster } from "./cluster.ts";
 
 /**
- * @param plan Of the query that fills it: its first source is the model of a new topic.
- * @throws {SqlError} If it cannot be made, or is there in another shape.
+ * @param plan The plan of the query that fills it: a new topic is modeled on its first
+ * source.
+ * @throws {SqlError} If it cannot be created, or exists with a different layout.
  */
 export async function provideTopic(
   cluster: SqlCluster,
@@ -73,7 +74,7 @@ export function shapeMisfit(
 /**
  * Checks the joins of a new persistent query. Stored queries are not checked again.
  *
- * @throws {SqlError} If the keys of a join's sides would not meet.
+ * @throws {SqlError} If the sides of a join are not co-partitioned.
  */
 export function checkJoins(
   { source, joins, relation }: QueryPlan,
@@ -117,7 +118,7 @@ export interface ShownTopic extends ListedTopic {
   };
 }
 
-/** Without those that servers keep for themselves, unless all are asked for. */
+/** Omits the servers' internal topics, unless all are requested. */
 export async function shownTopics(
   cluster: SqlCluster,
   { all, extended }: StatementOf<"show">,

@@ -19,7 +19,7 @@ import { insertSelect } from "./insert_select.ts";
 import { checkReplaced, checkReplacedQuery } from "./replace.ts";
 import type { Drops } from "../plan/scope.ts";
 
-/** What statements may call, and where they say what failed. */
+/** The functions that statements may call, and where failures are recorded. */
 export interface Surroundings {
   readonly functions: FunctionTable;
   readonly aggregates: AggregateTable;
@@ -29,7 +29,7 @@ export interface Surroundings {
   readonly drops: Drops;
 }
 
-/** With all functions, and nothing failed so far. */
+/** Has all functions, and no failures recorded yet. */
 export function newSurroundings(world: CallContext): Surroundings {
   return {
     functions: scalarFunctions,
@@ -41,7 +41,7 @@ export function newSurroundings(world: CallContext): Surroundings {
   };
 }
 
-/** What became of a statement. */
+/** The outcome of a statement. */
 export type Effect =
   | { readonly kind: "done"; readonly message: string }
   | { readonly kind: "query"; readonly query: PersistentQuery };
@@ -62,7 +62,7 @@ export function scopeOf(
   };
 }
 
-/** The plan of a query over what is in the catalog. */
+/** Plans a query against the catalog. */
 export function planFor(
   query: Query,
   catalog: Catalog,
@@ -79,10 +79,10 @@ export function planFor(
 }
 
 /**
- * Carries out a statement that changes the catalog.
+ * Executes a statement that changes the catalog.
  *
- * @returns `null` for statements that do not.
- * @throws {SqlError} If it cannot be done; nothing has changed then.
+ * @returns `null` for other statements.
+ * @throws {SqlError} If it fails; nothing is changed in that case.
  */
 export function apply(
   statement: Statement,
@@ -176,7 +176,8 @@ function createAs(
     old.sink.name === name && !old.isInsert
   );
   if (before !== undefined) checkReplacedQuery(before, plan, statement.at);
-  // With its id, a query has the offsets and the state of the one before.
+  // By keeping the id, a query inherits the offsets and state of the one that it
+  // replaces.
   const id = before?.id ??
     `C${what[0]}AS_${name.toUpperCase().replaceAll(/\W/g, "_")}_${catalog
       .nextQuery++}`;
@@ -213,7 +214,7 @@ function drop(
       at,
     );
   }
-  // The query that made it ends with it; others stand in the way.
+  // The query that created it is terminated with it; other queries block the drop.
   const queries = catalog.queriesOf(name);
   const isOwn = ({ isInsert, sink }: PersistentQuery) =>
     sink.name === name && !isInsert;

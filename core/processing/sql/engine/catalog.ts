@@ -8,12 +8,12 @@ import { SchemaStore } from "../../schemas/store.ts";
 import { SqlError } from "../sql_error.ts";
 import type { SqlType } from "../../values/sql_type.ts";
 
-/** A query whose results are written to a topic for as long as it is there. */
+/** A query that writes its results to a topic for as long as it exists. */
 export interface PersistentQuery {
   readonly id: string;
   readonly plan: QueryPlan;
   readonly sink: Source;
-  /** Whether it fills a stream that another statement has made. */
+  /** Whether it writes to a stream that another statement created. */
   readonly isInsert: boolean;
   readonly isPaused: boolean;
 }
@@ -26,10 +26,10 @@ export class Catalog {
   /** Counts the statements that may start a query, for its id. */
   nextQuery = 0;
 
-  /** @param schemas What the registry has. */
+  /** @param schemas The registry's schemas. */
   constructor(readonly schemas = new SchemaStore()) {}
 
-  /** One that can be changed without this one. */
+  /** An independent copy. */
   clone(): Catalog {
     const copy = new Catalog(this.schemas);
     for (

@@ -14,7 +14,7 @@ interface Group {
   endMs: number;
   states: State[];
   hasChanged: boolean;
-  /** A session that has become part of another. */
+  /** A session that was merged into another. */
   isGone: boolean;
   isShown: boolean;
 }
@@ -26,7 +26,7 @@ export interface GroupChange {
   readonly memo: { isShown: boolean };
 }
 
-/** What tells groups apart: a single text or number is its own. */
+/** Builds the key that identifies a group; a single string or number is its own key. */
 function keyMaker(types: readonly SqlType[]): (keys: Row) => unknown {
   if (types.length === 1) {
     const { kind } = types[0];
@@ -66,7 +66,7 @@ export class Groups {
       args.map((arg) => compileTyped(arg, scope).f)
     );
     this.#keyOf = keyMaker(plan.keys.map(({ type }) => type));
-    // Without GROUP BY there is one group, also of no rows.
+    // Without GROUP BY there is one group, even with no rows.
     if (plan.by.length === 0) {
       const all = this.#start([], 0, 0);
       this.#groups.set("", [all]);
@@ -78,7 +78,7 @@ export class Groups {
     this.#step(row, timestampMs, false);
   }
 
-  /** Takes back a row that a table has replaced. */
+  /** Retracts a row that a table has replaced. */
   remove(row: Row, timestampMs: number): void {
     this.#step(row, timestampMs, true);
   }
@@ -137,7 +137,7 @@ export class Groups {
     return endMs + this.#lateMs <= this.#streamMs;
   }
 
-  /** The windows that a time is in, made where they are new. */
+  /** The windows that contain a time, created if they are new. */
   #windowsAt(
     groups: Group[],
     keys: Row,
@@ -170,7 +170,7 @@ export class Groups {
     return found;
   }
 
-  /** The session that a time belongs to; it may bring two together. */
+  /** The session that a time belongs to; this may merge two sessions. */
   #session(
     groups: Group[],
     keys: Row,
@@ -188,7 +188,7 @@ export class Groups {
       return [];
     }
     const [first] = near;
-    // One that nobody has seen may grow; others are taken back.
+    // A session that has not been emitted may grow; others are retracted.
     if (
       near.length === 1 &&
       (!first.isShown || first.startMs === startMs && first.endMs === endMs)
@@ -213,7 +213,7 @@ export class Groups {
     return [made];
   }
 
-  /** Forgets the windows that have closed, and gives them. */
+  /** Removes and returns the windows that have closed. */
   #close(): Group[] {
     if (this.#streamMs < this.#nextCloseMs) return [];
     this.#nextCloseMs = Infinity;

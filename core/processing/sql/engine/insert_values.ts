@@ -13,7 +13,7 @@ import { recordWriter, type ResultRecord } from "./record_writer.ts";
 const ROWTIME: Field = { name: "ROWTIME", type: BIGINT };
 
 /**
- * @param sink What is written to; not a `SOURCE`.
+ * @param sink The target; not a `SOURCE`.
  * @param nowMs The time of a row that has no ROWTIME.
  * @throws {SqlError} If names or values do not fit.
  */

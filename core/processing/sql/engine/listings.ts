@@ -33,7 +33,7 @@ export function functionsByName(
   );
 }
 
-/** @param topics Those of the cluster, for SHOW TOPICS. */
+/** @param topics The cluster's topics, for SHOW TOPICS. */
 export function showListing(
   { what, extended }: StatementOf<"show">,
   catalog: Catalog,

@@ -21,7 +21,7 @@ export function placeOf(
     : `${topic} line ${line}`;
 }
 
-/** @throws All errors but those of a record, and those too where the scope is strict. */
+/** @throws Any error that is not a record error, and record errors too if the scope is strict. */
 export function leaveOut(
   error: unknown,
   place: RecordPlace | null,
@@ -41,7 +41,7 @@ export function leaveOut(
   }
 }
 
-/** What was left out, and what came to NULL, for people. */
+/** Human-readable lines on the skipped records and the expressions that became NULL. */
 export function faultLines(
   { misfits, faults, drops }: Pick<Scope, "misfits" | "faults" | "drops">,
 ): string[] {

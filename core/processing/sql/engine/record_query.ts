@@ -1,4 +1,4 @@
-// Queries that look at one record at a time: filter, new columns, another key.
+// Queries that process one record at a time: filter, projection, new key.
 
 import { compileTyped, condition } from "../plan/compile.ts";
 import type { OutputColumn, QueryPlan } from "../plan/query_plan.ts";
@@ -10,16 +10,15 @@ import type { ResultRow } from "./record_writer.ts";
 
 type OnRow = (row: Row, record: TopicRecord, reader: RecordReader) => void;
 
-/** Whether a query looks at one record at a time. */
+/** Whether a query processes one record at a time. */
 export function isRecordQuery({ group, joins }: QueryPlan): boolean {
   return group === null && joins.length === 0;
 }
 
 /**
- * Reads records into rows, and hands on those that a WHERE lets through. The row is the
- * same each time, filled again.
+ * Reads records into rows, and passes on those that match the WHERE. The row is reused.
  *
- * @param outputs All that is going to be computed of the rows.
+ * @param outputs All expressions that will be computed from the rows.
  */
 export function rowsOf(
   plan: QueryPlan,
@@ -39,7 +38,7 @@ export function rowsOf(
   const explodes = plan.explodes.map((of) => compileTyped(of, scope).f);
   const row: Row = new Array(width + explodes.length).fill(null);
   return (record) => {
-    // A record without a value is nothing to compare with.
+    // A record without a value has nothing to compare.
     if (!reader.open(record) && (where !== null || explodes.length > 0)) {
       countDrop(scope, "tombstone");
       return false;
@@ -56,7 +55,7 @@ export function rowsOf(
   };
 }
 
-/** The same for rows that are whole already, such as those of joins. */
+/** The same for already complete rows, such as those of joins. */
 export function filteredRows(
   plan: QueryPlan,
   scope: Scope,
@@ -82,7 +81,7 @@ export function explodedRows(
   };
 }
 
-/** Arrays side by side, the shorter ones filled up with NULL. */
+/** Zips the arrays, padding the shorter ones with NULL. */
 function eachExploded(
   row: Row,
   width: number,
@@ -112,7 +111,7 @@ export function recordQuery(
     compileTyped(expression, scope).f;
   const keys = plan.keys.map(functionOf);
   const keepsKey = plan.partitionBy === null;
-  // What is computed of values is NULL where there are none.
+  // Expressions over value columns are NULL if the record has no value.
   const isOfKey = plan.keys.map(({ expression }) =>
     [...columnsRead([expression])].every((column) =>
       plan.relation.columns[column]?.role === "key"

@@ -12,7 +12,7 @@ export interface RecordHeader {
   readonly value: Uint8Array | null;
 }
 
-/** A record as it stands in a topic. */
+/** A record as stored in a topic. */
 export interface TopicRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -28,15 +28,15 @@ export interface TopicRecord {
 
 type Fill = (row: Row, record: TopicRecord) => void;
 
-/** Reads records of one source; each `open` begins another. */
+/** Reads records of one source; each `open` starts the next record. */
 export class RecordReader {
   readonly #key: ColumnReader;
   readonly valueReader: ColumnReader;
   readonly #source: Source;
   readonly #timeAt: number;
-  /** Of the record that is open, by its own column where the source says so. */
+  /** The timestamp of the open record, from its timestamp column if the source declares one. */
   timestampMs = 0;
-  /** That of a windowed key. */
+  /** The window of a windowed key. */
   window: { readonly startMs: number; readonly endMs: number } | null = null;
   /** Whether a tombstone has a ROWTIME and the other pseudo columns. */
   keepsTombstoneMetadata = false;
@@ -53,7 +53,7 @@ export class RecordReader {
   }
 
   /**
-   * Begins a record.
+   * Starts reading a record.
    *
    * @returns Whether it has a value.
    * @throws {RecordError} If it does not fit the source, or its column has no time.
@@ -153,7 +153,7 @@ export class RecordReader {
 /**
  * The time in a column.
  *
- * @throws {RecordError} If there is none that is valid.
+ * @throws {RecordError} If it is missing or invalid.
  */
 export function timeOf(value: Value, { column, pattern }: TimeColumn): number {
   if (value === null) throw new RecordError(`${column}, the time, is NULL`);

@@ -5,7 +5,7 @@ import type { Row } from "../../values/sql_type.ts";
 import { type RecordHeader, timeOf } from "./record_reader.ts";
 import { joinWindowedKey } from "./windowed_keys.ts";
 
-/** What is written for a row. */
+/** The record written for a row. */
 export interface ResultRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
@@ -18,7 +18,7 @@ export interface WindowBounds {
   readonly endMs: number;
 }
 
-/** A row on its way out. */
+/** A result row before it is encoded. */
 export interface ResultRow {
   /** `null`: the record has no key. */
   readonly keys: Row | null;
@@ -29,7 +29,7 @@ export interface ResultRow {
   readonly window: WindowBounds | null;
 }
 
-/** @returns What makes the records; it throws `RecordError` for a time that is none. */
+/** @returns A function that builds the records; it throws `RecordError` for an invalid timestamp. */
 export function recordWriter(sink: Source): (row: ResultRow) => ResultRecord {
   const writeKey = sink.key.format.writer(sink.keys, sink.key);
   const writeValue = sink.value.format.writer(sink.values, sink.value);

@@ -1,4 +1,4 @@
-// CREATE OR REPLACE: what may differ, so that records, offsets and state stay right.
+// CREATE OR REPLACE: what may change while records, offsets and state stay valid.
 
 import { columnsNeeded, type QueryPlan } from "../plan/query_plan.ts";
 import { isOn } from "../plan/settings.ts";
@@ -55,7 +55,7 @@ function columnsOf(source: Source): readonly Field[] {
   return [...source.keys, ...source.values];
 }
 
-/** What has to stay of a query. */
+/** The properties of a query that must not change. */
 const PLAN_TRAITS: Readonly<Record<string, (plan: QueryPlan) => unknown>> = {
   "its source": ({ source }) => source.name,
   "PARTITION BY": ({ partitionBy }) => partitionBy?.map(expressionText),
@@ -67,7 +67,7 @@ const PLAN_TRAITS: Readonly<Record<string, (plan: QueryPlan) => unknown>> = {
       .sort(),
 };
 
-/** @throws {SqlError} If a query cannot go on with the state of the one before. */
+/** @throws {SqlError} If a query cannot continue with the state of the one that it replaces. */
 export function checkReplacedQuery(
   { id, plan: before }: PersistentQuery,
   plan: QueryPlan,

@@ -8,7 +8,7 @@ export class StepTimes {
   readonly #clock: Clock;
   readonly #beganMs: number;
   readonly #read = { count: 0, ms: 0 };
-  /** With the reading that it waits for. */
+  /** Includes the time spent waiting for reads. */
   readonly #computed = { count: 0, ms: 0 };
 
   constructor(clock: Clock) {

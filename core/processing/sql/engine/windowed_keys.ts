@@ -40,7 +40,7 @@ export function joinWindowedKey(
   return concatBytes([key, suffix]);
 }
 
-/** All windows of a key lie where the key alone would. */
+/** All windows of a key go to the partition of the plain key. */
 export function partitionOfKey(
   key: Uint8Array,
   window: KeyWindow | null,

@@ -90,9 +90,9 @@ export function cellsOf(line: string, delimiter: string): string[] {
 }
 
 /**
- * What holds the delimiter, a quote or a line's end is quoted; so is what begins
- * with a character up to `#` or ends in a blank, and in the first column whatever
- * begins with neither letter nor digit.
+ * A value is quoted if it contains the delimiter, a quote or a line break, begins with a
+ * character up to `#`, or ends in a space. In the first column, it is also quoted unless
+ * it begins with a letter or digit.
  */
 function quotedCell(
   text: string,

@@ -5,7 +5,7 @@ import type { SchemaOptions } from "../../schemas/columns/language.ts";
 import type { RegisteredSchema, SchemaStore } from "../../schemas/store.ts";
 import type { Field, Row, Value } from "../../values/sql_type.ts";
 
-/** Bytes that do not fit the columns: counted, shown, and left out. */
+/** Bytes that do not match the columns: they are counted, reported and skipped. */
 export class RecordError extends Error {
   override readonly name = "RecordError";
 }
@@ -19,9 +19,9 @@ export class UnknownSchemaError extends RecordError {}
 export interface FormatOptions {
   /** A single column without an object around it. */
   readonly isBare: boolean;
-  /** Between columns of DELIMITED. */
+  /** The column separator of DELIMITED. */
   readonly delimiter: string;
-  /** Whether the columns were taken from some of the records. */
+  /** Whether the columns were inferred from a sample of records. */
   readonly isGuessed?: boolean;
   /** Where schemas come from, for formats that have them. */
   readonly schemas?: SideSchemas;
@@ -34,7 +34,7 @@ export interface SideSchemas {
   readonly subject: string;
   /** The name of the schema's record or message. */
   readonly fullName: string | null;
-  /** The schema that is written by, where a statement names it. */
+  /** The id of the schema to write with, if a statement names one. */
   readonly writeId: number | null;
   /** Only for a running query: the id that the schema of `writeId` has in the registry now. */
   readonly currentId?: () => number;
@@ -49,12 +49,12 @@ export interface SideSchemas {
  */
 export interface ColumnReader {
   /**
-   * Takes the next record.
+   * Starts reading the next record.
    *
-   * @throws {RecordError} If the bytes are none of the format.
+   * @throws {RecordError} If the bytes are not in this format.
    */
   open(bytes: Uint8Array): void;
-  /** One column of it, by its place among those of the format. */
+  /** One column of the record, by its index among the format's columns. */
   read(column: number): Value;
   /**
    * Whether each field of the open record is a column, and has a kind of value that this
@@ -67,12 +67,12 @@ export interface Format {
   readonly name: string;
   readonly forKeys: boolean;
   readonly forValues: boolean;
-  /** Why these columns cannot be held; `null` if they can. */
+  /** Why the format cannot hold these columns; `null` if it can. */
   whyNot(columns: readonly Field[], isKey: boolean): string | null;
   /** What `WRAP_SINGLE_VALUE` may be; `null` if it means nothing. */
   readonly wraps: "either" | "never" | "always";
   reader(columns: readonly Field[], options: FormatOptions): ColumnReader;
-  /** @returns What makes the bytes of a row; `null` for one that is a tombstone. */
+  /** @returns A function that encodes a row; `null` for a tombstone. */
   writer(
     columns: readonly Field[],
     options: FormatOptions,

@@ -89,7 +89,7 @@ function bareReader([column]: readonly Field[]): ColumnReader {
   };
 }
 
-/** What the field at a place of the object was the last time. */
+/** The field that was at this position of the object in the previous record. */
 interface Expected {
   /** Its name's bytes, quotes included. */
   readonly name: Uint8Array;
@@ -196,7 +196,7 @@ class ObjectReader implements ColumnReader {
     }
   }
 
-  /** The place after the name that `#columnAt` has read. */
+  /** The position after the name that `#columnAt` has read. */
   #nameEnd = 0;
 
   /** Records of a topic mostly have the same fields in the same order. */

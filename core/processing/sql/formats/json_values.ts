@@ -19,7 +19,7 @@ import {
   stringValue,
 } from "../../values/json_scan.ts";
 
-/** Reads the value between two places. */
+/** Reads the value between two positions. */
 export type ReadJson = (
   bytes: Uint8Array,
   start: number,
@@ -28,7 +28,7 @@ export type ReadJson = (
 
 const QUOTE = 0x22;
 
-/** @throws {JsonError} By what it returns, for a value that the type does not take. */
+/** @throws {JsonError} From the returned function, for a value that the type does not accept. */
 export function jsonReader(type: SqlType): ReadJson {
   const read = readerOf(type);
   return (bytes, start, end) =>
@@ -40,7 +40,7 @@ function readerOf(type: SqlType): ReadJson {
     new JsonError(
       `${JSON.stringify(text.slice(0, 60))} is no ${typeText(type)}`,
     );
-  /** What stands there, in quotes or not. */
+  /** The text without its quotes, if it has any. */
   const bare = (bytes: Uint8Array, start: number, end: number) =>
     bytes[start] === QUOTE
       ? stringValue(bytes, start, end).trim()
@@ -98,7 +98,7 @@ function readerOf(type: SqlType): ReadJson {
         return value;
       };
     case "STRING":
-      // The text of whatever stands there.
+      // The text of any value.
       return (bytes, start, end) =>
         bytes[start] === QUOTE
           ? stringValue(bytes, start, end)
@@ -144,7 +144,7 @@ function structReader(fields: readonly Field[]): ReadJson {
   const indexes = new Map(
     fields.map(({ name }, index) => [name.toUpperCase(), index]),
   );
-  // One that is spelt alike wins over another's case.
+  // An exact match wins over one that differs in case.
   const exact = new Map(fields.map(({ name }, index) => [name, index]));
   return (bytes, start) => {
     const values: Value[] = fields.map(() => null);
@@ -160,7 +160,7 @@ function structReader(fields: readonly Field[]): ReadJson {
   };
 }
 
-/** Up to nine plain digits, the usual case, without a text in between. */
+/** Parses up to nine plain digits, the usual case, without creating a string. */
 function smallWhole(
   bytes: Uint8Array,
   start: number,
@@ -178,7 +178,7 @@ function smallWhole(
   return isNegative ? -value : value;
 }
 
-/** A fraction is cut off. */
+/** A fraction is truncated. */
 function wholeOf(text: string): bigint | null {
   if (/^[+-]?\d+$/.test(text)) return BigInt(text.replace("+", ""));
   const decimal = readDecimal(text);
@@ -202,7 +202,7 @@ function plainDouble(bytes: Uint8Array, start: number, end: number): number {
   return (first === start ? digits : -digits) / (divisor || 1);
 }
 
-/** For a column that was taken for whole by some records: a fraction in another is not cut off unseen. */
+/** For a column inferred as an integer from a sample: a fraction in another record is not silently truncated. */
 export function guessedReader({ name, type }: Field): ReadJson {
   const read = jsonReader(type);
   if (type.kind !== "BIGINT") return read;

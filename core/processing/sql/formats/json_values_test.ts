@@ -7,7 +7,7 @@ import { guessedReader, jsonReader, type ReadJson } from "./json_values.ts";
 const read = (reader: ReadJson, text: string) =>
   reader(encodeUtf8(text), 0, text.length);
 
-Deno.test("a DOUBLE is read to the bit as JSON.parse reads it", () => {
+Deno.test("a DOUBLE has exactly the bits that JSON.parse returns", () => {
   const reader = jsonReader(DOUBLE);
   fc.assert(
     fc.property(
@@ -18,7 +18,7 @@ Deno.test("a DOUBLE is read to the bit as JSON.parse reads it", () => {
   );
 });
 
-Deno.test("a column that was guessed to be whole takes no fraction", () => {
+Deno.test("a column inferred as an integer rejects a fraction", () => {
   const reader = guessedReader({ name: "N", type: BIGINT });
   equal(read(reader, "2.0"), 2n);
   throws(() => read(reader, "-2.5"), /declare N as DOUBLE/);

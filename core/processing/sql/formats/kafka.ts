@@ -6,7 +6,7 @@ import { type Field, typeText, type Value } from "../../values/sql_type.ts";
 import { type Format, RecordError } from "./format.ts";
 
 interface Codec {
-  /** Of every value; `null` if they differ. */
+  /** The size of every value; `null` if it varies. */
   readonly sizeBytes: number | null;
   read(bytes: Uint8Array): Value;
   write(value: Value): Uint8Array;

@@ -56,7 +56,7 @@ export function schemaOptions(
   };
 }
 
-/** What turns a record's bytes into JSON, whichever schema it was written by. */
+/** Returns a function that decodes a record's bytes to JSON, whichever schema wrote it. */
 export function messageReader(
   format: SchemaFormat,
   columns: readonly Field[],

@@ -10,9 +10,9 @@ export interface Aggregator {
   readonly stateType: SqlType;
   start(): State;
   add(state: State, args: readonly Value[]): State;
-  /** Takes out what `add` took in, for tables; `null` if it cannot. */
+  /** Reverses `add`, for tables; `null` if that is not possible. */
   readonly undo: ((state: State, args: readonly Value[]) => State) | null;
-  /** Brings the states of two sessions together, the earlier first. */
+  /** Merges the states of two sessions, the earlier first. */
   merge(first: State, second: State): State;
   result(state: State): Value;
 }
@@ -26,7 +26,7 @@ export interface AggregateFunction {
   readonly gives?: (types: readonly SqlType[]) => SqlType;
   /**
    * @param constants Values of the constant arguments.
-   * @param limit The most values that a setting allows.
+   * @param limit The maximum number of values that a setting allows.
    */
   make(
     types: readonly SqlType[],

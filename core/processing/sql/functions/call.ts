@@ -117,7 +117,7 @@ export function callFunction(
   };
 }
 
-/** `DAYS` in TIMESTAMPADD(DAYS, …) is a word, no column. */
+/** `DAYS` in TIMESTAMPADD(DAYS, …) is a keyword, not a column. */
 function withUnit(
   { args }: ExpressionOf<"call">,
   rows: readonly FunctionRow[],

@@ -4,7 +4,7 @@ import { aggregateRows } from "./aggregates/all.ts";
 import { functionGroups } from "./all.ts";
 import { parseSignature } from "./signature.ts";
 
-/** Each function at least once: what it is given, and what comes out. */
+/** Each function at least once, with its expected result. */
 const CALLS: readonly (readonly [expression: string, result: string])[] = [
   ["ABS(-7)", "7"],
   ["ABS(-7.50)", "7.50"],
@@ -279,14 +279,14 @@ const CALLS: readonly (readonly [expression: string, result: string])[] = [
   ["MONTHNAME(NOW())", "May"],
 ];
 
-Deno.test("each function gives what it says", () => {
+Deno.test("each function returns its expected result", () => {
   const session = new SqlSession();
   for (const [expression, result] of CALLS) {
     equal(session.evaluate(expression), result, expression);
   }
 });
 
-Deno.test("no function is left out of this test or without a description", () => {
+Deno.test("every function is covered by this test and has a description", () => {
   const called = CALLS.map(([expression]) => expression).join(" ");
   const rows = Object.values(functionGroups).flat();
   const names = new Set(
@@ -303,7 +303,7 @@ Deno.test("no function is left out of this test or without a description", () =>
   ok(aggregateRows[0].does !== undefined);
 });
 
-Deno.test("a function that fails gives NULL, and is counted", () => {
+Deno.test("a function that fails returns NULL, and is counted", () => {
   const session = new SqlSession();
   equal(
     session.evaluate(

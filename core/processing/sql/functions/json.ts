@@ -14,14 +14,14 @@ import { jsonWriter } from "../../values/json_text.ts";
 import type { Value } from "../../values/sql_type.ts";
 import type { FunctionRow } from "./table.ts";
 
-/** A value by its place in the bytes of the text. */
+/** A value, as its position in the bytes of the text. */
 interface Place {
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
 }
 
-/** The value that a text begins with; what follows it does not count. */
+/** The value at the start of a text; anything after it is ignored. */
 function whole(text: string): Place {
   const bytes = encodeUtf8(text);
   const start = skipBlanks(bytes, 0);
@@ -36,7 +36,7 @@ function isObject({ bytes, start }: Place): boolean {
   return bytes[start] === 0x7b;
 }
 
-/** Texts without their quotes, all else as it is written. */
+/** Strings without their quotes; other values as they are written. */
 function textOf({ bytes, start, end }: Place): string | null {
   if (isNull(bytes, start, end)) return null;
   return bytes[start] === 0x22
@@ -64,7 +64,7 @@ function fieldsOf(object: Place): Map<string, Place> {
 
 const STEP = /\.([^.\[\]]+)|\[(\d+)\]|\['([^']+)'\]/y;
 
-/** `$.a[0].b` as names and numbers; `null` for a path that leads nowhere. */
+/** `$.a[0].b` as names and indexes; `null` for a path that cannot match. */
 function stepsOf(path: string): (string | number)[] | null {
   if (path[0] !== "$") {
     throw new Error(`a path begins with $, not ${JSON.stringify(path)}`);

@@ -26,7 +26,7 @@ function masker(masks: Masks): (character: string) => string {
 const maskAll = (text: string, masks: Masks) =>
   [...text].map(masker(masks)).join("");
 
-/** Masks one side of a place. */
+/** Masks the text on one side of a position. */
 function partly(
   name: string,
   does: string,

@@ -22,19 +22,19 @@ function ofDouble(
   return { signature: `${name}(DOUBLE) DOUBLE`, does, f };
 }
 
-/** How a number becomes one with fewer digits. */
+/** A rounding mode. */
 type Cut = (unscaled: bigint, divisor: bigint) => bigint;
 
 const floorOf: Cut = (unscaled, divisor) => {
   const quotient = unscaled / divisor;
   return unscaled % divisor < 0n ? quotient - 1n : quotient;
 };
-/** Halves go up, also below zero. */
+/** Halves round up, for negative numbers too. */
 const nearest: Cut = (unscaled, divisor) =>
   floorOf(unscaled * 2n + divisor, divisor * 2n);
 const truncated: Cut = (unscaled, divisor) => unscaled / divisor;
 
-/** Keeps so many digits after the point; the result has the scale that it had. */
+/** Keeps this many digits after the decimal point; the scale is unchanged. */
 function cutDecimal(cut: Cut, unscaled: bigint, scale: number, digits: number) {
   if (digits >= scale) return unscaled;
   const divisor = powerOfTen(scale - digits);
@@ -91,7 +91,7 @@ export function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
   ];
 }
 
-/** Functions that give the type that they take. */
+/** Functions whose result has the type of their argument. */
 function keeping(
   name: string,
   does: string,
@@ -125,7 +125,7 @@ function keeping(
 const absolute = (x: bigint) => x < 0n ? -x : x;
 const same = (x: bigint) => x;
 
-/** Of some values the one that `isBetter` than the others; NULLs do not count. */
+/** Picks the value that `isBetter` than the others; NULLs are ignored. */
 function best(
   name: string,
   does: string,
@@ -169,7 +169,7 @@ function best(
       isFor: hasValue,
       f: byBytes,
     },
-    // INT beside BIGINT could become either of two types, but a DOUBLE takes all in.
+    // INT with BIGINT could resolve to either of two types, but DOUBLE accepts all.
     {
       signature: `${name}(DOUBLE, DOUBLE...) DOUBLE`,
       takesNull: true,
@@ -180,7 +180,7 @@ function best(
   ];
 }
 
-/** NULLs alone have no type. */
+/** Arguments that are all NULL have no type. */
 function hasValue(types: readonly (SqlType | null)[]): boolean {
   return types.some((type) => type !== null);
 }

@@ -64,7 +64,7 @@ export function regexp(pattern: string): RegExp {
   return made;
 }
 
-/** `$1` as Java reads it; JavaScript's other signs stay text. */
+/** `$1` as Java reads it; JavaScript's other special sequences stay literal. */
 function replacement(text: string): (...found: unknown[]) => string {
   return (...found) =>
     text.replaceAll(

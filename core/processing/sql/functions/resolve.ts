@@ -9,7 +9,7 @@ import type { Parameter, Pattern, Signature } from "./signature.ts";
 /** An argument: its type, `null` for the bare NULL, or a lambda's number of parameters. */
 export type Argument = SqlType | null | { readonly lambda: number };
 
-/** The type of words such as DAYS, which nothing else has. */
+/** The type of keywords such as DAYS, and of nothing else. */
 export const UNIT: SqlType = { kind: "STRUCT", fields: [] };
 
 /** What the names in a signature stand for. */
@@ -51,7 +51,7 @@ export function matchSignature(
   return { bindings, cost, parameters: patterns };
 }
 
-/** One pattern an argument; `null` if there are too few or too many. */
+/** One pattern per argument; `null` if there are too few or too many. */
 export function spread(
   parameters: readonly Parameter[],
   count: number,
@@ -72,7 +72,7 @@ export function spread(
   return parameters.slice(0, count).map(({ type }) => type);
 }
 
-/** What it costs that a type takes a pattern's place; `null` if it cannot. */
+/** The cost of matching a type to a pattern; `null` if it does not match. */
 function fit(
   pattern: Pattern,
   type: SqlType,
@@ -124,7 +124,7 @@ function distance(from: SqlType, to: SqlType): number {
   return Math.max(0, ORDER.indexOf(to.kind) - ORDER.indexOf(from.kind));
 }
 
-/** The type that a pattern has come to mean; `null` if a name in it is open. */
+/** The type that a pattern resolves to; `null` if a name in it is unbound. */
 export function typeOf(pattern: Pattern, bindings: Bindings): SqlType | null {
   switch (pattern.kind) {
     case "type":

@@ -11,18 +11,18 @@ export type Body = (...args: any[]) => Value;
 export interface FunctionRow {
   /** As `signature.ts` reads it. */
   readonly signature: string;
-  /** What it does, in the first row of a name. */
+  /** The description, in the first row of a name. */
   readonly does?: string;
-  /** True if it is called with NULLs; else one makes the result NULL. */
+  /** True if it is called with NULLs; otherwise a NULL argument makes the result NULL. */
   readonly takesNull?: true;
   /** True if each item of its result becomes a row. */
   readonly makesRows?: true;
-  /** Says no to types that the signature would take. */
+  /** Rejects types that the signature would accept. */
   readonly isFor?: (types: readonly (SqlType | null)[]) => boolean;
-  /** The result's type where the signature cannot say it. */
+  /** The result type, if the signature cannot express it. */
   readonly gives?: (types: readonly SqlType[]) => SqlType;
   readonly f?: Body;
-  /** Makes the function for types; in place of `f`. */
+  /** Builds the function for specific types; used instead of `f`. */
   readonly make?: (
     types: readonly SqlType[],
     result: SqlType,
@@ -30,7 +30,7 @@ export interface FunctionRow {
   ) => Body;
 }
 
-/** What the world gives to the few functions that ask it. */
+/** The environment for the few functions that need it. */
 export interface CallContext {
   /** The time of the wall clock. */
   readonly nowMs: () => number;

@@ -23,10 +23,10 @@ function substring(x: Sequence, from: number, length?: number): Sequence {
     : slice(x, start, start + Math.max(length, 0));
 }
 
-/** The most that a padded or repeated text may come to. */
+/** The maximum length of a padded or repeated string. */
 const LENGTH_MAX = 1 << 26;
 
-/** `null` if there is no such length or nothing to fill it with. */
+/** `null` if the length is invalid or the padding is empty. */
 function padding(x: Sequence, length: number, pad: Sequence): Sequence | null {
   if (length < 0 || pad.length === 0) return null;
   if (length > LENGTH_MAX) throw new Error(`${length} is too long`);
@@ -63,7 +63,7 @@ function present(parts: readonly (Sequence | null)[]): Sequence[] {
   return parts.filter((part) => part !== null);
 }
 
-/** From 1; 0 if it is not there. A negative start searches backwards. */
+/** 1-based; 0 if not found. A negative start searches backwards. */
 function instr(text: string, part: string, start = 1, count = 1): number {
   let at = start > 0 ? start - 1 : text.length + start;
   for (let found = 0; found < count; found++) {

@@ -16,7 +16,7 @@ const UNITS_MS: { readonly [unit: string]: number } = {
   WEEKS: 7 * DAY_MS,
 };
 
-/** A moment so many units later. */
+/** Adds a number of units to a time. */
 export function added(
   unit: string,
   count: number,

@@ -1,4 +1,4 @@
-// The records of all that a query reads, as they arrive.
+// The records of all sources of a query, as they arrive.
 
 import { type Clock, sleep } from "../../../platform/host/host.ts";
 import { type Input, listsOf } from "../cluster/cluster.ts";
@@ -7,7 +7,7 @@ import type { Source } from "../plan/source.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import { TimeOrder } from "./time_order.ts";
 
-/** Records that have come, all of one topic. */
+/** Records that have arrived, all from one topic. */
 export interface Arrivals {
   readonly topic: string;
   readonly records: readonly TopicRecord[];
@@ -18,7 +18,7 @@ interface ArrivalOptions {
   readonly schemas: Schemas;
   readonly clock: Clock;
   readonly hasEnd: boolean;
-  /** By their times, as joins and windows need them. */
+  /** In timestamp order, as joins and windows need them. */
   readonly isOrdered: boolean;
 }
 
@@ -32,7 +32,7 @@ export async function openArrivals(
   const inputs = new Map<string, Input>();
   const close = () => inputs.forEach((input) => input.close());
   try {
-    // Of records of one time, those of tables come first.
+    // For equal timestamps, the records of tables come first.
     for (
       const source of sources.toSorted((a, b) =>
         Number(b.what === "TABLE") - Number(a.what === "TABLE")
@@ -69,10 +69,10 @@ async function* single(
   for await (const records of listsOf(input)) yield { topic, records };
 }
 
-/** Where records never end, those that are there do not wait for long for others. */
+/** On unbounded input, available records wait only briefly for those of other inputs. */
 const SILENCE_MS = 200;
 
-/** Several inputs by time. */
+/** Merges several inputs by timestamp. */
 async function* merged(
   inputs: ReadonlyMap<string, Input>,
   clock: Clock,

@@ -1,5 +1,5 @@
-// Rows that lie in no topic, as the records of a stream of JSON: those of a subquery and
-// of a Parquet file.
+// Presents rows that are in no topic, those of a subquery or a Parquet file, as the
+// records of a JSON stream.
 
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { json } from "../formats/json.ts";

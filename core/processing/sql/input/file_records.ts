@@ -1,4 +1,4 @@
-// Files as streams: CSV, NDJSON, and the log of a partition whose broker stands still.
+// Files as streams: CSV, NDJSON, and the log of a partition whose broker is stopped.
 
 import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import {
@@ -56,7 +56,7 @@ export function isCsvPath(path: string): boolean {
   return /\.(csv|tsv)(\.gz)?$/i.test(path);
 }
 
-/** @throws {SqlError} If there is no such file, or nothing in it. */
+/** @throws {SqlError} If the file does not exist or is empty. */
 export function openFile(
   disk: Disk,
   path: string,

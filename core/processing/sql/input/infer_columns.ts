@@ -39,13 +39,13 @@ interface Side {
   readonly format: Format;
 }
 
-/** A type with what is not known yet: `null` has come as nothing but NULL. */
+/** A partly inferred type: `null` if only NULL has been seen. */
 type Guess = SqlType | null;
 
 /**
- * The stream that a topic's records look like.
+ * Infers a stream from a topic's records.
  *
- * @param name As queries call it.
+ * @param name Its name in queries.
  */
 export function inferSource(
   name: string,
@@ -95,7 +95,7 @@ function isText(bytes: Uint8Array): boolean {
   }
 }
 
-/** What Kafka's own serializers wrote, by its size. */
+/** Infers from the size what Kafka's own serializers wrote. */
 function keyType(samples: readonly Uint8Array[]): SqlType {
   if (samples.every(isText)) return STRING;
   if (samples.every(({ length }) => length === 4)) return INT;
@@ -123,7 +123,7 @@ function inferValue(samples: readonly Uint8Array[]): Side {
       return false;
     }
   });
-  // A few others among them are counted as records that do not fit.
+  // A few non-objects among them are counted as mismatched records.
   if (2 * objects.length > samples.length && fields.size > 0) {
     return { columns: columnsOf(fields), format: json };
   }
@@ -142,7 +142,8 @@ function addFields(
   });
   eachField(bytes, start, (nameAt, nameEnd, at) => {
     const spelt = stringValue(bytes, nameAt, nameEnd);
-    // Others may spell the same field `id` and `ID`; one record has both for two.
+    // Different records may spell one field `id` and `ID`; if one record has both, they
+    // are two fields.
     const name = fields.has(spelt)
       ? spelt
       : fields.keys().find((known) =>
@@ -154,10 +155,7 @@ function addFields(
   });
 }
 
-/**
- * Plain names count in upper case, so that they need no quotes; JSON's are found in
- * any case.
- */
+/** Plain names are converted to upper case, so that they need no quotes; JSON fields match in any case. */
 function columnsOf(fields: ReadonlyMap<string, Guess>): Field[] {
   const names = [...fields.keys()];
   return names.map((name) => {
@@ -173,7 +171,7 @@ function columnsOf(fields: ReadonlyMap<string, Guess>): Field[] {
   });
 }
 
-/** What has only been NULL takes any text, until more is known. */
+/** A column that has only been NULL accepts any text, until more is known. */
 const UNKNOWN: SqlType = { ...STRING };
 
 /** `{}` may be any object. */
@@ -227,7 +225,7 @@ function numberType(bytes: Uint8Array, start: number): SqlType {
   return isWhole ? integerType(decodeUtf8(bytes.subarray(start, end))) : DOUBLE;
 }
 
-/** A type that holds what either does. */
+/** A type that holds the values of both. */
 function both(a: Guess, b: Guess): Guess {
   if (a === null || b === null) return a ?? b;
   if (a === UNKNOWN || a === EMPTY && b.kind === "STRUCT") return b;
@@ -276,7 +274,7 @@ export function createStatement(source: Source): string {
 }
 
 function columnText({ name, type }: Field): string {
-  // Names in types need no quotes either, where they are plain.
+  // Plain names in types need no quotes either.
   const text = typeText(type).replaceAll(/`([A-Z_][A-Z0-9_]*)`/g, "$1");
   return `${shortName(name)} ${text}`;
 }

@@ -2,7 +2,7 @@ import { equal } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { createStatement, inferSource } from "./infer_columns.ts";
 
-/** The columns that JSON objects are taken for. */
+/** The columns inferred from JSON objects. */
 function columnsOf(...values: readonly string[]): string {
   const samples = values.map((value) => ({
     key: null,
@@ -23,7 +23,7 @@ Deno.test("columns are those of all samples, in types that hold them all", () =>
     ["A STRUCT<X BIGINT, Y STRING>", '{"a":{"x":1}}', '{"a":{"y":"z"}}'],
     ["A MAP<STRING, STRING>", '{"a":{}}'],
     ["A STRUCT<X BIGINT>", '{"a":{}}', '{"a":{"x":1}}'],
-    // The same field in other letters, unless a record has both.
+    // The same field in a different case, unless a record has both.
     ["ID BIGINT", '{"id":1}', '{"ID":2}'],
     ["`id` BIGINT, ID STRING", '{"id":1,"ID":"x"}', '{"id":2}'],
     ["`a b` BIGINT, `SELECT` BIGINT", '{"a b":1,"select":1}'],

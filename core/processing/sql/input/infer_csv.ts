@@ -22,7 +22,7 @@ import {
 } from "../../values/sql_type.ts";
 import { looksLikeTimestamp } from "../../values/iso_time.ts";
 
-/** The delimiter that a file's first line has most of. */
+/** The most frequent delimiter in a file's first line. */
 export function delimiterOf(line: string): string {
   const counts = [",", ";", "\t", "|"].map((delimiter) => ({
     delimiter,

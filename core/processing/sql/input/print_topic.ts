@@ -14,7 +14,7 @@ import { cachedPattern } from "../../values/time_pattern.ts";
 
 type Guess = readonly [format: string, text: string];
 
-/** The lines of each list of records; a format is said where it is another than before. */
+/** The lines of each list of records; the format is printed whenever it changes. */
 export async function* printedLines(
   { topic, interval, limit }: StatementOf<"print">,
   input: Input,

@@ -1,5 +1,6 @@
-// Records of several partitions or files in the order of their times, as far as that is
-// known: one waits until every other place has shown its next record, or its end.
+// Merges the records of several partitions or files in timestamp order, as far as that is
+// known: a record waits until every other input has provided its next record or has
+// ended.
 
 interface Timed {
   readonly timestampMs: number;
@@ -20,19 +21,19 @@ export class TimeOrder<K, T extends Timed> {
     }
   }
 
-  /** Adds the next records of a place, in their own order. */
+  /** Adds the next records of an input, in their own order. */
   add(place: K, records: readonly T[]): void {
     const queue = this.#queues.get(place)!;
     queue.records = [...queue.records.slice(queue.next), ...records];
     queue.next = 0;
   }
 
-  /** Says that a place has no more. */
+  /** Marks the end of an input. */
   end(place: K): void {
     this.#queues.get(place)!.isOpen = false;
   }
 
-  /** Places whose next record has to be there before any other may go. */
+  /** The inputs whose next record must arrive before any other can be released. */
   get waitedFor(): K[] {
     return [...this.#queues].filter(([, queue]) =>
       queue.isOpen && isEmpty(queue)
@@ -45,9 +46,9 @@ export class TimeOrder<K, T extends Timed> {
   }
 
   /**
-   * Takes what may go now.
+   * Takes the records that can be released now.
    *
-   * @param isAll Waits for nobody: the rest may come much later.
+   * @param isAll Waits for no input: the rest may arrive much later.
    */
   take(isAll = false): [K, T][] {
     const taken: [K, T][] = [];

@@ -6,7 +6,7 @@ const at = (...times: number[]) =>
 const shown = (taken: readonly [string, { readonly timestampMs: number }][]) =>
   taken.map(([place, { timestampMs }]) => `${place}${timestampMs}`).join(" ");
 
-Deno.test("records of several places go by their times", () => {
+Deno.test("records of several inputs are merged by timestamp", () => {
   const order = new TimeOrder<string, { timestampMs: number }>(["a", "b"]);
   order.add("a", at(1, 4, 9));
   deepStrictEqual([shown(order.take()), order.waitedFor], ["", ["b"]]);
@@ -19,13 +19,13 @@ Deno.test("records of several places go by their times", () => {
   deepStrictEqual([shown(order.take()), order.isEmpty], ["a9", true]);
 });
 
-Deno.test("nothing waits for a place that may stay silent", () => {
+Deno.test("nothing waits for an input that may stay idle", () => {
   const order = new TimeOrder<string, { timestampMs: number }>(["a", "b"]);
   order.add("a", at(7));
   deepStrictEqual(shown(order.take(true)), "a7");
 });
 
-Deno.test("a place keeps its own order, whatever the times", () => {
+Deno.test("an input keeps its own order, whatever the timestamps", () => {
   const order = new TimeOrder<string, { timestampMs: number }>(["a", "b"]);
   order.add("a", at(5, 2, 8));
   order.add("b", at(4, 6));

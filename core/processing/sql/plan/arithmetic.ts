@@ -106,7 +106,7 @@ function isWhole({ kind }: SqlType): boolean {
   return kind === "INT" || kind === "BIGINT";
 }
 
-/** Operands as the operation takes them: decimals each keep their own scale. */
+/** Converts operands for the operation: each decimal keeps its own scale. */
 function converted({ f, type }: Compiled, result: SqlType): Evaluate {
   const to = result.kind === "DECIMAL" ? decimalOf(type!)! : result;
   if (type!.kind === to.kind) return f;
@@ -143,7 +143,7 @@ function lenient(
   };
 }
 
-/** Within a lambda a NULL spoils the whole call, not only this result. */
+/** Within a lambda, a NULL fails the whole call, not only this result. */
 function strict(
   a: Evaluate,
   b: Evaluate,

@@ -32,7 +32,7 @@ export type Comparison = Extract<
   "=" | "<>" | "<" | "<=" | ">" | ">=" | "DISTINCT"
 >;
 
-/** One side, with what it was written as. */
+/** One operand, with its source expression. */
 export interface Side {
   readonly compiled: Compiled;
   readonly expression: Expression;
@@ -40,7 +40,7 @@ export interface Side {
 
 const DAY_MS = 86_400_000;
 
-/** Names of BIGINT columns that hold times, and so take dates in quotes. */
+/** Names of BIGINT columns that hold times, and so accept quoted dates. */
 const TIME_NAMES = new Set(["ROWTIME", "WINDOWSTART", "WINDOWEND"]);
 
 /** @param unknown The result if an operand is NULL: false in ksqlDB, NULL in standard SQL. */

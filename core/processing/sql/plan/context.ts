@@ -1,4 +1,4 @@
-// What planning a query needs to know of its surroundings.
+// The environment that planning a query needs.
 
 import type { AggregateTable } from "../functions/aggregates/all.ts";
 import type { Scope } from "./scope.ts";
@@ -11,6 +11,6 @@ export interface PlanContext {
   readonly settings: Settings;
   /** @throws {SqlError} If there is none. */
   source(name: string, at: number): Source;
-  /** Where the result is kept, it needs its keys and names that are free. */
+  /** A persistent result needs its keys, and column names that are not reserved. */
   readonly isPersistent: boolean;
 }

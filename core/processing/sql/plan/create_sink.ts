@@ -14,7 +14,7 @@ import type { Settings } from "./settings.ts";
 import { formatNamed, sideFormat } from "./side_formats.ts";
 import type { SideFormat, Source } from "./source.ts";
 
-/** @throws {SqlError} If the results do not fit what they are to become. */
+/** @throws {SqlError} If the results do not fit the stream or table to be created. */
 export function createSink(
   statement: StatementOf<"createAs">,
   plan: QueryPlan,
@@ -120,7 +120,7 @@ function checkPersistent(
   checkEndless(plan, at);
 }
 
-/** @throws {SqlError} For what a query that never ends cannot do. */
+/** @throws {SqlError} For anything that an unbounded query cannot do. */
 export function checkEndless(plan: QueryPlan, at: number): void {
   if (plan.limit !== null) {
     throw new SqlError("a persistent query has no LIMIT; it never ends", at);
@@ -142,7 +142,7 @@ export function checkEndless(plan: QueryPlan, at: number): void {
   }
 }
 
-/** What is kept between rows is stored in the source's format. */
+/** Aggregate state is stored in the source's format. */
 function checkStates({ group }: QueryPlan, source: Source, at: number): void {
   for (const { name, aggregator } of group?.aggregates ?? []) {
     const column = { name: "STATE", type: aggregator.stateType };

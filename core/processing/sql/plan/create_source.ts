@@ -1,4 +1,5 @@
-// CREATE STREAM and CREATE TABLE over a topic: the statement, checked, as a source.
+// CREATE STREAM and CREATE TABLE over a topic: validates the statement and builds the
+// source.
 
 import { kafka } from "../formats/kafka.ts";
 import { none } from "../formats/none.ts";
@@ -24,7 +25,7 @@ import {
   type TimeColumn,
 } from "./source.ts";
 
-/** @throws {SqlError} That says what does not fit. */
+/** @throws {SqlError} If the statement is invalid. */
 export function createSource(
   statement: StatementOf<"create">,
   types: ReadonlyMap<string, SqlType>,
@@ -207,7 +208,7 @@ function keyWindow(
   return { kind, sizeMs };
 }
 
-/** @throws {SqlError} If the column is not there or holds no time. */
+/** @throws {SqlError} If the column does not exist or holds no time. */
 export function timeColumn(
   properties: CheckedProperties,
   columns: readonly Field[],

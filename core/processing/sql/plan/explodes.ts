@@ -16,7 +16,7 @@ function makesRows(expression: Expression, { functions }: Scope): boolean {
     functions.get(expression.name)?.[0].makesRows === true;
 }
 
-/** @throws {SqlError} If one stands in any of these. */
+/** @throws {SqlError} If any of these expressions contains one. */
 export function rejectExplodes(
   expressions: readonly (Expression | null)[],
   place: string,
@@ -36,7 +36,7 @@ export function rejectExplodes(
   }
 }
 
-/** Replaces EXPLODE(…) by columns that stand after the rows' own. */
+/** Replaces EXPLODE(…) by columns that follow the rows' own. */
 export function takeExplodes(
   items: readonly Item[],
   relation: Relation,

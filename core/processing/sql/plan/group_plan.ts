@@ -21,7 +21,7 @@ export interface GroupPlan {
   readonly having: Expression | null;
 }
 
-/** How long late records are waited for, where a statement says nothing. */
+/** The grace period for late records, if a statement sets none. */
 export const DEFAULT_GRACE_MS = 86_400_000;
 
 export function graceOf(

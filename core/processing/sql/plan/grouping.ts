@@ -44,7 +44,7 @@ export class Grouping {
       readonly scope: Scope;
       readonly table: AggregateTable;
       readonly window: WindowClause | null;
-      /** Whether the rows are a table's, which take back what they said. */
+      /** Whether the rows are a table's, whose updates retract earlier rows. */
       readonly isTable: boolean;
       readonly limitOf: (name: string) => number;
     },

@@ -11,9 +11,9 @@ export interface JoinPlan {
   readonly within: Join["within"];
   /** What the rows so far are keyed by, if that is not `left` already. */
   readonly isKeyed: boolean;
-  /** Whether the joined source's own key is meant. */
+  /** Whether the join is on the joined source's own key. */
   readonly isRightKeyed: boolean;
-  /** A table whose value, not its key, names the other's key. */
+  /** A foreign-key join: a table's value, not its key, refers to the other's key. */
   readonly isForeign: boolean;
   /** Of both sides. */
   readonly keyType: SqlType;

@@ -1,4 +1,4 @@
-// ON: which values of the two sides of a join have to be the same.
+// ON: which values of the two sides of a join must be equal.
 
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
@@ -21,7 +21,7 @@ interface Sides {
   readonly keyType: SqlType;
 }
 
-/** Where a query ends, ON may have several equalities: they are one of two STRUCTs. */
+/** In a bounded query, ON may have several equalities: they become one equality of two STRUCTs. */
 export function joinSides(
   join: Join,
   relation: Relation,
@@ -64,7 +64,7 @@ export function joinSides(
   };
 }
 
-/** The equality of ON, its sides where they belong. */
+/** The equality of ON, with each operand assigned to its side. */
 function sidesOf(
   { on, at }: Join,
   relation: Relation,

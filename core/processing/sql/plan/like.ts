@@ -1,12 +1,12 @@
 // LIKE: `%` is any text, `_` one character, an escaped one itself.
 //
-// The pieces between the `%` are searched from left to right, each at the first
-// place where it fits, so that no pattern takes longer than text times piece.
+// The pieces between the `%` are matched from left to right, each at its first possible
+// position, so that the time is bounded by text length times piece length.
 
 /** Characters; `null` stands for any one. */
 type Piece = readonly (string | null)[];
 
-/** @param escape The character that takes the next one's meaning away. */
+/** @param escape The character that makes the next one literal. */
 export function likeTest(
   escape: string | null,
 ): (text: string, pattern: string) => boolean {

@@ -20,7 +20,7 @@ import type { Compiled, Typed } from "./scope.ts";
 
 type Compile = (expression: Expression) => Compiled;
 
-/** The one type of all; `null` if each is the bare NULL. */
+/** The common type of all items; `null` if each is the NULL literal. */
 export function leadingType(
   items: readonly Expression[],
   compile: Compile,
@@ -85,7 +85,7 @@ function innerType(
   }, lead);
 }
 
-/** What a list's type becomes with a literal in it. */
+/** The type of a list after a literal is added to it. */
 function bentType(
   lead: SqlType,
   item: Extract<Expression, { kind: "literal" }>,

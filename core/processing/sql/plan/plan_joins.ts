@@ -1,5 +1,5 @@
-// JOIN … ON: which values of the two sides have to be the same, and what the rows
-// are keyed by afterwards.
+// JOIN … ON: which values of the two sides must be equal, and what the rows are keyed by
+// afterwards.
 
 import { isFramed } from "../formats/registry.ts";
 import { SqlError } from "../sql_error.ts";
@@ -167,7 +167,7 @@ function named(key: Expression, relation: Relation): Expression {
   return key.kind === "column" ? columnAt(relation, key.index, key.at) : key;
 }
 
-/** The joined value as a column of its own, where no plain column has it. */
+/** Adds the join value as a separate column, if no plain column has it. */
 function withRowKey(relation: Relation, type: SqlType): Relation {
   const taken = new Set(relation.columns.map(({ name }) => name));
   let name = "ROWKEY";
@@ -232,7 +232,7 @@ function checkWindows(
   isByKeys: boolean,
 ): void {
   if (left.window === null && right.window === null) return;
-  // Keys that are written again meet by their starts alone.
+  // Re-encoded keys match only by their window starts.
   const isRekeyed = isFramed(left.key);
   const [a, b] = [left, right].map(({ window }) =>
     window === null

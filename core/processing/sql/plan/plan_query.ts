@@ -22,7 +22,7 @@ import { WINDOW_BOUNDS } from "./source.ts";
 import { splitKeys } from "./split_keys.ts";
 import { rejectBoundedOnly } from "./bounded_only.ts";
 
-/** @throws {SqlError} That says what does not fit. */
+/** @throws {SqlError} If the query is invalid. */
 export function planQuery(query: Query, context: PlanContext): QueryPlan {
   rejectBoundedOnly(query);
   const { scope, aggregates } = context;
@@ -42,7 +42,7 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   const groupBy = groupKeys(query, joined, context);
   const items = projection(query.items, {
     relation,
-    // A persistent query over one source gives the windows in its keys alone.
+    // A persistent query over one source has the windows only in its keys.
     all: context.isPersistent && joins.length === 0
       ? starOf(query, joined, partitionBy)
       : withWindows(starOf(query, joined, partitionBy), joined),
@@ -109,7 +109,7 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   };
 }
 
-/** A query that ends may name them as ORDER BY does, by a column's alias or number. */
+/** A bounded query may name them as ORDER BY does, by a column's alias or number. */
 function groupKeys(
   { groupBy, items, emit }: Query,
   relation: Relation,

@@ -7,7 +7,7 @@ import { RESERVED_COLUMNS } from "./source.ts";
 
 export interface Item {
   readonly name: string;
-  /** Its names are looked up. */
+  /** Its names are resolved. */
   readonly expression: Expression;
   readonly at: number;
   /** Whether it came with `*`. */
@@ -20,7 +20,7 @@ interface ProjectionOptions {
   readonly all: readonly Expression[];
   /** Type of an expression, for `e->*`. */
   readonly fieldsOf: (expression: Expression) => readonly string[];
-  /** Persistent results may not take the names of columns that are always there. */
+  /** Persistent results may not use the names of columns that always exist. */
   readonly checksNames: boolean;
 }
 
@@ -144,7 +144,7 @@ export function allColumns(
   );
 }
 
-/** The column that ORDER BY means by its name or its number, if it does. */
+/** The column that ORDER BY refers to by name or number, if any. */
 export function sortedItem<T extends { readonly name: string }>(
   of: Expression,
   items: readonly T[],

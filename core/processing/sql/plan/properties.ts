@@ -91,7 +91,7 @@ export interface CheckedProperties {
   has(name: string): boolean;
 }
 
-/** @throws {SqlError} That names the property which does not fit. */
+/** @throws {SqlError} Names the invalid property. */
 export function checkProperties(
   properties: Properties,
   place: "create" | "query",

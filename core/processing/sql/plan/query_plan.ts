@@ -14,7 +14,7 @@ export interface OutputColumn extends Field {
 }
 
 export interface QueryPlan {
-  /** What the result is. */
+  /** Whether the result is a stream or a table. */
   readonly what: SourceKind;
   /** The leftmost source. */
   readonly source: Source;
@@ -23,11 +23,11 @@ export interface QueryPlan {
   /** The rows after the joins. */
   readonly relation: Relation;
   readonly where: Expression | null;
-  /** New keys, where the rows get others; `[]` takes them away. */
+  /** New keys, if the rows are rekeyed; `[]` removes the key. */
   readonly partitionBy: readonly Expression[] | null;
   /** GROUP BY; keys and values below are then of its rows. */
   readonly group: GroupPlan | null;
-  /** EXPLODE and its like; their results stand after the relation's columns. */
+  /** EXPLODE and similar functions; their results follow the relation's columns. */
   readonly explodes: readonly Expression[];
   readonly keys: readonly OutputColumn[];
   readonly values: readonly OutputColumn[];
@@ -41,12 +41,12 @@ export interface QueryPlan {
   readonly emitsFinal: boolean;
 }
 
-/** All that a query reads. */
+/** All sources that a query reads. */
 export function sourcesOf({ source, joins }: QueryPlan): readonly Source[] {
   return [source, ...joins.map((join) => join.source)];
 }
 
-/** The places of all that a query takes of the rows after its joins. */
+/** The indexes of all columns that a query reads from the rows after its joins. */
 export function columnsNeeded(
   { where, group, columns, explodes, relation }: QueryPlan,
 ): number[] {

@@ -18,7 +18,7 @@ interface RegisteredOptions {
   readonly at: number;
 }
 
-/** The declared columns, or those of the schema where there are none. */
+/** The declared columns, or those of the schema if none are declared. */
 export function registeredColumns(
   side: "KEY" | "VALUE",
   declared: readonly Field[],

@@ -1,4 +1,4 @@
-// What statements are refused for, by cause, each with what the message has to name.
+// Rejected statements by cause, each with what the error message must name.
 
 import { match, throws } from "node:assert/strict";
 import { SqlSession } from "../../../testing/fixtures/sql_session.ts";
@@ -178,7 +178,7 @@ const REJECTIONS: {
 };
 
 for (const [cause, cases] of Object.entries(REJECTIONS)) {
-  Deno.test(`refused: ${cause}`, () => {
+  Deno.test(`rejected: ${cause}`, () => {
     for (const [statement, message] of cases) {
       const session = new SqlSession().run(MADE);
       const before = [...session.catalog.sources.keys()].join();

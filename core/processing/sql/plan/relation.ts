@@ -14,14 +14,14 @@ interface RelationColumn extends Field {
   readonly role: "key" | "value" | "header" | "pseudo";
 }
 
-/** A row's columns, by their places. */
+/** A row's columns, by position. */
 export interface Relation {
   readonly columns: readonly RelationColumn[];
-  /** Aliases, in order; with one alone, names need none. */
+  /** Aliases, in order; if there is only one, names need no qualifier. */
   readonly sources: readonly string[];
 }
 
-/** Keys, values, headers, then what every record has. */
+/** Keys, values, headers, then the pseudo columns. */
 export function relationOf(source: Source, alias: string): Relation {
   const columns = [
     ...source.keys.map((field) => ({ ...field, role: "key" as const })),
@@ -59,9 +59,9 @@ export function columnAt(
 }
 
 /**
- * Looks up the names in an expression.
+ * Resolves the names in an expression.
  *
- * @throws {SqlError} For one that is not there, or means several columns.
+ * @throws {SqlError} If a name is unknown or ambiguous.
  */
 export function resolveNames(
   expression: Expression,
@@ -84,7 +84,7 @@ export function resolveNames(
     const body = resolveNames(expression.body, relation, inner);
     return { ...expression, body };
   }
-  // The unit of TIMESTAMPADD(DAYS, …) is a word, unless a column has its name.
+  // The unit of TIMESTAMPADD(DAYS, …) is a keyword, unless a column has its name.
   if (
     expression.kind === "call" &&
     /^(TIMESTAMP|DATE|TIME)(ADD|SUB)$/.test(expression.name)

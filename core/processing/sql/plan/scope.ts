@@ -12,7 +12,7 @@ export interface Compiled {
   /** `null` is that of the literal NULL, which fits anywhere. */
   readonly type: SqlType | null;
   readonly f: Evaluate;
-  /** Set where every row gives the same. */
+  /** Set if the value is the same for every row. */
   readonly isConstant: boolean;
 }
 
@@ -21,7 +21,7 @@ export interface Typed extends Compiled {
   readonly type: SqlType;
 }
 
-/** What failed while rows were worked on; the value was NULL instead. */
+/** Failures during the evaluation of rows; the value was NULL instead. */
 export interface Faults {
   count: number;
   /** The last one's text. */
@@ -52,9 +52,9 @@ export interface Scope {
   /** Names of aggregate and window functions, for suggestions. */
   readonly otherFunctions?: readonly string[];
   readonly faults: Faults;
-  /** Records that do not fit their columns, and are left out. */
+  /** Records that do not match their columns, and are skipped. */
   readonly misfits: Faults;
-  /** Whether the first of them ends the query. */
+  /** Whether the first of them fails the query. */
   readonly isStrict: boolean;
   /** Standard SQL semantics (three-valued logic, checked arithmetic, widening) instead of ksqlDB's. */
   readonly isStandard?: boolean;
@@ -80,7 +80,7 @@ const COMMON_NAMES = new Map(
   }).map(([name, kind]) => [name, { kind } as SqlType]),
 );
 
-/** The type that a written one means. */
+/** Resolves a type name to its type. */
 export function resolveType(
   name: TypeName,
   types: ReadonlyMap<string, SqlType>,
@@ -130,7 +130,7 @@ export function constant(type: SqlType | null, value: Value): Compiled {
   return { type, f: () => value, isConstant: true };
 }
 
-/** The type, where the bare NULL makes no sense. */
+/** Requires a type, in places where the NULL literal is not allowed. */
 export function typed(compiled: Compiled, { at }: Expression): Typed {
   if (compiled.type === null) {
     throw new SqlError(

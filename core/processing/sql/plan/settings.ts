@@ -4,14 +4,14 @@ import { likelyName } from "../likely_name.ts";
 import { shown, SqlError } from "../sql_error.ts";
 
 export interface Settings {
-  /** `null` if each statement says it. */
+  /** `null` if each statement must specify it. */
   readonly keyFormat: string | null;
   readonly valueFormat: string | null;
   readonly wrapsSingleValues: boolean;
   readonly topicPrefix: string;
   /** The most items that COLLECT_LIST and COLLECT_SET keep. */
   functionLimit(name: string): number;
-  /** Whether a record without a valid time ends its query. */
+  /** Whether a record without a valid timestamp fails its query. */
   readonly failsWithoutTime: boolean;
   /** Allows a stream without its source's key. */
   readonly keysMayBeLeftOut: boolean;
@@ -23,7 +23,7 @@ const SWITCH = /^(true|false)$/i;
 const WHOLE = /^-?\d{1,15}$/;
 const ANY = /^/;
 
-/** What each takes, and what holds without it. */
+/** The allowed values and the default of each setting. */
 const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
   "auto.offset.reset": [/^(earliest|latest)$/i, null],
   "cache.max.bytes.buffering": [WHOLE, "10000000"],
@@ -57,7 +57,7 @@ const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
 
 export type SettingTexts = ReadonlyMap<string, string>;
 
-/** All that SET takes. */
+/** All settings that SET accepts. */
 export const settingNames: readonly string[] = Object.keys(SETTINGS);
 
 /** A setting's name without the prefix that ksqlDB's users may write. */
@@ -66,7 +66,7 @@ export function bareName(name: string): string {
 }
 
 /**
- * Sets one, or with `null` takes it back.
+ * Sets a setting, or unsets it with `null`.
  *
  * @throws {SqlError} If there is none of this name, or the value does not fit.
  */

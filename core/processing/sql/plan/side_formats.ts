@@ -21,7 +21,7 @@ export function formatNamed(name: string, at: number): Format {
 interface SideOptions {
   readonly side: Side;
   readonly columns: readonly Field[];
-  /** What holds where `WITH` says nothing. */
+  /** The format to use if `WITH` specifies none. */
   readonly inherited: SideFormat | null;
   /** `ksql.persistence.wrap.single.values` */
   readonly wrapsByDefault: boolean;
@@ -91,7 +91,7 @@ export function sideFormat(
 
 const NULLABLE = ["OPTIONAL", "WRAPPER"] as const;
 
-/** What `WITH` says of schemas. */
+/** The schema options in `WITH`. */
 export function sideSchemas(
   properties: CheckedProperties,
   format: SchemaFormat,

@@ -19,18 +19,18 @@ export interface TimeColumn {
   readonly column: string;
   /** Java's pattern, for a STRING. */
   readonly pattern: string | null;
-  /** Whether a record without a valid time ends the query; else it is left out. */
+  /** Whether a record without a valid timestamp fails the query; otherwise it is skipped. */
   readonly isStrict: boolean;
 }
 
-/** What keys carry besides their columns. */
+/** The window that keys carry besides their columns. */
 export interface KeyWindow {
   readonly kind: WindowClause["kind"];
   /** `null` for sessions. */
   readonly sizeMs: number | null;
 }
 
-/** What a topic gets that is made for a source; `null` is the default. */
+/** The settings of a topic that is created for a source; `null` is the default. */
 export interface NewTopic {
   readonly partitions: number | null;
   readonly replicas: number | null;
@@ -54,9 +54,9 @@ export interface Source {
   readonly value: SideFormat;
   readonly time: TimeColumn | null;
   readonly window: KeyWindow | null;
-  /** Made by `CREATE SOURCE …`: read and never written. */
+  /** Created by `CREATE SOURCE …`: read and never written. */
   readonly isReadOnly: boolean;
-  /** Made by a query, whose result it is. */
+  /** Created by a query, whose result it is. */
   readonly isQueried: boolean;
   readonly newTopic: NewTopic;
 }
@@ -93,7 +93,7 @@ export function ownColumns(source: Source): readonly Field[] {
   return [...source.keys, ...source.values, ...source.headers];
 }
 
-/** How records lie in a source's topic, its columns aside, as people read it. */
+/** How records are stored in a source's topic, apart from its columns, in human-readable form. */
 export const TOPIC_TRAITS: Readonly<
   Record<string, (source: Source) => string>
 > = {

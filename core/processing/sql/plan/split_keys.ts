@@ -6,7 +6,7 @@ import type { Expression } from "../text/syntax.ts";
 import type { PlanContext } from "./context.ts";
 import type { OutputColumn } from "./query_plan.ts";
 
-/** Takes the keys out of the columns, by what they are: one of several for each. */
+/** Separates the key columns from the others; each key may be any one of several expressions. */
 export function splitKeys(
   columns: readonly OutputColumn[],
   wanted: readonly (readonly Expression[])[],

@@ -1,5 +1,5 @@
-// Between a registry, which takes its time, and plans and formats, which wait for nothing:
-// schemas are fetched before the statements and the records that need them.
+// Bridges the asynchronous registry and the synchronous plans and formats: schemas are
+// fetched before the statements and the records that need them.
 
 import type { Clock } from "../../../platform/host/host.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
@@ -52,7 +52,7 @@ export class Schemas {
     { readonly source: Source; readonly untilMs: number }
   >();
 
-  /** @param registry Asked for when it is first needed. */
+  /** @param registry Called when the registry is first needed. */
   constructor(
     readonly store: SchemaStore,
     readonly registry: () => Promise<Registry>,
@@ -67,7 +67,7 @@ export class Schemas {
     this.#written = new WeakMap();
   }
 
-  /** Fetches what a statement takes its columns from. */
+  /** Fetches the schemas from which a statement takes its columns. */
   async forStatement(
     statement: Statement,
     { keyFormat, valueFormat }: Settings,
@@ -103,7 +103,7 @@ export class Schemas {
     return found;
   }
 
-  /** Fetches those that records name and that are new here. */
+  /** Fetches the schemas that records refer to and that are not yet known. */
   async forRecords(
     sources: readonly Source[],
     topic: string,
@@ -153,7 +153,7 @@ export class Schemas {
     return this.store.ofRecord(id, subject);
   }
 
-  /** The source with the ids that its records are written by, registered where they are new. */
+  /** The source with the schema ids to write its records with; new schemas are registered. */
   async forWriting(source: Source): Promise<Source> {
     const nowMs = this.clock.monotonicMs();
     const known = this.#written.get(source);
@@ -167,7 +167,7 @@ export class Schemas {
     return ready;
   }
 
-  /** Deletes the subjects of a topic that is gone. */
+  /** Deletes the subjects of a deleted topic. */
   async remove({ key, value }: Source): Promise<void> {
     for (const { schemas } of [key, value].filter(isFramed)) {
       await (await this.registry()).remove(schemas.subject);
@@ -186,7 +186,7 @@ export class Schemas {
     }
     const { schemas, format: { language } } = side;
     const options = schemaOptions(side.format, side);
-    // Into a topic of others goes what their readers know.
+    // A topic that others own is written with the schema that its readers know.
     let schema = isQueried ? null : await this.latest(schemas.subject);
     if (schema === null || !holds(schema, columns, language, options)) {
       const { kind } = language;

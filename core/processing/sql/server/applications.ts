@@ -30,7 +30,7 @@ interface ApplicationOptions {
 
 interface Life {
   isOver: boolean;
-  /** Ends what it is at. */
+  /** Interrupts its current work. */
   interrupt(): void;
   failure: QueryFailure | null;
   ended?: Promise<void>;
@@ -105,7 +105,7 @@ export class Applications implements Runner {
     if (streams.failure !== null) throw streams.failure;
   }
 
-  /** Where another server's instance has joined between, this fails once: that one has set them. */
+  /** This fails once if another server's instance has joined meanwhile: that one has committed them. */
   async #commitStarts({ id, starts }: Job): Promise<void> {
     for (const [topic, offsets] of Object.entries(starts)) {
       const known = await this.committed(id, topic);

@@ -6,7 +6,7 @@ import type { Clock } from "../../../platform/host/host.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
 import { RequestError } from "./requests.ts";
 
-/** Connections are used for so long; then the cluster is asked about the password again. */
+/** Connections are reused for this long; then the password is checked with the cluster again. */
 const KEPT_MS = 30_000;
 const SESSIONS_MAX = 1000;
 

@@ -20,7 +20,7 @@ interface Change {
   readonly after: Catalog;
 }
 
-/** What is in the first map, and is not so in the second. */
+/** The entries of the first map that are missing or different in the second. */
 function only<T>(
   first: ReadonlyMap<string, T>,
   second: ReadonlyMap<string, T>,
@@ -72,14 +72,14 @@ export async function checkPermissions(
   }
 }
 
-/** Those whose topics go with them. */
+/** The sources whose topics are deleted with them. */
 export function deletedSources({ statement, before, after }: Change): Source[] {
   return statement.kind === "drop" && statement.deleteTopic
     ? only(before.sources, after.sources)
     : [];
 }
 
-/** @returns Where a new query is to begin. */
+/** @returns The start offsets of a new query. */
 export async function prepareChange(
   { statement, effect, before, after }: Change,
   user: SqlCluster,
@@ -118,11 +118,11 @@ async function prepareSource(
     schemas.store.latest(side.schemas.subject) === null
   );
   if (sides.length === 0 || !isFirst || source.isReadOnly) return;
-  // A topic's first schema is for its writers to give.
+  // Only a topic's writers may register its first schema.
   if (await may(user, "WRITE", source.topic)) await schemas.forWriting(source);
 }
 
-/** Without the setting, a stream is read from now on, and a table whole. */
+/** Without the setting, a stream is read from its end, and a table from its start. */
 export function startOf(
   { what }: Source,
   settings: SettingTexts,

@@ -45,7 +45,7 @@ export function commandRecord(
   }, nowMs);
 }
 
-/** @throws {SqlError} If the record is none. */
+/** @throws {SqlError} If the record is not a command. */
 export function readCommand({ key, value }: TopicRecord): Command {
   try {
     const { statement, streamsProperties, originalProperties } = JSON.parse(
@@ -87,7 +87,7 @@ export function commandScript({ statement, settings }: Command): string {
   ].join("");
 }
 
-/** Such as ``stream/`ORDERS`/create``, as ksqlDB calls commands; `null` for statements that are not kept. */
+/** Such as ``stream/`ORDERS`/create``, as ksqlDB names commands; `null` for statements that are not persisted. */
 export function commandKey(statement: Statement): string | null {
   switch (statement.kind) {
     case "create":

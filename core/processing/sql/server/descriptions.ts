@@ -130,7 +130,7 @@ export async function describeEntity(
   throw new SqlError(`there is no function ${name}`, at);
 }
 
-/** The texts of what has failed may quote records. */
+/** Error messages may quote records. */
 async function mayRead({ user }: Call, plan: QueryPlan): Promise<boolean> {
   return (await Promise.all(
     sourcesOf(plan).map(({ topic }) => may(user, "READ", topic)),

@@ -29,7 +29,7 @@ import { PersistentQueries } from "./persistent_queries.ts";
 import { TableStores } from "./table_stores.ts";
 import type { ServerWorld } from "./world.ts";
 
-/** What became of a command. */
+/** The outcome of a command. */
 interface Outcome {
   readonly offset: number;
   readonly key: string;
@@ -48,7 +48,7 @@ export class Engine {
   readonly #tail: TopicTail;
   readonly #turns = new Serial();
   #catalog = new Catalog();
-  /** What made each source, by its name, and each query, by its id. */
+  /** The command that created each source, by name, and each query, by id. */
   readonly #sources = new Map<string, Command>();
   readonly #queries = new Map<string, Command>();
   #script = "";
@@ -74,7 +74,7 @@ export class Engine {
     this.tables = new TableStores(world, this.schemas);
   }
 
-  /** Carries out what earlier runs have kept, and starts the queries that are left. */
+  /** Replays the stored commands, and starts the remaining queries. */
   async start(): Promise<void> {
     const configs = {
       "cleanup.policy": "delete",
@@ -89,7 +89,7 @@ export class Engine {
     await this.catchUp();
   }
 
-  /** Carries out what other servers have appended. */
+  /** Applies the commands that other servers have appended. */
   catchUp(): Promise<void> {
     return this.#turns.run(() => this.#readOn());
   }
@@ -116,7 +116,7 @@ export class Engine {
 
   /**
    * @param user The cluster with the requesting user's permissions.
-   * @throws Where it cannot be done.
+   * @throws If the statement cannot be executed.
    */
   submit(
     statement: Statement,
@@ -164,8 +164,7 @@ export class Engine {
             `command ${offset} is stored, but cannot be read yet`,
         );
       }
-      // Not before its query has stopped, whose last records would make the topic
-      // again.
+      // Only after its query has stopped, whose last records would recreate the topic.
       for (const source of deletedSources(change)) {
         await user.remove(source.topic);
         await this.schemas.remove(source);
@@ -221,7 +220,7 @@ export class Engine {
     }
     if (effect.kind === "query") {
       const { id } = effect.query;
-      // One that is replaced begins where the first one was to.
+      // A replaced query keeps the start offsets of the original.
       const { starts } = this.#catalog.queries.has(id)
         ? this.#queries.get(id)!
         : command;

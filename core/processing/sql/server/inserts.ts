@@ -87,7 +87,7 @@ async function inserter(
     0,
   );
   const columns = [...sink.keys, ...sink.values];
-  // Clients say times as they get them: as text.
+  // Clients send times as they receive them: as text.
   const given = columns.map(({ name, type }) => ({
     name,
     type: ["DATE", "TIME", "TIMESTAMP"].includes(type.kind) ? STRING : type,

@@ -11,7 +11,7 @@ import type { Command } from "./command_records.ts";
 import { ProcessingLog } from "./processing_log.ts";
 import type { ServerWorld } from "./world.ts";
 
-/** Who has the catalog. */
+/** The owner of the catalog. */
 interface Keeper {
   readonly world: ServerWorld;
   readonly schemas: Schemas;
@@ -64,7 +64,7 @@ export class PersistentQueries {
     });
   }
 
-  /** With counts of its own of what fails, which is logged, too. */
+  /** With its own failure counts; failures are also logged. */
   scopeFor(id: string, settings: SettingTexts): Scope {
     return {
       ...scopeOf(this.#engine.catalogFor(settings), this.#engine.surroundings),
@@ -80,7 +80,7 @@ export class PersistentQueries {
       : "ERROR";
   }
 
-  /** What a query has left out since it was started here. */
+  /** What a query has skipped since it was started on this server. */
   faultsOf(id: string): string[] {
     const scope = this.#known.get(id)?.scope;
     return scope === undefined

@@ -7,7 +7,7 @@ import { jsonRecord } from "../formats/json_documents.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import type { ServerWorld } from "./world.ts";
 
-/** More entries than these do not wait to be written; they are counted all the same. */
+/** The maximum number of queued entries; further ones are only counted. */
 const WAITING_MAX = 100;
 const NOTE_MS = 60_000;
 

@@ -52,7 +52,7 @@ export function checkPullClauses(query: Query): void {
   if (query.groupBy !== null) throw needsPush("GROUP BY and aggregates", query);
 }
 
-/** @throws {SqlError} That names what only goes with EMIT CHANGES. */
+/** @throws {SqlError} Names the feature that requires EMIT CHANGES. */
 export function checkPull(
   query: Query,
   plan: QueryPlan,
@@ -87,7 +87,7 @@ export function checkPull(
 const isOff = (settings: ReadonlyMap<string, string>, what: string) =>
   settings.get(`ksql.query.pull.${what}.scan.enabled`) === "false";
 
-/** Where scans are off, each way to a row has to name its whole key. */
+/** If scans are disabled, each alternative in the WHERE must specify the whole key. */
 function checkScan(
   { where, source, relation }: QueryPlan,
   settings: ReadonlyMap<string, string>,
@@ -124,7 +124,7 @@ function checkScan(
   );
 }
 
-/** @throws {SqlError} For what `kq sql` alone does. */
+/** @throws {SqlError} For features that only `kq sql` supports. */
 export function checkServed(
   { orderBy, from, joins, at }: Query,
   isExtended: boolean,

@@ -8,10 +8,10 @@ import { partsOf } from "../text/walk.ts";
 import { widenTo } from "../../values/cast.ts";
 import type { Row, SqlType, Value } from "../../values/sql_type.ts";
 
-/** Beyond so many, a scan is no worse. */
+/** Beyond this many keys, a scan is no worse. */
 const KEYS_MAX = 10_000;
 
-/** All keys that rows of the result can have; `null` if WHERE leaves that open. */
+/** All keys that result rows can have; `null` if WHERE does not restrict them. */
 export function pulledKeys(
   { where, source }: QueryPlan,
   scope: Scope,
@@ -34,7 +34,7 @@ export function pulledKeys(
   return all;
 }
 
-/** What a column has to be equal to, one of them. */
+/** The values of which a column must equal one. */
 function comparedWith(part: Expression, index: number): readonly Expression[] {
   const isIt = (side: Expression) =>
     side.kind === "column" && side.index === index;

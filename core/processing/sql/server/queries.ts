@@ -40,10 +40,10 @@ import {
 
 const PUSHES_MAX = 100;
 
-/** An answer whose inputs are open. */
+/** A streaming response whose inputs are open. */
 interface Stream {
   readonly contentType: string;
-  /** Each is sent by itself: many clients take what comes at once for one row. */
+  /** Each is sent separately: many clients treat one chunk as one row. */
   readonly pieces: AsyncIterable<string>;
 }
 
@@ -51,7 +51,7 @@ interface Opening {
   readonly call: Call;
   readonly asked: Asked;
   readonly form: RowForm;
-  /** Aborted when the answer is to end, and once it has. */
+  /** Aborted to end the response, and once it has ended. */
   readonly end: AbortController;
   /** The partitions that were skipped because they have no leader. */
   readonly offline: Set<string>;
@@ -89,7 +89,7 @@ export async function handleSocket(call: Call): Promise<void> {
   }
 }
 
-/** Who may read all that a query reads may end it. */
+/** A user who may read all sources of a query may close it. */
 export async function closePush(
   { pushes, user }: Call,
   id: string,
@@ -150,7 +150,7 @@ function newId({ engine }: Call, prefix: string): string {
   }`;
 }
 
-/** Has a query listed, and counted, until it ends. */
+/** Lists and counts a query until it ends. */
 function enlist(
   { call: { pushes }, asked, end }: Opening,
   id: string,

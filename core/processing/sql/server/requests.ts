@@ -23,7 +23,7 @@ export interface Call {
   /** The cluster with the requesting user's permissions. */
   readonly user: SqlCluster;
   readonly facts: ServerFacts;
-  /** Queries that are being sent, by their ids. */
+  /** The queries being streamed, by id. */
   readonly pushes: Map<string, Push>;
 }
 
@@ -36,7 +36,7 @@ interface Push {
 export interface ServerFacts {
   readonly version: string;
   readonly clusterId: string;
-  /** Of requests that say nothing. */
+  /** The defaults for requests that set none. */
   readonly settings: SettingTexts;
 }
 
@@ -87,7 +87,7 @@ export function requestError(error: unknown): RequestError {
     : new RequestError((error as Error).message, codeOf(error));
 }
 
-/** @param entities What the statements before it have given. */
+/** @param entities The results of the preceding statements. */
 export function statementError(
   error: unknown,
   statementText: string,
@@ -113,14 +113,14 @@ export async function readBody({ body }: HttpExchange): Promise<JsonObject> {
   return parseBody(await jsonBodyText(body));
 }
 
-/** Statements with what a request brings for them; SET and DEFINE change that. */
+/** Statements with the context that a request supplies for them; SET and DEFINE change it. */
 export interface Asked {
   readonly text: string;
   readonly settings: Map<string, string>;
   readonly variables: Map<string, string>;
 }
 
-/** Resolves when the command that the request builds on has been carried out. */
+/** Resolves when the command that the request depends on has been applied. */
 export async function askedBy(
   { engine, facts }: Call,
   body: JsonObject,

@@ -36,7 +36,7 @@ export const ROUTES: readonly Route[] = [
   ...REGISTRY_ROUTES,
 ];
 
-/** For probes, which have no login. */
+/** For probes, which do not authenticate. */
 const OPEN_PATH = "/healthcheck";
 
 export class Routes {

@@ -1,4 +1,4 @@
-// Rows of a query in the forms that clients ask for.
+// Writes the rows of a query in the formats that clients request.
 //
 // Source: ksqlDB's reference, "REST API".
 
@@ -16,12 +16,12 @@ export type RowForm = "lines" | "array" | "objects" | "protobuf" | "messages";
 
 interface RowWriter {
   readonly contentType: string;
-  /** What stands before the first row. */
+  /** The text before the first row. */
   readonly head: string;
   row(row: Row): string;
-  /** What stands after the last one, with why it was the last. */
+  /** The text after the last row, with the reason for ending. */
   end(reason: string | null): string;
-  /** Where it fails after the head has been written. */
+  /** The text for a failure after the head has been written. */
   failed(error: Entity): string;
 }
 
@@ -65,7 +65,7 @@ export function rowWriter(
     ...warning !== undefined && { warning },
   };
   const head = text({
-    // Clients close what has an id.
+    // Clients close a query that has an id.
     queryId: isPull ? null : queryId,
     columnNames: columns.map(({ name }) => name),
     columnTypes: columns.map(({ type }) => typeText(type)),
@@ -120,7 +120,7 @@ function objects(
   object: (row: Row) => string,
   isPull: boolean,
 ): RowWriter {
-  // A pushed row ends its line at once: the next may be long in coming.
+  // A push query's row ends its line at once, since the next one may take long.
   const [before, after] = isPull ? [",\n", ""] : ["", ",\n"];
   return {
     contentType,

@@ -1,4 +1,4 @@
-// A server's answers, without a network.
+// A server's responses, without a network.
 
 import { deepStrictEqual, equal, match } from "node:assert/strict";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -35,7 +35,7 @@ function serverOn(cluster: MemoryCluster) {
   return { engine, routes, post, run };
 }
 
-Deno.test("statements, rows in, and answers in each form", async () => {
+Deno.test("statements, inserted rows, and responses in each format", async () => {
   const { post, run } = serverOn(new MemoryCluster());
   const made = await run(MAKE);
   deepStrictEqual(
@@ -66,7 +66,7 @@ Deno.test("statements, rows in, and answers in each form", async () => {
   match((await post("/query", { ksql: push })).text, /"Limit Reached"}\]\n$/);
 });
 
-Deno.test("another server goes on with what the first one was told", async () => {
+Deno.test("another server continues from the first one's statements", async () => {
   const world = new MemoryCluster();
   await serverOn(world).run(`${MAKE} DROP STREAM IF EXISTS nothing;`);
   const second = serverOn(world);
@@ -86,7 +86,7 @@ Deno.test("another server goes on with what the first one was told", async () =>
   ]);
 });
 
-Deno.test("what fails says which statement, and keeps those before it", async () => {
+Deno.test("a failure names its statement, and the earlier statements stay applied", async () => {
   const { post, run } = serverOn(new MemoryCluster());
   const { status, entities } = await run(`${MAKE} SELECT 1 FROM nothing;`);
   equal(status, 400);
@@ -155,7 +155,7 @@ Deno.test("each list that clients read has its type", async () => {
   equal((await request(routes, "/nothing")).status, 404);
 });
 
-Deno.test("commands have ksqlDB's form, and of two servers' the first counts", async () => {
+Deno.test("commands have ksqlDB's format, and the first of two servers' commands wins", async () => {
   const cluster = new MemoryCluster();
   const both = [serverOn(cluster), serverOn(cluster)];
   const topic = "_confluent-ksql-s_command_topic";
@@ -179,7 +179,7 @@ Deno.test("commands have ksqlDB's form, and of two servers' the first counts", a
   );
 });
 
-Deno.test("columns from a registry stay after a restart, whatever it has by then", async () => {
+Deno.test("columns from a registry survive a restart, even if the registry has changed", async () => {
   const cluster = new MemoryCluster();
   const { post, run } = serverOn(cluster);
   const register = (name: string) =>
@@ -200,7 +200,7 @@ Deno.test("columns from a registry stay after a restart, whatever it has by then
   equal(engine.catalogFor().source("T", 0).values[0].name, "OLD");
 });
 
-Deno.test("pushed windows close, and groups that are no more are taken back", async () => {
+Deno.test("push query windows close, and groups that no longer exist are retracted", async () => {
   const { post, run } = serverOn(new MemoryCluster());
   await run(
     MAKE +
@@ -228,7 +228,7 @@ Deno.test("pushed windows close, and groups that are no more are taken back", as
   );
 });
 
-Deno.test("each refusal has its code, and the server goes on", async () => {
+Deno.test("each rejection has its error code, and the server keeps running", async () => {
   const cluster = new MemoryCluster();
   const { post, run, routes } = serverOn(cluster);
   await run(

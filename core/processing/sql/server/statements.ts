@@ -26,7 +26,7 @@ import {
 } from "./requests.ts";
 import { jsonBodyText } from "../../../platform/http/json_body.ts";
 
-/** @throws {RequestError} For the first that fails; those before it stay done. */
+/** @throws {RequestError} For the first statement that fails; earlier ones stay applied. */
 export async function handleStatements(call: Call): Promise<Entity[]> {
   const asked = await askedBy(call, await readBody(call.exchange), "ksql");
   return await runStatements(call, asked);
@@ -144,7 +144,10 @@ async function assertionEntity(
     };
 }
 
-/** /ksql/terminate: ends all queries, drops all sources, and deletes the listed topics of those that queries made. */
+/**
+ * /ksql/terminate: terminates all queries, drops all sources, and deletes the listed
+ * topics of the sources that queries created.
+ */
 export async function terminateAll(call: Call): Promise<Entity[]> {
   const { engine, user, exchange } = call;
   await user.require("WRITE", engine.commandTopic);

@@ -68,7 +68,7 @@ function commandStatus({ engine }: Call, id: string): Entity {
   return { status, message, queryId };
 }
 
-/** Servers do not know each other: each answers for all keys. */
+/** Servers do not know each other: each serves all keys. */
 function clusterStatus({ exchange, engine }: Call): Entity {
   const nowMs = engine.world.clock.wallMs();
   const own = {

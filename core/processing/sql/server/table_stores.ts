@@ -78,7 +78,7 @@ class TableStore {
   #database: Database;
   readonly #turns = new Serial();
   readonly #form: KeyForm;
-  /** One spelling for each key, whatever blanks or schema it was written with. */
+  /** A canonical form of each key, whatever whitespace or schema it was written with. */
   readonly #plain: KeyForm;
   readonly #partitions = new Set<number>();
   #waiting: Promise<ReadonlySet<string>> | null = null;
@@ -101,7 +101,7 @@ class TableStore {
       : new KeyForm(source.keys, { ...NEUTRAL, isBare: false }, source.window);
   }
 
-  /** All who ask while one reading is in progress share the next. Returns the offline partitions. */
+  /** All callers during one read share the next read. Returns the offline partitions. */
   catchUp(schemas: Schemas, scope: Scope): Promise<ReadonlySet<string>> {
     return this.#waiting ??= this.#turns.run(async () => {
       this.#waiting = null;

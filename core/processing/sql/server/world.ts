@@ -14,7 +14,7 @@ export interface Job {
   readonly id: string;
   readonly scope: Scope;
   readonly settings: SettingTexts;
-  /** Where it begins the first time, by topic and partition; others begin at their start. */
+  /** Its initial start offsets, by topic and partition; other partitions are read from their start. */
   readonly starts: Readonly<Record<string, readonly number[]>>;
   /** The query, its schemas registered. */
   prepare(): Promise<PersistentQuery>;
@@ -33,16 +33,16 @@ export interface Runner {
   start(job: Job): Promise<void>;
   /** Its offsets and its state stay. */
   stop(id: string): Promise<void>;
-  /** Removes what a stopped query has kept. */
+  /** Removes the state of a stopped query. */
   clean(id: string): Promise<void>;
-  /** Why it does not run at present; `null` if it does. */
+  /** Why it is not running; `null` if it is. */
   failureOf(id: string): QueryFailure | null;
-  /** How far it has come in a topic, by partition. */
+  /** Its committed offsets in a topic, by partition. */
   committed(id: string, topic: string): Promise<readonly number[]>;
 }
 
 export interface ServerWorld {
-  /** What the names of groups and topics begin with. */
+  /** The prefix of group and topic names. */
   readonly serviceId: string;
   /** With the server's own permissions. */
   readonly cluster: SqlCluster;
@@ -50,14 +50,14 @@ export interface ServerWorld {
   readonly runner: Runner;
   readonly clock: Clock;
   readonly databases: Databases;
-  /** Of this service alone. */
+  /** Used only by this service. */
   readonly directory: string;
   note(line: string): void;
-  /** Keeps all statements so far outside of the cluster. */
+  /** Saves all statements so far outside the cluster. */
   keepScript(text: string): void;
 }
 
-/** What ksqlDB calls the group of a query, and begins the names of its topics with. */
+/** ksqlDB's name for the group of a query, which is also the prefix of its topics. */
 export function groupOfQuery(serviceId: string, id: string): string {
   return `_confluent-ksql-${serviceId}query_${id}`;
 }

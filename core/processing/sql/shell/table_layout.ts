@@ -15,7 +15,7 @@ export function widthOf(text: string): number {
   );
 }
 
-/** Widths that take no more than the room together: narrow ones stay, the others share the rest. */
+/** Widths that fit the available space: narrow columns keep theirs, and the others share the rest. */
 export function fitted(widths: readonly number[], room: number): number[] {
   const rising = widths.toSorted((a, b) => a - b);
   for (const [index, width] of rising.entries()) {
@@ -29,7 +29,7 @@ export function fitted(widths: readonly number[], room: number): number[] {
   return [...widths];
 }
 
-/** A row as the cells of each of its lines, all filled up to their widths. */
+/** A row as the cells of each of its lines, all padded to their widths. */
 export function rowLines(
   cells: readonly string[],
   widths: readonly number[],

@@ -6,7 +6,7 @@ Deno.test("narrow columns stay, and wide ones share the rest", () => {
   deepEqual(fitted([3, 50], Infinity), [3, 50]);
 });
 
-Deno.test("a long cell goes on in the next line or is cut, by the room that its signs take", () => {
+Deno.test("a long cell is wrapped or truncated, by the display width of its characters", () => {
   deepEqual(
     rowLines(["7", "日本語x"], [2, 5], { wraps: true, isRight: [true] }),
     [[" 7", "日本 "], ["  ", "語x  "]],

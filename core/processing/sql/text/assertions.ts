@@ -48,7 +48,7 @@ export function testAssertion(reader: TokenReader, at: number): Statement {
     return {
       kind: "assertValues",
       source,
-      // A tombstone has a key alone: `ASSERT NULL VALUES t (id) KEY (1)`.
+      // A tombstone has only a key: `ASSERT NULL VALUES t (id) KEY (1)`.
       ...valuesOf(reader, isTombstone ? "KEY" : "VALUES"),
       isTombstone,
       at,

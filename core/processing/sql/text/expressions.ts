@@ -61,7 +61,7 @@ export function parseExpression(
   });
 }
 
-/** What follows an expression and takes it in; `null` if nothing binds as tightly. */
+/** Extends an expression with the operator that follows it; `null` if none binds tightly enough. */
 function extended(
   reader: TokenReader,
   readQuery: ReadQuery,

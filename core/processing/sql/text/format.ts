@@ -6,7 +6,7 @@ import { textOf } from "../../values/java_text.ts";
 import { nameText, typeText } from "../../values/sql_type.ts";
 import type { Expression, TypeName } from "./syntax.ts";
 
-/** A name as short as it can be written and still be read as the same. */
+/** The shortest spelling of a name that parses to the same name. */
 export function shortName(name: string): string {
   return /^[A-Z_][A-Z0-9_]*$/.test(name) && !RESERVED.has(name)
     ? name
@@ -18,7 +18,7 @@ export function literalText(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
-/** An expression as one could write it; what stands inside another goes in brackets. */
+/** An expression as SQL text; nested expressions are put in parentheses. */
 export function expressionText(expression: Expression): string {
   const text = expressionText;
   const inner = (of: Expression) =>

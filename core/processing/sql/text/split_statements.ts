@@ -5,18 +5,18 @@
 import { SqlError } from "../sql_error.ts";
 import type { StatementOf } from "./syntax.ts";
 
-/** A doubled quote ends one piece and begins the next; what never ends is one piece. */
+/** A doubled quote ends one piece and begins the next; an unterminated one is one piece. */
 const PIECE =
   /'[^']*'?|"[^"]*"?|`[^`]*`?|--[^\n]*|\/\*[^]*?(?:\*\/|$)|;|[^;'"`\/-]+|[^]/g;
 const COMMENT = /^--|^\/\*[^]*\*\/$/;
 
 interface StatementText {
   readonly text: string;
-  /** Its place in the script. */
+  /** Its position in the script. */
   readonly at: number;
 }
 
-/** Splits at the semicolons that stand outside of quotes and comments. */
+/** Splits at the semicolons outside of quotes and comments. */
 export function* splitStatements(script: string): Iterable<StatementText> {
   let start = 0;
   let hasWords = false;
@@ -33,8 +33,8 @@ export function* splitStatements(script: string): Iterable<StatementText> {
 }
 
 /**
- * Puts values in the place of variables. They are text: what looks like SQL in one
- * can end no quotes that stand around it.
+ * Substitutes values for variables. They are text: SQL syntax in a value cannot close the
+ * quotes around it.
  *
  * @throws {SqlError} For a variable that has no value.
  */
@@ -56,7 +56,7 @@ export function fillVariables(
   );
 }
 
-/** @param first The sign that the piece around it begins with. */
+/** @param first The first character of the enclosing piece. */
 function valueIn(
   first: string,
   name: string,

@@ -57,7 +57,7 @@ const FORMS: readonly Form[] = [
   { words: ["LIST"], read: show },
 ];
 
-/** Those of files that are run where they lie. */
+/** The statement forms of script files that are run locally. */
 const SCRIPT_FORMS: readonly Form[] = [
   { words: ["RUN", "SCRIPT"], read: runScript },
   { words: ["SPOOL"], read: spool },
@@ -76,10 +76,10 @@ export interface ParsedStatement {
 }
 
 /**
- * Reads statements, each ended by a semicolon; the last may go without.
+ * Parses statements, each ended by a semicolon, which the last may omit.
  *
  * @param place Scripts and tests have some that a server rejects.
- * @throws {SqlError} For the first that is none.
+ * @throws {SqlError} For the first invalid statement.
  */
 export function parseStatements(
   text: string,
@@ -158,7 +158,7 @@ function describe(reader: TokenReader, at: number): Statement {
     reader.take("EXTENDED");
     return { kind: "show", what: all, extended: true, all: false, at };
   }
-  // Older clients say it before the name.
+  // Older clients put it before the name.
   const isEarly = ["word", "quoted"].includes(reader.peek(1).kind) &&
     reader.take("EXTENDED");
   const what = reader.take("FUNCTION") ? "function" : "source";

@@ -23,7 +23,7 @@ Deno.test("statements are split, each with its own text", () => {
   ]);
 });
 
-Deno.test("bare names count in upper case, quoted ones as they are", () => {
+Deno.test("unquoted names become upper case, quoted ones stay as they are", () => {
   const [{ statement }] = parseStatements(
     'SELECT a, `b`, "c""d", s.e->f AS `x y` FROM my_topic s;',
   );
@@ -59,7 +59,7 @@ Deno.test("errors say what was expected, and where", () => {
   }
 });
 
-Deno.test("a statement that is cut off anywhere is refused in good order", () => {
+Deno.test("a statement truncated anywhere is rejected cleanly", () => {
   const whole = "CREATE TABLE t WITH (VALUE_FORMAT='JSON', PARTITIONS=1) AS " +
     "SELECT a, COUNT(*) AS n, MAP('x' := b[1]->c), (p, q) => p FROM s JOIN r " +
     "WITHIN (1 HOUR, 2 DAYS) GRACE PERIOD 1 MINUTE ON s.a = r.a WINDOW HOPPING " +
@@ -75,7 +75,7 @@ Deno.test("a statement that is cut off anywhere is refused in good order", () =>
   }
 });
 
-Deno.test("depth and length cannot bring it down", () => {
+Deno.test("deep nesting and long input do not crash the parser", () => {
   const deep = 10_000;
   const nested = [
     `SELECT ${"(".repeat(deep)}1${")".repeat(deep)} FROM x`,

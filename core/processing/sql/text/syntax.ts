@@ -39,7 +39,7 @@ export type Expression =
       readonly source: string | null;
       readonly name: string;
     }
-    /** A name that has been looked up: a value of a row. */
+    /** A resolved name: a value of a row. */
     | {
       readonly kind: "column";
       readonly index: number;
@@ -385,7 +385,7 @@ export type Statement =
       readonly kind: "show";
       readonly what: string;
       readonly extended: boolean;
-      /** With the topics that servers keep for themselves. */
+      /** Includes the servers' internal topics. */
       readonly all: boolean;
     }
     | { readonly kind: "runScript"; readonly path: string }

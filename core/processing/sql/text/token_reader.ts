@@ -4,7 +4,7 @@ import { shown, SqlError } from "../sql_error.ts";
 import { RESERVED } from "./reserved.ts";
 import { type Token, tokenize } from "./tokens.ts";
 
-/** How deep brackets, functions and operators may stand in each other or in a row. */
+/** The maximum depth of nested or chained brackets, functions and operators. */
 const DEPTH_MAX = 1000;
 
 export class TokenReader {
@@ -46,7 +46,7 @@ export class TokenReader {
     });
   }
 
-  /** Takes these words or symbols if they come next. */
+  /** Consumes these words or symbols if they come next. */
   take(...words: readonly string[]): boolean {
     if (!this.is(...words)) return false;
     this.#index += words.length;
@@ -59,7 +59,7 @@ export class TokenReader {
     }
   }
 
-  /** An error that names what stands here, and what was to. */
+  /** An error that names the current token and what was expected. */
   unexpected(wanted: string): SqlError {
     const { kind, text, at } = this.token;
     const found = kind === "end" ? "the end of the statement" : shown(text);
@@ -71,7 +71,7 @@ export class TokenReader {
     return kind === "quoted" || kind === "word" && !RESERVED.has(upper);
   }
 
-  /** A name: bare ones count in upper case, quoted ones as they are. */
+  /** A name: unquoted ones become upper case, quoted ones stay as they are. */
   name(what = "a name"): string {
     const token = this.token;
     if (!this.isName) {
@@ -127,7 +127,7 @@ export class TokenReader {
     return items;
   }
 
-  /** Reads something that may hold more of its like, up to a bounded depth. */
+  /** Parses a construct that may nest, up to a bounded depth. */
   nested<T>(read: () => T): T {
     const before = this.#depth;
     this.deeper();
@@ -136,7 +136,7 @@ export class TokenReader {
     return value;
   }
 
-  /** Counts one more level, up to the end of what is `nested`. */
+  /** Counts one more level, until the enclosing `nested` call ends. */
   deeper(): void {
     if (++this.#depth <= DEPTH_MAX) return;
     throw new SqlError(

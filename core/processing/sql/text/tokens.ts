@@ -12,7 +12,7 @@ type TokenKind =
 
 export interface Token {
   readonly kind: TokenKind;
-  /** As it counts: quotes are gone, words are as typed. */
+  /** Its value: quotes are removed, words are as typed. */
   readonly text: string;
   /** A word in upper case, for comparisons; else as `text`. */
   readonly upper: string;
@@ -29,7 +29,7 @@ const SYMBOL = /->>|->|=>|:=|<>|!=|!~|<=|>=|\|\||[-+*\/%=<>(),.;:\[\]{}?~]/y;
 /**
  * Splits a text into tokens; the last one is the end.
  *
- * @throws {SqlError} For a character that begins no token, or a quote that never ends.
+ * @throws {SqlError} For a character that begins no token, or an unterminated quote.
  */
 export function tokenize(text: string): Token[] {
   const tokens: Token[] = [];

@@ -29,7 +29,7 @@ function typeOf(reader: TokenReader): TypeName {
     if (Object.hasOwn(SIMPLE, upper)) {
       reader.next();
       if (upper === "DOUBLE") reader.take("PRECISION");
-      // Sizes are taken from other databases' habits and mean nothing.
+      // A size is accepted as in other databases, and ignored.
       if (upper === "VARCHAR" && reader.take("(")) {
         if (!reader.take("STRING")) reader.whole("a size");
         reader.expect(")");

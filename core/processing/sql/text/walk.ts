@@ -42,7 +42,7 @@ export function childrenOf(expression: Expression): readonly Expression[] {
   }
 }
 
-/** The same expression with others inside, in the order of `childrenOf`. */
+/** The same expression with new children, in the order of `childrenOf`. */
 export function withChildren(
   expression: Expression,
   children: readonly Expression[],
@@ -111,7 +111,7 @@ export function* everyExpression(expression: Expression): Iterable<Expression> {
   }
 }
 
-/** Places in the row that expressions read. */
+/** The row positions that expressions read. */
 export function columnsRead(
   expressions: Iterable<Expression>,
 ): ReadonlySet<number> {
@@ -124,7 +124,7 @@ export function columnsRead(
   return indexes;
 }
 
-/** What stands between the ANDs, or the ORs. */
+/** The operands of a chain of ANDs, or of ORs. */
 export function partsOf(of: Expression, operator: "AND" | "OR"): Expression[] {
   return of.kind === "binary" && of.operator === operator
     ? [...partsOf(of.left, operator), ...partsOf(of.right, operator)]

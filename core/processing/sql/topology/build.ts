@@ -136,7 +136,7 @@ function sinkOptions({ window }: Source): Produced<Key | null, Key | null> {
   };
 }
 
-/** Whether rows lie by the groups' keys already, in the same form. */
+/** Whether rows are already keyed by the groups' keys, in the same format. */
 function isKeyedBy(
   { group, relation, joins }: QueryPlan,
   { keys }: Stage,

@@ -32,7 +32,7 @@ export interface Explained {
   readonly sink: Source | null;
 }
 
-/** The query that EXPLAIN means; nothing is changed. @throws {SqlError} */
+/** The query that EXPLAIN refers to; nothing is changed. @throws {SqlError} */
 export function explainedQuery(
   { statement, at }: StatementOf<"explain">,
   catalog: Catalog,

@@ -26,10 +26,10 @@ interface Grouped {
 interface GroupOptions {
   readonly group: GroupPlan;
   readonly scope: Scope;
-  /** Of the keys in the result's topic. */
+  /** The key format of the result's topic. */
   readonly format: SideFormat;
   readonly emitsFinal: boolean;
-  /** Whether the rows lie by these keys already. */
+  /** Whether the rows are already keyed by these keys. */
   readonly isKeyed: boolean;
 }
 
@@ -135,7 +135,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   return { rows, keys: windowedKeys };
 }
 
-/** The row that a query's columns are computed of: keys, bounds, results. */
+/** The row from which a query's columns are computed: keys, bounds, results. */
 export function groupRow(
   { aggregates, by }: GroupPlan,
   states: Row,

@@ -10,7 +10,7 @@ import { type Key, keyFormOf, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 import { type RowsOptions, sourceStream } from "./source_rows.ts";
 
-/** @param keyFormat Of keys that neither side of a join has. */
+/** @param keyFormat The format of keys that neither side of a join has. */
 export function joinedStage(
   builder: StreamsBuilder<unknown, unknown>,
   plan: QueryPlan,

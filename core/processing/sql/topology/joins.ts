@@ -28,7 +28,7 @@ export type Stage =
     | { readonly kind: "table"; readonly rows: TableRows }
   );
 
-/** Of keys that no topic has. */
+/** The format of keys that no topic has. */
 export const NEUTRAL: SideFormat = {
   format: json,
   isBare: true,
@@ -40,10 +40,10 @@ export function addJoin(
   right: Stage,
   join: JoinPlan,
   { scope, keyFormat, prefix }: {
-    /** Of the names of its topics and stores. */
+    /** The prefix of its topic and store names. */
     readonly prefix: string;
     readonly scope: Scope;
-    /** Of keys that neither side has. */
+    /** The format of keys that neither side has. */
     readonly keyFormat: SideFormat;
   },
 ): Stage {
@@ -81,7 +81,7 @@ export function addJoin(
       : left.rows.join<Key, Row, Row>(other.rows, rowOf, options);
     return { kind: "table", rows, keys: left.keys, types };
   }
-  // One side may have to come to the other's form of keys.
+  // One side may have to be converted to the other's key format.
   const kept = [
     ...join.isKeyed ? [left.keys] : [],
     ...join.isRightKeyed ? [right.keys] : [],
@@ -124,7 +124,7 @@ export function addJoin(
   return { kind: joined.kind, rows, keys, types: allTypes } as Stage;
 }
 
-/** What gives the bytes of the joined value; `null` for NULL. */
+/** Returns a function that encodes the join value; `null` for NULL. */
 function joinKey(
   expression: Expression,
   type: SqlType,
@@ -218,7 +218,7 @@ function joinedRows(
     beforeMs: isTurned ? afterMs : beforeMs,
     afterMs: isTurned ? beforeMs : afterMs,
     graceMs: graceMs ?? DEFAULT_GRACE_MS,
-    // Without a GRACE PERIOD nobody has said that results may wait.
+    // Without a GRACE PERIOD, results are not delayed.
     eager: graceMs === null,
   });
   const [a, b] = [streamOf(left), streamOf(right)];

@@ -41,7 +41,7 @@ export class KeyForm {
     return key;
   }
 
-  /** A key of another form in this one, with its window. */
+  /** Converts a key from another form to this one, with its window. */
   recode(key: Key, from: KeyForm): Key {
     const { columns, window } = from.decode(key);
     const own = this.encode(columns);
@@ -50,7 +50,7 @@ export class KeyForm {
       : joinWindowedKey({ ...window, key: own }, from.window!.kind);
   }
 
-  /** Columns of a key that stands without its window. */
+  /** The columns of a key without its window. */
   columnsOf(key: Key): Row {
     this.#reader.open(key);
     return this.columns.map((_, index) => this.#reader.read(index));

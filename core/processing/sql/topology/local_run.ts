@@ -1,5 +1,5 @@
-// A topology that runs in this process alone, on records that it is given: no group, no
-// topics of its own, its stores in memory.
+// A topology that runs only in this process, on the records that it is given: no group,
+// no topics of its own, and in-memory stores.
 
 import {
   type TestDriver,
@@ -13,7 +13,7 @@ import type { TopicRecord } from "../engine/record_reader.ts";
 import type { ResultRecord } from "../engine/record_writer.ts";
 
 const BYTES = { key: serdes.bytes, value: serdes.bytes };
-/** After so many records, what went to changelogs that nobody reads is thrown away. */
+/** After this many records, the unread changelog output is discarded. */
 const SWEEP_COUNT = 1000;
 
 export class LocalRun {
@@ -22,8 +22,8 @@ export class LocalRun {
   #count = 0;
 
   /**
-   * @param build Is given where the present record lies in its real topic.
-   * @param stores Those of a run before, to go on with.
+   * @param build Receives the position of the current record in its real topic.
+   * @param stores The stores of an earlier run, to continue with.
    */
   constructor(
     build: (place: () => RecordPlace | null) => Topology,
@@ -34,7 +34,7 @@ export class LocalRun {
     }, { stores });
   }
 
-  /** What comes of it has to be read before the next one. */
+  /** Its output must be read before the next record is pushed. */
   push(
     topic: string,
     { key, value, timestampMs, headers, partition, offset }: TopicRecord,
@@ -54,7 +54,7 @@ export class LocalRun {
     }));
   }
 
-  /** Gives out what waits for later records. */
+  /** Emits the results that were waiting for later records. */
   finish(): void {
     this.#driver.finish();
   }

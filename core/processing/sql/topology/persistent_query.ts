@@ -10,10 +10,10 @@ import type { Scope } from "../plan/scope.ts";
 import { buildTopology } from "./build.ts";
 import { LocalRun } from "./local_run.ts";
 
-/** What a query writes for each record, and for what was held back at their end. */
+/** A query's output for each record, and the held-back output at the end of the input. */
 export interface KeptRun {
   push(topic: string, record: TopicRecord): ResultRecord[];
-  /** Windows that are open still, and rows that waited for another side. */
+  /** Emits the windows that are still open, and the rows that waited for the other side of a join. */
   finish(): ResultRecord[];
 }
 

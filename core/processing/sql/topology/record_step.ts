@@ -1,4 +1,4 @@
-// A query that looks at one record at a time, as one step of a topology.
+// A query that processes one record at a time, as one step of a topology.
 
 import type { Message } from "../../streams/message.ts";
 import type { Context, Processor } from "../../streams/processor.ts";

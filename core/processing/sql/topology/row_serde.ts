@@ -8,8 +8,8 @@ import { textBytes } from "../../values/text_bytes.ts";
 import type { Row, SqlType } from "../../values/sql_type.ts";
 
 /**
- * @param tailCount So many of the last columns are written first: rows that were stored
- * before ALTER added columns in front of those are still read right.
+ * @param tailCount This many of the last columns are written first, so that rows stored
+ * before ALTER added columns in front of them are still read correctly.
  */
 export function rowSerde(types: readonly SqlType[], tailCount = 0): Serde<Row> {
   const count = types.length;

@@ -24,9 +24,9 @@ type Builder = StreamsBuilder<unknown, unknown>;
 
 export interface RowsOptions {
   readonly scope: Scope;
-  /** The columns that are read, where not all are; the others stay NULL. */
+  /** The columns to read, if not all; the others stay NULL. */
   readonly needed?: readonly number[];
-  /** Of the present record, where the topology does not read the topic itself. */
+  /** The position of the current record, if the topology does not read the topic itself. */
   readonly place?: () => RecordPlace | null;
 }
 
@@ -76,7 +76,7 @@ class RowReader
   }
 }
 
-/** Takes the time from a column where the source says so. */
+/** Takes the timestamp from a column if the source declares one. */
 export function timeOption(
   source: Source,
   scope: Scope,

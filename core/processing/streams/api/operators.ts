@@ -96,7 +96,7 @@ export interface KStream<K, V> {
     join: Joiner<K, V, W, O>,
     options: GlobalLookup<K, V, G>,
   ): KStream<K, O>;
-  /** As `join`, with null where the other side has nothing. */
+  /** As `join`, with null if the other side has no match. */
   leftJoin<W, O>(
     other: KStream<K, W>,
     join: Joiner<K, V, W | null, O>,
@@ -119,12 +119,12 @@ export interface KStream<K, V> {
     options: StreamJoined<K, V, W>,
   ): KStream<K, O>;
 
-  /** Runs a processor; each task makes its own. */
+  /** Runs a processor; each task creates its own. */
   process<K2, V2>(
     make: () => Processor<K, V, K2, V2>,
     options?: ProcessorOptions,
   ): KStream<K2, V2>;
-  /** As `process`, for one that keeps all keys as they are. */
+  /** As `process`, for a processor that does not change keys. */
   processValues<V2>(
     make: () => Processor<K, V, K, V2>,
     options?: ProcessorOptions,
@@ -198,7 +198,7 @@ export interface KTable<K, V> {
     join: Joiner<K, V, W, O>,
     options?: Stored<K, NoInfer<O>>,
   ): KTable<K, O>;
-  /** As `join`, with null where the other table has nothing. */
+  /** As `join`, with null if the other table has no match. */
   leftJoin<F, W, O>(
     other: KTable<F, W>,
     join: Joiner<K, V, W | null, O>,

@@ -10,17 +10,17 @@ import { type AnySerde, type Graph, GraphNode } from "./graph.ts";
 import type { Any, GroupPart, TablePart } from "./parts.ts";
 import { makeRepartition } from "./repartition.ts";
 
-/** An aggregate that is yet to be placed. */
+/** An aggregation that is not yet added to the graph. */
 export interface AggregateDraft {
   readonly name: string;
   readonly store: string;
   readonly options: Stored<Any, Any>;
-  /** Asked when the topology is written. */
+  /** Called when the topology is written. */
   readonly draft: () => StoreDraft;
   readonly make: () => Processor<Any, Any, Any, Any>;
   readonly old: OldValues;
   readonly values: ValueSource;
-  /** Of the results. */
+  /** The key serde of the results. */
   readonly key?: AnySerde;
   readonly value?: AnySerde;
   readonly graceMs: number | null;

@@ -30,7 +30,7 @@ interface Member {
 class Cogroup implements Cogrouped<Any, Any> {
   readonly #context: BuilderContext;
   readonly #members: readonly Member[];
-  /** Where each group's records come from, once an aggregate has asked. */
+  /** The parent node of each group, once an aggregation has needed it. */
   readonly #parents = new Map<GroupPart, GraphNode>();
 
   constructor(context: BuilderContext, members: readonly Member[]) {
@@ -121,7 +121,7 @@ class Cogroup implements Cogrouped<Any, Any> {
     });
   }
 
-  /** Sends records through a topic where their keys have changed. */
+  /** Repartitions the records whose keys have changed. */
   #repartition(store: string): void {
     const { graph } = this.#context;
     for (const { group } of this.#members) {

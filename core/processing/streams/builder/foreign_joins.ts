@@ -172,7 +172,7 @@ function addTopic(graph: Graph, topic: string): void {
     .addRepartition({ topic, partitions: null, config: REPARTITION_CONFIG });
 }
 
-/** What writes to a topic, and what reads it. */
+/** The sink that writes to a topic, and the source that reads it. */
 interface Passage {
   readonly key: Any;
   readonly value: Any;

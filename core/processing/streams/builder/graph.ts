@@ -19,18 +19,18 @@ export type Writer = (topology: Topology, parents: readonly string[]) => void;
 export class GraphNode {
   readonly parents = new Set<GraphNode>();
   readonly children = new Set<GraphNode>();
-  /** Steps are written from the lowest on. */
+  /** Steps are written in ascending order of priority. */
   priority = 0;
   isWritten = false;
   /** Whether records may have another key after it. */
   changesKey = false;
   changesValue = false;
   isMerge = false;
-  /** Whether records with a null key go on, as in left and outer joins. */
+  /** Whether records with a null key are processed, as in left and outer joins. */
   takesNullKeys = false;
-  /** Whether its table has a history; `null`: as the steps before it. */
+  /** Whether its table is versioned; `null` inherits from the preceding steps. */
   isVersioned: boolean | null = null;
-  /** How long its windows take late records, in the sense of `suppress`. */
+  /** The grace period of its windows, as `suppress` uses it. */
   graceMs: number | null = null;
   /** Called to report whether a parent's table is versioned. */
   onVersionedParent: ((parent: string) => void) | null = null;
@@ -52,7 +52,7 @@ export class GraphNode {
 // deno-lint-ignore no-explicit-any
 export type AnySerde = Serde<any>;
 
-/** The serdes of those operators that are given none. */
+/** The serdes of operators that specify none. */
 export interface DefaultSerdes {
   readonly key?: AnySerde;
   readonly value?: AnySerde;
@@ -143,7 +143,7 @@ export function processorNode(
   });
 }
 
-/** A name that topics can have, too. */
+/** Checks that a name is also valid as a topic name. */
 export function checkName(name: string): string {
   if (NAME_CHARACTERS.test(name) && name !== "." && name !== "..") return name;
   throw new TopologyError(

@@ -27,7 +27,7 @@ import {
 const AGGREGATE = "KSTREAM-AGGREGATE-";
 const REDUCE = "KSTREAM-REDUCE-";
 
-/** The three ways to fold, put down to one. */
+/** The three kinds of aggregation, reduced to one. */
 class Folds implements Aggregations<Any, Any, Any> {
   readonly #context: BuilderContext;
   readonly #group: GroupPart;

@@ -33,7 +33,7 @@ export interface RegroupedPart {
 class GroupedTable implements KGroupedTable<Any, Any> {
   readonly #context: BuilderContext;
   readonly #part: RegroupedPart;
-  /** Of the first aggregate, which later ones share where the topic has a name. */
+  /** The first aggregation's repartition node, which later ones share if the topic is named. */
   #repartition: GraphNode | null = null;
 
   constructor(context: BuilderContext, part: RegroupedPart) {
@@ -105,7 +105,7 @@ class GroupedTable implements KGroupedTable<Any, Any> {
   }
 }
 
-/** The topic that takes rows to the tasks of their new keys. */
+/** The repartition topic that sends rows to the tasks of their new keys. */
 function passage(
   graph: Graph,
   part: RegroupedPart,

@@ -1,4 +1,4 @@
-// Which join a stream gets, by what it is joined with.
+// Selects a stream's join by the kind of the other side.
 
 import type { Joiner } from "../api.ts";
 import { TopologyError } from "../topology/topology_error.ts";

@@ -14,10 +14,10 @@ import { type Graph, GraphNode, processorNode } from "./graph.ts";
 import { type Any, globalOf, type StreamPart, tableOf } from "./parts.ts";
 import { partitioned } from "./stream_joins.ts";
 
-/** Whether records without a match go out, too. */
+/** Whether unmatched records are emitted too. */
 type LookupKind = "inner" | "left";
 
-/** Adds a join with a table whose partitions are those of the stream. */
+/** Adds a join with a table that is co-partitioned with the stream. */
 export function addLookup(
   graph: Graph,
   kind: LookupKind,
@@ -83,7 +83,7 @@ export function addLookup(
   };
 }
 
-/** Adds a join with a table that is there whole. */
+/** Adds a join with a global table. */
 export function addGlobalLookup(
   graph: Graph,
   kind: LookupKind,

@@ -81,7 +81,7 @@ function findUpwards(
 
 type Repartitions = Map<GraphNode, Set<RepartitionNode>>;
 
-/** Has repartition topics after one change of keys share a topic. */
+/** Merges the repartition topics that follow one key change. */
 function mergeRepartitions(graph: Graph): void {
   for (const [changer, repartitions] of repartitionsOf(graph)) {
     const [first] = repartitions;
@@ -114,7 +114,7 @@ function mergeRepartitions(graph: Graph): void {
   }
 }
 
-/** Which repartition topics follow on which changes of keys. */
+/** The repartition topics that follow each key change. */
 function repartitionsOf(graph: Graph): Repartitions {
   const found: Repartitions = new Map();
   for (const node of graph.nodes) {
@@ -144,7 +144,7 @@ function repartitionsOf(graph: Graph): Repartitions {
   return found;
 }
 
-/** Has a stream that is joined with itself kept once. */
+/** Stores a stream that is joined with itself only once. */
 function joinWithSelves(node: GraphNode, seen: Set<GraphNode>): void {
   seen.add(node);
   if (node instanceof StreamJoinNode && node.parents.size === 1) {
@@ -162,7 +162,7 @@ function joinWithSelves(node: GraphNode, seen: Set<GraphNode>): void {
   }
 }
 
-/** Only left and outer joins downstream take records without a key. */
+/** Only left and outer joins downstream accept records without a key. */
 function dropNullKeys(graph: Graph): void {
   const seen = new Set<GraphNode>();
   const keeping = new Set<GraphNode>();

@@ -1,4 +1,5 @@
-// What a stream or a table is to the builder, behind the object that a program holds.
+// The builder's internal view of a stream or table, behind the object that a program
+// holds.
 
 import type { GlobalKTable, KGroupedStream, KStream, KTable } from "../api.ts";
 import type { ValueSource } from "../operators/value_source.ts";
@@ -13,7 +14,7 @@ export interface StreamPart {
   readonly name: string;
   readonly key?: AnySerde;
   readonly value?: AnySerde;
-  /** Nodes whose topics decide on the partitions of its records. */
+  /** The nodes whose topics determine the partitioning of its records. */
   readonly sources: ReadonlySet<string>;
   /** Whether keys have changed since they were partitioned. */
   readonly needsRepartition: boolean;
@@ -24,13 +25,13 @@ export interface StreamPart {
 
 /** The operator that a table comes from. */
 export interface TableOrigin {
-  /** Has the table's values looked up by others, which may need a store for them. */
+  /** Makes the table's values available for lookups, which may require a store. */
   values(): ValueSource;
   /**
-   * Has it hand on former values, too.
+   * Makes it forward old values too.
    *
-   * @param force Whether a store is to be added where that takes one.
-   * @returns Whether it does.
+   * @param force Whether to add a store if one is required.
+   * @returns Whether it forwards old values.
    */
   sendOld(force: boolean): boolean;
 }
@@ -55,18 +56,18 @@ export interface GroupPart {
   readonly node: GraphNode;
   /** The name that was given, which its repartition topic gets. */
   readonly topicName?: string;
-  /** The one of the first aggregation, which later ones share where it has a name. */
+  /** The first aggregation's repartition node, which later ones share if it is named. */
   repartition?: RepartitionNode;
 }
 
-/** A table that all instances have whole. */
+/** A table that every instance holds in full. */
 export interface GlobalPart {
   readonly store: string;
 }
 
 const parts = new WeakMap<object, unknown>();
 
-/** Remembers what is behind an object. */
+/** Associates a public object with its internal part. */
 export function keepPart<T extends object>(object: T, part: unknown): T {
   parts.set(object, part);
   return object;
@@ -96,7 +97,7 @@ export function globalOf(table: GlobalKTable<Any, Any>): GlobalPart {
   return partOf(table, "a global table");
 }
 
-/** What kind of thing a stream is joined with. */
+/** The kind of the other side of a stream's join. */
 export function joinedWith(
   other: KStream<Any, Any> | KTable<Any, Any> | GlobalKTable<Any, Any>,
 ): "stream" | "table" | "globalTable" {

@@ -18,11 +18,11 @@ export interface RepartitionOptions {
   readonly value?: AnySerde;
   readonly partition?: SinkNode["partition"];
   readonly partitions?: number;
-  /** Whether an equal one may take its place. */
+  /** Whether it may be merged with an equal one. */
   readonly canMerge?: boolean;
 }
 
-/** The step of a repartition topic; it goes by the name of the source that reads it. */
+/** The step of a repartition topic; it is named after the source that reads it. */
 export class RepartitionNode extends GraphNode {
   readonly topic: string;
   readonly options: RepartitionOptions;
@@ -55,14 +55,14 @@ export class RepartitionNode extends GraphNode {
     this.options = options;
   }
 
-  /** Left and outer joins downstream want records without a key, too. */
+  /** Left and outer joins downstream need records without a key too. */
   dropsNullKeys = false;
 }
 
 /**
- * Makes the step, which is yet to be added.
+ * Creates the step, without adding it.
  *
- * @param base The name that its topic is made of.
+ * @param base The name from which its topic name is derived.
  */
 export function makeRepartition(
   graph: Graph,
@@ -84,8 +84,8 @@ export function makeRepartition(
 }
 
 /**
- * How the records of a program's own topics are spread where it does not say so: windowed
- * keys go where the keys themselves would, others by the hash of all their bytes.
+ * The default partitioner for a program's own topics: windowed keys go to the partition
+ * of the plain key, and other keys by the hash of all their bytes.
  */
 export function partitionOf(key: AnySerde): SinkNode["partition"] {
   if (!isWindowedSerde(key)) return null;

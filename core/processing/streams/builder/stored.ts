@@ -6,7 +6,7 @@ import { TopologyError } from "../topology/topology_error.ts";
 import type { AnySerde, Graph } from "./graph.ts";
 import type { Any } from "./parts.ts";
 
-/** Options that say nothing about a store. */
+/** Options that do not concern a store. */
 const OTHER_OPTIONS: ReadonlySet<string> = new Set([
   "name",
   "from",
@@ -16,7 +16,7 @@ const OTHER_OPTIONS: ReadonlySet<string> = new Set([
   "on",
 ]);
 
-/** Whether options ask for a store of their own, which costs a number, or say how. */
+/** Whether the options request a separate store, which uses up a number, or configure one. */
 export function describesStore(
   options: Stored<Any, Any> | undefined,
 ): options is Stored<Any, Any> {
@@ -24,7 +24,7 @@ export function describesStore(
     Object.keys(options).some((option) => !OTHER_OPTIONS.has(option));
 }
 
-/** What a store holds where its options do not say so. */
+/** The serdes of a store whose options specify none. */
 export interface StoredTypes {
   readonly key?: AnySerde;
   readonly value?: AnySerde;
@@ -60,12 +60,12 @@ export function tableStore(
   };
 }
 
-/** How long windows are, and how long they are needed. */
+/** The size and retention of windows. */
 export interface WindowNeeds {
   readonly of: "window" | "session";
   readonly windowMs: number | null;
   readonly retentionMs: number;
-  /** Whether results go out when a window has closed. */
+  /** Whether results are emitted when a window closes. */
   readonly isFinal: boolean;
   readonly hasCache: boolean;
 }

@@ -255,7 +255,7 @@ class Stream implements KStream<Any, Any> {
     effect: StepEffect,
   ): AnyStream {
     const { graph } = this.#context;
-    // Kafka Streams numbers these only where they have no name.
+    // Kafka Streams numbers these only if they have no name.
     const name = given === undefined
       ? graph.numbered(prefix)
       : checkName(given);
@@ -264,7 +264,7 @@ class Stream implements KStream<Any, Any> {
       topology.connect(name, stores);
     });
     const stream = this.#after(node, effect);
-    // What Kafka Streams optimizes takes no notice of processors.
+    // Kafka Streams' optimizer ignores processors.
     node.changesKey = false;
     node.changesValue = false;
     return stream;

@@ -16,10 +16,10 @@ import { type AnySerde, type Graph, GraphNode } from "./graph.ts";
 import type { Any, StreamPart } from "./parts.ts";
 import { makeRepartition } from "./repartition.ts";
 
-/** Which records go out without a match. */
+/** Which records are emitted without a match. */
 export type StreamJoinKind = "inner" | "left" | "outer";
 
-/** A step that keeps one side's records. */
+/** A step that stores one side's records. */
 export class KeptSideNode extends GraphNode {}
 
 /** A step that may turn out to join a stream with itself. */
@@ -125,7 +125,7 @@ function checkWindows(options: StreamJoined<Any, Any, Any>): JoinWindows {
   );
 }
 
-/** A stream whose records lie by their keys, through a topic where they do not yet. */
+/** The stream partitioned by key, through a repartition topic if necessary. */
 export function partitioned(
   graph: Graph,
   part: StreamPart,

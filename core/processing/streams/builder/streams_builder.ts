@@ -162,7 +162,7 @@ function rejectNumbered({ plan }: Topology): void {
  * strictEqual(builder.build().plan.subtopologies.length, 1);
  * ```
  *
- * @param defaults Serdes of all operators that are given none.
+ * @param defaults The serdes of operators that specify none.
  */
 export function streamsBuilder<K, V>(
   defaults: Serdes<K, V> = {},

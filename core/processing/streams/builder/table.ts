@@ -171,7 +171,7 @@ class Table implements KTable<Any, Any> {
     );
   }
 
-  /** Adds a step that makes one row of each, or none. */
+  /** Adds a step that maps each row to one row or none. */
   #step(
     prefix: string,
     step: (value: Any, key: Any) => Any,
@@ -221,7 +221,7 @@ class Table implements KTable<Any, Any> {
   }
 }
 
-/** How long after its end the results of a window may change, by the steps before. */
+/** How long after its end a window's results may change, according to the preceding steps. */
 function graceOf(node: GraphNode): number {
   if (node.graceMs !== null) return node.graceMs;
   if (node.parents.size === 0) {

@@ -21,7 +21,7 @@ export function addTableJoin(
   join: Joiner<Any, Any, Any, Any>,
   options: Stored<Any, Any> | undefined,
 ): TablePart {
-  // Kafka Streams gives the result a store wherever it is told how to keep it.
+  // Kafka Streams materializes the result whenever store options are given.
   const store = describesStore(options)
     ? options.store ?? graph.numberedStore("KTABLE-MERGE-")
     : null;

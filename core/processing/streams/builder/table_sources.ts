@@ -70,7 +70,7 @@ export function addTable(
   };
 }
 
-/** Adds a table that each instance reads whole; returns its store's name. */
+/** Adds a global table; returns its store's name. */
 export function addGlobalTable(
   graph: Graph,
   topic: string,
@@ -127,7 +127,7 @@ export function addStreamTable(
   return { name, key, value, sources, origin: sourceOrigin(state), node };
 }
 
-/** What of a source's options a topology keeps. */
+/** The source options that a topology keeps. */
 export function readingOf({ reset, timestamp }: Consumed<Any, Any>) {
   return { reset: reset ?? null, timestamp: timestamp ?? null };
 }

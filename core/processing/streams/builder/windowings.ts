@@ -31,7 +31,7 @@ export interface Windowing {
   readonly needs: WindowNeeds;
   /** How long after its end a window's results may still change, for `suppress`. */
   readonly graceMs: number;
-  /** Whether Kafka Streams takes a number more for a count with store options. */
+  /** Whether Kafka Streams uses up an extra number for a count with store options. */
   readonly countTakesNumber: boolean;
   /** Keys of the results. */
   keys(key: Serde<Any>): Serde<Any>;
@@ -51,7 +51,7 @@ function expectTime(name: string, timeMs: number | undefined, min: number) {
   );
 }
 
-/** @throws {TopologyError} If the times make no windows. */
+/** @throws {TopologyError} If the window durations are invalid. */
 export function windowingOf(
   windows: AnyWindows,
   emit: Emit = {},

@@ -31,7 +31,7 @@ const CACHE_BYTES = 10 * 1024 * 1024;
 const CACHE_KEY = "statestore.cache.max.bytes";
 const PARTITION = 0;
 
-/** What a topic's keys and values are. */
+/** The serdes of a topic's keys and values. */
 export interface TopicSerdes<K, V> {
   readonly key: Serde<K>;
   readonly value: Serde<V>;
@@ -95,7 +95,7 @@ class Driver implements TestDriver {
   readonly #task: Task | null;
   readonly #globals: GlobalState | null;
   readonly #offsets = new Map<string, number>();
-  /** Written, and not yet given to whoever reads them. */
+  /** Records that are written but not yet delivered to their readers. */
   #written: Written[] = [];
   readonly #outputs = new Map<string, Written[]>();
   readonly #applicationId: string;
@@ -227,7 +227,7 @@ class Driver implements TestDriver {
     );
   }
 
-  /** Processes all that waits, and all that comes of it. */
+  /** Processes all pending records, and all records that result from them. */
   #run(): void {
     this.#passOn();
     while (this.#task !== null && this.#task.process() !== null) {
@@ -237,7 +237,7 @@ class Driver implements TestDriver {
     }
   }
 
-  /** Gives records to the test, and back to the topology where it reads them. */
+  /** Delivers records to the test, and back to the topology if it reads them. */
   #passOn(): void {
     const written = this.#written;
     this.#written = [];

@@ -1,5 +1,5 @@
-// What programs meet beyond the results that are compared with Kafka Streams' own: errors
-// that say what to do, headers, stores that are asked.
+// Behavior beyond the results that are compared with Kafka Streams: actionable errors,
+// headers, store queries.
 
 import {
   deepStrictEqual,
@@ -20,7 +20,7 @@ import {
 const TEXT = { key: serdes.string, value: serdes.string };
 const COUNTS = { key: serdes.string, value: serdes.long };
 
-Deno.test("a word count is counted", () => {
+Deno.test("a word count topology counts words", () => {
   const builder = streamsBuilder(TEXT);
   builder.stream("lines").flatMapValues((line) => line.split(" "))
     .groupBy((word) => word).count({ store: "counts" })
@@ -47,7 +47,7 @@ Deno.test("headers go with their records", () => {
   deepStrictEqual(record, { key: "k", value: "vv", timestampMs: 1, headers });
 });
 
-Deno.test("windows and sessions can be asked", () => {
+Deno.test("window and session stores can be queried", () => {
   const builder = streamsBuilder(TEXT);
   const groups = builder.stream("in").groupByKey();
   groups.windowedBy({ sizeMs: 10, graceMs: 0 }).count({ store: "windows" });
@@ -68,7 +68,7 @@ Deno.test("windows and sessions can be asked", () => {
   ]);
 });
 
-Deno.test("a promise is refused by the operator's name and the record's place", () => {
+Deno.test("a promise is rejected with the operator's name and the record's position", () => {
   const builder = streamsBuilder(TEXT);
   builder.stream("in")
     .mapValues((value) => Promise.resolve(value), { name: "look-up" })
@@ -99,7 +99,7 @@ Deno.test("a topology without a serde is not built", () => {
   );
 });
 
-Deno.test("what cannot be built says what to change", () => {
+Deno.test("a build error says what to change", () => {
   const reject = (
     build: (builder: ReturnType<typeof streamsBuilder<string, string>>) => void,
     reason: RegExp,
@@ -168,7 +168,7 @@ Deno.test("the time of a record may come from the record", () => {
   throws(() => other.input("in", TEXT).send("k", "v", -5), /has the time -5/);
 });
 
-Deno.test("records that cannot be read may be skipped, and then move no time", () => {
+Deno.test("unreadable records may be skipped, and then do not advance stream time", () => {
   const numbers = { key: serdes.string, value: serdes.int32 };
   const builder = streamsBuilder(numbers);
   const times: number[] = [];
@@ -197,7 +197,7 @@ Deno.test("records that cannot be read may be skipped, and then move no time", (
   match(skipped[1], /^decode 2 4 .*has the time -7.*in-0, offset 2/);
 });
 
-Deno.test("a record that cannot be read is named where nothing may skip it", () => {
+Deno.test("an unreadable record is named in the error if nothing skips it", () => {
   const numbers = { key: serdes.string, value: serdes.int32 };
   const builder = streamsBuilder(numbers);
   builder.stream("in", { timestamp: ({ value }) => value! }).to("out");
@@ -208,7 +208,7 @@ Deno.test("a record that cannot be read is named where nothing may skip it", () 
   );
 });
 
-Deno.test("topics may be named by an expression", () => {
+Deno.test("topics may be selected by a regular expression", () => {
   const builder = streamsBuilder(TEXT);
   builder.stream(/log-.*/).to((_, key) => `by-${key}`);
   const driver = testDriver(builder.build());
@@ -218,7 +218,7 @@ Deno.test("topics may be named by an expression", () => {
   throws(() => driver.input("my-log-a", TEXT), /does not read my-log-a/);
 });
 
-Deno.test("a processor is told where its record comes from, and ends with the driver", () => {
+Deno.test("a processor sees its record's source, and is closed with the driver", () => {
   const builder = streamsBuilder(TEXT);
   let isClosed = false;
   const places: unknown[] = [];
@@ -245,7 +245,7 @@ Deno.test("a processor is told where its record comes from, and ends with the dr
   ok(isClosed);
 });
 
-Deno.test("finish() gives out what waits for later records", () => {
+Deno.test("finish() emits the results that wait for later records", () => {
   const builder = streamsBuilder(TEXT);
   const [left, right] = [builder.stream("left"), builder.stream("right")];
   const windows = { sizeMs: 10, graceMs: 5 };

@@ -59,7 +59,7 @@ export class JavaHashSet {
     this.#size--;
   }
 
-  /** Takes all out; the buckets stay as many as they were. */
+  /** Removes all items; the number of buckets is unchanged. */
   clear(): void {
     if (this.#size === 0) return;
     this.#buckets = this.#buckets.map(() => []);

@@ -1,4 +1,4 @@
-// Java's orders, as Java gives them.
+// Iteration orders, compared with Java's.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
@@ -11,13 +11,13 @@ import {
 import { JavaPriorityQueue } from "./priority_queue.ts";
 import { JavaTreeSet } from "./tree_set.ts";
 
-Deno.test("texts and bytes have the hashes that Java gives them", () => {
+Deno.test("strings and bytes have the same hashes as in Java", () => {
   strictEqual(hashOfText("kafka"), 101807910);
   strictEqual(hashOfText("KSTREAM-SOURCE-0000000000"), 1861603632);
   strictEqual(hashOfLatin1Bytes("\xff\x01"), 931);
 });
 
-Deno.test("a hash set gives texts back in Java's order", () => {
+Deno.test("a hash set iterates in Java's order", () => {
   deepStrictEqual(
     inHashOrder(["orders", "lines", "counts", "orders", "b", "a"]),
     [
@@ -37,7 +37,7 @@ Deno.test("a hash set gives texts back in Java's order", () => {
   ]);
 });
 
-Deno.test("a hash set forgets what is deleted", () => {
+Deno.test("a hash set drops deleted items", () => {
   const set = new JavaHashSet(["a", "b"]);
   set.delete("a");
   set.delete("c");
@@ -46,7 +46,7 @@ Deno.test("a hash set forgets what is deleted", () => {
   strictEqual(set.size, 0);
 });
 
-Deno.test("a tree set is sorted where its order does not change", () => {
+Deno.test("a tree set is sorted if its order does not change", () => {
   fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
     const set = new JavaTreeSet<number>((a, b) => a - b);
     for (const number of numbers) set.add(number);
@@ -54,7 +54,7 @@ Deno.test("a tree set is sorted where its order does not change", () => {
   }));
 });
 
-Deno.test("a priority queue gives the least first", () => {
+Deno.test("a priority queue returns the least item first", () => {
   fc.assert(fc.property(fc.array(fc.integer()), (numbers) => {
     const queue = new JavaPriorityQueue<number>((a, b) => a - b);
     for (const number of numbers) queue.add(number);
@@ -64,7 +64,7 @@ Deno.test("a priority queue gives the least first", () => {
   }));
 });
 
-Deno.test("of equal items a priority queue gives those that Java gives", () => {
+Deno.test("a priority queue returns equal items in Java's order", () => {
   const queue = new JavaPriorityQueue<[number, string]>(([a], [b]) => a - b);
   for (const name of "abcdef") queue.add([name === "a" ? 0 : 1, name]);
   const names = Array.from({ length: 6 }, () => queue.poll()![1]);

@@ -4,7 +4,7 @@
 // Source: documentation of java.util.PriorityQueue; Knuth, "The Art of Computer
 // Programming" 5.2.3, heaps.
 
-/** Gives the least item first. */
+/** Returns the least item first. */
 export class JavaPriorityQueue<T> {
   readonly #compare: (a: T, b: T) => number;
   readonly #heap: T[] = [];
@@ -17,7 +17,7 @@ export class JavaPriorityQueue<T> {
     return this.#heap.length;
   }
 
-  /** The least item, which stays; `undefined` if there is none. */
+  /** The least item, without removing it; `undefined` if there is none. */
   peek(): T | undefined {
     return this.#heap[0];
   }

@@ -1,5 +1,5 @@
-// java.util.TreeSet where the order of its items changes after they were put in: then
-// the shape of the red-black tree decides where later ones go.
+// java.util.TreeSet for items whose order changes after insertion: the shape of the
+// red-black tree then decides where later ones go.
 //
 // Source: documentation of java.util.TreeMap; Cormen, Leiserson, Rivest, "Introduction
 // to Algorithms", red-black trees.
@@ -14,7 +14,7 @@ interface TreeNode<T> {
   isRed: boolean;
 }
 
-/** A sorted set that compares only when something is put in. */
+/** A sorted set that compares only on insertion. */
 export class JavaTreeSet<T> {
   readonly #compare: (a: T, b: T) => number;
   #root: TreeNode<T> | null = null;

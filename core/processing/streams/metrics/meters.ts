@@ -4,12 +4,12 @@
 
 import { Sensor } from "./sensor.ts";
 
-/** Rates, averages and extremes tell of one to two such spans. */
+/** Rates, averages and extremes cover one to two such spans. */
 const SPAN_MS = 30_000;
 
 type Tags = Readonly<Record<string, string>>;
 
-/** One value, as of the moment when it was asked for. */
+/** One value, at the time when it was read. */
 export interface StreamsMetric {
   /** Such as `stream-task-metrics`. */
   readonly group: string;
@@ -20,7 +20,7 @@ export interface StreamsMetric {
   readonly value: number;
 }
 
-/** Values by their names, given the seconds that recent events lie in. */
+/** Values by name, given the number of seconds that recent events cover. */
 type Reading = (seconds: number) => Record<string, number>;
 
 /** Metrics of one group with the same tags. */
@@ -37,7 +37,7 @@ export class MeterGroup {
     return sensor;
   }
 
-  /** NAME-avg, and the extremes that are asked for. */
+  /** NAME-avg, and the requested extremes. */
   values(name: string, ...extremes: ("min" | "max")[]): Sensor {
     const sensor = this.#sensor();
     for (const kind of ["avg" as const, ...extremes]) {
@@ -86,7 +86,7 @@ export class Meters {
     return meters;
   }
 
-  /** Forgets what is no longer recent; to be called often. */
+  /** Expires old samples; call it often. */
   age(nowMs: number): void {
     if (nowMs < this.#presentMs + SPAN_MS) return;
     this.#formerMs = this.#presentMs;
@@ -96,7 +96,7 @@ export class Meters {
     }
   }
 
-  /** @param common Tags that all get, before their own. */
+  /** @param common Tags that are added to all metrics, before their own. */
   read(nowMs: number, common: Tags = {}): StreamsMetric[] {
     const seconds = Math.max(nowMs - this.#formerMs, SPAN_MS) / 1000;
     return this.#groups.flatMap(({ group, tags: own, meters }) => {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { Meters } from "./meters.ts";
 
-Deno.test("totals stay, while rates, averages and extremes are of the last minute", () => {
+Deno.test("totals persist, while rates, averages and extremes cover the last minute", () => {
   const meters = new Meters(0);
   const commits = meters.group("group").timed("commit");
   const at = (nowMs: number) => {

@@ -4,7 +4,7 @@
 export class Sensor {
   /** Events so far. */
   count = 0;
-  /** Of their values. */
+  /** The sum of their values. */
   sum = 0;
   #min = Infinity;
   #max = -Infinity;
@@ -13,7 +13,7 @@ export class Sensor {
   /** The same of the former span, with its extremes. */
   #former = { count: 0, sum: 0, min: Infinity, max: -Infinity };
 
-  /** Notes events that have one value each. */
+  /** Records events that have one value each. */
   record(value: number, count = 1): void {
     this.count += count;
     this.sum += value * count;
@@ -29,7 +29,7 @@ export class Sensor {
     this.#max = -Infinity;
   }
 
-  /** Of both spans; NaN where they had no event. */
+  /** Over both spans; NaN if they had no event. */
   recent(): Record<"count" | "avg" | "min" | "max", number> {
     const former = this.#former;
     const count = this.count - former.count;

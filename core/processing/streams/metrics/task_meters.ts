@@ -8,7 +8,7 @@ import type { Sensor } from "./sensor.ts";
 export interface StoreMeters {
   readonly gets: Sensor;
   readonly puts: Sensor;
-  /** 1 where the cache had what was asked for, else 0; `null` without a cache. */
+  /** 1 for a cache hit, 0 for a miss; `null` without a cache. */
   readonly hits: Sensor | null;
 }
 
@@ -21,7 +21,7 @@ export class TaskMeters extends Meters {
   readonly restored: Sensor = this.own.events("restore");
 
   store(plan: StorePlan): StoreMeters {
-    // Dashboards ask for stores on the disk by the name of Java's database.
+    // Dashboards query persistent stores by the name of Java's database.
     const place = plan.isPersistent ? "rocksdb" : "in-memory";
     const kind = plan.of === "keyValue" ? place : `${place}-${plan.of}`;
     const state = this.group("stream-state-metrics", {
@@ -53,7 +53,7 @@ export class EdgeMeters {
       meters.group("stream-topic-metrics", { ...tags, topic }).traffic(way);
   }
 
-  /** Notes a record that has passed. */
+  /** Counts a record that has passed. */
   record(
     topic: string,
     sizeBytes: number,

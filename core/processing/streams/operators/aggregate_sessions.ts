@@ -12,7 +12,7 @@ import { ALL_CLOSED_MS, ClosedWindows } from "./closed_windows.ts";
 import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 
-/** A fold whose results can be put together. */
+/** A fold whose results can be merged. */
 export interface SessionFolding<K, V, A> extends Folding<K, V, A> {
   readonly merge: Fold<K, A, A | null>;
 }

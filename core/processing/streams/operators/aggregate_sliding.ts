@@ -20,18 +20,18 @@ import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 import { WindowResults } from "./window_results.ts";
 
-/** What the windows around a record say. */
+/** The windows found around a record. */
 interface Around<A> {
   readonly starts: Set<number>;
   /** The window that ended last before the record. */
   left: Stamped<A> | null;
   /** A window that reaches beyond the record. */
   right: Stamped<A> | null;
-  /** Whether the one that ends at the record was there. */
+  /** Whether the window that ends at the record exists. */
   hasLeft: boolean;
-  /** Whether the one that begins after the record was there. */
+  /** Whether the window that begins after the record exists. */
   hasRight: boolean;
-  /** The time of the record before. */
+  /** The timestamp of the previous record. */
   previousMs: number | null;
 }
 
@@ -116,7 +116,7 @@ class AggregateSliding<K, V, A>
       } else if (endMs === timeMs) {
         around.hasLeft = true;
         this.#put(record, startMs, window, closeMs);
-        // A record of the same time was there: all other windows are as well.
+        // A record with the same timestamp was seen, so all other windows exist too.
         if (window.timestampMs >= timeMs) return;
         around.previousMs = window.timestampMs;
       } else {
@@ -183,7 +183,7 @@ class AggregateSliding<K, V, A>
     this.#put(record, startMs, { value, timestampMs }, closeMs);
   }
 
-  /** The window right after the record, where another has what lies in it. */
+  /** Creates the window right after the record, if another window has its content. */
   #putRight(record: Message<K, V>, right: Stamped<A> | null): void {
     const { key, timestampMs: timeMs } = record;
     if (right === null || right.timestampMs <= timeMs) return;
@@ -204,7 +204,7 @@ class AggregateSliding<K, V, A>
   ): void {
     if (startMs + this.#windows.differenceMs < closeMs) return;
     const { key } = record;
-    // Other windows begin with what this one had.
+    // Other windows start from this one's previous value.
     const old = known.value;
     const value = grow(
       this.#folding,

@@ -8,15 +8,15 @@ import type { TableStore } from "../stores/table_store.ts";
 import { settled } from "./settled.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
-/** How an aggregate begins, grows, and where it is kept. */
+/** How an aggregate is initialized and updated, and where it is stored. */
 export interface Folding<K, V, A> {
   readonly store: string;
-  /** `null`: the first value begins it. */
+  /** `null`: the first value initializes it. */
   readonly from: () => A | null;
   readonly add: Fold<K, V, A>;
 }
 
-/** Whether operators downstream need former values, which shows only later. */
+/** Whether downstream operators need old values, which is only known later. */
 export interface OldValues {
   sendsOld: boolean;
 }
@@ -59,7 +59,7 @@ class AggregateStream<K, V, A> implements Processor<K, V | null, K, Update<A>> {
   }
 }
 
-/** The aggregate with one value more. */
+/** Adds one value to the aggregate. */
 export function grow<K, V, A>(
   { add }: Pick<Folding<K, V, A>, "add">,
   aggregate: A | null,

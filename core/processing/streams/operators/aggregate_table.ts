@@ -10,7 +10,7 @@ import { type Folding, grow, type OldValues } from "./aggregate_stream.ts";
 import { settled } from "./settled.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
-/** A fold that rows can be taken out of again. */
+/** A fold from which rows can be subtracted. */
 export interface TableFolding<K, V, A> extends Folding<K, V, A> {
   readonly subtract: Fold<K, V, A>;
 }

@@ -12,7 +12,7 @@ import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 import { WindowResults } from "./window_results.ts";
 
-/** Starts of the windows that a time lies in, the earliest first. */
+/** The starts of the windows that contain a time, earliest first. */
 function windowStarts(
   { sizeMs, advanceMs = sizeMs }: TimeWindows,
   timeMs: number,
@@ -104,7 +104,7 @@ class AggregateWindows<K, V, A>
     this.#results.giveOut({ headers }, [fromMs, toMs], closeMs);
   }
 
-  /** Whether two times lie in the same windows, so that none has closed between. */
+  /** Whether two times are in the same windows, so that none has closed in between. */
   #isSameWindow(aMs: number, bMs: number): boolean {
     const a = windowStarts(this.#windows, aMs);
     const b = windowStarts(this.#windows, bMs);

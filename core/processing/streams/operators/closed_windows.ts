@@ -8,12 +8,12 @@ import type { OperatorContext } from "../operator_context.ts";
 /** When no more records will come, all windows have closed. */
 export const ALL_CLOSED_MS = Number.MAX_SAFE_INTEGER - 1;
 
-/** The looks of one operator. */
+/** Schedules the checks of one operator. */
 export class ClosedWindows {
   readonly #context: OperatorContext<unknown, unknown>;
   readonly #store: string;
   #nextMs = 0;
-  /** Until when closed windows were given out; -1 before the first. */
+  /** The time up to which closed windows were emitted; -1 before the first. */
   lastCloseMs: number;
 
   constructor(context: OperatorContext<unknown, unknown>, store: string) {
@@ -22,7 +22,7 @@ export class ClosedWindows {
     this.lastCloseMs = context.emittedMs(store) ?? -1;
   }
 
-  /** Whether to look now, given the time before which windows have closed. */
+  /** Whether to check now, given the time before which windows have closed. */
   isDue(closeMs: number): boolean {
     const nowMs = this.#context.wallTimeMs;
     if (nowMs < this.#nextMs) return false;
@@ -30,7 +30,7 @@ export class ClosedWindows {
     return this.lastCloseMs === -1 || this.lastCloseMs < closeMs;
   }
 
-  /** Notes that all windows that closed before a time were given out. */
+  /** Records that all windows that closed before a time were emitted. */
   done(closeMs: number): void {
     this.lastCloseMs = closeMs;
     if (closeMs === ALL_CLOSED_MS) return;

@@ -24,7 +24,7 @@ import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 import type { ValueGetter, ValueSource } from "./value_source.ts";
 
-/** What both sides of a join know. */
+/** The configuration that both sides of a join share. */
 export interface ForeignJoin<K, V, F, W, O> {
   readonly isLeft: boolean;
   readonly on: (value: V) => F | null;
@@ -32,17 +32,17 @@ export interface ForeignJoin<K, V, F, W, O> {
   readonly key: Serde<K>;
   readonly value: Serde<V>;
   readonly foreignKey: Serde<F>;
-  /** Where the right side keeps who has asked. */
+  /** The store in which the right side keeps its subscriptions. */
   readonly questions: string;
 }
 
-/** What is decided on while others are added. */
+/** State that is decided while other operators are added. */
 export interface ForeignJoinState {
-  /** Whether the table of this side has a history. */
+  /** Whether this side's table is versioned. */
   isVersioned: boolean;
 }
 
-/** Sends a question for each change of the left table. */
+/** Sends a subscription for each change of the left table. */
 export function askForeign<K, V, F, W, O>(
   { isLeft, on, value: valueSerde, foreignKey }: ForeignJoin<K, V, F, W, O>,
   state: ForeignJoinState,
@@ -87,13 +87,13 @@ export function askForeign<K, V, F, W, O>(
   };
 }
 
-/** A question with the key that it asks for. */
+/** A subscription with its foreign key. */
 interface Asked<K, F> {
   readonly foreignKey: F | null;
   readonly question: Question<K>;
 }
 
-/** Keeps who asks, and hands the question on. */
+/** Stores the subscription, and forwards it. */
 export function receiveQuestion<K, V, F, W, O>(
   { key, foreignKey, questions }: ForeignJoin<K, V, F, W, O>,
 ): () => Processor<F | null, Question<K>, K, Asked<K, F>> {

@@ -1,9 +1,9 @@
 // What the two sides of a foreign-key join write to each other.
 //
-//   question: 01 (81: no hash), instruction, hash of the left value, primary key,
+//   request:  01 (81: no hash), instruction, hash of the left value, primary key,
 //             int32 its partition
-//   answer:   00 (80: no hash), hash, right value if there is one
-//   stored:   int32 size, foreign key, primary key → the question
+//   response: 00 (80: no hash), hash, right value if there is one
+//   stored:   int32 size, foreign key, primary key → the request
 //
 // Source: KIP-213, KIP-775; what Kafka Streams writes, since version 3.1.
 
@@ -17,11 +17,11 @@ const NO_HASH = 0x80;
 const QUESTION_VERSION = 1;
 const NO_BYTES = new Uint8Array(0);
 
-/** What the right side is to do with a question. */
+/** What the right side must do with a subscription. */
 export const Instruction = {
-  /** Forget the key; no response. */
+  /** Delete the subscription; no response. */
   FORGET: 0,
-  /** Forget the key, and respond that there is nothing. */
+  /** Delete the subscription, and respond with no value. */
   FORGET_AND_RESPOND: 1,
   /** Respond in any case. */
   RESPOND: 2,
@@ -29,10 +29,10 @@ export const Instruction = {
   RESPOND_IF_MATCH: 3,
 } as const;
 
-/** A left row asks for the right one of its foreign key. */
+/** A left row's subscription to the right row of its foreign key. */
 export interface Question<K> {
   readonly instruction: number;
-  /** Of the left value; `null` if it was deleted. */
+  /** The hash of the left value; `null` if it was deleted. */
   readonly hash: Uint8Array | null;
   readonly primaryKey: K;
   /** Where the response goes; `null` in subscriptions of old versions. */
@@ -107,7 +107,7 @@ export function responseSerde<W>(
   };
 }
 
-/** The first bytes of all keys that ask for a foreign key. */
+/** The key prefix of all subscriptions to a foreign key. */
 export function foreignPrefix(foreignKey: Uint8Array): Uint8Array {
   const size = new Uint8Array(4);
   writeInt32(size, 0, foreignKey.length);

@@ -28,23 +28,23 @@ export interface JoinWindows {
   readonly graceMs: number;
 }
 
-/** What both sides of a join know. */
+/** The configuration that both sides of a join share. */
 export interface StreamJoin<K, L, R, O> {
   readonly windows: JoinWindows;
   /** Stores of the records of either side. */
   readonly stores: { readonly left: string; readonly right: string };
-  /** Of those without a match; `null` if none waits. */
+  /** The store of unmatched records; `null` if none are kept. */
   readonly unmatched: string | null;
-  /** Sides whose records go out without a match, too. */
+  /** The sides whose unmatched records are emitted too. */
   readonly outer: readonly JoinSide[];
   readonly join: Joiner<K, L | null, R | null, O>;
 }
 
 /** What the two sides of one task share. */
 class JoinTimes {
-  /** Of all records of both sides. */
+  /** The stream time over all records of both sides. */
   streamMs = -1;
-  /** The lowest of those that wait without a match. */
+  /** The lowest timestamp of the waiting unmatched records. */
   firstMs = Infinity;
   nextLookMs = 0;
 }
@@ -118,7 +118,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     }
   }
 
-  /** How far from one of its records this side looks. */
+  /** The time range that this side searches around one of its records. */
   #reach(): { beforeMs: number; afterMs: number } {
     const { beforeMs, afterMs } = this.#join.windows;
     return this.#side === "left"
@@ -126,7 +126,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
       : { beforeMs: afterMs, afterMs: beforeMs };
   }
 
-  /** Gives out those that can find no match any more. */
+  /** Emits the records that can no longer find a match. */
   #giveOut(record: Message<K, L | R>): void {
     const store = this.#unmatched;
     if (store === null) return;
@@ -140,7 +140,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     this.#giveOutAll(record, (unmatched) => this.#isOpen(unmatched));
   }
 
-  /** @param isOpen Whether one may find a match yet. */
+  /** @param isOpen Whether a record may still find a match. */
   #giveOutAll(
     { headers }: Pick<Message<K, L | R>, "headers">,
     isOpen: (unmatched: Unmatched<K, L | R>) => boolean,
@@ -215,7 +215,7 @@ export function joinStreams<K, L, R, O>(join: StreamJoin<K, L, R, O>): {
   };
 }
 
-/** Hands records on, then keeps them for the other side of a join. */
+/** Forwards records, then stores them for the other side of a join. */
 export function keepForJoin<K, V>(store: string): () => Processor<K, V, K, V> {
   return () => {
     let context: OperatorContext<K, V>;

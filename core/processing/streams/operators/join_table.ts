@@ -8,15 +8,15 @@ import type { StreamBuffer } from "../stores/stream_buffer.ts";
 import { settled } from "./settled.ts";
 import type { ValueGetter, ValueSource } from "./value_source.ts";
 
-/** What is looked up, and what becomes of it. */
+/** The table to look up, and how the result is joined. */
 export interface TableJoin<K, V, G, W, O> {
   readonly table: ValueSource<G, W>;
   /** The table's key for a record. */
   readonly on: (value: V, key: K) => G | null;
   readonly join: Joiner<K, V, W | null, O>;
-  /** Whether records without a match go out, too. */
+  /** Whether unmatched records are emitted too. */
   readonly isLeft: boolean;
-  /** Holds records back until the table has caught up; `null`: none does. */
+  /** The store that buffers records until the table has caught up; `null` for none. */
   readonly buffer: string | null;
 }
 

@@ -18,11 +18,11 @@ export type TableJoinKind = "inner" | "left" | "outer";
 export interface TableJoinSide<K, V, W, O> extends OldValues {
   /** Whether a row without a match is in the result. */
   readonly keepsOwn: boolean;
-  /** Whether a row of the other table without a match is. */
+  /** Whether an unmatched row of the other table is in the result. */
   readonly keepsOther: boolean;
   readonly other: ValueSource<K, W>;
   readonly join: Joiner<K, V | null, W | null, O>;
-  /** Whether this side's table has a history. */
+  /** Whether this side's table is versioned. */
   isVersioned: boolean;
 }
 
@@ -69,7 +69,7 @@ export function joinTables<K, V, W, O>(
   return () => new JoinTables(side);
 }
 
-/** Puts the results of both sides together, and keeps them where they have a store. */
+/** Merges the results of both sides, and stores them if they have a store. */
 export function mergeJoined<K, O>(
   store: string | null,
   options: OldValues,

@@ -8,16 +8,16 @@ import type { Serde } from "../serde.ts";
 import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 
-/** What is decided on while others are added. */
+/** State that is decided while other operators are added. */
 export interface RegroupState {
-  /** Whether its table has a history. */
+  /** Whether its table is versioned. */
   isVersioned: boolean;
 }
 
 /**
- * Makes a change of one or two keys of each change.
+ * Turns each change into a change of one or two keys.
  *
- * @param serde Tells whether two keys are the same.
+ * @param serde Used to compare keys.
  */
 export function regroupTable<K, V, K2, V2>(
   state: RegroupState,

@@ -1,9 +1,9 @@
 // Results of a program's own functions.
 
 /**
- * The result as it flows on: `undefined` is null.
+ * The result as it is forwarded: `undefined` becomes null.
  *
- * @throws {TypeError} For a promise: what it gives would come after its record's turn.
+ * @throws {TypeError} For a promise, whose value would arrive after its record's turn.
  */
 export function settled<T>(result: T): T {
   if (result === undefined) return null as T;

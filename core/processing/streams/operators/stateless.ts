@@ -23,12 +23,12 @@ function stateless<K, V, K2, V2>(
   };
 }
 
-/** Hands all records on. */
+/** Forwards all records. */
 export function passThrough<K, V>(): Make<K, V, K, V> {
   return stateless((record, context) => context.forward(record));
 }
 
-/** Hands on the records whose test has the wanted result. */
+/** Forwards the records whose test has the wanted result. */
 export function filter<K, V>(
   test: Fn<K, V, boolean>,
   wanted = true,
@@ -114,7 +114,7 @@ export function forEach<K, V>(use: Fn<K, V, void>): Make<K, V, K, V> {
   });
 }
 
-/** Hands each record to the first child whose test is true. */
+/** Forwards each record to the first child whose test is true. */
 export function branch<K, V>(
   branches: readonly { child: string; test: Fn<K, V, boolean> }[],
 ): Make<K, V, K, V> {

@@ -7,16 +7,16 @@ import type { Windowed } from "../serde.ts";
 import type { SuppressStore } from "../stores/suppress_store.ts";
 import type { Update } from "./update.ts";
 
-/** Until when, and how much. */
+/** The time and size limits. */
 export interface Suppress {
   readonly store: string;
-  /** How long after its time a change goes out. */
+  /** How long after its timestamp a change is emitted. */
   readonly waitMs: number;
   /** Whether that time is the end of the key's window, not the record's own. */
   readonly byWindow: boolean;
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** What to do beyond: give out the earliest ones, or stop the application. */
+  /** What to do when the buffer is full: emit the earliest changes, or stop the application. */
   readonly full: "emit" | "stop";
 }
 

@@ -7,7 +7,7 @@ import type { Processor } from "../processor.ts";
 import type { TableStore } from "../stores/table_store.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
-/** What is decided on while others are added that need the table. */
+/** State that is decided while operators that need the table are added. */
 export interface TableSourceState {
   readonly store: string;
   isStored: boolean;
@@ -50,7 +50,7 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
   }
 }
 
-/** Keeps the latest value of each key, and hands its changes on. */
+/** Stores the latest value of each key, and forwards its changes. */
 export function tableSource<K, V>(
   state: TableSourceState,
 ): () => Processor<K, V | null, K, Update<V>> {

@@ -1,4 +1,4 @@
-// Operators on tables that look at one row at a time.
+// Table operators that process one row at a time.
 
 import type { Fn } from "../api.ts";
 import type { Message } from "../message.ts";
@@ -8,12 +8,12 @@ import type { TableStore } from "../stores/table_store.ts";
 import { settled } from "./settled.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
-/** What is decided on while others are added. */
+/** State that is decided while other operators are added. */
 export interface TableStepState {
-  /** Where its results are kept; `null`: nowhere. */
+  /** The store of its results; `null` for none. */
   readonly store: string | null;
   sendsOld: boolean;
-  /** Whether its table has a history. */
+  /** Whether its table is versioned. */
   isVersioned: boolean;
 }
 
@@ -22,7 +22,7 @@ type Step<K, V, V2> = (value: V, key: K) => V2 | null;
 class TableStep<K, V, V2> implements Processor<K, Update<V>, K, Update<V2>> {
   readonly #state: TableStepState;
   readonly #step: Step<K, V, V2>;
-  /** Whether a row that neither was nor is there is skipped. */
+  /** Whether a change with neither an old nor a new value is skipped. */
   readonly #skipsNothing: boolean;
   #context!: OperatorContext<K, Update<V2>>;
   #store: TableStore<K, V2> | null = null;
@@ -77,7 +77,7 @@ class TableStep<K, V, V2> implements Processor<K, Update<V>, K, Update<V2>> {
   }
 }
 
-/** What a filter makes of a value. */
+/** The step of a filter. */
 export function filtering<K, V>(
   test: Fn<K, V, boolean>,
   wanted: boolean,
@@ -86,12 +86,12 @@ export function filtering<K, V>(
     Boolean(settled(test(value, key))) === wanted ? value : null;
 }
 
-/** What a mapping makes of a value. */
+/** The step of a mapping. */
 export function mapping<K, V, V2>(to: Fn<K, V, V2>): Step<K, V, V2> {
   return (value, key) => settled(to(value, key));
 }
 
-/** Keeps the rows that fit; what fits no more is deleted. */
+/** Keeps the rows that match; a row that no longer matches is deleted. */
 export function filterTable<K, V>(
   state: TableStepState,
   step: Step<K, V, V>,
@@ -106,7 +106,7 @@ export function mapTable<K, V, V2>(
   return () => new TableStep(state, step, false);
 }
 
-/** Hands on the new values alone. */
+/** Forwards only the new values. */
 export function tableChanges<K, V>(): () => Processor<
   K,
   Update<V>,

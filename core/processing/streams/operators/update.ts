@@ -11,7 +11,7 @@ export interface Update<V> {
   readonly value: V | null;
   /** `null` also if it was not requested. */
   readonly old: V | null;
-  /** False if the table has a newer value already, as tables with a history may. */
+  /** False if the table already has a newer value, as versioned tables may. */
   readonly isLatest: boolean;
 }
 
@@ -37,9 +37,9 @@ interface ChangeSource<K, V> {
 }
 
 /**
- * Hands on changes of a store: at once, or when its cache writes them.
+ * Forwards the changes of a store: at once, or when its cache flushes them.
  *
- * @param sendsOld Whether operators downstream need the former values.
+ * @param sendsOld Whether downstream operators need the old values.
  */
 export class UpdateForwarder<K, V> {
   readonly #context: OperatorContext<K, Update<V>>;
@@ -66,7 +66,7 @@ export class UpdateForwarder<K, V> {
       }), sendsOld) ?? false;
   }
 
-  /** Whether former values go out as they come, and so have to be kept as they were. */
+  /** Whether old values are forwarded immediately, and so must be kept unmodified. */
   get needsOld(): boolean {
     return this.#sendsOld && !this.#isCached;
   }

@@ -19,7 +19,7 @@ const NEW = 1;
 const BOTH = 2;
 const WITH_LATEST = 3;
 
-/** A serde of changes, by that of the values. */
+/** A serde of changes, built from the serde of the values. */
 export function updateSerde<V>(inner: Serde<V>): Serde<Update<V>> {
   return {
     prepare: inner.prepare?.bind(inner),

@@ -16,7 +16,7 @@ type Any = any;
 export interface ValueGetter<K = Any, V = Any> {
   readonly isVersioned: boolean;
   get(key: K): Stamped<V> | null;
-  /** The value that was valid at a time; of tables with a history only. */
+  /** The value that was valid at a time; only for versioned tables. */
   getAsOf?(key: K, timestampMs: number): Stamped<V> | null;
 }
 
@@ -72,7 +72,7 @@ export function sessionValues<K, V>(name: string): ValueSource<Windowed<K>, V> {
   };
 }
 
-/** What a step makes of the values of another table. */
+/** The values of another table, transformed by a step. */
 export function steppedValues<K, V, V2>(
   from: ValueSource<K, V>,
   step: (value: V, key: K) => V2 | null,

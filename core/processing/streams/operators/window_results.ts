@@ -49,22 +49,22 @@ export class WindowResults<K, A> {
     );
   }
 
-  /** Whether a change has to say what was there before. */
+  /** Whether a change must include the old value. */
   get needsOld(): boolean {
     return this.#forwarder.needsOld;
   }
 
-  /** Up to when windows had closed that were given out; -1 for none. */
+  /** The close time up to which windows were emitted; -1 for none. */
   get lastCloseMs(): number {
     return this.#closed.lastCloseMs;
   }
 
-  /** Whether it is time to look for windows that have closed. */
+  /** Whether it is time to check for closed windows. */
   areDue(closeMs: number): boolean {
     return this.areLate && this.#closed.isDue(closeMs);
   }
 
-  /** A window has changed by a record. */
+  /** Called when a record has changed a window. */
   changed(
     { key, headers }: Message<K, unknown>,
     startMs: number,
@@ -79,7 +79,7 @@ export class WindowResults<K, A> {
     });
   }
 
-  /** Gives out the windows that began in a time, and have closed by another. */
+  /** Emits the windows that began in a time range and have closed by a given time. */
   giveOut(
     { headers }: Headers<K>,
     [fromMs, toMs]: readonly [number, number],

@@ -24,7 +24,7 @@ const OWN_TOPIC =
 const FOREIGN_KEY_TOPIC =
   /^KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic$/;
 
-/** Whether a topic is one that an application makes for itself. */
+/** Whether a topic is an internal topic of the application. */
 export function isTopicOf(applicationId: string, topic: string): boolean {
   const prefix = `${applicationId}-`;
   return topic.startsWith(prefix) &&
@@ -38,20 +38,20 @@ export interface ApplicationMember {
   readonly instanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** `null` if the member is none of a stream application. */
+  /** `null` if the member does not belong to a stream application. */
   readonly info: InstanceInfo | null;
   readonly assignment: TaskAssignment | null;
-  /** What it reads, in the order of the tasks that the assignment names. */
+  /** Its partitions, in the order of the tasks in the assignment. */
   readonly partitions: readonly Place[];
 }
 
 interface ApplicationStatus {
-  /** Of the group, as Kafka writes it. */
+  /** The group's state, as Kafka spells it. */
   readonly state: string;
   readonly members: readonly ApplicationMember[];
 }
 
-/** @throws {KafkaError} If the group's coordinator does not tell. */
+/** @throws {KafkaError} If the group coordinator does not report it. */
 export async function applicationStatus(
   admin: Admin,
   applicationId: string,
@@ -77,7 +77,7 @@ function applicationMember(
   };
 }
 
-/** Members of other programs say other things. */
+/** Members of other programs send other metadata. */
 function orNull<T>(decode: () => T): T | null {
   try {
     return decode();

@@ -19,7 +19,7 @@ export interface ClientsParts {
   readonly host: ClientHost;
   readonly settings: StreamsSettings;
   readonly instance: InstanceState;
-  /** As `claimName` gave it. */
+  /** As returned by `claimName`. */
   readonly memberName: string | null;
 }
 
@@ -54,23 +54,24 @@ export class Clients {
     this.admin = new Admin(this.consumer.cluster);
   }
 
-  /** Tells the producer of topics ahead: one by one, each costs it a pause. */
+  /** Prefetches the producer's topic metadata: fetched one by one, each topic would cost a delay. */
   async lookUp(topics: readonly string[]): Promise<void> {
     const { producer } = this;
     const { cluster } = producer;
     try {
       await cluster.fetchMetadata(topics, { deadlineMs: cluster.deadline() });
-      // It keeps those that it is asked for, and would create the others.
+      // The producer keeps the topics that it looks up, and would create the missing
+      // ones.
       const there = topics.filter((topic) =>
         cluster.metadata.topics.get(topic)?.error === null
       );
       await Promise.all(there.map((topic) => producer.partitionsFor(topic)));
     } catch {
-      // It asks again with their first records.
+      // The producer retries with their first records.
     }
   }
 
-  /** Has the others take over at once, but where the application named this member. */
+  /** Leaves the group so that the other instances take over at once, unless the application named this member. */
   async leave(): Promise<void> {
     const { settings, memberName } = this.#parts;
     if (memberName !== null) {
@@ -78,7 +79,7 @@ export class Clients {
     }
   }
 
-  /** Aborts an open transaction, and ends all connections. */
+  /** Aborts an open transaction, and closes all connections. */
   async close(): Promise<void> {
     this.restoreConsumer.close();
     await Promise.allSettled([

@@ -11,7 +11,7 @@ export class CommitTimes {
   #intervalMs: number;
   /** `null` while there is nothing to commit. */
   #dueMs: number | null = null;
-  /** True from when a processor has asked for a commit. */
+  /** True once a processor has requested a commit. */
   isAsked = false;
 
   constructor({ commitIntervalMs, firstCommitMs }: StreamsSettings) {
@@ -24,7 +24,7 @@ export class CommitTimes {
     this.#dueMs ??= nowMs + this.#intervalMs;
   }
 
-  /** Until the next commit; 0 if it is due. */
+  /** The time until the next commit; 0 if it is due. */
   leftMs(nowMs: number): number {
     return this.isAsked ? 0 : Math.max((this.#dueMs ?? Infinity) - nowMs, 0);
   }

@@ -39,7 +39,7 @@ export class Committer {
   /**
    * Commits what tasks have done.
    *
-   * @returns The offsets that the group has now.
+   * @returns The group's committed offsets.
    */
   async commit(tasks: readonly LocalTask[]): Promise<OffsetToCommit[]> {
     const { consumer, producer, outbox } = this.#parts;
@@ -76,7 +76,7 @@ export class Committer {
     const { consumer } = this.#parts;
     const emitted = engine.emitted();
     return engine.positions().map(({ topic, offset, partitionMs }) => {
-      // Past the end of the last transaction, too, where nothing waits.
+      // Also past the last transaction marker, if no records are buffered.
       const read = engine.buffered(topic) > 0
         ? null
         : consumer.currentPosition({ topic, partition });

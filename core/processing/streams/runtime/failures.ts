@@ -9,7 +9,7 @@ import {
 } from "../../../client/transactions/transaction_errors.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 
-/** The group has done without this instance: it has to begin again. */
+/** The group has dropped this instance, which must restart. */
 export class LostPlace extends Error {
   override readonly name = "LostPlace";
   constructor() {
@@ -17,7 +17,7 @@ export class LostPlace extends Error {
   }
 }
 
-/** The group has moved on, or the coordinator has ended the transaction. */
+/** The group has rebalanced, or the transaction coordinator has ended the transaction. */
 const OF_LOST_PLACE: ReadonlySet<string> = new Set([
   "UNKNOWN_MEMBER_ID",
   "ILLEGAL_GENERATION",

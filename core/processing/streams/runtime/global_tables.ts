@@ -34,10 +34,10 @@ export interface GlobalTablesParts {
 
 /** A partition that a table is read from. */
 interface Feed extends Place {
-  /** What the file has its offset by; `null` for a table in memory. */
+  /** The name under which the file stores its offset; `null` for an in-memory table. */
   readonly name: string | null;
   readonly topicId: string;
-  /** At the start. */
+  /** The end offset at startup. */
   readonly endOffset: number;
 }
 
@@ -61,7 +61,7 @@ export class GlobalTables {
     this.#consumer = createConsumer(parts.host, parts.settings.globalConsumer);
   }
 
-  /** Reads all that is there now, and goes on reading by itself. */
+  /** Reads up to the current end, then keeps reading in the background. */
   async load(): Promise<void> {
     const { plan, taskHost, onFailure } = this.#parts;
     const consumer = this.#consumer;
@@ -126,7 +126,7 @@ export class GlobalTables {
     });
   }
 
-  /** An empty one where a topic is another one by now. */
+  /** Starts with an empty file if a topic has been recreated. */
   #openFile(): TaskState {
     const { instance, plan } = this.#parts;
     const stores = plan.globalTables.map(({ store }) => store);

@@ -16,14 +16,15 @@ export interface TopicDefaults {
 
 const TOPIC_RESOURCE = 2;
 const POLICY = "cleanup.policy";
-/** What all topics of an application have in common. */
+/** The settings common to all internal topics of an application. */
 const COMMON_CONFIG = { "message.timestamp.type": "CreateTime" };
 
 /**
- * Makes sure that topics are there.
+ * Ensures that the topics exist.
  *
- * @returns Those that were made.
- * @throws {TopicsError} If one has another number of partitions, or cannot be made.
+ * @returns The topics that were created.
+ * @throws {TopicsError} If one has a different number of partitions, or cannot be
+ * created.
  */
 export async function ensureTopics(
   admin: Admin,
@@ -53,7 +54,7 @@ export async function ensureTopics(
       );
     }
   }
-  // Another instance may have made some of them in between.
+  // Another instance may have created some of them meanwhile.
   const others = missing.filter(({ name }) => !made.has(name));
   const counts = others.length === 0 ? there : new Map([
     ...there,
@@ -72,7 +73,7 @@ export async function ensureTopics(
   return made;
 }
 
-/** Of topics that the cluster cleans up in a way that loses records: a line for each. */
+/** One warning for each topic whose cleanup policy loses records. */
 export async function policyProblems(
   admin: Admin,
   topics: readonly InternalTopic[],
@@ -93,7 +94,7 @@ export async function policyProblems(
   });
 }
 
-/** What tells topics from former ones of their names; empty if the brokers have none. */
+/** The ids that distinguish topics from earlier ones of the same name; empty if the brokers have none. */
 export async function topicIds(
   cluster: Cluster,
   places: readonly Place[],

@@ -2,7 +2,7 @@
 // progress.
 //
 //   restoring → running      a task that this instance runs
-//   restoring                a copy (standby), which goes on and on
+//   restoring                a standby, which restores continuously
 
 import { decodeOffsetMetadata } from "./offset_metadata.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
@@ -23,14 +23,14 @@ import type { Outbox } from "./outbox.ts";
 import { partsOf, type TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
-/** A store's changelog, and how far it is in the store. */
+/** A store's changelog, and how far the store has applied it. */
 export interface Changelog extends Place {
   readonly store: StorePlan;
-  /** The offset to go on from; `null` for the beginning. */
+  /** The offset to continue from; `null` for the beginning. */
   nextOffset: number | null;
-  /** Where it ended when the task came here. */
+  /** Its end offset when the task was assigned here. */
   endOffset: number;
-  /** Of the topic that it is; empty if that is not known yet. */
+  /** The changelog's topic id; empty if it is not known yet. */
   topicId: string;
 }
 
@@ -48,16 +48,16 @@ export class LocalTask {
   readonly partition: number;
   readonly engine: Task;
   readonly changelogs: readonly Changelog[];
-  /** What it reads, where this instance runs it; `null` for a copy. */
+  /** Its input partitions if it is active here; `null` for a standby. */
   inputs: readonly Place[] | null = null;
   isRunning = false;
   /** Records that were processed since the last commit, timers included. */
   hasChanged = false;
-  /** Topics of which enough waits. */
+  /** Topics that are paused because enough records are buffered. */
   readonly pausedTopics = new Set<string>();
   readonly #state: TaskState | null;
   readonly #nowMs: () => number;
-  /** Whether the disk alone has some of the state. */
+  /** Whether some of the state exists only on disk. */
   readonly #isOnlyHere: boolean;
   #stateCommittedMs: number;
 
@@ -108,12 +108,12 @@ export class LocalTask {
     );
   }
 
-  /** Whether something of it stays on the disk. */
+  /** Whether some of its state is persistent. */
   get isKept(): boolean {
     return this.#state !== null;
   }
 
-  /** How far its state is, as reported to the group. */
+  /** The progress of its state, as reported to the group. */
   get offsetSum(): number {
     if (this.isRunning) return OffsetSum.running;
     return this.changelogs.reduce(
@@ -122,7 +122,7 @@ export class LocalTask {
     );
   }
 
-  /** Takes records of a changelog into its store. */
+  /** Applies changelog records to their store. */
   restore(
     changelog: Changelog,
     records: readonly InputRecord[],
@@ -132,7 +132,7 @@ export class LocalTask {
     changelog.nextOffset = nextOffset;
   }
 
-  /** Begins to process, from where the group has committed. */
+  /** Starts processing from the group's committed offsets. */
   start(committed: readonly CommittedOffset[]): void {
     const reported = committed.map((offset) => ({
       ...offset,
@@ -160,15 +160,15 @@ export class LocalTask {
       const next = store.changelog!.isSource
         ? this.engine.positions().find((each) => each.topic === topic)?.offset
         : outbox.nextOffset(topic, partition);
-      // The outbox may remember an earlier stay of the task here.
+      // The outbox may remember an earlier assignment of the task to this instance.
       if (next === null || next === undefined) continue;
       changelog.nextOffset = Math.max(next, changelog.nextOffset ?? 0);
     }
   }
 
   /**
-   * Makes what is in its stores last, with the offsets of their changelogs: only where
-   * all of it is committed to the cluster.
+   * Persists its stores with their changelog offsets. Call it only when all of that is
+   * committed to the cluster.
    */
   commitState(): void {
     this.#state?.commit(
@@ -191,7 +191,7 @@ export class LocalTask {
     ) this.commitState();
   }
 
-  /** Ends; what was not committed is taken back. */
+  /** Closes the task; uncommitted changes are rolled back. */
   close(): void {
     if (this.isRunning) this.engine.close();
     this.isRunning = false;

@@ -1,4 +1,4 @@
-// The tasks of this instance: which it has, what they read, and what waits for them.
+// The tasks of this instance, their input partitions, and their buffered records.
 //
 //   assign (what the leader gave) → take → TaskBeginnings → running → giveUp
 
@@ -36,7 +36,7 @@ export interface LocalTasksParts
 export class LocalTasks {
   readonly #parts: LocalTasksParts;
   readonly #tasks = new Map<TaskName, LocalTask>();
-  /** By `partitionKey` of what it reads. */
+  /** By the `partitionKey` of each input. */
   readonly #byInput = new Map<string, LocalTask>();
   readonly #dormant: DormantStates;
   readonly #beginnings: TaskBeginnings;
@@ -57,24 +57,24 @@ export class LocalTasks {
     return this.#running;
   }
 
-  /** Copies and those that are being restored, too. */
+  /** Includes standbys and restoring tasks. */
   get all(): LocalTask[] {
     return [...this.#tasks.values()];
   }
 
-  /** Starts the tasks that are restored, and deletes states that are long unused. */
+  /** Starts the restored tasks, and deletes state that has long been unused. */
   tend(): void {
     const started = this.#beginnings.startRestored();
     if (started.length > 0) this.#running = [...this.#running, ...started];
     if (this.areReady) this.#dormant.cleanUp(this.#parts.cleanupMs);
   }
 
-  /** True if all tasks that this instance was given run. */
+  /** True if all tasks assigned to this instance are running. */
   get areReady(): boolean {
     return this.#running.length === this.#work?.active.size;
   }
 
-  /** How far the states are that this instance has. */
+  /** The offset sums of this instance's task states. */
   offsetSums(): Map<TaskName, number> {
     const here = [...this.#tasks.values()]
       .filter(({ changelogs }) => changelogs.length > 0)
@@ -82,7 +82,7 @@ export class LocalTasks {
     return new Map([...this.#dormant.offsetSums(), ...here]);
   }
 
-  /** Notes what is to run here, `null` for nothing; `take` begins with it. */
+  /** Records the assignment, `null` for none; `take` applies it. */
   assign(work: GivenWork | null): void {
     this.#work = work;
   }
@@ -91,7 +91,7 @@ export class LocalTasks {
     return partitions.some((place) => this.#byInput.has(partitionKey(place)));
   }
 
-  /** What the tasks read that are to get other topics, as those of an expression may. */
+  /** The inputs of the tasks whose topics will change, as those matched by a pattern may. */
   outdatedInputs(): Place[] {
     const text = (places: readonly Place[]) => places.map(partitionKey).join();
     return this.all.flatMap(({ name, inputs }) => {
@@ -100,7 +100,7 @@ export class LocalTasks {
     });
   }
 
-  /** Ends the tasks that read these partitions; what they did is committed. */
+  /** Closes the tasks that read these partitions; their work is committed. */
   giveUp(partitions: readonly Place[]): void {
     for (const place of partitions) {
       const task = this.#byInput.get(partitionKey(place));
@@ -110,12 +110,12 @@ export class LocalTasks {
     }
   }
 
-  /** Brings all states to the disk; what the tasks did is committed. */
+  /** Writes all state to disk; the tasks' work is committed. */
   keep(): void {
     for (const task of this.#tasks.values()) task.commitState();
   }
 
-  /** Begins with what was assigned, and ends what was not. */
+  /** Starts the assigned tasks, and closes the others. */
   take(): void {
     const work = this.#work;
     if (work === null) return;
@@ -138,17 +138,17 @@ export class LocalTasks {
       .map((name) => this.#open(name));
     consumer.pause(begun.flatMap((task) => task.inputs!));
     this.#shareCache();
-    // The group goes on meanwhile.
+    // The group protocol continues meanwhile.
     this.#beginnings.begin(begun, copies).catch(onFailure);
   }
 
-  /** Takes records that were read for a task. */
+  /** Buffers records that were fetched for a task. */
   add({ topic, partition, records }: RecordChunk): void {
     this.#byInput.get(partitionKey({ topic, partition }))
       ?.engine.add(topic, records);
   }
 
-  /** Reads no further where more than `most` records of a partition wait. */
+  /** Pauses a partition that has more than `most` buffered records. */
   balanceBuffers(most: number): void {
     const { consumer } = this.#parts;
     for (const { engine, inputs, pausedTopics } of this.#running) {
@@ -166,7 +166,7 @@ export class LocalTasks {
     }
   }
 
-  /** Ends all; what was not committed is taken back. */
+  /** Closes all tasks; uncommitted changes are rolled back. */
   close(): void {
     for (const task of [...this.#tasks.values()]) this.#close(task);
   }

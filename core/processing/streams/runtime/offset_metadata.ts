@@ -21,7 +21,7 @@ const VERSION = 2;
 export interface OffsetMetadata {
   /** The highest time of the partition's records so far; -1 if it is not known. */
   readonly partitionMs: number;
-  /** When each operator that waits for windows to close has last looked, by store. */
+  /** When each operator that waits for windows to close last checked, by store. */
   readonly emitted: ReadonlyMap<string, number>;
 }
 
@@ -45,7 +45,7 @@ export function encodeOffsetMetadata(
   return encodeBase64(writer.written());
 }
 
-/** Reads metadata; what another program has written there says nothing. */
+/** Decodes metadata; metadata of another program is ignored. */
 export function decodeOffsetMetadata(text: string): OffsetMetadata {
   if (text === "") return NOTHING;
   try {

@@ -21,7 +21,7 @@ export class Outbox {
   };
   #failure: Error | null = null;
   #pause: Promise<void> | null = null;
-  /** What waits to be told the number of a topic's partitions, in its order. */
+  /** The callbacks that wait for a topic's partition count, in order. */
   readonly #asking = new Map<string, ((count: number) => void)[]>();
   #responded: Promise<unknown> = Promise.resolve();
 
@@ -81,9 +81,9 @@ export class Outbox {
   }
 
   /**
-   * Waits until all that was given is written.
+   * Waits until all records are written.
    *
-   * @throws Why a record was not.
+   * @throws The error of a record that was not written.
    */
   async flush(): Promise<void> {
     await this.#responded;

@@ -24,7 +24,7 @@ export class Purge {
     this.#intervalMs = settings.config["repartition.purge.interval.ms"];
   }
 
-  /** Notes what the group has committed. */
+  /** Records the group's committed offsets. */
   note(offsets: readonly OffsetToCommit[]): void {
     for (const offset of offsets) {
       if (!this.#topics.includes(offset.topic)) continue;
@@ -42,7 +42,7 @@ export class Purge {
     }));
     this.#done.clear();
     this.#admin.deleteRecords(places).catch(() => {
-      // The next time deletes them, too.
+      // The next purge deletes them too.
     });
   }
 }

@@ -3,7 +3,7 @@
 import { internalTopicName, type TopologyPlan } from "../topology/plan.ts";
 import { matchesWhole } from "../topology/topic_pattern.ts";
 
-/** What a topic's source says; `null`: as the configuration says. */
+/** The reset policy of a topic's source; `null` for the configured one. */
 export function resetOf(
   plan: TopologyPlan,
   applicationId: string,
@@ -11,7 +11,7 @@ export function resetOf(
 ): "earliest" | "latest" | null {
   const prefix = internalTopicName(applicationId, "");
   const ownName = topic.slice(prefix.length);
-  // What was written to a topic of its own, nobody else would read.
+  // No other consumer would read the records of an internal topic.
   if (topic.startsWith(prefix) && plan.repartitions.has(ownName)) {
     return "earliest";
   }

@@ -11,10 +11,10 @@ import { partitionKey } from "../../../client/metadata.ts";
 import type { Changelog, LocalTask } from "./local_task.ts";
 
 const POLL_MS = 500;
-/** Records after which what was restored is made to last. */
+/** Restored state is persisted after this many records. */
 const COMMIT_RECORDS = 50_000;
 
-/** Notified of a store's way to the end of its changelog. */
+/** Called with a store's restore progress. */
 export type RestoreHook = (store: string, done: number, end: number) => void;
 
 /** A changelog that is being read. */
@@ -22,7 +22,7 @@ interface Reading {
   readonly task: LocalTask;
   readonly changelog: Changelog;
   readonly startOffset: number;
-  /** Where the task may begin; `null` for a copy. */
+  /** The offset at which the task may start; `null` for a standby. */
   readonly endOffset: number | null;
   isCaughtUp: boolean;
 }
@@ -30,7 +30,7 @@ interface Reading {
 export interface RestorerParts {
   readonly consumer: Consumer;
   readonly onProgress: RestoreHook;
-  /** Called once of each copy that has come near its task. */
+  /** Called once for each standby that has nearly caught up. */
   readonly onCaughtUp: () => void;
   readonly onFailure: (error: Error) => void;
   readonly acceptableLag: number;
@@ -48,7 +48,7 @@ export class Restorer {
     this.#parts = parts;
   }
 
-  /** Brings the stores of a task to the ends of their changelogs. */
+  /** Restores a task's stores to the ends of their changelogs. */
   restore(
     task: LocalTask,
     ends: ReadonlyMap<string, number>,
@@ -60,12 +60,12 @@ export class Restorer {
     });
   }
 
-  /** Keeps a copy of a task's stores up to date, until it is removed. */
+  /** Keeps a standby's stores up to date, until it is removed. */
   follow(task: LocalTask, ends: ReadonlyMap<string, number>): void {
     this.#add(task, ends, true);
   }
 
-  /** Reads no more of a task's changelogs. */
+  /** Stops reading a task's changelogs. */
   remove(task: LocalTask): void {
     this.#waiting.delete(task);
     this.#uncommitted.delete(task);

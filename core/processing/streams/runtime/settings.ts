@@ -18,13 +18,13 @@ import {
 } from "../../../platform/config/client/streams_config.ts";
 import { readConfig } from "../../../platform/config/table.ts";
 
-/** With exactly_once_v2, where `commit.interval.ms` says nothing. */
+/** The default of `commit.interval.ms` with exactly_once_v2. */
 const EXACTLY_ONCE_COMMIT_MS = 100;
 /** See commit_times.ts. */
 const FIRST_COMMIT_MS = 5;
 /** Java fetches up to 50 MiB from each broker. */
 const FETCHES = { "max.poll.records": "1000", "fetch.max.bytes": "8388608" };
-/** The names of groups and topics take no others. */
+/** Group and topic names allow no other characters. */
 const APPLICATION_ID = /^[\w.-]{1,150}$/;
 
 export interface StreamsSettings {
@@ -34,12 +34,12 @@ export interface StreamsSettings {
   readonly commitIntervalMs: number;
   readonly firstCommitMs: number;
   readonly config: StreamsConfig;
-  /** What internal topics are created with, besides what their kind asks for. */
+  /** The settings of internal topics, in addition to those that their kind requires. */
   readonly topicConfig: Readonly<Record<string, string>>;
   readonly consumer: ReadonlyMap<string, string>;
   readonly restoreConsumer: ReadonlyMap<string, string>;
   readonly globalConsumer: ReadonlyMap<string, string>;
-  /** Without the transactional id, which goes by the instance. */
+  /** Without the transactional id, which depends on the instance. */
   readonly producer: ReadonlyMap<string, string>;
 }
 
@@ -100,7 +100,7 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
       "consumer",
       {
         "auto.offset.reset": "earliest",
-        // A task that begins, or has room again, waits for the fetch in progress.
+        // A task that starts or resumes waits for the fetch in progress.
         "fetch.max.wait.ms": "100",
         ...FETCHES,
       },
@@ -117,7 +117,7 @@ export function readStreamsSettings(texts: ConfigTexts): StreamsSettings {
       "producer",
       {
         "linger.ms": "100",
-        // Four times Java's: a tenth less CPU time where there are many records.
+        // Four times Java's: a tenth less CPU time at high throughput.
         "batch.size": "65536",
         ...(isExactlyOnce ? { "transaction.timeout.ms": "10000" } : {}),
       },

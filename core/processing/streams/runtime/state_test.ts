@@ -1,4 +1,4 @@
-// The state of running instances: its files, its moves, its limits, and questions to it.
+// The state of running instances: files, task migration, limits, and interactive queries.
 
 import {
   deepStrictEqual,
@@ -26,7 +26,7 @@ import {
 const TEXT = { key: serdes.string, value: serdes.string };
 const KEYS = [..."abcdefgh"];
 
-Deno.test("a task with much state moves only when its copy has warmed up", () =>
+Deno.test("a task with large state moves only when its warm-up replica has caught up", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const config = { "acceptable.recovery.lag": "5" };
@@ -77,7 +77,7 @@ Deno.test("what is committed behind a dead instance's open transaction is restor
     await Promise.all([second.close(), dead.close()]);
   }));
 
-Deno.test("files of another format, application or layout are made anew", () =>
+Deno.test("state files of another format, application or layout are rebuilt", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     await scene.feed(10);
@@ -104,7 +104,7 @@ Deno.test("files of another format, application or layout are made anew", () =>
     await instance.streams!.close();
   }));
 
-Deno.test("a changelog that is no longer compacted is told of", () =>
+Deno.test("a changelog that is no longer compacted is reported", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const admin = createAdmin(world.zk.host, {
@@ -125,7 +125,7 @@ Deno.test("a changelog that is no longer compacted is told of", () =>
     await instance.streams!.close();
   }));
 
-Deno.test("questions reach the windows of all tasks", () =>
+Deno.test("interactive queries reach the windows of all tasks", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const builder = streamsBuilder(TEXT);
@@ -157,7 +157,7 @@ Deno.test("questions reach the windows of all tasks", () =>
     throws(() => seen.get("a", 20), /NOT_RUNNING/);
   }));
 
-Deno.test("all tasks of an instance share one limit of their caches", () =>
+Deno.test("all tasks of an instance share one cache limit", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const builder = streamsBuilder(TEXT);
@@ -180,7 +180,7 @@ Deno.test("all tasks of an instance share one limit of their caches", () =>
     await streams.close();
   }));
 
-Deno.test("a global table is read once, and a bad record in it is not passed over", () =>
+Deno.test("a global table is read once, and a bad record in it is not skipped", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const builder = streamsBuilder(TEXT);
@@ -211,7 +211,7 @@ Deno.test("a global table is read once, and a bad record in it is not passed ove
     match(streams.failure!.message, /at counts-2, offset/);
   }));
 
-Deno.test("a topology of global tables alone runs", () =>
+Deno.test("a topology with only global tables runs", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const builder = streamsBuilder(TEXT);

@@ -33,7 +33,7 @@ export class StoreQueries {
     this.#worker = worker;
   }
 
-  /** The stores of a name in all tasks that run here. */
+  /** The stores with this name in all tasks that run here. */
   stores(name: string): object[] {
     const { tasks, globals } = this.#worker;
     if (this.#plan.globalTables.some(({ store }) => store.name === name)) {

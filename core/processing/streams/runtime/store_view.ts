@@ -18,12 +18,12 @@ function listed(responses: Results): unknown[] {
   return responses.flatMap((respond) => respond());
 }
 
-/** Read as it is asked for: a store may be larger than the memory. */
+/** Read lazily, because a store may be larger than memory. */
 function* chained(responses: Results): IterableIterator<unknown> {
   for (const respond of responses) yield* respond() as Iterable<unknown>;
 }
 
-/** How the answers of the tasks become one. */
+/** How the results of the tasks are combined. */
 const READS = {
   get: firstFound,
   entry: firstFound,
@@ -37,7 +37,7 @@ const READS = {
 };
 const CHANGES = ["put", "putIfAbsent", "delete"];
 
-/** @param storesNow Gives at least one; asked at each call, as tasks come and go. */
+/** @param storesNow Returns at least one store; called each time, since tasks come and go. */
 export function storeView<S>(
   name: string,
   storesNow: () => readonly object[],

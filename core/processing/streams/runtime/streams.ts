@@ -29,7 +29,7 @@ import { Worker } from "./worker.ts";
 
 export type { Decision, Hooks, StreamsState };
 
-/** What an application needs of the world. */
+/** What an application needs from its host. */
 export interface StreamsHost extends ClientHost {
   /** `null` if there are none: state is then restored from the changelogs at each start. */
   readonly databases: Databases | null;
@@ -63,7 +63,7 @@ export class Streams {
   readonly #settings: StreamsSettings;
   readonly #hooks: Hooks;
   readonly #meters: InstanceMeters;
-  /** `undefined` until the brokers were asked. */
+  /** `undefined` until the brokers have been queried. */
   #memberName: string | null | undefined;
   #stopClaim = () => {};
   #waitUntilMs = -Infinity;
@@ -184,7 +184,7 @@ export class Streams {
     }
   }
 
-  /** One life. @returns Whether another one follows. */
+  /** One run. @returns Whether another one follows. */
   async #work(instance: InstanceState): Promise<boolean> {
     if (this.#state === "PENDING_SHUTDOWN") return false;
     let decision: Decision | undefined;
@@ -192,7 +192,7 @@ export class Streams {
     try {
       if (this.#memberName === undefined) await this.#claimName(instance);
       if (this.state === "PENDING_SHUTDOWN") return false;
-      // Others would only fail with the same record where all are to stop.
+      // If all instances are to stop, the others would only fail on the same record.
       this.#worker = this.#newWorker(
         instance,
         (error) => decide(error) === "stop",
@@ -201,7 +201,7 @@ export class Streams {
       return false;
     } catch (error) {
       const failure = error as Error;
-      // Another life ends at once where the application is being closed.
+      // The next run ends at once if the application is being closed.
       if (decide(failure) === "restart") {
         this.#warn(`${failure.message}; resuming from the last commit`);
         return true;
@@ -210,7 +210,7 @@ export class Streams {
       this.#set("PENDING_ERROR");
       if (decide(failure) === "stopAll") {
         await this.#newWorker(instance, () => true).stopAll().catch(() => {
-          // The others hear nothing where the cluster cannot be reached.
+          // The other instances are not notified if the cluster is unreachable.
         });
       }
       return false;

@@ -14,7 +14,7 @@ import {
   withWords,
 } from "../../../testing/fixtures/streams_fixture.ts";
 
-Deno.test("an instance counts words, and goes on with its state after a restart", () =>
+Deno.test("an instance counts words, and resumes with its state after a restart", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     await scene.feed(30);
@@ -37,13 +37,13 @@ Deno.test("an instance counts words, and goes on with its state after a restart"
       onRestore: (_store, done) => void (restored = Math.max(restored, done)),
     });
     await scene.expectCounted();
-    // Markers of transactions at most: the state was on the disk.
+    // At most transaction markers: the state was on disk.
     ok(restored <= 2, `${restored}`);
     await second.close();
   }));
 
 for (const seed of [1, 2]) {
-  Deno.test(`instances that come, go and are killed count each word once (seed ${seed})`, () =>
+  Deno.test(`instances that join, leave and are killed count each word once (seed ${seed})`, () =>
     withWords(async (scene, world) => {
       const { host } = world.zk;
       const random = host.random;
@@ -74,7 +74,7 @@ for (const seed of [1, 2]) {
     }, seed));
 }
 
-Deno.test("a copy of a state takes over where its task's instance dies", () =>
+Deno.test("a standby takes over when the instance of its task dies", () =>
   withWords(async (scene, world) => {
     const config = { "num.standby.replicas": "1" };
     const [first, second] = [1, 2].map((id) =>
@@ -90,7 +90,7 @@ Deno.test("a copy of a state takes over where its task's instance dies", () =>
     await until(world.zk.host, () => other.state === "RUNNING");
     await scene.feed(60);
     await scene.expectCounted();
-    // Copies are read without a word; what is told of is missing when a task begins.
+    // Standbys restore silently; only what is missing when a task starts is reported.
     await sleep(world.zk.host.clock, 5000);
     restored = 0;
     await first.streams!.close();
@@ -100,7 +100,7 @@ Deno.test("a copy of a state takes over where its task's instance dies", () =>
     await other.close();
   }));
 
-Deno.test("what keeps an application from starting is said in one line", () =>
+Deno.test("a startup failure is reported in one line", () =>
   withWords(async (_scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const admin = world.broker(1).broker.cluster;
@@ -149,7 +149,7 @@ Deno.test("a record that cannot be read stops the application, or is skipped", (
     await second.close();
   }));
 
-Deno.test("one instance can have all others stop", () =>
+Deno.test("one instance can stop all others", () =>
   withWords(async (scene, world) => {
     const [first, second] = [1, 2].map((id) =>
       new StreamsInstance(world, `app${id}`, id)

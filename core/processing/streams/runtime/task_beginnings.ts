@@ -20,7 +20,7 @@ export interface TaskBeginningsParts {
   readonly consumer: GroupConsumer;
   readonly admin: Admin;
   readonly restorer: Restorer;
-  /** False once a task has been taken away again. */
+  /** False once a task has been revoked. */
   readonly isHere: (task: LocalTask) => boolean;
   /** Gives a task a new, empty state. */
   readonly renew: (task: LocalTask) => LocalTask;
@@ -28,7 +28,7 @@ export interface TaskBeginningsParts {
 
 export class TaskBeginnings {
   readonly #parts: TaskBeginningsParts;
-  /** Those whose stores are ready, with the offsets to go on from. */
+  /** The tasks whose stores are ready, with the offsets to resume from. */
   readonly #restored = new Map<LocalTask, readonly CommittedOffset[]>();
 
   constructor(parts: TaskBeginningsParts) {
@@ -36,17 +36,17 @@ export class TaskBeginnings {
   }
 
   /**
-   * Restores the stores of tasks, and has copies follow.
+   * Restores the stores of active tasks, and starts updating standbys.
    *
-   * @throws {KafkaError} If the cluster does not say where they are to begin.
+   * @throws {KafkaError} If their start offsets cannot be fetched.
    */
   async begin(
     tasks: readonly LocalTask[],
     copies: readonly LocalTask[],
   ): Promise<void> {
     const { admin, consumer, restorer, isHere } = this.#parts;
-    // The offsets come first, which wait for open transactions: what those wrote to
-    // the changelogs lies before the ends that are asked for then.
+    // Fetch the committed offsets first, which waits for open transactions: their
+    // changelog writes then precede the end offsets that are fetched next.
     const inputs = tasks.flatMap((task) => task.inputs!);
     const committed = inputs.length === 0
       ? []
@@ -60,7 +60,7 @@ export class TaskBeginnings {
     );
     const starts = await this.#withFirstOffsets(committed);
     for (const copy of copies) {
-      // It may have been given the task itself meanwhile.
+      // The standby may have become the active task meanwhile.
       if (!isHere(copy) || copy.inputs !== null) continue;
       restorer.follow(this.#sound(copy, ends, ids), ends);
     }
@@ -105,7 +105,7 @@ export class TaskBeginnings {
       settings.consumer.get("auto.offset.reset");
   }
 
-  /** A partition whose beginning is found later would wait for the others' fetch to end. */
+  /** A partition whose start offset is resolved later would wait for the others' fetch to end. */
   async #withFirstOffsets(
     committed: readonly CommittedOffset[],
   ): Promise<readonly CommittedOffset[]> {
@@ -133,16 +133,17 @@ export class TaskBeginnings {
     }));
   }
 
-  /** Where the changelogs of tasks end, by `partitionKey`. */
+  /** The changelog end offsets of tasks, by `partitionKey`. */
   async #endsOf(
     tasks: readonly LocalTask[],
     committed: readonly CommittedOffset[],
   ): Promise<Map<string, number>> {
     const changelogs = tasks.flatMap((task) => task.changelogs);
     if (changelogs.length === 0) return new Map();
-    // Past open transactions: committed records may lie behind one that a dead instance left.
+    // Past open transactions: committed records may follow one that a dead instance left
+    // open.
     const ends = await this.#offsetsAt(changelogs, OffsetAt.latest);
-    // A table that is restored from its own input has what was processed, no more.
+    // A table that is restored from its own input holds only what was processed.
     const isSource = new Set(
       changelogs.filter(({ store }) => store.changelog!.isSource)
         .map(partitionKey),
@@ -154,7 +155,7 @@ export class TaskBeginnings {
     return ends;
   }
 
-  /** A task whose state its changelogs can go on from: a new one where they cannot. */
+  /** Returns a task whose state its changelogs can continue: a new one if they cannot. */
   #sound(
     given: LocalTask,
     ends: ReadonlyMap<string, number>,

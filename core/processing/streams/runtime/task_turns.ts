@@ -1,8 +1,8 @@
 // Which of an instance's tasks may process a record now, and for how long at a time.
 //
-// A task that reads several partitions waits for one that is empty, as an earlier
-// record may still come there: as long as the broker has records for it, and
-// `max.task.idle.ms` longer.
+// A task that reads several partitions waits for an empty one, since an earlier record
+// may still arrive there: as long as the broker has records for it, plus
+// `max.task.idle.ms`.
 //
 // Source: KIP-353, KIP-695 (max.task.idle.ms).
 
@@ -12,9 +12,9 @@ import type { LocalTask } from "./local_task.ts";
 
 /** One turn of all tasks, after which the sockets are served. */
 const TURN_MS = 10;
-/** Records of a task between two looks at the clock and its timers. */
+/** The records that a task processes between two checks of the clock and its timers. */
 const RECORDS_AT_ONCE = 100;
-/** Kafka Streams gives the latencies of tasks in nanoseconds. */
+/** Kafka Streams reports the latencies of tasks in nanoseconds. */
 const NS_PER_MS = 1e6;
 
 export interface TaskTurnsParts {
@@ -22,7 +22,7 @@ export interface TaskTurnsParts {
   readonly meters: InstanceMeters;
   /** `max.task.idle.ms`. */
   readonly idleMs: number;
-  /** Records that a partition has and that were not fetched; `null` if not known. */
+  /** The number of a partition's records that are not yet fetched; `null` if unknown. */
   readonly lagOf: (topic: string, partition: number) => number | null;
 }
 
@@ -39,7 +39,7 @@ export class TaskTurns {
   /**
    * Lets each task process some records.
    *
-   * @param mayGoOn Asked periodically: false ends the turn.
+   * @param mayGoOn Called periodically: false ends the turn.
    * @returns Whether any has more to do.
    */
   run(tasks: readonly LocalTask[], mayGoOn: () => boolean): boolean {
@@ -86,7 +86,7 @@ export class TaskTurns {
         engine.topics.some((topic) => engine.buffered(topic) > 0);
   }
 
-  /** @returns How many records; it stops at the one that makes a timer due. */
+  /** @returns The number of records processed; it stops at the one that makes a timer due. */
   #process(task: LocalTask): number {
     const { engine } = task;
     const isAlone = task.inputs!.length === 1;

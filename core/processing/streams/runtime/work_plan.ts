@@ -20,7 +20,7 @@ export interface Place {
   readonly partition: number;
 }
 
-/** A topic that the application makes for itself. */
+/** An internal topic, which the application creates for itself. */
 export interface InternalTopic {
   readonly name: string;
   readonly partitionCount: number;
@@ -29,7 +29,7 @@ export interface InternalTopic {
 
 export interface PlannedTask {
   readonly name: TaskName;
-  /** What it reads, in the order of topics. */
+  /** Its input partitions, in the order of topics. */
   readonly partitions: readonly Place[];
   /** Where its stores are restored from. */
   readonly changelogs: readonly Place[];
@@ -43,7 +43,7 @@ export interface WorkPlan {
 /** Topics that do not suit the topology; the message says what to do. */
 export class TopicsError extends Error {
   override readonly name = "TopicsError";
-  /** Those that are not there. */
+  /** The topics that do not exist. */
   readonly missing: readonly string[];
 
   constructor(message: string, missing: readonly string[] = []) {
@@ -55,8 +55,8 @@ export class TopicsError extends Error {
 /**
  * Plans the work of a topology.
  *
- * @param counts Numbers of partitions of the topics that it is fed by; 0 or no entry
- * for one that does not exist.
+ * @param counts The partition counts of its input topics; 0 or no entry for one that does
+ * not exist.
  * @throws {TopicsError}
  */
 export function planWork(
@@ -107,7 +107,7 @@ export function planWork(
   return { internalTopics, tasks };
 }
 
-/** The topics that sources name, those of expressions as far as they are known. */
+/** The topics that sources name, and the known topics that match their patterns. */
 function topicsOf(
   part: Subtopology,
   counts: ReadonlyMap<string, number>,
@@ -143,7 +143,8 @@ class PartitionCounts {
     for (const { topic, partitions } of plan.repartitions.values()) {
       if (partitions !== null) this.#own.set(topic, partitions);
     }
-    // A topic may be fed by a part that reads others which are not known yet.
+    // A topic may be fed by a subtopology that reads topics whose counts are not yet
+    // known.
     for (let isNew = true; isNew;) {
       isNew = false;
       for (const group of plan.copartitioned) {
@@ -181,7 +182,7 @@ class PartitionCounts {
     );
   }
 
-  /** A topic gets as many partitions as the most of the topics that feed it. */
+  /** A topic gets the highest partition count of the topics that feed it. */
   #derive(topic: string): boolean {
     const feeding = [...this.#reads].filter(([{ nodes }]) =>
       nodes.some((node) => node.kind === "sink" && node.topic === topic)
@@ -194,9 +195,9 @@ class PartitionCounts {
   }
 
   /**
-   * Has topics that are joined agree on their number of partitions.
+   * Gives co-partitioned topics the same partition count.
    *
-   * @returns Whether that has told one that was not known.
+   * @returns Whether that has determined a previously unknown count.
    */
   #match(group: readonly string[]): boolean {
     const repartitions = this.#plan.repartitions;

@@ -39,7 +39,7 @@ import type { Place } from "./work_plan.ts";
 
 /** The longest wait for records: timers may be due. */
 const POLL_MAX_MS = 100;
-/** What all members of a group may take to join for the last time. */
+/** The time that all members of a group have for their last join. */
 const STOP_ALL_MS = 60_000;
 
 export interface WorkerParts extends ClientsParts {
@@ -49,14 +49,14 @@ export interface WorkerParts extends ClientsParts {
   readonly onBadRecord?: BadRecordHook;
   readonly beforeRecords: Hooks["beforeRecords"];
   readonly onRestore: RestoreHook;
-  /** Whether others are to take over at once where this one has failed. */
+  /** Whether the other instances should take over at once if this one has failed. */
   readonly leavesAfter: (error: Error) => boolean;
   /** Notified of what this instance does: it waits for tasks, or runs those that it has. */
   readonly onState: (state: "REBALANCING" | "RUNNING") => void;
 }
 
 export class Worker {
-  /** True once the group has taken offsets of this life. */
+  /** True once the group has accepted an offset commit of this run. */
   hasCommitted = false;
   readonly #parts: WorkerParts;
   readonly #consumer: GroupConsumer;
@@ -139,7 +139,7 @@ export class Worker {
     });
   }
 
-  /** Where the state of partitions can be asked for. */
+  /** The hosts at which the state of partitions can be queried. */
   get hosts(): readonly HostPartitions[] {
     return this.#hosts;
   }
@@ -161,7 +161,7 @@ export class Worker {
   /**
    * Works until it is stopped.
    *
-   * @throws What keeps it from working.
+   * @throws The error that stops it.
    */
   async run(): Promise<void> {
     const { plan, settings, onState } = this.#parts;
@@ -171,7 +171,7 @@ export class Worker {
       this.#preparedSerdes = await prepareSerdes(plan, settings.applicationId);
       await Promise.all([
         this.#globals?.load(),
-        // Ends what this instance has left open when it died.
+        // Ends the transaction that this instance left open when it died.
         isExactlyOnce ? this.#clients.producer.initTransactions() : null,
       ]);
       this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
@@ -197,20 +197,21 @@ export class Worker {
     }
   }
 
-  /** Has it commit and end. */
+  /** Makes it commit and stop. */
   stop(): void {
     this.#isStopping = true;
     this.#consumer.wakeup();
   }
 
-  /** Joins once more, in place of `run`, to have all instances of the application end. */
+  /** Joins once more, in place of `run`, to stop all instances of the application. */
   async stopAll(): Promise<void> {
     const { plan, settings, host } = this.#parts;
     const untilMs = host.clock.monotonicMs() + STOP_ALL_MS;
     this.#assignor.requestShutdown();
     let isKnown = false;
     this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
-      // One that comes back by its name is heard by the others in another round.
+      // A rejoining static member needs another rebalance before the others see its
+      // metadata.
       onAssigned: () => {
         if (!isKnown) this.#consumer.requestRejoin();
         isKnown = true;
@@ -289,7 +290,7 @@ export class Worker {
     this.#tasks.giveUp(partitions);
   }
 
-  /** What a group refuses while it shares out is committed the next time. */
+  /** A commit that is rejected during a rebalance is retried the next time. */
   async #commitInPassing(): Promise<void> {
     try {
       await this.#commit();
@@ -341,7 +342,7 @@ export class Worker {
     this.#consumer.wakeup();
   }
 
-  /** Takes back what was not committed, and ends all connections. */
+  /** Rolls back uncommitted work, and closes all connections. */
   async #end(): Promise<void> {
     try {
       this.#tasks.close();

@@ -19,7 +19,7 @@ function copying(topics: string | string[] | RegExp) {
   return builder.build();
 }
 
-Deno.test("a partitioner is told the count from the first record on", () =>
+Deno.test("a partitioner gets the partition count from the first record on", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const streams = await instance.run(copying("lines"));
@@ -41,7 +41,7 @@ Deno.test("a task does not wait for a partition that its other topic lacks", () 
     await streams.close();
   }));
 
-Deno.test("a topic that comes to match an expression is read", () =>
+Deno.test("a new topic that matches a pattern is read", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const streams = await instance.run(copying(/lines.*/), {
@@ -54,7 +54,7 @@ Deno.test("a topic that comes to match an expression is read", () =>
     await streams.close();
   }));
 
-Deno.test("another program after a kill gets tasks of its own", () =>
+Deno.test("a different program started after a kill gets its own tasks", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     await instance.create().start();
@@ -92,7 +92,7 @@ Deno.test("a handler may skip a result that is too large", () =>
     await streams.close();
   }));
 
-Deno.test("a processor writes in its init, and its timers by stream time miss no record", () =>
+Deno.test("a processor writes in its init, and its stream-time timers miss no record", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     const builder = streamsBuilder(TEXT).store({
@@ -142,7 +142,7 @@ Deno.test("the first results do not wait for the commit interval", () =>
     await streams.close();
   }));
 
-Deno.test("an instance whose transaction has timed out goes on from its last commit", () =>
+Deno.test("an instance whose transaction has timed out resumes from its last commit", () =>
   withWords(async (scene, world) => {
     const instance = new StreamsInstance(world, "app1", 1);
     let isLate = false;
@@ -162,7 +162,7 @@ Deno.test("an instance whose transaction has timed out goes on from its last com
     await instance.streams!.close();
   }));
 
-Deno.test("a start waits for no fetch and no pause between questions for topics", () =>
+Deno.test("a start waits for no fetch and no backoff between topic metadata requests", () =>
   withWords(async (scene, world) => {
     await scene.feed(3);
     const streams = new StreamsInstance(world, "app1", 1).create({

@@ -17,7 +17,7 @@ export class DormantStates {
   readonly #nowMs: () => number;
   readonly #states = new Map<TaskName, Dormant>();
 
-  /** Looks at what former lives have left. */
+  /** Finds the state that earlier runs have left. */
   constructor(instance: InstanceState, nowMs: () => number) {
     this.#instance = instance;
     this.#nowMs = nowMs;
@@ -29,7 +29,7 @@ export class DormantStates {
     return [...this.#states].map(([task, { offsetSum }]) => [task, offsetSum]);
   }
 
-  /** Takes in the state of a task that has been closed. */
+  /** Adds the state of a task that has been closed. */
   add(task: TaskName): void {
     const state = this.#instance.open(task);
     const offsetSum = state.offsetSum();
@@ -37,7 +37,7 @@ export class DormantStates {
     this.#states.set(task, { offsetSum, sinceMs: this.#nowMs() });
   }
 
-  /** A task is back. */
+  /** Called when a task is assigned here again. */
   remove(task: TaskName): void {
     this.#states.delete(task);
   }

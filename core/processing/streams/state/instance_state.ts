@@ -64,7 +64,7 @@ export class InstanceState {
     this.#own.commit();
   }
 
-  /** Tasks that there is a state of. */
+  /** The tasks that have state here. */
   tasks(): TaskName[] {
     return this.#databases.list(this.directory)
       .flatMap((name) => TASK_FILE.exec(name)?.[1] as TaskName ?? []);
@@ -113,7 +113,7 @@ export class InstanceState {
     return this.openFor(task, stores);
   }
 
-  /** Keeps what runs here. @returns Whether something else ran before. */
+  /** Records which program runs here. @returns Whether a different one ran before. */
   noteProgram(program: string): boolean {
     const known = this.#own.get(TABLE, PROGRAM);
     if (known !== null && decodeUtf8(known) === program) return false;

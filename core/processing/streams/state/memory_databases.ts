@@ -16,7 +16,7 @@ type Table = SortedMap<Entry>;
 
 interface Content {
   readonly tables: Map<string, Table>;
-  /** `null` while nobody has it open. */
+  /** `null` while it is not open. */
   open: MemoryDatabase | null;
 }
 
@@ -37,7 +37,7 @@ export class MemoryDatabases implements Databases {
     return content.open = new MemoryDatabase(content);
   }
 
-  /** Takes back what is not committed, as the end of a process does. */
+  /** Rolls back uncommitted changes, as a process exit does. */
   crash(): void {
     for (const { open } of this.#contents.values()) open?.close();
   }
@@ -55,7 +55,7 @@ export class MemoryDatabases implements Databases {
   }
 }
 
-/** Changes the tables at once, and keeps how to take that back. */
+/** Changes the tables at once, and keeps an undo log. */
 class MemoryDatabase implements Database {
   readonly #content: Content;
   readonly #undo: (() => void)[] = [];

@@ -3,10 +3,10 @@
 
 import type { StorePlan } from "../topology/plan.ts";
 
-/** Rises when tables or their bytes change. */
+/** Incremented when tables or their encoding change. */
 const FORMAT = "1";
 
-/** By what they tell of, in words that fit into a message. */
+/** Keyed by what they describe, in words that fit into a message. */
 export function marksOf(
   applicationId: string,
   stores: readonly StorePlan[],

@@ -13,26 +13,26 @@ import {
 import type { Database, EntryChange } from "../../../platform/host/database.ts";
 import type { ByteTable, ByteTables } from "../stores/byte_table.ts";
 
-/** How old the state on the disk may be: what is missing there is in the cluster. */
+/** How stale the state on disk may be: the rest is in the cluster. */
 export const STATE_COMMIT_MS = 5000;
-/** What waits in the memory of an instance before it goes to its databases. */
+/** How much an instance buffers in memory before it writes to its databases. */
 const WAITING_MAX_BYTES = 8 << 20;
 const OPEN_MAX_BYTES = 8 << 20;
 const CHANGE_OVERHEAD_BYTES = 256;
 /** Entries that a range reads at once, at first and at most. */
 const [PAGE_FIRST, PAGE_MAX] = [16, 512];
-/** Begins the names of the stores' tables. */
+/** The prefix of the stores' table names. */
 const STORE = "store ";
-/** Has by changelog how far it is in the stores. */
+/** The table of applied offsets, by changelog. */
 const OFFSETS = "offsets";
-/** Has what the file is of: see state_marks.ts. */
+/** The table of the markers that identify the file: see state_marks.ts. */
 const MARKS = "marks";
 
-/** How far a changelog is in the stores. */
+/** How far the stores have applied a changelog. */
 export interface Progress {
-  /** To go on from. */
+  /** The offset to continue from. */
   readonly offset: number;
-  /** Of the topic that it was, in case that another one has its name by now. */
+  /** The changelog's topic id, in case the topic has been recreated. */
   readonly topicId: string;
 }
 
@@ -41,7 +41,7 @@ function progressOf(bytes: Uint8Array): Progress {
   return { offset: Number(offset), topicId };
 }
 
-/** The states that share one limit for what waits in memory. */
+/** The states that share one limit on buffered changes. */
 export class WaitingRoom {
   readonly states = new Set<TaskState>();
   bytes = 0;
@@ -69,7 +69,7 @@ export class TaskState implements ByteTables {
   /**
    * Marks the file, from its next commit on.
    *
-   * @returns How its own marks differ, in words; `null` if they fit.
+   * @returns A description of how its own marks differ; `null` if they match.
    */
   mark(marks: ReadonlyMap<string, string>): string | null {
     for (const [what, wanted] of marks) {
@@ -111,7 +111,7 @@ export class TaskState implements ByteTables {
       .filter((name) => name.startsWith(prefix));
   }
 
-  /** How far a changelog is in the stores; `null` if nothing of it is here. */
+  /** How far the stores have applied a changelog; `null` if not at all. */
   progress(changelog: string): Progress | null {
     const bytes = this.#database.get(OFFSETS, encodeUtf8(changelog));
     return bytes === null ? null : progressOf(bytes);
@@ -127,12 +127,12 @@ export class TaskState implements ByteTables {
     }).reduce((sum, [, value]) => sum + progressOf(value).offset, 0);
   }
 
-  /** Whether more has changed since the last commit than is quickly read again. */
+  /** Whether more has changed since the last commit than can be quickly restored. */
   get hasMuchOpen(): boolean {
     return this.#openBytes > OPEN_MAX_BYTES;
   }
 
-  /** Hands what waits in memory to the database. */
+  /** Writes the buffered changes to the database. */
   write(): void {
     for (const table of this.#tables.values()) table.write();
     this.#room.bytes -= this.#waitingBytes;
@@ -140,9 +140,9 @@ export class TaskState implements ByteTables {
   }
 
   /**
-   * Makes all changes last, at once.
+   * Persists all changes atomically.
    *
-   * @param changelogs How far each is in the stores; others stay.
+   * @param changelogs The progress of each; other changelogs are unchanged.
    */
   commit(changelogs: ReadonlyMap<string, Progress>): void {
     this.write();
@@ -159,7 +159,7 @@ export class TaskState implements ByteTables {
     this.#openBytes = 0;
   }
 
-  /** Ends without what was not committed. */
+  /** Closes it, and discards uncommitted changes. */
   close(): void {
     if (this.#room.states.delete(this)) this.#room.bytes -= this.#waitingBytes;
     this.#database.close();
@@ -224,7 +224,7 @@ class StateTable implements ByteTable {
 
   write(): void {
     if (this.#waiting.size === 0) return;
-    // In their order, neighbours find their page in memory.
+    // In key order, neighboring keys find their page in memory.
     const changes = [...this.#waiting.keys()].sort().map((id) =>
       this.#waiting.get(id)!
     );

@@ -140,7 +140,7 @@ withBoth(
   },
 );
 
-Deno.test("a file that is no database is refused by its name", () => {
+Deno.test("a file that is not a database is rejected, and the error names it", () => {
   const path = Deno.makeTempFileSync();
   Deno.writeTextFileSync(path, "no database ".repeat(1000));
   throws(

@@ -25,12 +25,12 @@ import type { RecordContext } from "./store_context.ts";
 const NULL = -1;
 const SAME_AS_PRIOR = -2;
 
-/** A change of a table, or a record of a stream, and what it came from. */
+/** A change of a table, or a record of a stream, with its origin. */
 export interface BufferedValue {
   readonly context: RecordContext;
-  /** Of the table before the first change that is still held back. */
+  /** The table's value before the first change that is still suppressed. */
   readonly prior: Uint8Array | null;
-  /** Of the table before this change. */
+  /** The table's value before this change. */
   readonly old: Uint8Array | null;
   readonly value: Uint8Array | null;
 }
@@ -78,7 +78,7 @@ export function encodeBuffered(
   ]);
 }
 
-/** What `encodeBuffered` made the bytes of. */
+/** The inverse of `encodeBuffered`. */
 export function decodeBuffered(
   bytes: Uint8Array,
 ): BufferedValue & { readonly bufferMs: number } {

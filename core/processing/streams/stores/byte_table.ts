@@ -11,8 +11,8 @@ export interface ByteTable {
   /**
    * Entries between two keys, both included; `null` is no limit.
    *
-   * The table may change while they are read: an entry that is put or deleted then may
-   * show or not, all others do.
+   * The table may change during iteration: entries that are put or deleted meanwhile may
+   * or may not appear; all others do.
    */
   range(
     from: Uint8Array | null,
@@ -23,18 +23,15 @@ export interface ByteTable {
 
 /** The tables of one task. */
 export interface ByteTables {
-  /** The table of a name; made where it is missing. */
+  /** The table with this name; created if it is missing. */
   open(name: string): ByteTable;
   /** Deletes a table at once, with all that is in it. */
   drop(name: string): void;
-  /** Names of the tables that exist, those of former runs too, and begin with this. */
+  /** The names of the existing tables with this prefix, including those of earlier runs. */
   names(prefix: string): readonly string[];
 }
 
-/**
- * Gives the tables of a task's stores: those on the disk for a store that outlives the
- * process, those in memory for the others.
- */
+/** Provides the tables of a task's stores: on disk for persistent stores, in memory for the others. */
 export interface StoreFactory {
   tables(isPersistent: boolean): ByteTables;
 }

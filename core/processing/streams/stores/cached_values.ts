@@ -14,11 +14,11 @@ import type { ChangeListener } from "./table_store.ts";
 import { ValueFormat } from "./value_format.ts";
 import { type CacheEntry, WriteCache } from "./write_cache.ts";
 
-/** What lies below the cache. */
+/** The layer below the cache. */
 export interface Backing<K> {
   /** Whether what was read stays in the cache. */
   readonly cachesReads: boolean;
-  /** The text that the cache has a key by. */
+  /** The string by which the cache identifies a key. */
   idOf(key: K): string;
   bytesOf(key: K): Uint8Array;
   get(key: Uint8Array): Uint8Array | null;
@@ -68,7 +68,7 @@ export class CachedValues<K, V> {
     this.#meters.hits!.record(cached === undefined ? 0 : 1);
     if (cached !== undefined) return this.#release(cached);
     const found = this.#read(backing.bytesOf(key));
-    // A question from outside must not push changes out: no transaction may be open.
+    // An interactive query must not evict changes: there may be no open transaction.
     const isProcessing = this.#context.record.timestampMs >= 0;
     if (found !== null && backing.cachesReads && isProcessing) {
       const held = this.format.hold(found.value);
@@ -98,7 +98,7 @@ export class CachedValues<K, V> {
     for (const entry of entries ?? []) yield [entry.key, this.#release(entry)];
   }
 
-  /** What the table does not have yet, of the keys that are wanted. */
+  /** The changes of the wanted keys that the table does not have yet. */
   *changed(isWanted: (key: K) => boolean): IterableIterator<Cached<K, V>> {
     for (const entry of this.#cache?.changed() ?? []) {
       if (isWanted(entry.key)) yield [entry.key, this.#release(entry)];
@@ -121,7 +121,7 @@ export class CachedValues<K, V> {
       : { value: this.format.release(value), timestampMs };
   }
 
-  /** Writes a change that the cache held back, and tells the operator of it. */
+  /** Writes a change that the cache held back, and notifies the operator. */
   #writeEntry(entry: CacheEntry<K>, by: RecordContext): void {
     const key = this.#backing.bytesOf(entry.key);
     const stamped = this.#release(entry);

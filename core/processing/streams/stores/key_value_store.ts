@@ -59,7 +59,7 @@ export class KeyValueStore<K, V>
     return true;
   }
 
-  /** Sets a value where there is none; returns the one that was there. */
+  /** Sets a value if there is none; returns the existing one. */
   putIfAbsent(key: K, value: V | null): V | null {
     const known = this.get(key);
     if (known === null) this.put(key, value);
@@ -99,7 +99,7 @@ export class KeyValueStore<K, V>
     );
   }
 
-  /** A copy of a value, for those who see it after a program's fold has changed it. */
+  /** A copy of a value, for readers that see it after a program's fold has mutated it. */
   copy(value: V): V {
     return this.#values.format.copy(value);
   }

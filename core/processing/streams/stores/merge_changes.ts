@@ -1,10 +1,10 @@
 // Merges a store's entries with the newer ones in its cache.
 
-/** An entry by the text that it is sorted by; `null`: deleted. */
+/** An entry with its sort key; `null`: deleted. */
 export type SortedEntry<T> = readonly [string, T | null];
 
 /**
- * Puts changes in the place of what is stored.
+ * Overlays changes on the stored entries.
  *
  * @param stored In ascending order, or descending as `isDescending` says.
  * @param changes In any order.

@@ -22,7 +22,7 @@ const STORES: Readonly<
   outerJoin: OuterJoinStore,
 };
 
-/** Opens a store with what it had, if its tables were kept. */
+/** Opens a store, with its previous content if its tables were kept. */
 export function openStore(plan: StorePlan, context: StoreContext): TaskStore {
   return new STORES[plan.of](plan, context);
 }

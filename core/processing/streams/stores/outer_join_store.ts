@@ -47,7 +47,7 @@ export class OuterJoinStore<K, L, R> implements TaskStore {
     this.#table = context.tables.open(plan.name);
   }
 
-  /** Keeps a record that has no match. */
+  /** Stores a record that has no match. */
   add(side: JoinSide, key: K, value: L | R, timestampMs: number): void {
     const bytes = this.#keyOf(side, key, timestampMs);
     const serde = this.#values[side] as Serde<L | R>;
@@ -64,13 +64,13 @@ export class OuterJoinStore<K, L, R> implements TaskStore {
     this.#context.log(bytes, list, this.#context.record.timestampMs);
   }
 
-  /** Forgets records that have found a match. */
+  /** Removes records that have found a match. */
   match(side: JoinSide, key: K, timestampMs: number): void {
     const bytes = this.#keyOf(side, key, timestampMs);
     if (this.#table.get(bytes) !== null) this.#delete(bytes);
   }
 
-  /** Forgets records that were given out. */
+  /** Removes records that were emitted. */
   remove({ side, key, timestampMs }: Unmatched<K, L | R>): void {
     this.#delete(this.#keyOf(side, key, timestampMs));
   }
@@ -132,12 +132,12 @@ function itemsOf(list: Uint8Array): Uint8Array[] {
   return items;
 }
 
-/** The serdes of both sides in the place of a store's one. */
+/** The serdes of both sides, in place of a store's single value serde. */
 export interface OuterJoinValue<L, R> extends Serde<never> {
   readonly sides: { readonly left: Serde<L>; readonly right: Serde<R> };
 }
 
-/** Makes one of two. */
+/** Combines the serdes of both sides. */
 export function outerJoinValue<L, R>(
   left: Serde<L>,
   right: Serde<R>,

@@ -5,12 +5,12 @@
 // it.
 
 const WAYS = 4;
-/** Longer ones the runtime hashes faster. */
+/** The runtime hashes longer ids faster. */
 const ID_LENGTH_MAX = 48;
 
 /** A fixed-size lookup cache of recently used entries, by id. */
 export class RecentEntries<E extends { readonly id: string }> {
-  /** Hash and entry by turns; a free place has no entry. */
+  /** Hashes and entries alternate; a free slot has no entry. */
   #places = placesFor<E>(64);
 
   get(id: string): E | undefined {
@@ -18,7 +18,7 @@ export class RecentEntries<E extends { readonly id: string }> {
     return at < 0 ? undefined : this.#places[at] as E;
   }
 
-  /** Notes one that is not here. @param count How many there are in all. */
+  /** Adds an entry that is not present. @param count The total number of entries. */
   add(entry: E, count: number): void {
     if (entry.id.length > ID_LENGTH_MAX) return;
     if (4 * count > this.#places.length) {
@@ -58,7 +58,7 @@ function placesFor<E>(count: number): (number | E | null)[] {
   return new Array(2 * count).fill(null);
 }
 
-/** FNV-1a, folded to 30 bits: every runtime keeps those without a box. */
+/** FNV-1a, folded to 30 bits, which every runtime stores unboxed. */
 function hashOf(id: string): number {
   let hash = 0x811c9dc5 | 0;
   for (let i = 0; i < id.length; i++) {

@@ -9,7 +9,7 @@ import type { ByteTable, ByteTables } from "./byte_table.ts";
 
 const SEGMENT_MS_MIN = 60_000;
 
-/** Where an entry is looked for. */
+/** The range in which entries are searched. */
 export interface SegmentRange {
   /** `null` is no limit. */
   readonly from: Uint8Array | null;
@@ -31,7 +31,7 @@ export class SegmentedTable {
   /** The highest time of all entries that were written since the start. */
   #observedMs = -1;
 
-  /** @param readMs For how long entries are read; as long as kept, if omitted. */
+  /** @param readMs How long entries stay readable; as long as they are kept, if omitted. */
   constructor(
     tables: ByteTables,
     name: string,
@@ -58,7 +58,7 @@ export class SegmentedTable {
     return timeMs < this.firstMs ? null : this.getKept(key, timeMs);
   }
 
-  /** As `get`, also of what is older and not dropped yet. */
+  /** As `get`, including expired entries that are not yet dropped. */
   getKept(key: Uint8Array, timeMs: number): Uint8Array | null {
     return this.#segments.get(this.#idOf(timeMs))?.get(key) ?? null;
   }

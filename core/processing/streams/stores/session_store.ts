@@ -65,7 +65,7 @@ export class SessionStore<K, V> implements TaskStore, api.SessionStore<K, V> {
     this.#values.put(bytes, value);
   }
 
-  /** The sessions of a key that end at a time or later and start at another or before. */
+  /** The sessions of a key that end at or after one time, and start at or before another. */
   sessions(
     key: K,
     endFromMs: number,
@@ -86,7 +86,7 @@ export class SessionStore<K, V> implements TaskStore, api.SessionStore<K, V> {
     }
   }
 
-  /** A copy of a value, for those who see it after a program's fold has changed it. */
+  /** A copy of a value, for readers that see it after a program's fold has mutated it. */
   copy(value: V): V {
     return this.#values.format.copy(value);
   }

@@ -79,7 +79,7 @@ export class SortedMap<V> {
 
 /** Keys in order. */
 class SortedKeys {
-  /** None is empty, but where there are no keys at all. */
+  /** No piece is empty, unless there are no keys at all. */
   readonly #pieces: string[][] = [];
 
   constructor(sorted: readonly string[]) {
@@ -107,7 +107,7 @@ class SortedKeys {
     if (piece.length === 0) this.#pieces.splice(index, 1);
   }
 
-  /** The key after one, or that itself where it is included; the first after `null`. */
+  /** The next key, or the key itself if it is included; the first key for `null`. */
   next(key: string | null, isIncluded: boolean): string | undefined {
     if (this.#pieces.length === 0) return undefined;
     if (key === null) return this.#pieces[0][0];
@@ -118,7 +118,7 @@ class SortedKeys {
     return piece[at] ?? this.#pieces[index + 1]?.[0];
   }
 
-  /** The key before one, or that itself where it is included; the last before `null`. */
+  /** The previous key, or the key itself if it is included; the last key for `null`. */
   previous(key: string | null, isIncluded: boolean): string | undefined {
     if (this.#pieces.length === 0) return undefined;
     if (key === null) return this.#pieces.at(-1)!.at(-1);

@@ -12,11 +12,11 @@ export interface Stamped<V> {
 export interface KeyValueStore<K, V> {
   /** `null` if there is none. */
   get(key: K): V | null;
-  /** As `get`, with the value's time; of tables and aggregates. */
+  /** As `get`, with the value's timestamp; for tables and aggregates. */
   entry(key: K): Stamped<V> | null;
   /** `null` deletes. */
   put(key: K, value: V | null): void;
-  /** Sets a value where there is none; returns the one that was there. */
+  /** Sets a value if there is none; returns the existing one. */
   putIfAbsent(key: K, value: V): V | null;
   /** Entries in the order of their keys' bytes, both ends included. */
   range(
@@ -55,7 +55,7 @@ export interface WindowStore<K, V> {
 export interface SessionStore<K, V> {
   get(session: Windowed<K>): V | null;
   put(session: Windowed<K>, value: V | null): void;
-  /** The sessions of a key that end at a time or later and start at another or before. */
+  /** The sessions of a key that end at or after one time, and start at or before another. */
   sessions(
     key: K,
     endFromMs: number,

@@ -24,7 +24,7 @@ export interface CacheBudget {
 
 /** The task around a store. */
 export interface StoreContext {
-  /** Of the present record; a cache puts back that of the change it writes. */
+  /** The current record's context; a cache restores that of the change that it writes. */
   record: RecordContext;
   readonly partition: number;
   readonly budget: CacheBudget;

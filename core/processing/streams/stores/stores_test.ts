@@ -1,5 +1,5 @@
-// Stores under random changes, with and without a cache, against plain maps; and brought
-// back from their changelogs.
+// Stores under random changes, with and without a cache, compared with plain maps, and
+// restored from their changelogs.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
@@ -113,7 +113,7 @@ Deno.test("caches of a task stay within their bytes", () => {
   for (let i = 0; i < 100; i++) deepStrictEqual(store.get(`key-${i}`), [i]);
 });
 
-Deno.test("windows come by key and by time, cached or not", () => {
+Deno.test("windows are read by key and by time, cached or not", () => {
   const steps = fc.array(fc.oneof(
     fc.record({
       key,
@@ -158,7 +158,7 @@ Deno.test("windows come by key and by time, cached or not", () => {
   );
 });
 
-Deno.test("old windows are not read, and their segments go as a whole", () => {
+Deno.test("expired windows are not read, and their segments are dropped whole", () => {
   const context = contextOf(0);
   const draft = { of: "window" as const, retentionMs: 100, windowMs: 10 };
   const store = new WindowStore<string, number[]>(plan(draft), context);
@@ -169,7 +169,7 @@ Deno.test("old windows are not read, and their segments go as a whole", () => {
   deepStrictEqual(context.tables.names("s:"), ["s:180000"]);
 });
 
-Deno.test("sessions come by key and by end", () => {
+Deno.test("sessions are read by key and by end time", () => {
   for (const isByTime of [false, true]) {
     const draft = { of: "session" as const, retentionMs: 1000, isByTime };
     const store = new SessionStore<string, number[]>(plan(draft), contextOf(0));

@@ -48,7 +48,7 @@ export class StreamBuffer<K, V> implements TaskStore {
     this.#table = context.tables.open(plan.name);
   }
 
-  /** Takes a record; false if it comes later than the grace time allows. */
+  /** Buffers a record; false if it is later than the grace period allows. */
   put(key: K, value: V, timestampMs: number): boolean {
     if (this.#observedMs - this.#graceMs > timestampMs) return false;
     this.#observedMs = Math.max(this.#observedMs, timestampMs);
@@ -73,9 +73,9 @@ export class StreamBuffer<K, V> implements TaskStore {
   }
 
   /**
-   * Gives out all records whose grace time has passed, by time.
+   * Releases all records whose grace period has passed, in timestamp order.
    *
-   * @param isEnd Whether no more will come, so that it has for all.
+   * @param isEnd Whether the input has ended, so that all records are released.
    */
   release(use: (record: WaitedRecord<K, V>) => void, isEnd = false): void {
     const lastMs = this.#observedMs - (isEnd ? 0 : this.#graceMs);

@@ -24,7 +24,7 @@ import type {
 import { timePrefix } from "./window_keys.ts";
 
 const KEY_OVERHEAD_BYTES = 8;
-/** Says which form the value has. */
+/** Identifies the format of the value. */
 const HEADERS: readonly RecordHeader[] = [
   { key: "v", value: Uint8Array.of(3) },
 ];
@@ -69,7 +69,7 @@ export class SuppressStore<K, V> implements TaskStore {
     return this.#sizeBytes;
   }
 
-  /** Holds a change back; it takes the place of its key's last one, with that one's time. */
+  /** Buffers a change; it replaces its key's previous change, and keeps that one's time. */
   put(bufferMs: number, key: K, value: V | null, old: V | null): void {
     const id = this.#idOf(key);
     const oldBytes = this.#encode(old);
@@ -106,7 +106,7 @@ export class SuppressStore<K, V> implements TaskStore {
   }
 
   /**
-   * What others see of a key while a change of it is held back.
+   * The value that readers see for a key while a change of it is suppressed.
    *
    * @returns `undefined` if none is.
    */

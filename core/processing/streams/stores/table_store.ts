@@ -5,7 +5,7 @@ import type { RecordContext, Stamped, TaskStore } from "./store_context.ts";
 /**
  * Notified of a change when a cache writes it.
  *
- * @param old What the store had before; `null` also where it was not asked for.
+ * @param old The store's previous value; also `null` if it was not requested.
  * @param by The record that changed it last.
  */
 export type ChangeListener<K, V> = (
@@ -20,9 +20,9 @@ export interface TableStore<K, V> extends TaskStore {
   readonly isVersioned: boolean;
   /** The latest value; `null` if there is none. */
   entry(key: K): Stamped<V> | null;
-  /** The value that was valid at a time; of versioned stores only. */
+  /** The value that was valid at a time; only for versioned stores. */
   entryAsOf?(key: K, timestampMs: number): Stamped<V> | null;
-  /** A copy of a value, for those who see it after a program's fold has changed it. */
+  /** A copy of a value, for readers that see it after a program's fold has mutated it. */
   copy(value: V): V;
   /** @returns Whether it is the latest value now; `null` if it came too late. */
   put(key: K, value: V | null, timestampMs: number): boolean | null;

@@ -15,13 +15,13 @@ import type { Stamped, StoreContext } from "./store_context.ts";
 import { byTime, timePrefix } from "./window_keys.ts";
 
 export interface TimedLayout {
-  /** What stands behind the program's key; it begins with the time. */
+  /** The size of the suffix after the program's key; it begins with the time. */
   readonly suffixBytes: number;
-  /** For how long entries are read. */
+  /** How long entries stay readable. */
   readonly readMs: number;
 }
 
-/** Between two whole keys that begin with the same key of the program. */
+/** The range between two full keys that begin with the same program key. */
 export interface KeySpan extends SegmentRange {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
@@ -29,7 +29,7 @@ export interface KeySpan extends SegmentRange {
 
 type Found<V> = readonly [key: Uint8Array, entry: Stamped<V>];
 
-/** Entries by their keys and, where operators look for closed windows, by time. */
+/** Entries by key and, if operators search for closed windows, by time. */
 class TimedTable implements Backing<Uint8Array> {
   readonly cachesReads = false;
   readonly idOf = decodeLatin1;
@@ -88,13 +88,13 @@ class TimedTable implements Backing<Uint8Array> {
     return timeMs >= fromMs && timeMs <= toMs;
   }
 
-  /** Whether two differ in their times alone. */
+  /** Whether two keys differ only in their times. */
   isSameKey(a: Uint8Array, b: Uint8Array): boolean {
     const end = -this.#suffixBytes;
     return bytesEqual(a.subarray(0, end), b.subarray(0, end));
   }
 
-  /** What entries are sorted by where they are read by time. */
+  /** The sort key for reading entries by time. */
   timeId(key: Uint8Array): string {
     return decodeLatin1(byTime(key, this.#suffixBytes));
   }

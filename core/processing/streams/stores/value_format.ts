@@ -14,7 +14,7 @@ import type { Stamped } from "./store_context.ts";
 
 const TIME_BYTES = 8;
 
-/** What a store does with its values. */
+/** How a store converts its values. */
 export class ValueFormat<V> {
   readonly #serde: Serde<V>;
   readonly #topic: string;
@@ -30,7 +30,7 @@ export class ValueFormat<V> {
     return settled(this.#serde.encode(value, this.#topic));
   }
 
-  /** An encoded value as it lies in a table. */
+  /** An encoded value as it is stored in a table. */
   wrap(value: Uint8Array, timestampMs: number): Uint8Array {
     if (!this.#hasTimes) return value;
     const bytes = newBytes(TIME_BYTES + value.length);
@@ -39,7 +39,7 @@ export class ValueFormat<V> {
     return bytes;
   }
 
-  /** A value out of a table; its time is -1 in a store without times. */
+  /** Reads a value from a table; its timestamp is -1 in a store without timestamps. */
   unwrap(bytes: Uint8Array): Stamped<V> {
     const value = this.#hasTimes ? bytes.subarray(TIME_BYTES) : bytes;
     return {
@@ -48,7 +48,7 @@ export class ValueFormat<V> {
     };
   }
 
-  /** A value that stays as it is when a program changes this one in place. */
+  /** A copy that is unaffected when a program mutates the value. */
   copy(value: V): V {
     return this.#serde.isImmutable || value === null
       ? value

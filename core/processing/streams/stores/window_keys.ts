@@ -21,13 +21,13 @@ export const SESSION_SUFFIX_BYTES = 2 * INT64_BYTES;
 /** The highest sequence number; the next one is 0. */
 export const SEQUENCE_MAX = 0x7fffffff;
 
-/** A window's key taken apart. */
+/** The parts of a window's key. */
 export interface WindowKey {
   readonly key: Uint8Array;
   readonly startMs: number;
 }
 
-/** A session's key taken apart. */
+/** The parts of a session's key. */
 export interface SessionKey extends WindowKey {
   readonly endMs: number;
 }

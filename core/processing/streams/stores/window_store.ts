@@ -30,7 +30,7 @@ export class WindowStore<K, V> implements TaskStore, api.WindowStore<K, V> {
   readonly #context: StoreContext;
   readonly #key: Serde<K>;
   readonly #values: TimedValues<V>;
-  /** Of the last entry, in a store that has duplicates. */
+  /** The sequence number of the last entry, in a store that has duplicates. */
   #sequence = 0;
 
   constructor(plan: StorePlan, context: StoreContext) {
@@ -39,7 +39,7 @@ export class WindowStore<K, V> implements TaskStore, api.WindowStore<K, V> {
     this.#key = plan.key;
     this.#values = new TimedValues(plan, context, {
       suffixBytes: WINDOW_SUFFIX_BYTES,
-      // A window is read for a millisecond longer where operators wait for its end.
+      // A window stays readable a millisecond longer if operators wait for its end.
       readMs: plan.retentionMs! + (plan.isByTime ? 1 : 0),
     });
   }
@@ -66,7 +66,7 @@ export class WindowStore<K, V> implements TaskStore, api.WindowStore<K, V> {
     return this.entry(key, startMs)?.value ?? null;
   }
 
-  /** @param timestampMs Of the value; the present record's if omitted. */
+  /** @param timestampMs The value's timestamp; the current record's if omitted. */
   put(key: K, value: V | null, startMs: number, timestampMs?: number): void {
     const keyBytes = this.#encodeKey(key);
     if (this.#plan.hasDuplicates) {
@@ -104,7 +104,7 @@ export class WindowStore<K, V> implements TaskStore, api.WindowStore<K, V> {
     }
   }
 
-  /** A copy of a value, for those who see it after a program's fold has changed it. */
+  /** A copy of a value, for readers that see it after a program's fold has mutated it. */
   copy(value: V): V {
     return this.#values.format.copy(value);
   }

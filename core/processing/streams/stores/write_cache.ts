@@ -26,7 +26,7 @@ const LOW_SPAN = 2 ** 30;
 /** What is known of a key. */
 export interface CacheEntry<K> {
   readonly key: K;
-  /** As `ValueFormat.hold` gave it; `null` if it was deleted. */
+  /** As returned by `ValueFormat.hold`; `null` if it was deleted. */
   readonly value: unknown;
   readonly timestampMs: number;
 }
@@ -40,7 +40,7 @@ class Entry<K> implements CacheEntry<K> {
   #topic: string | null = null;
   #partition = -1;
   #offset = -1;
-  /** Times in two small numbers each: a large one would lie elsewhere in memory. */
+  /** Each time is split into two small integers: a large number would be boxed on the heap. */
   #timeHigh = 0;
   #timeLow = 0;
   #recordHigh = 0;
@@ -68,7 +68,7 @@ class Entry<K> implements CacheEntry<K> {
     this.#headers = by.headers;
   }
 
-  /** Counts as written. @returns The record that changed it last. */
+  /** Marks the entry as written. @returns The record that changed it last. */
   settle(): RecordContext {
     const headers = this.#headers;
     this.changedAt = UNCHANGED;
@@ -83,7 +83,7 @@ class Entry<K> implements CacheEntry<K> {
   }
 }
 
-/** The same number, as an integer of the machine where it is one. */
+/** The same number, as a machine integer if it fits one. */
 function small(value: number): number {
   return (value | 0) === value ? value | 0 : value;
 }
@@ -98,10 +98,10 @@ export class WriteCache<K> {
   readonly #entries = new SortedMap<Entry<K>>();
   readonly #recent = new RecentEntries<Entry<K>>();
   #tick = 0;
-  /** What was used last is often asked for again at once. */
+  /** The most recently used entry is often requested again at once. */
   #last: Entry<K> | undefined;
   #changed: Entry<K>[] = [];
-  /** All entries as of a tick, the one that was unused for longest last. */
+  /** All entries as of a tick, the least recently used last. */
   #byUse: Entry<K>[] = [];
   #sortedAt = 0;
   #isFlushing = false;
@@ -118,9 +118,9 @@ export class WriteCache<K> {
   }
 
   /**
-   * Notes what a key has.
+   * Sets the value of a key.
    *
-   * @param by The record that has changed it; `null` if the store says so.
+   * @param by The record that changed it; `null` if the value was read from the store.
    */
   put(
     id: string,
@@ -151,7 +151,7 @@ export class WriteCache<K> {
     return this.#entries.range({ from, to });
   }
 
-  /** Those that the store may not have yet. */
+  /** The entries that the store may not have yet. */
   changed(): readonly CacheEntry<K>[] {
     return [...new Set(this.#changed)];
   }
@@ -171,7 +171,7 @@ export class WriteCache<K> {
   }
 
   #trim(): void {
-    // Those downstream may read this store while it writes.
+    // Downstream operators may read this store while it flushes.
     if (this.#isFlushing) return;
     while (
       this.#budget.bytes > this.#budget.bytesMax && this.#entries.size > 0
@@ -194,7 +194,7 @@ export class WriteCache<K> {
     }
   }
 
-  /** @param first One that has to go. */
+  /** @param first An entry that must be evicted. */
   #flush(first?: Entry<K>): void {
     if (first !== undefined) first.changedAt = -1;
     const changes = [...this.#changed].sort((a, b) =>

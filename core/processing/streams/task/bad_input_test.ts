@@ -1,4 +1,4 @@
-// What a program's own functions may give wrongly.
+// Invalid results of a program's own functions.
 
 import { deepStrictEqual, throws } from "node:assert/strict";
 import { type KStream, serdes, streamsBuilder, testDriver } from "../mod.ts";
@@ -24,7 +24,7 @@ const PROMISING: Record<string, (lines: KStream<string, string>) => unknown> = {
 };
 
 for (const [where, add] of Object.entries(PROMISING)) {
-  Deno.test(`a promise is refused by the operator's name: ${where}`, () => {
+  Deno.test(`a promise is rejected with the operator's name: ${where}`, () => {
     const builder = streamsBuilder(TEXT);
     add(builder.stream("in"));
     throws(
@@ -34,7 +34,7 @@ for (const [where, add] of Object.entries(PROMISING)) {
   });
 }
 
-Deno.test("a time that is no number is a bad record", () => {
+Deno.test("a timestamp that is not a number makes a bad record", () => {
   const builder = streamsBuilder(TEXT);
   builder.stream("in", { timestamp: ({ value }) => Date.parse(value) }).to(
     "out",
@@ -45,7 +45,7 @@ Deno.test("a time that is no number is a bad record", () => {
   );
 });
 
-Deno.test("a record of the future closes all windows, unless its time is limited", () => {
+Deno.test("a record from the future closes all windows, unless its timestamp is limited", () => {
   const countsWith = (limitMs: number) => {
     const builder = streamsBuilder(TEXT);
     builder.stream("in", {

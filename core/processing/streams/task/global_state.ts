@@ -7,7 +7,7 @@ import type { GlobalState, Task } from "./task_api.ts";
 import type { TaskHost } from "./task_host.ts";
 import { createTask } from "./task.ts";
 
-/** Makes the tables of a topology; `null` if it has none. */
+/** Creates the global tables of a topology; `null` if it has none. */
 export function createGlobalState(
   plan: TopologyPlan,
   host: TaskHost,

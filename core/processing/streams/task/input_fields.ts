@@ -1,4 +1,5 @@
-// Keys and values of records that were read, with no view of their bytes where none is needed.
+// Reads the keys and values of input records, without creating views of their bytes
+// unless needed.
 
 import { decodeUtf8, decodeUtf8At } from "../../../platform/base/bytes.ts";
 import { RecordInPlace } from "../../../platform/record/record_in_place.ts";
@@ -35,7 +36,7 @@ export function sizeOf(record: Pick<InputRecord, "key" | "value">): number {
     : (record.key?.length ?? 0) + (record.value?.length ?? 0);
 }
 
-/** As programs get it: one that can be copied and printed. */
+/** The record as programs get it: one that can be copied and printed. */
 export function plainRecord(record: InputRecord): InputRecord {
   if (!(record instanceof RecordInPlace)) return record;
   const { offset, timestampMs, key, value, headers } = record;

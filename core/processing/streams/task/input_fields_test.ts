@@ -48,7 +48,7 @@ function seen(batch: Uint8Array, options: DecodeBatchOptions): unknown {
   }
 }
 
-Deno.test("records left in their batch read as others do, damaged ones too", () => {
+Deno.test("records left in their batch read like other records, even corrupt ones", () => {
   fc.assert(
     fc.property(batches, fc.nat(), fc.nat(255), (batch, at, byte) => {
       const { read } = RecordInPlace;

@@ -22,11 +22,11 @@ export class Inputs {
   readonly #partition: number;
   readonly #rejects: Rejects;
   readonly #queues = new Map<string, RecordQueue>();
-  /** Those with a waiting record. */
+  /** The queues that have a waiting record. */
   readonly #ready = new JavaPriorityQueue<RecordQueue>((a, b) =>
     a.headMs - b.headMs
   );
-  /** Sources whose topics show only with their records. */
+  /** Sources whose topics are only known from their records. */
   readonly #patterns: (SourceNode & { readonly topics: RegExp })[] = [];
 
   constructor(partition: number, rejects: Rejects) {

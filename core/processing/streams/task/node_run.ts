@@ -42,17 +42,17 @@ export interface NodeHost {
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
   atEnd(node: string, run: () => void): void;
-  /** What to call where a node fails on the present record: it throws, or has it skipped. */
+  /** The handler for a node's failure on the current record: it throws, or skips the record. */
   blame(step: "process" | "produce", node: string): (cause: unknown) => void;
 }
 
-/** A node that takes records. */
+/** A node that receives records. */
 export interface NodeRun {
   readonly name: string;
   process(record: AnyMessage): void;
 }
 
-/** Hands a record to each of several nodes. */
+/** Forwards a record to each of several nodes. */
 export function forwardTo(
   host: NodeHost,
   children: readonly NodeRun[],

@@ -12,13 +12,13 @@ import { keyOf, valueOf } from "./input_fields.ts";
 import { ProcessingError } from "./processing_error.ts";
 import type { InputRecord } from "./task_host.ts";
 
-/** A record as the topology takes it; the message is `null` for one that it does not. */
+/** A record as the topology receives it; the message is `null` if it is not processed. */
 export interface ReadRecord {
   readonly record: InputRecord;
   readonly message: Message<unknown, unknown> | null;
 }
 
-/** What becomes of records that the topology does not get. */
+/** Handles the records that the topology does not get. */
 export interface Rejects {
   /** For one that its `timestamp` option drops. */
   drop(): void;
@@ -39,7 +39,7 @@ export class RecordQueue {
   #head: ReadRecord | null = null;
   /** The highest time of the records that were taken out; -1 before the first. */
   partitionMs = -1;
-  /** Of the next record; `null` before the first one came. */
+  /** The offset of the next record; `null` before the first has arrived. */
   nextOffset: number | null = null;
 
   constructor(
@@ -59,7 +59,7 @@ export class RecordQueue {
     return this.#size + (this.#head === null ? 0 : 1);
   }
 
-  /** Of the record that comes next; -1 if it has none. */
+  /** The timestamp of the next record; -1 if it has none. */
   get headMs(): number {
     return this.#head?.message?.timestampMs ?? -1;
   }
@@ -74,7 +74,7 @@ export class RecordQueue {
   }
 
   /**
-   * Takes the next record out; there is one.
+   * Removes and returns the next record, which must exist.
    *
    * @throws {ProcessingError} If the one after it cannot be read.
    */
@@ -143,7 +143,7 @@ export class RecordQueue {
   }
 }
 
-/** What a `timestamp` option has given; NaN would stop the task's time for good. */
+/** Checks the result of a `timestamp` option; NaN would stop the task's stream time permanently. */
 function wholeMs(given: number): number {
   if (Number.isFinite(settled(given))) return Math.floor(given);
   throw new TypeError(

@@ -26,7 +26,7 @@ export class SinkRun implements NodeRun {
   readonly #topic: SinkNode["topic"];
   readonly #meters: EdgeMeters;
 
-  /** @param nameOf Gives a topic's name on the cluster. */
+  /** @param nameOf Returns a topic's name on the cluster. */
   constructor(
     task: NodeHost,
     node: SinkNode,

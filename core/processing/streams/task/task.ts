@@ -219,7 +219,7 @@ class TaskRun implements Task, NodeHost {
     return this.#emitted;
   }
 
-  /** A store of the task, or one that all have. */
+  /** A store of the task, or a global store. */
   store<S>(name: string): S {
     return (this.#stores.get(name) ?? this.#globals?.store(name)) as S;
   }
@@ -256,7 +256,8 @@ class TaskRun implements Task, NodeHost {
     return (cause) => {
       if (topic === null) throw new ProcessingError(node, null, cause);
       const from = { topic, partition, offset };
-      // The bytes are gone of a record whose result a cache has held back.
+      // The bytes of a record are no longer available if a cache has held back its
+      // result.
       const known = raw?.offset === offset
         ? raw
         : { offset, timestampMs, headers, key: null, value: null };
@@ -276,7 +277,7 @@ class TaskRun implements Task, NodeHost {
     );
   }
 
-  /** Runs what no record has set off. */
+  /** Runs code that no record has triggered. */
   #runFree(node: string, timestampMs: number, run: () => void): void {
     this.record = { ...NO_RECORD, timestampMs };
     this.#raw = null;
@@ -304,9 +305,9 @@ class TaskRun implements Task, NodeHost {
 }
 
 /**
- * Makes the engine of a task.
+ * Creates the engine of a task.
  *
- * @param globals The tables that each instance has whole; `null` without any.
+ * @param globals The global tables; `null` if there are none.
  */
 export function createTask(
   plan: TopologyPlan,

@@ -21,7 +21,7 @@ export interface TaskId {
   readonly partition: number;
 }
 
-/** Where a task is in one of its topics. */
+/** A task's position in one of its topics. */
 export interface Position {
   readonly topic: string;
   /** Of the next record to be processed. */
@@ -33,10 +33,9 @@ export interface Position {
 export interface Task {
   /** As in `0_1`. */
   readonly id: string;
-  /** Names on the cluster of the topics that it reads; those of an expression join them
-   * with their first records. */
+  /** The cluster names of its input topics; topics that match a pattern are added with their first records. */
   readonly topics: readonly string[];
-  /** The stores that have to be there before the start. */
+  /** The stores that must be restored before the start. */
   readonly stores: readonly StorePlan[];
   readonly meters: TaskMeters;
   /** The wall clock when its turn began, which the ages of records are measured by. */
@@ -47,17 +46,17 @@ export interface Task {
   /** Whether results of `mapValuesAsync` are outstanding. Nothing may be committed then. */
   readonly hasPending: boolean;
 
-  /** Brings records of a store's changelog, in their order, into the store. */
+  /** Applies records of a store's changelog to the store, in order. */
   restore(store: string, records: readonly InputRecord[]): void;
-  /** Takes over what a committed offset had beside it. */
+  /** Restores the metadata that was stored with the committed offsets. */
   resume(
     positions: readonly Position[],
     emitted: ReadonlyMap<string, number>,
   ): void;
-  /** Begins; all stores are restored. */
+  /** Starts processing; all stores are restored. */
   start(): void;
 
-  /** Takes records of one of its topics; they are processed by their time. */
+  /** Adds records of one of its topics; they are processed in timestamp order. */
   add(topic: string, records: readonly InputRecord[]): void;
   /** How many records of a topic wait. */
   buffered(topic: string): number;
@@ -65,8 +64,8 @@ export interface Task {
    * Processes the waiting record with the lowest time, and all that follows from it.
    *
    * @returns Where it was read; `null` if none waits, or asynchronous results come first.
-   * @throws What a processor or serde has thrown, with the place in the message, where
-   * the host has not chosen to skip it.
+   * @throws The error of a processor or serde, with the record's position in the message,
+   * unless the host skips the record.
    */
   process(): Source | null;
   /** Runs what is due, by stream time and wall clock. @returns Whether anything ran. */
@@ -75,32 +74,32 @@ export interface Task {
   forwardResults(): boolean;
   /** Flushes, and forwards asynchronous results until none is outstanding. */
   drain(): Promise<void>;
-  /** Gives its caches another limit. */
+  /** Changes the limit of its caches. */
   limitCaches(bytesMax: number): void;
   /** Writes what the caches hold back, to changelogs and to processors downstream. */
   flush(): void;
   /**
-   * What is left to do when no more records will come: each gives out what an operator
-   * holds back until a later record, such as windows that are open still. What follows
-   * from one is to be processed before the next.
+   * The remaining steps at the end of the input: each emits what an operator holds back
+   * until a later record, such as open windows. The output of one step must be processed
+   * before the next.
    */
   endings(): readonly (() => void)[];
 
-  /** Where it is, for the topics that it has got records of. */
+  /** Its positions in the topics from which it has received records. */
   positions(): readonly Position[];
-  /** When each operator that waits for windows to close has last looked, by store. */
+  /** When each operator that waits for windows to close last checked, by store. */
   emitted(): ReadonlyMap<string, number>;
-  /** A store for questions from outside. */
+  /** A store for interactive queries. */
   store<S>(name: string): S;
-  /** Ends the processors; nothing is written any more. */
+  /** Closes the processors; nothing more is written. */
   close(): void;
 }
 
-/** The tables that each instance has whole, shared by its tasks. */
+/** The global tables of an instance, shared by its tasks. */
 export interface GlobalState {
   /** Topics to be read from all their partitions, from the beginning. */
   readonly topics: readonly string[];
-  /** Applies a record; all that were there at the start come before any task's start. */
+  /** Applies a record. All records that exist at startup are applied before any task starts. */
   update(topic: string, partition: number, record: InputRecord): void;
   store<S>(name: string): S;
 }

@@ -6,7 +6,7 @@ import type { StoreFactory } from "../stores/byte_table.ts";
 
 /** A record as it was read. */
 export interface InputRecord {
-  /** Where it is not the task's own, as in a global table. */
+  /** Set if it is not the task's own partition, as in a global table. */
   readonly partition?: number;
   readonly offset: number;
   readonly timestampMs: number;
@@ -27,9 +27,9 @@ export type BadRecordHook = (
 export interface TaskHost {
   readonly applicationId: string;
   readonly stores: StoreFactory;
-  /** Most bytes that this task's caches may hold before they write; 0 for no cache. */
+  /** The maximum bytes that this task's caches may hold before they flush; 0 for no cache. */
   readonly cacheBytesMax: number;
-  /** The least time between two looks for windows that have closed. */
+  /** The minimum time between two checks for closed windows. */
   readonly emitIntervalMs: number;
   /** The largest record that can be written. */
   readonly recordBytesMax: number;
@@ -39,9 +39,9 @@ export interface TaskHost {
   /** An asynchronous result is there: the task needs a turn. */
   wake(): void;
   /**
-   * Takes a record for a topic; names of internal topics are those of the cluster.
+   * Sends a record to a topic; internal topics have their cluster names.
    *
-   * @param partition `null`: by the key's hash, or any where it has no key.
+   * @param partition `null`: by the key's hash, or any partition if it has no key.
    */
   emit(
     topic: string,
@@ -51,9 +51,9 @@ export interface TaskHost {
     timestampMs: number,
     headers: readonly RecordHeader[],
   ): void;
-  /** Tells how many partitions a topic has: at once, or in turn as soon as that is known. */
+  /** Calls back with a topic's partition count: at once, or in order as soon as it is known. */
   withPartitionCount(topic: string, use: (count: number) => void): void;
-  /** A processor asks for a commit as soon as the present record is done. */
+  /** A processor requests a commit as soon as the current record is done. */
   requestCommit(): void;
   /** Decides on a bad record; all fail without it. */
   readonly onBadRecord?: BadRecordHook;

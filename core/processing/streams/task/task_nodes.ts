@@ -5,7 +5,7 @@ import type { SourceNode, TopologyNode } from "../topology/plan.ts";
 import { type NodeHost, type NodeRun, ProcessorRun } from "./node_run.ts";
 import { SinkRun } from "./sink_run.ts";
 
-/** A source, and those that it hands its records to. */
+/** A source, and the nodes that it forwards its records to. */
 export interface SourceRun {
   readonly node: SourceNode;
   readonly children: NodeRun[];
@@ -17,7 +17,7 @@ export interface TaskNodes {
   readonly processors: readonly ProcessorRun[];
 }
 
-/** @param nameOf Gives a topic's name on the cluster. */
+/** @param nameOf Returns a topic's name on the cluster. */
 export function makeNodes(
   task: NodeHost,
   nodes: readonly TopologyNode[],

@@ -14,7 +14,7 @@ interface Timer {
 export class Timers {
   readonly #queue = new JavaPriorityQueue<Timer>((a, b) => a.dueMs - b.dueMs);
 
-  /** @returns Ends the timer. */
+  /** @returns A function that cancels the timer. */
   add(
     node: string,
     dueMs: number,

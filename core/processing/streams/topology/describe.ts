@@ -14,7 +14,7 @@ import type { GlobalTable, Subtopology, TopologyNode } from "./plan.ts";
 
 interface Described {
   readonly node: TopologyNode;
-  /** It and all that depends on it. */
+  /** Counts the node and all nodes that depend on it. */
   size: number;
   readonly parents: JavaTreeSet<Described>;
   readonly children: JavaTreeSet<Described>;

@@ -45,7 +45,7 @@ export class NodeGraph {
     for (const parent of parents) this.unite(name, parent);
   }
 
-  /** Has two nodes run in the same tasks. */
+  /** Makes two nodes run in the same tasks. */
   unite(a: string, b: string): void {
     this.#neighbours.set(this.#rootOf(a), this.#rootOf(b));
   }

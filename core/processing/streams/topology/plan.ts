@@ -11,7 +11,7 @@ import type { Serde } from "../serde.ts";
 // deno-lint-ignore no-explicit-any
 type Any = any;
 
-/** Reads topics, and hands their records to its children. */
+/** Reads topics, and forwards their records to its children. */
 export interface SourceNode {
   readonly kind: "source";
   readonly name: string;
@@ -19,9 +19,9 @@ export interface SourceNode {
   readonly topics: readonly string[] | RegExp;
   readonly key: Serde<Any>;
   readonly value: Serde<Any>;
-  /** Where to begin without a committed offset; `null`: as the configuration says. */
+  /** Where to begin without a committed offset; `null` for the configured policy. */
   readonly reset: "earliest" | "latest" | null;
-  /** The time of a record, by it and the partition's time so far; `null`: its own. */
+  /** Extracts a record's timestamp from the record and the partition time; `null` uses its own. */
   readonly timestamp:
     | ((record: Message<Any, Any>, partitionMs: number) => number)
     | null;
@@ -55,7 +55,7 @@ export interface SinkNode {
 
 export type TopologyNode = SourceNode | ProcessorNode | SinkNode;
 
-/** What a store is, by the way in which it is asked. */
+/** The kind of a store, by how it is accessed. */
 export type StoreKind =
   | "keyValue"
   | "window"
@@ -63,7 +63,7 @@ export type StoreKind =
   | "versioned"
   /** Results of a table held back until their time has come. */
   | "suppress"
-  /** Records of a stream held back until the table that they meet is complete. */
+  /** Records of a stream, held back until the table that they are joined with is complete. */
   | "buffer"
   /** Records of both sides that have found no match. */
   | "outerJoin";
@@ -72,15 +72,15 @@ export type StoreKind =
 export interface StorePlan {
   readonly name: string;
   readonly of: StoreKind;
-  /** Whether it outlives the process; else all of its changelog is read at a start. */
+  /** Whether it outlives the process; otherwise its whole changelog is read at each start. */
   readonly isPersistent: boolean;
   readonly key: Serde<Any>;
   readonly value: Serde<Any>;
-  /** Whether each value has a time beside it, which the operators' stores have. */
+  /** Whether each value is stored with a timestamp, as in the operators' stores. */
   readonly hasTimestamps: boolean;
   /** Whether changes are held back until the next commit. */
   readonly hasCache: boolean;
-  /** How long it can be read back; `null` without a limit. */
+  /** Its retention time; `null` for no limit. */
   readonly retentionMs: number | null;
   /** Length of its windows. */
   readonly windowMs: number | null;
@@ -88,7 +88,7 @@ export interface StorePlan {
   readonly hasDuplicates: boolean;
   /** Whether it is laid out by time, for operators that look for closed windows. */
   readonly isByTime: boolean;
-  /** `null`: lost with the disk. */
+  /** `null`: the state is lost if the disk is. */
   readonly changelog: Changelog | null;
 }
 
@@ -97,14 +97,14 @@ export interface Changelog {
   readonly topic: string;
   /** Whether the topic is a source of the topology, which the store never writes to. */
   readonly isSource: boolean;
-  /** What it is created with. */
+  /** The settings that it is created with. */
   readonly config: Readonly<Record<string, string>>;
 }
 
 /** A topic between two subtopologies. */
 export interface Repartition {
   readonly topic: string;
-  /** `null`: as many as the most of the topics that feed it, or that it has to match. */
+  /** `null`: the highest partition count of the topics that feed it, or that it must match. */
   readonly partitions: number | null;
   readonly config: Readonly<Record<string, string>>;
 }
@@ -118,7 +118,7 @@ export interface Subtopology {
   readonly stores: readonly StorePlan[];
 }
 
-/** A table that every instance has whole. */
+/** A table that every instance holds in full. */
 export interface GlobalTable {
   readonly subtopology: number;
   readonly source: SourceNode;
@@ -127,7 +127,6 @@ export interface GlobalTable {
   readonly topic: string;
 }
 
-/** All of a topology. */
 /** Why an operator drops a record. */
 export type DropReason = "nullKey" | "nullValue" | "late";
 
@@ -139,7 +138,7 @@ export interface TopologyPlan {
   readonly globalTables: readonly GlobalTable[];
   /** By their names without the application id. */
   readonly repartitions: ReadonlyMap<string, Repartition>;
-  /** Sources whose topics must have as many partitions as each other, by topic. */
+  /** The groups of source topics that must have the same partition count. */
   readonly copartitioned: readonly (readonly string[])[];
 }
 

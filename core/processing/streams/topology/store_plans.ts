@@ -1,5 +1,5 @@
-// What a store is made of, from the options that a program gives: its changelog's
-// configuration and how long it keeps windows.
+// Builds a store's plan from a program's options: its changelog's configuration and its
+// window retention.
 //
 // Source: Kafka Streams developer guide, "Managing Streams application topics";
 // KIP-92, KIP-889.
@@ -14,7 +14,7 @@ const REPARTITION_SEGMENT_BYTES = 52_428_800;
 // deno-lint-ignore no-explicit-any
 export type AnySerde = Serde<any>;
 
-/** What differs from a key-value store that outlives the process. */
+/** The options that differ from those of a persistent key-value store. */
 export interface StoreDraft extends
   Partial<
     Omit<StorePlan, "name" | "of" | "changelog">
@@ -74,7 +74,7 @@ function policyOf(draft: StoreDraft): Record<string, string> {
   };
 }
 
-/** What a repartition topic is created with. */
+/** The settings that a repartition topic is created with. */
 export const REPARTITION_CONFIG: Readonly<Record<string, string>> = {
   "cleanup.policy": "delete",
   "message.timestamp.type": "CreateTime",

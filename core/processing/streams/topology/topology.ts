@@ -1,5 +1,5 @@
-// A topology that is put together node by node: what the builder of streams and tables
-// writes to, and what programs use that have processors alone.
+// A topology that is built node by node: the DSL's builder writes to it, and programs
+// that only have processors use it directly.
 //
 //   const topology = new Topology();
 //   topology.addSource("in", "lines", { key: serdes.string, value: serdes.string });
@@ -116,7 +116,7 @@ export class Topology {
     return this;
   }
 
-  /** Adds a store, and gives it to processors. */
+  /** Adds a store, and connects it to processors. */
   addStore(store: StoreDraft | StorePlan, users: readonly string[] = []): this {
     const plan = isPlan(store) ? store : planStore(store);
     const known = this.#stores.get(plan.name);
@@ -135,7 +135,7 @@ export class Topology {
     return this;
   }
 
-  /** Gives stores to a processor; all that share one run in the same tasks. */
+  /** Connects stores to a processor; all processors that share a store run in the same tasks. */
   connect(processor: string, stores: readonly string[]): this {
     const node = this.#nodes.get(processor);
     if (node?.kind !== "processor") {
@@ -199,14 +199,14 @@ export class Topology {
     return this;
   }
 
-  /** Asks for the same number of partitions in all topics of some sources. */
+  /** Requires the same partition count in all topics of some sources. */
   copartition(sources: readonly string[]): this {
     this.#copartitioned.push([...sources]);
     this.#plan = null;
     return this;
   }
 
-  /** Puts one source in the place of another where partitions have to match. */
+  /** Replaces one source by another in the co-partitioned groups. */
   replaceCopartitioned(source: string, by: string): this {
     for (const group of this.#copartitioned) {
       const index = group.indexOf(source);
@@ -215,7 +215,7 @@ export class Topology {
     return this;
   }
 
-  /** Whether a store of this name can be looked back in, and for how long. */
+  /** The plan of the store with this name, if there is one. */
   store(name: string): StorePlan | undefined {
     return this.#stores.get(name)?.plan;
   }

@@ -1,8 +1,8 @@
 // The controller's connection to one broker. It sends control requests one at a time. A
 // newer state replaces a queued one, so that nothing piles up for a slow broker.
 //
-//   tell ─► orders that it is owed ─► sent and answered, one by one ─► told
-//              ▲                          └─► failed: a pause, all of them again
+//   state ─► pending requests ─► sent and acknowledged, one by one ─► up to date
+//              ▲                          └─► failed: backoff, then resend all
 //              └── a newer state meanwhile
 
 import { type Host, sleep } from "../../../platform/host/host.ts";
@@ -59,9 +59,9 @@ interface BrokerChannelOptions {
   readonly controllerId: number;
   readonly controllerEpoch: number;
   readonly broker: BrokerImage;
-  /** Where brokers reach each other. */
+  /** A broker's inter-broker endpoint. */
   readonly endpointOf: (broker: BrokerImage) => BrokerEndpoint | null;
-  /** What connections begin with; plain ones if omitted. */
+  /** The security of connections; plaintext if omitted. */
   readonly security?: LinkSecurity;
   /** The request timeout. */
   readonly timeoutMs: () => number;
@@ -70,7 +70,7 @@ interface BrokerChannelOptions {
     topic: TopicImage,
     partition: PartitionImage,
   ) => number[];
-  /** A broker has said whether it can use its replica. */
+  /** Called when a broker has reported whether its replica is usable. */
   readonly onReplica: (result: ReplicaResult) => void;
   /** Called when the broker has acknowledged all pending state. */
   readonly onAcknowledged: (acknowledged: ControlState) => void;
@@ -88,7 +88,7 @@ export class BrokerChannel {
   #mustRespond = false;
   #isRunning = false;
   #isClosed = false;
-  /** In a row. */
+  /** Consecutive failures. */
   #failureCount = 0;
 
   constructor(options: BrokerChannelOptions) {
@@ -99,7 +99,7 @@ export class BrokerChannel {
     return this.#options.broker;
   }
 
-  /** What the broker knows; `null` for nothing yet. */
+  /** The state that the broker has acknowledged; `null` for none yet. */
   get acknowledged(): ControlState | null {
     return this.#acknowledged;
   }
@@ -109,7 +109,7 @@ export class BrokerChannel {
     this.#run();
   }
 
-  /** Has the broker say again of each of its replicas whether it can use it. */
+  /** Makes the broker report again whether each of its replicas is usable. */
   askForReplicas(): void {
     this.#mustRespond = true;
     this.#run();
@@ -134,7 +134,7 @@ export class BrokerChannel {
       if (now === null || (now === this.#acknowledged && !mustRespond)) break;
       this.#mustRespond = false;
       try {
-        // Those of kq follow the znodes, and hear only of what is not in them yet.
+        // kq brokers watch the znodes, and are sent only what is not in them yet.
         const acknowledged = broker.isKq === true
           ? { image: now.image, deleted: this.#acknowledged?.deleted ?? NONE }
           : this.#acknowledged;
@@ -166,7 +166,7 @@ export class BrokerChannel {
     this.#isRunning = false;
   }
 
-  /** @throws {KafkaError | HostError} Where it is not answered, or refused as a whole. */
+  /** @throws {KafkaError | HostError} If there is no response, or the whole request is rejected. */
   async #send(order: ControlRequest, { image }: ControlState): Promise<void> {
     const connection = await this.#connected();
     const { controllerId, controllerEpoch, broker } = this.#options;
@@ -218,7 +218,8 @@ export class BrokerChannel {
         );
         check(response.errorCode);
         for (const { errorCode } of response.partitionErrors) {
-          // One on a lost directory goes when that is repaired.
+          // A replica on an offline log directory is deleted when the directory is
+          // repaired.
           if (errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) check(errorCode);
         }
       }

@@ -16,11 +16,11 @@ import type { ControlState } from "./control_requests.ts";
 
 interface ChannelManagerOptions {
   readonly host: Host;
-  /** Of this broker, which is the controller. */
+  /** The id of this broker, which is the controller. */
   readonly brokerId: number;
-  /** Where brokers reach each other. */
+  /** A broker's inter-broker endpoint. */
   readonly endpointOf: (broker: BrokerImage) => BrokerEndpoint | null;
-  /** What connections begin with; plain ones if omitted. */
+  /** The security of connections; plaintext if omitted. */
   readonly security?: LinkSecurity;
   /** The request timeout. */
   readonly timeoutMs: () => number;
@@ -40,25 +40,25 @@ export class ChannelManager {
   readonly #links = new Map<number, BrokerChannel>();
   /** Brokers that cannot use their replica, by `index topicId`. */
   readonly #lost = new Map<string, Set<number>>();
-  /** Whether a broker is one of kq, as it was when it was last there. */
+  /** Whether each broker ran kq when it was last registered. */
   readonly #kinds = new Map<number, boolean>();
   #epoch = -1;
   #now: ControlState | null = null;
-  /** What those of kq are to know: they follow all else in the znodes. */
+  /** The state to send to kq brokers, which read everything else from the znodes. */
   #nowForKq: ControlState | null = null;
 
   constructor(options: ChannelManagerOptions) {
     this.#options = options;
   }
 
-  /** Takes note of who is there. */
+  /** Records the registered brokers. */
   meet({ brokers }: ClusterImage): void {
     for (const { id, isKq } of brokers.values()) {
       this.#kinds.set(id, isKq === true);
     }
   }
 
-  /** Tells every other broker what it does not know yet. */
+  /** Sends every other broker the state that it has not acknowledged yet. */
   publish(
     epoch: number,
     image: ClusterImage,
@@ -69,7 +69,8 @@ export class ChannelManager {
     this.meet(image);
     const now = this.#controlState(image, deletedTopics);
     if (now !== this.#now || this.#nowForKq === null) {
-      // Where nobody waits for a word, a topic is gone before one is heard.
+      // If no broker depends on control requests, a topic is deleted before one could
+      // arrive.
       this.#nowForKq = this.#isMixed ? now : { image, deleted: NONE };
     }
     this.#now = now;
@@ -84,14 +85,14 @@ export class ChannelManager {
     }
   }
 
-  /** Brokers that live, but have said that they cannot use their replica. */
+  /** The live brokers that have reported their replica as unusable. */
   lostBy({ topicId }: TopicImage, index: number): readonly number[] {
     return [...this.#lost.get(`${index} ${topicId}`) ?? []];
   }
 
   /**
-   * Whether no broker has data of a topic that is being deleted, as far as they wait
-   * for the controller's word: those of kq see by the znodes that it is gone.
+   * Whether all brokers that depend on control requests have deleted their data of a
+   * topic that is being deleted. kq brokers see the deletion in the znodes.
    */
   isGone({ name, partitions }: TopicImage, { brokers }: ClusterImage): boolean {
     if (!this.#isMixed) return true;
@@ -107,12 +108,12 @@ export class ChannelManager {
       );
   }
 
-  /** Whether there are brokers that wait for the controller's word, here or away. */
+  /** Whether any broker, online or offline, depends on control requests. */
   get #isMixed(): boolean {
     return this.#kinds.values().some((isKq) => !isKq);
   }
 
-  /** A broker has lost a log directory: it is asked for each of its replicas. */
+  /** Requests the state of each replica from a broker that has lost a log directory. */
   askForReplicas(brokerId: number): void {
     this.#links.get(brokerId)?.askForReplicas();
   }
@@ -123,7 +124,7 @@ export class ChannelManager {
     this.#now = this.#nowForKq = null;
   }
 
-  /** The same object where nothing has changed. */
+  /** Returns the same object if nothing has changed. */
   #controlState(
     image: ClusterImage,
     deletedTopics: readonly string[],
@@ -151,7 +152,7 @@ export class ChannelManager {
       timeoutMs,
       offlineOf: (topic, partition) => this.#offlineOf(topic, partition),
       onReplica: (result) => this.#replicaSaid(broker.id, result),
-      // A topic that is being deleted has waited for that.
+      // A topic deletion has been waiting for this acknowledgement.
       onAcknowledged: ({ deleted }) => {
         if (deleted.size > 0) onNews();
       },

@@ -1,4 +1,4 @@
-// A controller and brokers of Apache Kafka that wait for its word.
+// A controller, and Apache Kafka brokers that depend on its control requests.
 
 import {
   deepStrictEqual,
@@ -57,13 +57,13 @@ interface World {
   readonly links: ChannelManager;
   readonly lines: readonly string[];
   readonly newsCount: () => number;
-  /** What a broker was told since the last time. */
+  /** The requests that a broker has received since the last call. */
   readonly heard: (id: number) => string[];
   readonly broker: (id: number) => FakeBroker;
   readonly pause: (durationMs?: number) => Promise<void>;
 }
 
-/** Runs a test with two brokers, which have lost what `lost` has by `broker index`. */
+/** Runs a test with two brokers; `lost` lists their lost replicas as `broker index`. */
 async function withBrokers(
   lost: ReadonlySet<string>,
   test: (world: World) => Promise<void>,
@@ -129,7 +129,7 @@ const ID = "AAAAAAAAAAAAAAAAAAAAAQ";
 const B = testTopic("b", [testPartition(0, [1, 2])], ID);
 const ONE_TOPIC = withTopics(IMAGE, B);
 
-Deno.test("each broker is told what it does not know, and that once", () =>
+Deno.test("each broker is sent the state that it lacks, exactly once", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     links.publish(1, ONE_TOPIC, []);
     await pause();
@@ -144,7 +144,7 @@ Deno.test("each broker is told what it does not know, and that once", () =>
     deepStrictEqual([heard(1), heard(2)], [["metadata"], ["metadata"]]);
   }));
 
-Deno.test("what comes while a broker is being told waits its turn", () =>
+Deno.test("a change during an in-flight request waits its turn", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     links.publish(1, ONE_TOPIC, []);
     links.publish(1, { ...ONE_TOPIC }, []);
@@ -152,7 +152,7 @@ Deno.test("what comes while a broker is being told waits its turn", () =>
     deepStrictEqual(heard(1), ["metadata", "leaders"]);
   }));
 
-Deno.test("a broker that is registered anew hears everything, and so do all in a new term", () =>
+Deno.test("a re-registered broker gets the full state, and so do all in a new controller epoch", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     links.publish(1, ONE_TOPIC, []);
     await pause();
@@ -177,7 +177,7 @@ Deno.test("a broker that is registered anew hears everything, and so do all in a
     deepStrictEqual(heard(1), []);
   }));
 
-Deno.test("a replica is lost for as long as its broker says so", async () => {
+Deno.test("a replica is offline for as long as its broker reports it", async () => {
   const lost = new Set(["2 0"]);
   await withBrokers(
     lost,
@@ -207,7 +207,7 @@ Deno.test("a replica is lost for as long as its broker says so", async () => {
   );
 });
 
-Deno.test("a topic is gone once every broker that waits for the word has deleted it", () =>
+Deno.test("a topic is deleted once every broker that depends on control requests has deleted it", () =>
   withBrokers(new Set(), async (world) => {
     const { links, heard, newsCount, pause, broker } = world;
     strictEqual(links.isGone(B, ONE_TOPIC), true, "nobody waits for a word");
@@ -224,14 +224,14 @@ Deno.test("a topic is gone once every broker that waits for the word has deleted
     await pause(1000);
     strictEqual(newsCount(), 2);
     strictEqual(links.isGone(B, ONE_TOPIC), true);
-    // A broker that is away has its data still.
+    // An offline broker still has its data.
     const elsewhere = testTopic("b", [testPartition(0, [1, 3])], ID);
     strictEqual(links.isGone(elsewhere, ONE_TOPIC), false);
     links.meet(testImage([testBroker(3, { isKq: true })], []));
     strictEqual(links.isGone(elsewhere, ONE_TOPIC), true, "unless it is kq's");
   }));
 
-Deno.test("a broker that does not answer is told again, and somebody hears of it in the end", () =>
+Deno.test("requests to an unresponsive broker are retried, and the failure is eventually logged", () =>
   withBrokers(new Set(), async ({ links, lines, heard, pause, broker }) => {
     broker(1).script(LEADERS, "close", {
       respond: () => ({ errorCode: ErrorCode.STALE_BROKER_EPOCH }),
@@ -250,7 +250,7 @@ Deno.test("a broker that does not answer is told again, and somebody hears of it
     ok(heard(2).includes("metadata"));
   }));
 
-Deno.test("a replica on a lost directory does not keep a topic from going, another failure does", () =>
+Deno.test("a replica on a lost directory does not block a topic deletion, but another failure does", () =>
   withBrokers(new Set(), async ({ links, pause, broker }) => {
     const rejection = (errorCode: number) => ({
       respond: () => ({
@@ -272,7 +272,7 @@ Deno.test("a replica on a lost directory does not keep a topic from going, anoth
     strictEqual(broker(2).seen(STOP).length, 2);
   }));
 
-Deno.test("brokers that follow the znodes are asked nothing, but for their replicas", () =>
+Deno.test("brokers that watch the znodes get no requests, except for their replica states", () =>
   withBrokers(new Set(["1 0"]), async ({ links, heard, pause, broker }) => {
     const old = broker(2);
     for (const key of [LEADERS, STOP, METADATA]) old.ranges.delete(key);
@@ -287,7 +287,7 @@ Deno.test("brokers that follow the znodes are asked nothing, but for their repli
     deepStrictEqual(links.lostBy(B, 0), [1]);
   }));
 
-Deno.test("a controller decides by what brokers say of their replicas", () =>
+Deno.test("the controller's decisions use the replica states that brokers report", () =>
   withBrokers(new Set(["2 0"]), async ({ host, heard, pause, broker }) => {
     const coordinator = await openEmbeddedCoordinator(host, "/data");
     const znodes = await coordinator.connect();
@@ -308,7 +308,7 @@ Deno.test("a controller decides by what brokers say of their replicas", () =>
     await cluster.createTopic({ name: "t", assignments });
     await pause();
     strictEqual(partitionOf(cluster.image, "t", 0)?.leader, 1);
-    // One has lost a directory, and has left a note of it.
+    // One broker has lost a directory, and has written a notification.
     heard(2);
     await reportLostDirectory(other, 2);
     await pause();
@@ -316,7 +316,7 @@ Deno.test("a controller decides by what brokers say of their replicas", () =>
     broker(1).script(STOP, { delayMs: 1000 });
     await cluster.deleteTopic({ name: "t" });
     strictEqual(cluster.image.topics.size, 0);
-    // Nobody uses it any more, but one has its data still.
+    // The topic is no longer in use, but one broker still has its data.
     const again = { name: "t", assignments };
     await rejects(cluster.createTopic(again), {
       errorName: "TOPIC_ALREADY_EXISTS",
@@ -328,7 +328,7 @@ Deno.test("a controller decides by what brokers say of their replicas", () =>
     await coordinator.close();
   }));
 
-Deno.test("brokers of the first releases are told in the first versions", () =>
+Deno.test("brokers of the oldest releases get the oldest request versions", () =>
   withBrokers(new Set(), async ({ links, heard, pause, broker }) => {
     for (const key of [LEADERS, STOP, METADATA]) {
       broker(1).ranges.set(key, [0, 0]);
@@ -341,7 +341,7 @@ Deno.test("brokers of the first releases are told in the first versions", () =>
     deepStrictEqual(heard(1), all);
   }));
 
-Deno.test("brokers of kq hear that a topic ends where others have a say in that", () =>
+Deno.test("kq brokers are notified of a topic deletion only in a mixed cluster", () =>
   withBrokers(new Set(), async ({ links, heard, pause }) => {
     const kq = [testBroker(1, { isKq: true }), CONTROLLER];
     links.publish(1, testImage(kq, [B]), ["b"]);

@@ -26,11 +26,11 @@ import {
   type TopicPart,
 } from "./control_requests.ts";
 
-/** Who sends an order, and to whom. */
+/** The sender and the recipient of a control request. */
 interface ControlHeader {
   readonly controllerId: number;
   readonly controllerEpoch: number;
-  /** The registration that it is for. */
+  /** The broker epoch that the request is for. */
   readonly brokerEpoch: number;
 }
 
@@ -40,15 +40,15 @@ export interface ControlContext {
   readonly image: ClusterImage;
 }
 
-/** Only changes; what is not named stays. */
+/** Only changes; partitions that are not listed are unchanged. */
 const INCREMENTAL = 1;
-/** In the place of a leader: the topic is being deleted. */
+/** Sent as the leader: the topic is being deleted. */
 const LEADER_OF_DELETED = -2;
 const SECURITY_PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
 type LeaderState = LeaderAndIsrRequest["ungroupedPartitionStates"][number];
 
-/** @param endpointOf Where brokers reach each other. */
+/** @param endpointOf Returns a broker's inter-broker endpoint. */
 export function leaderAndIsrOf(
   topics: readonly TopicPart[],
   { header, version, image }: ControlContext,
@@ -80,13 +80,13 @@ function leaderStateOf(topic: TopicImage, state: PartitionImage): LeaderState {
     replicas: [...state.replicas],
     addingReplicas: [...state.addingReplicas],
     removingReplicas: [...state.removingReplicas],
-    // One that was never changed was never anywhere else.
+    // A partition whose state has never changed has never been on another broker.
     isNew: state.partitionEpoch === 0,
     leaderRecoveryState: Number(state.isRecovering === true),
   };
 }
 
-/** What a broker says of one of its replicas. */
+/** What a broker reports for one of its replicas. */
 export interface ReplicaResult {
   readonly topicId: string;
   readonly index: number;
@@ -205,7 +205,7 @@ export function stopReplicaOf(
   };
 }
 
-/** Partitions beneath their topics, or each with its topic's name in old versions. */
+/** Partitions grouped by topic or, in old versions, each with its topic's name. */
 function grouped<T>(
   parts: readonly TopicPart[],
   version: number,

@@ -1,5 +1,5 @@
-// What a controller orders, as brokers of each release read it: the words differ
-// between versions, what they say does not.
+// Control requests as brokers of each release decode them: the fields differ between
+// versions, but the meaning does not.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import {
@@ -60,7 +60,7 @@ const contextFor = (version: number) => ({
   image: IMAGE,
 });
 
-/** What a broker reads of a request in each version. */
+/** A request as a broker decodes it, in each version. */
 function* received<const M extends MessageSchema>(
   schema: M,
   bodyOf: (version: number) => InferInput<M>,
@@ -88,7 +88,7 @@ function statesOf<P extends object>(
   ];
 }
 
-Deno.test("brokers of every release read who leads, and who is new", () => {
+Deno.test("brokers of every release read the leaders, and which partitions are new", () => {
   const endpointOf = ({ id, endpoints }: typeof BROKERS[number]) =>
     id === 2 ? null : endpoints[0];
   const requests = received(
@@ -121,7 +121,7 @@ Deno.test("brokers of every release read who leads, and who is new", () => {
   }
 });
 
-Deno.test("brokers of every release read which brokers live, and which topics end", () => {
+Deno.test("brokers of every release read the live brokers and the deleted topics", () => {
   const order = {
     kind: "metadata",
     topics: PARTS.slice(0, 1),
@@ -195,7 +195,7 @@ Deno.test("brokers of every release read which replicas to delete", () => {
   }
 });
 
-Deno.test("a broker says by the topic's name or its id whether it has its replica", () => {
+Deno.test("a broker reports its replica's state by topic name or topic id", () => {
   const { NONE, KAFKA_STORAGE_ERROR, STALE_CONTROLLER_EPOCH } = ErrorCode;
   const codes = [NONE, KAFKA_STORAGE_ERROR, STALE_CONTROLLER_EPOCH];
   const partitionErrors = codes.map((errorCode, partitionIndex) => ({

@@ -1,7 +1,7 @@
 // Computes the control requests that a broker needs, given the state it has already
 // acknowledged. Timers and sockets are elsewhere.
 //
-//   brokers ─► who leads, and who follows whom ─► metadata ─► replicas to delete
+//   brokers ─► leaders and followers ─► metadata ─► replicas to delete
 //
 // The order matters: a follower ignores a leader that it does not know yet, and a
 // client that is sent to a leader must find one there. But a broker that knows nothing
@@ -18,7 +18,7 @@ import {
   type TopicImage,
 } from "../../metadata/cluster_image.ts";
 
-/** What a controller tells of. */
+/** The state that the controller sends to brokers. */
 export interface ControlState {
   readonly image: ClusterImage;
   /** Names of topics that are being deleted. */
@@ -37,25 +37,26 @@ export interface ReplicaStop {
   readonly leaderEpoch: number;
 }
 
-/** One request; all that is in it replaces what the broker knew. */
+/** One request; its content replaces the broker's previous state. */
 export type ControlRequest =
   | { readonly kind: "leaders"; readonly topics: readonly TopicPart[] }
   | {
     readonly kind: "metadata";
     readonly topics: readonly TopicPart[];
-    /** These end, rather than change. */
+    /** The topics that are deleted rather than changed. */
     readonly ended: readonly TopicImage[];
   }
   | { readonly kind: "stop"; readonly replicas: readonly ReplicaStop[] };
 
-/** In the place of a leader epoch: the topic is being deleted. */
+/** Sent as the leader epoch: the topic is being deleted. */
 const EPOCH_OF_DELETED = -2;
 
 /**
- * The requests that a broker is owed, in order.
+ * The requests to send to a broker, in order.
  *
  * @param acknowledged The state that the broker has acknowledged; `null` for none.
- * @param mustRespond Whether it shall say again of each of its replicas that it has it.
+ * @param mustRespond Whether the broker must report the state of each of its replicas
+ * again.
  */
 export function controlRequestsFor(
   brokerId: number,
@@ -137,7 +138,7 @@ function partsOf(
   })).filter(({ partitions }) => partitions.length > 0);
 }
 
-/** Replicas that the broker had, and that are elsewhere now. */
+/** The replicas that were reassigned away from the broker. */
 function leftReplicas(
   brokerId: number,
   acknowledged: ControlState | null,
@@ -169,7 +170,7 @@ function stopsOf(
     }));
 }
 
-/** Who leads any of these partitions. */
+/** The leaders of these partitions. */
 export function leadersIn(parts: readonly TopicPart[]): Set<number> {
   const leaders = new Set(
     parts.flatMap(({ partitions }) => partitions.map(({ leader }) => leader)),

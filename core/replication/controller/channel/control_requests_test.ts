@@ -22,7 +22,7 @@ function tellable(
   return { image, deleted: new Set(deleted) };
 }
 
-/** Orders in one line each. */
+/** Formats each request as one line. */
 function reported(orders: readonly ControlRequest[]): string[] {
   const names = (
     parts: Extract<ControlRequest, { kind: "leaders" }>["topics"],
@@ -50,7 +50,7 @@ function reported(orders: readonly ControlRequest[]): string[] {
 
 const A = topic("a", [partition(0, [1, 2]), partition(1, [3, 1])]);
 
-Deno.test("a broker that knows nothing hears of everything, then of its replicas", () => {
+Deno.test("a broker without state gets all metadata first, then its replicas", () => {
   const now = tellable(BASE, [A]);
   deepStrictEqual(reported(controlRequestsFor(2, null, now)), [
     "metadata a-0 a-1",
@@ -84,7 +84,7 @@ Deno.test("a new leader epoch goes to replicas, other changes are metadata", () 
   ]);
 });
 
-Deno.test("other brokers are told of before the leaders that are on them (KAFKA-4443)", () => {
+Deno.test("new brokers are announced before the leaders that are on them (KAFKA-4443)", () => {
   const before = tellable(BASE, []);
   const after = tellable({ brokers: new Map() }, [A]);
   deepStrictEqual(reported(controlRequestsFor(1, before, after)), [
@@ -96,7 +96,7 @@ Deno.test("other brokers are told of before the leaders that are on them (KAFKA-
   deepStrictEqual(reported(controlRequestsFor(1, before, alone)), ["metadata"]);
 });
 
-Deno.test("a topic that is deleted ends for all, and its replicas go", () => {
+Deno.test("a topic deletion goes to all brokers, and its replicas are deleted", () => {
   const before = tellable(BASE, [A]);
   const after = tellable(BASE, [A], ["a"]);
   deepStrictEqual(reported(controlRequestsFor(3, before, after)), [
@@ -107,14 +107,14 @@ Deno.test("a topic that is deleted ends for all, and its replicas go", () => {
     "metadata end a",
   ]);
   deepStrictEqual(reported(controlRequestsFor(3, after, after)), []);
-  // A broker that comes only then hears of it as well.
+  // A broker that joins only then is notified as well.
   deepStrictEqual(reported(controlRequestsFor(3, null, after)), [
     "metadata end a",
     "stop a-1@-2",
   ]);
 });
 
-Deno.test("a replica that is elsewhere now is deleted, in the leader epoch that says so", () => {
+Deno.test("a reassigned replica is deleted, with the leader epoch of the reassignment", () => {
   const before = tellable(BASE, [A]);
   const after = tellable(BASE, [
     topic("a", [partition(0, [1, 3], { leaderEpoch: 4 }), A.partitions[1]]),
@@ -132,7 +132,7 @@ Deno.test("a broker that has lost a directory is asked for each of its replicas"
   ]);
 });
 
-Deno.test("what has no leader yet is told once it has one", () => {
+Deno.test("a partition without a leader yet is sent once it has one", () => {
   const none = partition(0, [1], { leader: -1, leaderEpoch: -1 });
   const before = tellable(BASE, []);
   const made = tellable(BASE, [topic("a", [none])]);

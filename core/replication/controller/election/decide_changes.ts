@@ -24,14 +24,14 @@ export interface PartitionChange {
 export function decideChanges(
   image: ClusterImage,
   rules: {
-    /** Those to look at; all if omitted. */
+    /** The topics to check; all if omitted. */
     readonly topics?: Iterable<TopicImage>;
     readonly isUncleanAllowed: (topic: TopicImage) => boolean;
     /** Topics that are being deleted. */
     readonly isLeftAlone: (topic: TopicImage) => boolean;
-    /** Brokers that live but have lost their replica of a partition. */
+    /** Live brokers that have lost their replica of a partition. */
     readonly lostBy?: (topic: string, index: number) => readonly number[];
-    /** Brokers that are about to stop: others lead, wherever one is in sync. */
+    /** Brokers in controlled shutdown: another in-sync replica leads if there is one. */
     readonly leaving?: ReadonlySet<number>;
   },
 ): PartitionChange[] {
@@ -94,7 +94,7 @@ function staying(
   return candidates.some((id) => left.has(id) && !isFormer(id)) ? left : live;
 }
 
-/** The ISR of an offline partition keeps its broker epochs: they tell who has lost data since. */
+/** The ISR of an offline partition keeps its broker epochs, which show the members that have lost data since. */
 function epochsOf(
   { leader, isr }: LeaderState,
   before: PartitionImage,

@@ -6,7 +6,7 @@ import type {
 import { decideChanges } from "./decide_changes.ts";
 import { emptyImage } from "../../metadata/image_draft.ts";
 
-/** Brokers by id and registration; partitions of a topic `t`. */
+/** Brokers by id and broker epoch; partitions of a topic `t`. */
 function imageOf(
   epochs: { readonly [id: number]: number },
   partitions: readonly Partial<PartitionImage>[],
@@ -45,7 +45,7 @@ function imageOf(
 
 type Rules = Parameters<typeof decideChanges>[1];
 
-/** What is decided, short: `index leader/epoch isr registrations @version`. */
+/** The decisions, in short form: `index leader/epoch isr registrations @version`. */
 function decide(image: ClusterImage, rules: Partial<Rules> = {}): string[] {
   return decideChanges(image, {
     topics: image.topics.values(),
@@ -60,11 +60,11 @@ function decide(image: ClusterImage, rules: Partial<Rules> = {}): string[] {
 
 const ALL = { 1: 10, 2: 20, 3: 30 };
 
-Deno.test("where all is well nothing changes", () => {
+Deno.test("nothing changes in a healthy cluster", () => {
   deepStrictEqual(decide(imageOf(ALL, [{}, { leader: 2 }])), []);
 });
 
-Deno.test("who has died leaves, and those who stay do so as they are registered", () => {
+Deno.test("a dead broker leaves the ISR, and the others stay with their registered broker epochs", () => {
   const image = imageOf({ 2: 20, 3: 30 }, [{}, {
     leader: 3,
     isr: [3],
@@ -81,7 +81,7 @@ Deno.test("partitions that wait for a leader come before the others", () => {
   ]);
 });
 
-Deno.test("who is back before anybody saw it gone leaves as well", () => {
+Deno.test("a broker that restarted before it was seen offline also leaves the ISR", () => {
   const back = imageOf({ 1: 11, 2: 20, 3: 30 }, [{}, { leader: 2 }]);
   deepStrictEqual(decide(back), [
     "t-0 2/5 2,3 20,30 @7",
@@ -89,14 +89,14 @@ Deno.test("who is back before anybody saw it gone leaves as well", () => {
   ]);
 });
 
-Deno.test("where all were registered anew, one goes on in a new epoch", () => {
+Deno.test("if all ISR members have re-registered, one leads in a new leader epoch", () => {
   const all = imageOf({ 1: 11, 2: 21, 3: 31 }, [{}, { leader: 2 }]);
   deepStrictEqual(decide(all), ["t-0 1/5 1 11 @7", "t-1 2/5 2 21 @7"]);
   const some = imageOf({ 2: 21, 3: 31 }, [{}, { replicas: [3, 1, 2] }]);
   deepStrictEqual(decide(some), ["t-0 2/5 2 21 @7", "t-1 3/5 3 31 @7"]);
 });
 
-Deno.test("who has died in sync is a candidate as it was", () => {
+Deno.test("an ISR member that died stays a candidate with its old broker epoch", () => {
   const image = imageOf({ 3: 30 }, [{ isr: [1, 2], isrEpochs: [10, 20] }, {
     isr: [1],
     isrEpochs: undefined,
@@ -104,7 +104,7 @@ Deno.test("who has died in sync is a candidate as it was", () => {
   deepStrictEqual(decide(image), ["t-0 -1/5 1,2 10,20 @7", "t-1 -1/5 1 0 @7"]);
 });
 
-Deno.test("an only replica leads on, and its registration is not written down", () => {
+Deno.test("a sole replica keeps leading, and its new broker epoch is not written", () => {
   const lone = { replicas: [1], isr: [1], isrEpochs: [10] };
   deepStrictEqual(decide(imageOf({ 1: 11 }, [lone])), []);
   deepStrictEqual(
@@ -113,7 +113,7 @@ Deno.test("an only replica leads on, and its registration is not written down", 
   );
 });
 
-Deno.test("who is about to stop leads only what nobody else can", () => {
+Deno.test("a broker in controlled shutdown leads only what no other broker can", () => {
   const image = imageOf(ALL, [
     {},
     { leader: 2 },
@@ -127,21 +127,21 @@ Deno.test("who is about to stop leads only what nobody else can", () => {
     "t-4 1/0 1 undefined @-1",
     "t-1 2/5 2,3 20,30 @7",
   ]);
-  // The others have been away, and may have lost what this one has.
+  // The others have been offline, and may have lost records that this one has.
   const back = imageOf({ 1: 10, 2: 21 }, [{ isr: [1, 2] }]);
   deepStrictEqual(decide(back, { leaving: new Set([1]) }), [
     "t-0 1/5 1 10 @7",
   ]);
 });
 
-Deno.test("a replica that is lost counts as dead for its partition alone", () => {
+Deno.test("a lost replica counts as dead only for its partition", () => {
   const lostBy = (_: string, index: number) => index === 0 ? [1] : [];
   deepStrictEqual(decide(imageOf(ALL, [{}, {}]), { lostBy }), [
     "t-0 2/5 2,3 20,30 @7",
   ]);
 });
 
-Deno.test("topics that go are left alone, and unclean elections are by topic", () => {
+Deno.test("topics being deleted are skipped, and unclean elections are per topic", () => {
   const image = imageOf({ 3: 30 }, [{ isr: [1], isrEpochs: [10] }]);
   const isUncleanAllowed = () => true;
   deepStrictEqual(decide(image, { isUncleanAllowed }), ["t-0 3/5 3 30 @7"]);

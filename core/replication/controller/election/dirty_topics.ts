@@ -12,7 +12,7 @@ export class DirtyTopics {
   /** `null` for all. */
   #names: Set<string> | null = null;
 
-  /** All topics have to be looked at. */
+  /** Marks all topics. */
   addAll(): void {
     this.#names = null;
   }
@@ -31,7 +31,7 @@ export class DirtyTopics {
     for (const { after } of changed) this.#names.add(after.name);
   }
 
-  /** Gives them as an image shows them, and starts over. */
+  /** Returns the marked topics as an image shows them, and clears the marks. */
   take(image: ClusterImage): Iterable<TopicImage> {
     const names = this.#names;
     this.#names = new Set();

@@ -43,7 +43,7 @@ interface LeaderAdminOptions {
   ) => Promise<boolean>;
 }
 
-/** Gives one partition the leader that was asked for; the contract is `ClusterMembership`'s. */
+/** Runs the requested election for one partition; the contract is `ClusterMembership`'s. */
 export async function electLeader(
   { znodes, image, asController, waitFor, recovery }: LeaderAdminOptions,
   options: ElectLeaderOptions,

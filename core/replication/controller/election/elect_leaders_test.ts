@@ -82,7 +82,7 @@ Deno.test("electLeader() gives a partition back to its preferred leader", async 
   });
 });
 
-Deno.test("electLeader() takes a replica out of sync only where none in sync lives", async () => {
+Deno.test("electLeader() elects an out-of-sync replica only if no in-sync replica is alive", async () => {
   await withTwoBrokers(async (cluster, other, setState) => {
     await rejects(cluster.electLeader(UNCLEAN), {
       errorName: "ELECTION_NOT_NEEDED",
@@ -99,7 +99,7 @@ Deno.test("electLeader() takes a replica out of sync only where none in sync liv
   });
 });
 
-Deno.test("electLeader() takes one in sync who lives before any other", async () => {
+Deno.test("electLeader() prefers a live in-sync replica to any other", async () => {
   await withTwoBrokers(async (cluster, _other, _setState, znodes) => {
     const elected: Promise<void>[] = [];
     // Before the controller itself does so.
@@ -118,7 +118,7 @@ Deno.test("electLeader() takes one in sync who lives before any other", async ()
   });
 });
 
-Deno.test("electLeader() changes nothing that somebody else has changed meanwhile", async () => {
+Deno.test("electLeader() does not overwrite a concurrent change", async () => {
   await withTwoBrokers(async (cluster, _other, setState, znodes) => {
     await setState(1, [1, 2]);
     const changed = setState(1, [2, 1]);
@@ -127,7 +127,7 @@ Deno.test("electLeader() changes nothing that somebody else has changed meanwhil
     });
     await changed;
     equal(partitionOf(cluster.image, "t", 0)?.leader, 1);
-    // Nor does one that is controller no longer.
+    // Nor does a broker that is no longer the controller.
     const data = encodeController(2, 0);
     const replaced = znodes.multi([
       {

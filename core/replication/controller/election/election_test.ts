@@ -20,7 +20,7 @@ function partition(
   };
 }
 
-Deno.test("decideLeader() keeps to replicas that live and are in sync", () => {
+Deno.test("decideLeader() elects only live in-sync replicas", () => {
   const cases: [
     what: string,
     partition: PartitionImage,

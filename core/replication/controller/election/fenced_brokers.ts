@@ -9,13 +9,13 @@
 import type { Clock } from "../../../platform/host/host.ts";
 import type { ClusterImage } from "../../metadata/cluster_image.ts";
 
-/** Fetches from before a broker's end may be heard of for so long. */
+/** Reports of fetches from before a broker's end may arrive for this long. */
 const LATE_NEWS_MS = 5000;
 
 interface Absence {
-  /** As it was registered. */
+  /** The broker epoch of its registration. */
   readonly epoch: number;
-  /** `null` if the broker itself has said so. */
+  /** `null` if the broker itself announced its shutdown. */
   readonly suspectedMs: number | null;
 }
 
@@ -29,7 +29,7 @@ export class FencedBrokers {
     this.#image = image;
   }
 
-  /** A broker says that it is about to stop. */
+  /** Records that a broker has announced its shutdown. */
   leaves(brokerId: number, epoch: number): void {
     this.#absent.set(brokerId, { epoch, suspectedMs: null });
   }
@@ -52,7 +52,7 @@ export class FencedBrokers {
     return isSuspected && this.#absent.delete(brokerId);
   }
 
-  /** Those that are still registered as they were. */
+  /** The fenced brokers that still have the same broker epoch. */
   now(brokerId: number): ReadonlySet<number> {
     const { brokers } = this.#image();
     for (const [id, { epoch }] of this.#absent) {
@@ -61,7 +61,7 @@ export class FencedBrokers {
     const suspects = [...this.#absent].filter(([, { suspectedMs }]) =>
       suspectedMs !== null
     );
-    // Where none of several others is to be reached, the fault may be on this side.
+    // If none of several other brokers is reachable, the fault may be on this side.
     const othersCount = brokers.size - Number(brokers.has(brokerId));
     const isAlone = othersCount > 1 && suspects.length === othersCount;
     const absent = new Set(this.#absent.keys());
@@ -69,7 +69,7 @@ export class FencedBrokers {
     return absent;
   }
 
-  /** Whether a broker that has caught up with a leader may be in sync: who fetches lives. */
+  /** Whether a broker that has caught up with a leader may join the ISR: a broker that fetches is alive. */
   mayJoin(brokerId: number): boolean {
     const absence = this.#absent.get(brokerId);
     if (absence === undefined) return true;

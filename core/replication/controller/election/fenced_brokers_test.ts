@@ -13,7 +13,7 @@ async function withBrokers(
   test: (
     absent: FencedBrokers,
     now: () => number[],
-    /** A broker is registered again, in an epoch. */
+    /** Registers a broker again, with a broker epoch. */
     register: (id: number, epoch: number) => void,
     pause: (durationMs: number) => Promise<void>,
   ) => void | Promise<void>,
@@ -32,7 +32,7 @@ async function withBrokers(
   });
 }
 
-Deno.test("a broker that leaves is absent until it is registered anew", () =>
+Deno.test("a broker that shuts down is fenced until it re-registers", () =>
   withBrokers([1, 2, 3], async (absent, now, register, pause) => {
     absent.leaves(2, 2);
     deepStrictEqual(now(), [2]);
@@ -45,7 +45,7 @@ Deno.test("a broker that leaves is absent until it is registered anew", () =>
     strictEqual(absent.mayJoin(2), true);
   }));
 
-Deno.test("a suspected broker that fetches or responds is let back in, and can be suspected again", () =>
+Deno.test("a suspected broker that fetches or responds is unfenced, and can be suspected again", () =>
   withBrokers([1, 2, 3], async (absent, now, register, pause) => {
     strictEqual(absent.suspect(2, 2), true);
     strictEqual(absent.suspect(2, 2), false);
@@ -63,7 +63,7 @@ Deno.test("a suspected broker that fetches or responds is let back in, and can b
     deepStrictEqual(now(), [2]);
   }));
 
-Deno.test("where none of several others is to be reached, the fault may be here", () =>
+Deno.test("if none of several other brokers is reachable, the fault may be local", () =>
   withBrokers([1, 2, 3], (absent, now) => {
     absent.suspect(2, 2);
     absent.suspect(3, 3);
@@ -72,12 +72,12 @@ Deno.test("where none of several others is to be reached, the fault may be here"
     deepStrictEqual(now(), [2, 3], "one has said so itself");
   }));
 
-Deno.test("the only other broker may well have ended", async () => {
+Deno.test("the only other broker can be suspected", async () => {
   await withBrokers([1, 2], (absent, now) => {
     absent.suspect(2, 2);
     deepStrictEqual(now(), [2]);
   });
-  // Who decides may not be registered itself, for a moment.
+  // The controller itself may briefly be unregistered.
   await withBrokers([2, 3], (absent, now) => {
     absent.suspect(2, 2);
     deepStrictEqual(now(), [2]);

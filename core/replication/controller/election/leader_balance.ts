@@ -11,9 +11,9 @@ import type { PartitionChange } from "./decide_changes.ts";
 
 export interface BalanceSettings {
   readonly isEnabled: boolean;
-  /** Between two looks at all brokers. */
+  /** The interval between two checks of all brokers. */
   readonly everyMs: number;
-  /** Of what a broker leads by preference, how much may be led by others, in percent. */
+  /** The percentage of a broker's preferred partitions that other brokers may lead. */
   readonly percentage: number;
 }
 
@@ -33,7 +33,7 @@ export class LeaderBalance {
     this.#lookedMs = clock.monotonicMs();
   }
 
-  /** What to change now, where nothing more urgent is to be done. */
+  /** The changes to make now, if nothing more urgent is pending. */
   decide(
     image: ClusterImage,
     leaving: ReadonlySet<number>,
@@ -53,7 +53,7 @@ export class LeaderBalance {
       : decidePreferred(image, ids.difference(leaving));
   }
 
-  /** Runs a function when all brokers are to be looked at again; returns how to stop. */
+  /** Runs a function at each periodic check of all brokers; returns a function that stops it. */
   everyLook(run: () => void): () => void {
     let stop = () => {};
     const again = () => {

@@ -14,7 +14,7 @@ const image = testImage([testBroker(1), testBroker(2)], [
   testTopic("t", [elsewhere, testPartition(1, [2, 1])]),
 ]);
 
-Deno.test("a broker leads again once, and after that when all are looked at", async () => {
+Deno.test("a broker gets its leadership back once, and after that only at the periodic check", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { clock } = sim.host;
@@ -42,7 +42,7 @@ Deno.test("a broker leads again once, and after that when all are looked at", as
   });
 });
 
-Deno.test("all are looked at as often as is set, and a second apart at least", async () => {
+Deno.test("the periodic check runs at the configured interval, and at least a second apart", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const { clock } = sim.host;

@@ -36,7 +36,7 @@ function propose(
   return decision.kind === "write" ? decision.state : decision;
 }
 
-Deno.test("a leader ends its recovery with the next change of those in sync", () => {
+Deno.test("a leader ends its recovery with the next ISR change", () => {
   const joined = { ...STATE, isr: [2, 1], isrEpochs: [20, 10] };
   deepStrictEqual(propose(RECOVERING, [2, 1]), joined);
   deepStrictEqual(propose(RECOVERING, [2]), STATE);
@@ -44,13 +44,13 @@ Deno.test("a leader ends its recovery with the next change of those in sync", ()
   deepStrictEqual(propose(STATE, [2]), { kind: "keep" });
 });
 
-Deno.test("nobody joins a leader that recovers, and none begins to by itself", () => {
+Deno.test("a recovering leader cannot expand the ISR, and a leader cannot start a recovery itself", () => {
   const rejected = { kind: "refuse", errorCode: ErrorCode.INVALID_REQUEST };
   deepStrictEqual(propose(RECOVERING, [2, 1], true), rejected);
   deepStrictEqual(propose(STATE, [2], true), rejected);
 });
 
-Deno.test("a preferred leader goes on with the recovery of the one before", () => {
+Deno.test("a preferred leader continues the previous leader's recovery", () => {
   const assignment = {
     topicId: "id",
     replicas: new Map([[0, [1, 2]]]),

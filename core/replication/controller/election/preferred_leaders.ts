@@ -18,10 +18,13 @@ import type { PartitionChange } from "./decide_changes.ts";
 import { isIntactSince } from "../../metadata/broker_start.ts";
 import { isrMembers } from "../../metadata/eligible_replicas.ts";
 
-/** Brokers, by id, to which leadership was given back, as they were registered then. */
+/** The brokers that got their leadership back, by id, with their broker epoch at that time. */
 type Restored = ReadonlyMap<number, number>;
 
-/** Brokers that are in sync with all they hold, and have not been given back what they lead by preference. */
+/**
+ * The brokers that are in the ISR of all their partitions, and have not yet got their
+ * preferred leaderships back.
+ */
 export function dueBrokers(
   { brokers, topics }: ClusterImage,
   restored: Restored,
@@ -38,7 +41,7 @@ export function dueBrokers(
   return [...due.values()];
 }
 
-/** Brokers of which more than a share (in percent) of what they lead by preference is led by others. */
+/** The brokers for which more than a percentage of their preferred partitions is led by other brokers. */
 export function unbalancedBrokers(
   { brokers, topics }: ClusterImage,
   percentage: number,
@@ -68,7 +71,7 @@ export function mayLeadAsPreferred(
   return member !== undefined && isIntactSince(broker!, member.epoch);
 }
 
-/** Gives brokers what they lead by preference, where they are in sync. */
+/** Returns leadership to the preferred leaders, where they are in sync. */
 export function decidePreferred(
   { topics, brokers }: ClusterImage,
   brokerIds: ReadonlySet<number>,

@@ -29,7 +29,7 @@ function imageOf(
 const ids = (brokers: readonly { readonly id: number }[]) =>
   brokers.map(({ id }) => id);
 
-Deno.test("a broker is due once it is in sync with all that it holds, once a registration", () => {
+Deno.test("a broker is due once it is in the ISR of all its partitions, once per registration", () => {
   const behind = imageOf([[[1, 2], 2, [2, 1]], [[2, 1], 2, [2]]]);
   deepStrictEqual(ids(dueBrokers(behind, new Map())), [2]);
   const whole = imageOf([[[1, 2], 2, [2, 1]], [[2, 1], 2, [2, 1]]]);
@@ -37,7 +37,7 @@ Deno.test("a broker is due once it is in sync with all that it holds, once a reg
   deepStrictEqual(ids(dueBrokers(whole, new Map([[2, 19], [1, 10]]))), [2]);
 });
 
-Deno.test("a broker is out of balance where more than the share is led by others", () => {
+Deno.test("a broker is imbalanced if other brokers lead more than the allowed share", () => {
   const own = (elsewhere: number) =>
     imageOf(
       Array.from(
@@ -50,7 +50,7 @@ Deno.test("a broker is out of balance where more than the share is led by others
   deepStrictEqual(ids(unbalancedBrokers(own(2), 20)), []);
 });
 
-Deno.test("leadership goes only to those asked for, and only where they are in sync", () => {
+Deno.test("leadership moves only to the requested brokers, and only if they are in sync", () => {
   const image = imageOf([
     [[1, 2], 2, [2, 1]],
     [[1, 2], 2, [2]],

@@ -4,8 +4,9 @@
 import type { PartitionImage } from "../../metadata/cluster_image.ts";
 
 /**
- * Whether too few replicas reach the leader for `acks=all`, while enough others could go on
- * without it. The successor comes from the ISR or the ELR, so no committed record is lost.
+ * Whether too few replicas reach the leader for `acks=all`, while enough others could
+ * continue without it. The successor comes from the ISR or the ELR, so no committed
+ * record is lost.
  *
  * @param isLinkCut Whether connections between two live brokers fail, in either direction.
  */

@@ -11,7 +11,7 @@ export interface IsrProposal {
   readonly topic: string;
   readonly index: number;
   readonly leaderEpoch: number;
-  /** Of the state that it was decided from. */
+  /** The partition epoch of the state that it was decided from. */
   readonly partitionEpoch: number;
   readonly isr: readonly IsrMember[];
   /** Whether the leader has yet to recover from an unclean election; see KIP-704. */
@@ -20,7 +20,7 @@ export interface IsrProposal {
 
 export interface IsrMember {
   readonly brokerId: number;
-  /** The registration that it fetches under; -1 if that is not known. */
+  /** The broker epoch with which it fetches; -1 if unknown. */
   readonly brokerEpoch: number;
 }
 
@@ -30,7 +30,7 @@ export interface StoredState {
   readonly partitionEpoch: number;
 }
 
-/** A new state to write, an error code, or neither: it is so already. */
+/** A new state to write, an error code, or neither if the state is already as proposed. */
 type IsrDecision =
   | { readonly kind: "write"; readonly state: PartitionState }
   | { readonly kind: "refuse"; readonly errorCode: number }

@@ -16,7 +16,7 @@ const STORED = {
 const members = (...ids: number[]) =>
   ids.map((brokerId) => ({ brokerId, brokerEpoch: 100 + brokerId }));
 
-/** The new members with their registrations, `keep`, or an error code. */
+/** The new members with their broker epochs, `keep`, or an error code. */
 function decide(
   change: Partial<IsrProposal>,
   { leaderId = 1, isEligible = (): boolean => true, wasRecovering = false } =
@@ -44,19 +44,19 @@ function decide(
   return `${isr} ${isrEpochs}${isRecovering === true ? " recovering" : ""}`;
 }
 
-Deno.test("a leader's change is written; who stays does so as it joined", () => {
+Deno.test("a leader's change is written; remaining members keep the broker epoch that they joined with", () => {
   deepStrictEqual(decide({}), "1,2,3 10,20,103");
   deepStrictEqual(decide({ isr: members(1) }), "1 10");
   deepStrictEqual(decide({ isr: members(3, 1) }), "3,1 103,10");
 });
 
-Deno.test("a change that was made already is kept, however old it is (KAFKA-14144)", () => {
+Deno.test("a change that is already applied is kept, however old it is (KAFKA-14144)", () => {
   deepStrictEqual(decide({ isr: members(2, 1) }), "keep");
   deepStrictEqual(decide({ isr: members(2, 1), partitionEpoch: 6 }), "keep");
   deepStrictEqual(decide({ isr: members(1, 3) }), "1,3 10,103");
 });
 
-Deno.test("the first reason that there is refuses a change", () => {
+Deno.test("a change is rejected with the first reason that applies", () => {
   const cases: [Partial<IsrProposal>, number][] = [
     [{ leaderEpoch: 5 }, ErrorCode.NOT_CONTROLLER],
     [{ partitionEpoch: 8 }, ErrorCode.NOT_CONTROLLER],
@@ -69,14 +69,14 @@ Deno.test("the first reason that there is refuses a change", () => {
   deepStrictEqual(decide({}, { leaderId: 2 }), ErrorCode.FENCED_LEADER_EPOCH);
 });
 
-Deno.test("only those who may do so join (KAFKA-14140, KAFKA-14617)", () => {
+Deno.test("only eligible replicas join the ISR (KAFKA-14140, KAFKA-14617)", () => {
   const isEligible = () => false;
   deepStrictEqual(decide({}, { isEligible }), ErrorCode.INELIGIBLE_REPLICA);
-  // Nobody joins here.
+  // No replica joins here.
   deepStrictEqual(decide({ isr: members(1) }, { isEligible }), "1 10");
 });
 
-Deno.test("a leader recovers alone, and does not begin that itself", () => {
+Deno.test("a recovering leader is the only ISR member, and cannot start a recovery itself", () => {
   const wasRecovering = true, isRecovering = true;
   deepStrictEqual(decide({ isRecovering }), ErrorCode.INVALID_REQUEST);
   const more = { isRecovering, isr: members(1, 2, 3) };

@@ -18,7 +18,7 @@ import {
 } from "../../metadata/znode_layout.ts";
 import { assert } from "../../../platform/base/assert.ts";
 
-/** What became of a proposal: the state that holds now, or an error. */
+/** The outcome of a proposal: the current state, or an error. */
 export interface IsrOutcome {
   readonly errorCode: number;
   /** `null` with an error. */
@@ -31,7 +31,7 @@ export interface IsrChangesOptions {
   readonly controllerEpoch: () =>
     | { readonly epoch: number; readonly epochVersion: number }
     | null;
-  /** Whether a topic is gone, though another may have its name. */
+  /** Whether a topic is deleted, even if another now has its name. */
   readonly isDeleted: (topic: string) => boolean;
   /** See `effectiveMinIsr`. Without it there is no ELR. */
   readonly minIsr?: (topic: string, index: number) => number | null;
@@ -43,7 +43,7 @@ export interface IsrChangesOptions {
   ) => boolean;
 }
 
-/** Decides and writes; all proposals of a call at once, each on its own. */
+/** Decides and writes all proposals of a call concurrently, each independently. */
 export function changeIsrs(
   options: IsrChangesOptions,
   leaderId: number,
@@ -110,7 +110,8 @@ async function changeOne(
       return rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
     if (isZkError(error, "BAD_VERSION")) {
-      // The first step is about the controller: another was elected, who may agree.
+      // The first operation checks the controller epoch: a new controller was elected,
+      // which may accept the change.
       return rejected(
         error.operationIndex === 0
           ? ErrorCode.NOT_CONTROLLER

@@ -22,7 +22,10 @@ const PROPOSAL: IsrProposal = {
   isr: [1, 2].map((brokerId) => ({ brokerId, brokerEpoch: brokerId * 10 })),
 };
 
-/** Runs a test with a partition `t-0` that 1 leads alone, and a way to propose. */
+/**
+ * Runs a test with a partition `t-0` whose leader 1 is its only ISR member, and a
+ * function to propose changes.
+ */
 async function withState(
   test: (
     propose: (
@@ -77,7 +80,7 @@ Deno.test("changeIsrs() writes what a leader proposes, in the controller's epoch
     deepStrictEqual(isrEpochs?.[1], 20);
   }));
 
-Deno.test("changeIsrs() tells why it changes nothing", () =>
+Deno.test("changeIsrs() reports why it changes nothing", () =>
   withState(async (propose, znodes) => {
     const rejected = (code: number) => `error ${code}`;
     const unknown = rejected(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -92,7 +95,7 @@ Deno.test("changeIsrs() tells why it changes nothing", () =>
       await propose({}, { controllerEpoch: () => null }),
       deposed,
     );
-    // Another controller was elected, and nobody has told this one.
+    // Another controller was elected, and this one does not know it.
     const controllerEpoch = () => ({ epoch: 3, epochVersion: 5 });
     deepStrictEqual(await propose({}, { controllerEpoch }), deposed);
     deepStrictEqual((await znodes.get(statePath("t", 0))).stat.version, 0);

@@ -85,7 +85,7 @@ export interface RecoveryOptions {
 
 /** The content of /kq/recovery. */
 interface Progress {
-  /** Brokers that whoever began the recovery has named. */
+  /** The brokers that were named when the recovery began. */
   readonly named: readonly number[];
   /** Brokers that hold replicas, as far as known. */
   readonly holders: readonly number[];

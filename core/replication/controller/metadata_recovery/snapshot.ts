@@ -84,7 +84,7 @@ export function snapshotOf(
   };
 }
 
-/** Reads the coordinator's metadata; an empty coordinator gives an empty snapshot. */
+/** Reads the coordinator's metadata; an empty coordinator yields an empty snapshot. */
 export async function readSnapshot(
   znodes: ZnodeClient,
 ): Promise<StoredSnapshot> {

@@ -19,7 +19,7 @@ interface NotedPartition {
   readonly partition: number;
 }
 
-/** Where a partition is to go. */
+/** A partition with its target replicas. */
 export interface ReassignedPartition extends NotedPartition {
   readonly replicas: readonly number[];
 }

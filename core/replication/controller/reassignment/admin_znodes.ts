@@ -3,7 +3,7 @@
 // Kafka requests.
 //
 //   /admin/reassign_partitions          each partition stays in it until it has moved
-//   /admin/preferred_replica_election   goes when the leaders are elected
+//   /admin/preferred_replica_election   is deleted when the leaders are elected
 //
 // If a partition is reassigned differently in the meantime, it is removed from the
 // znode: the latest request wins.
@@ -52,7 +52,7 @@ interface ToolNotesOptions {
  */
 export class AdminZnodes {
   readonly #options: ToolNotesOptions;
-  /** The note of moves as it was when all of them had been begun. */
+  /** The zxid of the reassignment znode when all its reassignments had been started. */
   #begunZxid = -1n;
 
   constructor(options: ToolNotesOptions) {
@@ -60,9 +60,9 @@ export class AdminZnodes {
   }
 
   /**
-   * Begins what a new note asks for, and takes out of it what is done.
+   * Starts the reassignments in a new znode, and removes the completed ones from it.
    *
-   * @throws {ZkError} As `writeMoves`: the image is behind.
+   * @throws {ZkError} As `writeMoves`: the image is stale.
    */
   async move(
     image: ClusterImage,
@@ -88,7 +88,8 @@ export class AdminZnodes {
       return true;
     });
     for (const [name, each] of steps) {
-      // The topic was changed concurrently: the image that shows it comes here again.
+      // The topic was changed concurrently; the image that shows it triggers another
+      // pass.
       if (!await writeMoves(znodes, { name, steps: each }, controllerEpoch)) {
         return;
       }
@@ -142,7 +143,7 @@ export class AdminZnodes {
     }
   }
 
-  /** @returns `null` if there is no such note, or it says nothing that can be read. */
+  /** @returns `null` if the znode does not exist or cannot be parsed. */
   async #read<T>(
     path: string,
     parse: (path: string, data: Uint8Array) => T,

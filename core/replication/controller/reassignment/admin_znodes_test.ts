@@ -1,4 +1,4 @@
-// What tools of Kafka 0.8 to 2.8 write for the controller is done, and goes then.
+// The admin znodes that tools of Kafka 0.8 to 2.8 write are executed, then deleted.
 import { moveIn } from "../../../testing/fixtures/cluster_fixture.ts";
 
 import { deepEqual, equal } from "node:assert/strict";
@@ -39,7 +39,7 @@ const write = (znodes: ZnodeClient, path: string, partitions: unknown) =>
     "persistent",
   );
 
-Deno.test("partitions move as a tool has noted, and the note goes with the last", () =>
+Deno.test("partitions are reassigned as a tool requested, and the znode is deleted after the last", () =>
   withTool(async (world, znodes) => {
     await world.createTopic("t", [1, 1]);
     await write(znodes, REASSIGN_PARTITIONS, [
@@ -60,7 +60,7 @@ Deno.test("partitions move as a tool has noted, and the note goes with the last"
     equal(rejected.length, 2, rejected.join("\n"));
   }));
 
-Deno.test("a partition that is called off does not begin to move again", () =>
+Deno.test("a canceled reassignment does not start again", () =>
   withTool(async (world, znodes) => {
     await world.createTopic("t", [1]);
     const { controllerId } = world.broker(1).broker.cluster.image;
@@ -84,13 +84,13 @@ Deno.test("a partition that is called off does not begin to move again", () =>
     world.zk.net.heal();
   }));
 
-Deno.test("preferred leaders are elected as a tool has noted", () =>
+Deno.test("preferred leaders are elected as a tool requested", () =>
   withTool(async (world, znodes) => {
     const { cluster } = world.broker(1).broker;
     const assignments = new Map([[0, [1, 2]], [1, [1, 2]]]);
     await cluster.createTopic({ name: "t", assignments });
     const controller = world.broker(cluster.image.controllerId).broker;
-    // Another order leaves the leader as it is.
+    // Reordering the replicas does not change the leader.
     const moves = [0, 1].map((index) => ({ index, replicas: [2, 1] }));
     await moveIn(controller.cluster, "t", moves);
     const leaders = () =>

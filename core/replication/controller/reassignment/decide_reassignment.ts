@@ -1,8 +1,8 @@
 // The steps of a partition reassignment, as pure functions.
 //
-//   begins     replicas = those it shall have, then those that go; `adding`, `removing`
-//              ─► the added ones copy the leader's log, and join those in sync
-//   completes  all that it shall have are in sync: they alone are its replicas
+//   begins     replicas = the targets, then those to remove; `adding`, `removing`
+//              ─► the added replicas replicate the leader's log, and join the ISR
+//   completes  all target replicas are in sync: they become the only replicas
 //
 // Each step bumps the leader epoch, so that every replica is notified.
 //
@@ -16,7 +16,7 @@ import {
 } from "../../metadata/cluster_image.ts";
 import type { LeaderState } from "../election/election.ts";
 
-/** Where a partition's replicas are, and which of them come or go. */
+/** A partition's replicas, and which of them are being added or removed. */
 export interface Placement {
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
@@ -49,8 +49,8 @@ export function isReassigning(
  * Starts reassigning a partition. This replaces a reassignment in progress, whose
  * adding replicas are removed at once, unless they are the only ones.
  *
- * @param target The replicas that it shall have, the preferred leader first.
- * @param epochOf The registration of a broker; `undefined` if it does not live.
+ * @param target The target replicas, the preferred leader first.
+ * @param epochOf Returns a broker's epoch; `undefined` if it is offline.
  */
 export function beginReassignment(
   partition: PartitionImage,
@@ -81,7 +81,8 @@ export function beginReassignment(
       leaderEpoch: partition.leaderEpoch + 1,
       ...recoveryAmong(partition, all),
       isr: isrNow,
-      // The only replica there was is in sync as it is now, whatever became of it before.
+      // A sole replica is in sync under its current broker epoch, whatever happened to it
+      // before.
       isrEpochs: isrNow.map((id) =>
         (replicas.length === 1 ? epochOf(id) : undefined) ??
           before[isr.indexOf(id)]
@@ -97,7 +98,7 @@ export function originOf(
   return replicas.filter((id) => !addingReplicas.includes(id));
 }
 
-/** Replicas once the move that is in progress, if any, is complete. */
+/** The replicas after the reassignment in progress, if any, completes. */
 export function targetOf(
   { replicas, removingReplicas }: PartitionImage,
 ): number[] {
@@ -105,7 +106,7 @@ export function targetOf(
 }
 
 /**
- * Completes the move of a partition.
+ * Completes the reassignment of a partition.
  *
  * @returns `null` if none is in progress, or some replica is not in sync yet.
  */

@@ -28,7 +28,7 @@ function partitionOf(given: Partial<PartitionImage>): PartitionImage {
 
 const epochOf = (id: number) => id * 100;
 
-Deno.test("a move begins with all replicas, the wanted ones first", () => {
+Deno.test("a reassignment starts with all replicas, the target ones first", () => {
   const step = beginReassignment(partitionOf({}), [3, 2], epochOf);
   deepEqual(step.after, { replicas: [3, 2, 1], adding: [3], removing: [1] });
   deepEqual(step.state, {
@@ -40,18 +40,18 @@ Deno.test("a move begins with all replicas, the wanted ones first", () => {
   equal(step.partitionEpoch, 7);
 });
 
-Deno.test("a partition moves while replicas are added, or removed", () => {
+Deno.test("a partition is reassigning while replicas are being added or removed", () => {
   equal(isReassigning(partitionOf({})), false);
   equal(isReassigning(partitionOf({ addingReplicas: [2] })), true);
   equal(isReassigning(partitionOf({ removingReplicas: [2] })), true);
 });
 
-Deno.test("a single replica is in sync as it is registered when it gets others", () => {
+Deno.test("a sole replica is in sync under its current broker epoch when it gets others", () => {
   const alone = partitionOf({ replicas: [1], isr: [1], isrEpochs: [10] });
   deepEqual(beginReassignment(alone, [1, 2], epochOf).state.isrEpochs, [100]);
 });
 
-Deno.test("another move takes the place of one that is under way", () => {
+Deno.test("a new reassignment replaces one in progress", () => {
   const moving = partitionOf({
     replicas: [3, 2, 1],
     addingReplicas: [3],
@@ -64,14 +64,14 @@ Deno.test("another move takes the place of one that is under way", () => {
   );
   deepEqual(after, { replicas: [2, 4, 1], adding: [4], removing: [1] });
   deepEqual([state.leader, state.isr, state.isrEpochs], [1, [1], [10]]);
-  // What has been copied stays where it is the only whole replica that lives.
+  // An adding replica stays if it is the only complete live replica.
   const alone = { ...moving, isr: [3], leader: 3, isrEpochs: [30] };
   const back = beginReassignment(alone, [2, 1], epochOf);
   deepEqual(back.after, { replicas: [2, 1, 3], adding: [], removing: [3] });
   deepEqual([back.state.leader, back.state.isr], [3, [3]]);
 });
 
-Deno.test("a move completes when all wanted replicas are in sync", () => {
+Deno.test("a reassignment completes when all target replicas are in sync", () => {
   const moving = {
     replicas: [3, 2, 1],
     addingReplicas: [3],
@@ -87,7 +87,7 @@ Deno.test("a move completes when all wanted replicas are in sync", () => {
   });
   const step = completeReassignment(ready, live);
   deepEqual(step?.after, { replicas: [3, 2], adding: [], removing: [] });
-  // The leader goes, and the first of the others takes over.
+  // The leader is removed, and the first of the others takes over.
   deepEqual(step?.state, {
     leader: 3,
     leaderEpoch: 5,
@@ -125,7 +125,7 @@ function targetsOf(
     .map(({ target }) => target);
 }
 
-Deno.test("a topic that one broker made alone is spread over all", () => {
+Deno.test("a topic created on a single broker is spread over all brokers", () => {
   const targets = targetsOf(alone(6), 3, brokersOf([null, null, null]));
   deepEqual(targets.map((each) => [...each].sort()), Array(6).fill([1, 2, 3]));
   const firsts = targets.map(([first]) => first).sort();
@@ -134,7 +134,7 @@ Deno.test("a topic that one broker made alone is spread over all", () => {
   deepEqual(two.map((each) => each.find((id) => id !== 1)), [2, 3, 2, 3]);
 });
 
-Deno.test("who leads by preference goes on where that is even already", () => {
+Deno.test("preferred leaders are unchanged if they are already balanced", () => {
   const rows = [[1], [1], [2]];
   const partitions = rows.map((replicas, index) =>
     partitionOf({ index, replicas, isr: replicas, leader: replicas[0] })
@@ -148,7 +148,7 @@ Deno.test("further replicas go to other racks first", () => {
   deepEqual(targets.map((each) => [...each].sort()), Array(4).fill([1, 3]));
 });
 
-Deno.test("nothing gets more replicas while there are too few brokers, or no leader", () => {
+Deno.test("no replicas are added while there are too few brokers, or no leader", () => {
   const two = brokersOf([null, null]);
   deepEqual(targetsOf(alone(2), 3, two), []);
   deepEqual(targetsOf([partitionOf({})], 2, two), []);

@@ -14,16 +14,16 @@ import type {
 import { placesOf } from "../../metadata/failure_domains.ts";
 import { isReassigning } from "./decide_reassignment.ts";
 
-/** A partition, and the replicas that it shall have. */
+/** A partition and its target replicas. */
 interface ReplicaTarget {
   readonly partition: PartitionImage;
   readonly target: readonly number[];
 }
 
 /**
- * Decides on as many partitions as may be begun now.
+ * Decides on as many partitions as may start reassigning now.
  *
- * @param brokers Those that may be given replicas.
+ * @param brokers The brokers that may be given replicas.
  * @returns Nothing if there are too few brokers.
  */
 export function decideReplicationFactor(
@@ -99,7 +99,7 @@ export function decideDomainSpread(
   return moves;
 }
 
-/** How many replicas of a topic each broker holds, and how many it leads by preference. */
+/** How many replicas of a topic each broker holds, and of how many it is the preferred leader. */
 class Spread {
   readonly #held = new Map<number, number>();
   readonly #led = new Map<number, number>();
@@ -135,7 +135,7 @@ class Spread {
     return this.#withLeader(replicas);
   }
 
-  /** Lets another lead by preference where that evens out who does. */
+  /** Changes the preferred leader if that evens out the preferred leaderships. */
   #withLeader(replicas: readonly number[]): number[] {
     const led = (id: number) => this.#led.get(id) ?? 0;
     const [first] = replicas;

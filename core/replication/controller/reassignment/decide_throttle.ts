@@ -2,10 +2,10 @@
 // reassignment, and which it later removes. These are pure functions;
 // reassignment_throttles.ts does the I/O.
 //
-//   while a replica that comes is behind   its broker fetches, and those that have the
-//                                          partition send, at the rate
-//   once it is in sync, or comes no more   it is throttled no longer
-//   once nothing of a broker is throttled  its rate goes, and what was there before is back
+//   while an adding replica is behind      its broker fetches, and those that have the
+//                                          partition send, at the throttled rate
+//   once it is in sync, or is canceled     it is no longer throttled
+//   once nothing of a broker is throttled  its rate is reset to the previous value
 //
 // Throttles that were set by other means, before or meanwhile, are left unchanged.
 //
@@ -20,13 +20,13 @@ import { type ConfigEntity, configPath } from "../../metadata/znode_layout.ts";
 export const SIDES = ["leader", "follower"] as const;
 type Side = (typeof SIDES)[number];
 
-/** A key of brokers. */
+/** A broker setting. */
 export const rateKey = (side: Side) => `${side}.replication.throttled.rate`;
-/** A key of topics. */
+/** A topic setting. */
 export const replicasKey = (side: Side) =>
   `${side}.replication.throttled.replicas`;
 
-/** In place of a list: each replica of the topic. */
+/** In place of a list: every replica of the topic. */
 const EVERY_REPLICA = "*";
 
 /** A replica that is throttled, as sender or as receiver. */
@@ -37,7 +37,7 @@ export interface ThrottledReplica {
   readonly side: Side;
 }
 
-/** What was set, and is to go again. */
+/** The throttles that were set and must be removed again. */
 export interface ThrottleNote {
   readonly replicas: readonly NotedReplica[];
   readonly rates: readonly NotedRate[];
@@ -59,13 +59,13 @@ export interface NotedRate {
 /** Overrides of topics and brokers, by the paths of their znodes. */
 export type Configs = ReadonlyMap<string, ConfigOverrides>;
 
-/** What to note, and the overrides that change for it. */
+/** The new throttle record, and the overrides that change with it. */
 export interface ThrottleChange {
   readonly note: ThrottleNote;
   readonly configs: Configs;
 }
 
-/** What says of a partition whether it is throttled. */
+/** The fields of a partition that determine whether it is throttled. */
 export type MovingPartition = Pick<
   PartitionImage,
   "index" | "replicas" | "addingReplicas" | "isr"
@@ -86,14 +86,14 @@ export function throttledOf(
   }));
 }
 
-/** Tells throttled replicas apart. */
+/** A unique key for a throttled replica. */
 function keyOf(
   { topic, partition, brokerId, side }: ThrottledReplica,
 ): string {
   return `${side} ${partition}:${brokerId} ${topic}`;
 }
 
-/** Those that need not be throttled any longer. */
+/** The replicas that no longer need to be throttled. */
 export function endedReplicas<R extends ThrottledReplica>(
   replicas: readonly R[],
   partitionsOf: (topic: string) => readonly MovingPartition[],
@@ -107,7 +107,7 @@ export function endedReplicas<R extends ThrottledReplica>(
   return replicas.filter((each) => !needed.has(keyOf(each)));
 }
 
-/** Whose configuration says what is throttled: that of brokers first. */
+/** The entities whose configuration holds the throttles, brokers first. */
 export function entitiesOf(
   replicas: readonly ThrottledReplica[],
   rates: readonly NotedRate[] = [],
@@ -122,7 +122,7 @@ export function entitiesOf(
   ];
 }
 
-/** Throttles replicas, together with those that are; all of the same broker get the rate. */
+/** Throttles replicas in addition to those already throttled; all on the same broker get the rate. */
 export function setThrottle(
   note: ThrottleNote,
   { replicas, value }: {
@@ -157,7 +157,7 @@ export function setThrottle(
   };
 }
 
-/** Ends the throttle of some, and the rates that nothing needs any more. */
+/** Removes the throttle of some replicas, and the rates that are no longer needed. */
 export function endThrottle(
   note: ThrottleNote,
   ended: readonly NotedReplica[],
@@ -187,7 +187,7 @@ function brokerEntity(id: number): ConfigEntity {
   return { kind: "brokers", name: String(id) };
 }
 
-/** Overrides on their way to others. */
+/** Pending changes to overrides. */
 class ConfigDraft {
   readonly #before: Configs;
   readonly #changed = new Map<string, Map<string, string>>();

@@ -10,7 +10,7 @@ const WANTED = { replicas: [replicaOf(0), replicaOf(1)], value: "5" };
 const rated = (value: string): Configs =>
   new Map([[BROKER, new Map([[RATE, value]])]]);
 
-Deno.test("a rate that others have set is noted, also where it is the one wanted", () => {
+Deno.test("an externally set rate is recorded, even if it equals the requested one", () => {
   const { note } = setThrottle(NOTHING, WANTED, rated("5"));
   deepEqual(note.rates, [{
     brokerId: 1,
@@ -20,14 +20,14 @@ Deno.test("a rate that others have set is noted, also where it is the one wanted
   }]);
 });
 
-Deno.test("a rate that others have changed meanwhile is the one to go back to", () => {
+Deno.test("a rate that was changed externally meanwhile is the one to restore", () => {
   const first = setThrottle(NOTHING, WANTED, new Map());
   const { note, configs } = setThrottle(first.note, WANTED, rated("9"));
   deepEqual(configs, rated("5"));
   deepEqual(endThrottle(note, note.replicas, configs).configs, rated("9"));
 });
 
-Deno.test("a rate stays while a replica needs it, or where others have changed it", () => {
+Deno.test("a rate stays while a replica needs it, or if it was changed externally", () => {
   const { note } = setThrottle(NOTHING, WANTED, new Map());
   deepEqual(
     endThrottle(note, [note.replicas[0]], rated("5")).configs,

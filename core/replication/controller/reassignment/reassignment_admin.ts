@@ -26,7 +26,7 @@ import type { ControllerEpoch } from "../fenced_writes.ts";
 import { deleteTopicPath } from "../../metadata/znode_layout.ts";
 import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
-/** Others change the same partitions meanwhile: their leaders, and who is in sync. */
+/** The leaders and ISRs of the same partitions may change concurrently. */
 const TRIES_MAX = 50;
 /** How long the metadata update for a reassignment may take to arrive here. */
 const SEEN_MS = 5000;
@@ -50,19 +50,19 @@ interface MoveAdminOptions {
 
 type Rejections = readonly (KafkaError | null)[];
 
-/** Moves of one topic. */
+/** The reassignments of one topic. */
 interface TopicMoves {
   readonly topic: string;
   readonly moves: readonly ReplicaMove[];
 }
 
-/** What becomes of them. */
+/** The decisions on them. */
 interface Decided {
   readonly rejections: Rejections;
   readonly steps: readonly ReassignmentStep[];
 }
 
-/** Begins to move partitions; the contract is `ClusterMembership`'s. */
+/** Starts partition reassignments; the contract is `ClusterMembership`'s. */
 export async function moveReplicas(
   options: MoveAdminOptions,
   moves: ReadonlyMap<string, readonly ReplicaMove[]>,
@@ -108,7 +108,7 @@ export function throttleMoves(
   );
 }
 
-/** Has what is about to begin go no faster. */
+/** Throttles the reassignments that are about to start. */
 function throttle(
   { clock, throttles, image }: MoveAdminOptions,
   all: readonly TopicMoves[],
@@ -150,7 +150,7 @@ async function begin(
   return { rejections: moves.map(() => rejection), steps: [] };
 }
 
-/** @param image `null` where the topic is being deleted. */
+/** @param image `null` if the topic is being deleted. */
 function decideAll(
   image: ClusterImage | null,
   { topic, moves }: TopicMoves,
@@ -179,9 +179,9 @@ async function mustWrite(
 }
 
 /**
- * Writes what is decided from the image, again where that is behind.
+ * Writes what is decided from the image, and retries if the image is stale.
  *
- * @param write Resolves to whether it could.
+ * @param write Resolves to whether the write succeeded.
  * @returns Whether it was written.
  */
 async function tryToWrite(
@@ -210,8 +210,8 @@ function changedByOthers(what: string): KafkaError {
 }
 
 /**
- * @param partition `null` where there is none.
- * @throws {KafkaError} If it cannot be moved like that.
+ * @param partition `null` if it does not exist.
+ * @throws {KafkaError} If the reassignment is invalid.
  */
 export function decideStep(
   partition: PartitionImage | null,
@@ -239,7 +239,7 @@ export function decideStep(
   );
 }
 
-/** Replicas that are there already may be on offline brokers. */
+/** Existing replicas may be on offline brokers. */
 function checkReplicas(
   replicas: readonly number[],
   origin: readonly number[],

@@ -1,5 +1,4 @@
-// Moves of replicas as a controller sees them; what the brokers do for them, the test
-// says in their place.
+// Reassignments as the controller sees them; the test plays the brokers' part.
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -25,7 +24,7 @@ const placed = (cluster: ClusterMembership, index = 0) => {
   return [partition.replicas, partition.addingReplicas];
 };
 
-/** The leader of a partition says that these are in sync with it. */
+/** The leader of a partition reports these replicas as in sync. */
 async function sync(
   controller: ClusterMembership,
   { index, leader, leaderEpoch, partitionEpoch }: PartitionImage,
@@ -40,7 +39,7 @@ async function sync(
   equal(errorCode, 0);
 }
 
-Deno.test("a partition is moved where it can be, and called back on the way", () =>
+Deno.test("a valid reassignment is started, and can be canceled in progress", () =>
   withCoordinator(async (_sim, coordinator, join) => {
     const { cluster: one } = await join(1);
     const { cluster: two } = await join(2);
@@ -54,7 +53,7 @@ Deno.test("a partition is moved where it can be, and called back on the way", ()
       [0, [1, 7], /not alive. Replica list: 7, live broker list: 1,2,3/],
       [0, null, /No partition reassignment/],
       [2, [1], /does not exist/],
-      // Apache Kafka looks at the replicas first.
+      // Apache Kafka checks the replicas first.
       [2, [7], /not alive/],
       [2, null, /No partition reassignment/],
     ];
@@ -85,7 +84,7 @@ Deno.test("a partition is moved where it can be, and called back on the way", ()
     deepEqual(await move(null), [null]);
     deepEqual(placed(one), [[2, 1], []]);
 
-    // A broker that is away may keep what it has, but gets nothing.
+    // An offline broker may keep its replicas, but gets no new ones.
     await coordinator.expireSession(three.znodes.sessionId);
     await settled(one, ({ brokers }) => brokers.size === 2);
     deepEqual(await move([1, 3], 1), [null]);
@@ -95,7 +94,7 @@ Deno.test("a partition is moved where it can be, and called back on the way", ()
     match(`${(await move([1]))[0]?.message}`, /does not exist/);
   }));
 
-Deno.test("a move begins from where the replicas are, not from where they were seen", () =>
+Deno.test("a reassignment starts from the current replicas, not from the last seen ones", () =>
   withCoordinator(async (sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     for (const id of [2, 3]) await join(id);
@@ -114,13 +113,13 @@ Deno.test("a move begins from where the replicas are, not from where they were s
     await others;
     deepEqual(await moved, [null]);
     deepEqual(placed(cluster), [[2, 1], [2]]);
-    // While the new replica copies, there is nothing to write.
+    // While the new replica catches up, there is nothing to write.
     const { stat } = await znodes.get(path);
     await sleep(sim.host.clock, 60_000);
     equal((await znodes.get(path)).stat.version, stat.version);
   }));
 
-Deno.test("a topic gets the replicas that it shall have, a few partitions at a time", () =>
+Deno.test("a topic gets its target replication factor, a few partitions at a time", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const lines: string[] = [];
     const { cluster: one, znodes } = await join(1, {

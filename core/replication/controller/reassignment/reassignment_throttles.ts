@@ -74,8 +74,8 @@ export class ReassignmentThrottles {
   /**
    * Throttles reassignments that are about to begin.
    *
-   * @param moves Partitions as they will be then, by topic.
-   * @throws {ZkError} As `writeFenced`; BAD_VERSION where others change the same.
+   * @param moves The partitions as they will be once started, by topic.
+   * @throws {ZkError} As `writeFenced`; BAD_VERSION after a concurrent change.
    */
   async set(
     moves: ReadonlyMap<string, readonly MovingPartition[]>,
@@ -88,7 +88,7 @@ export class ReassignmentThrottles {
     await this.#throttle(replicas, bytesPerSecond, controllerEpoch);
   }
 
-  /** Gives all that is throttled another rate; `null` has it throttled no longer. */
+  /** Changes the rate of all throttles; `null` removes them. */
   async change(
     bytesPerSecond: number | null,
     controllerEpoch: ControllerEpoch,
@@ -99,7 +99,7 @@ export class ReassignmentThrottles {
   }
 
   /**
-   * Ends what has done its work.
+   * Removes the throttles that are no longer needed.
    *
    * @throws {ZkError} As `set`.
    */
@@ -114,7 +114,7 @@ export class ReassignmentThrottles {
       (topic) => topics.get(topic)?.partitions ?? [],
     );
     if (seen.length === 0 && replicas.length > 0) return;
-    // The image may not show yet what has just begun.
+    // The image may not yet show a reassignment that has just started.
     const fresh = new Map<string, PartitionImage[]>();
     for (const [topic, some] of Map.groupBy(seen, ({ topic }) => topic)) {
       const indexes = new Set(some.map(({ partition }) => partition));
@@ -204,7 +204,7 @@ export class ReassignmentThrottles {
     }
   }
 
-  /** Partitions of a topic as they are; none if it is gone. */
+  /** The current partitions of a topic; none if it is deleted. */
   async #readPartitions(
     topic: string,
     indexes: ReadonlySet<number>,
@@ -224,7 +224,7 @@ export class ReassignmentThrottles {
   }
 }
 
-/** Writes the note, or takes it away. */
+/** Writes or deletes the throttle znode. */
 function noteOperation(
   note: ThrottleNote | null,
   isThere: boolean,
@@ -241,7 +241,7 @@ function noteOperation(
   ];
 }
 
-/** `null` as data where there is none. */
+/** The data is `null` if the znode does not exist. */
 async function findZnode(znodes: ZnodeClient, path: string) {
   try {
     const { data, stat } = await znodes.get(path);

@@ -1,4 +1,4 @@
-// Throttles that the controller sets for moves: what is set, and that it goes.
+// The controller's reassignment throttles: what is set, and that it is removed.
 
 import { deepEqual, equal } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
@@ -26,7 +26,7 @@ const move = (
   rate?: number,
 ) => cluster.moveReplicas(new Map([["t", [{ index: 0, replicas }]]]), rate);
 
-/** What is set of a topic and of the brokers, by the image. */
+/** The overrides of a topic and of the brokers, according to the image. */
 const setIn = ({ image }: ClusterMembership) => ({
   topic: Object.fromEntries(image.topics.get("t")?.config ?? []),
   brokers: Object.fromEntries(
@@ -40,7 +40,7 @@ const isUnthrottled = (cluster: ClusterMembership) => () => {
   return !JSON.stringify([topic, brokers]).includes("throttled");
 };
 
-/** The leader says that these are in sync with it. */
+/** The leader reports these replicas as in sync. */
 async function sync(
   cluster: ClusterMembership,
   ids: readonly number[],
@@ -55,7 +55,7 @@ async function sync(
   equal(errorCode, 0);
 }
 
-Deno.test("a move is throttled until its replicas are in sync, and what others set stays", () =>
+Deno.test("a reassignment is throttled until its replicas are in sync, and external settings stay", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     for (const id of [2, 3]) await join(id);
@@ -81,7 +81,7 @@ Deno.test("a move is throttled until its replicas are in sync, and what others s
         `"replicas":{"t":{"${LEADERS}":["0:1"],"${FOLLOWERS}":["0:2","0:3"]}},` +
         `"before":{"rates":{"2":{"${FOLLOWER_RATE}":"99"}},"replicas":{}}}`,
     );
-    // Others may say that broker 3 goes faster, and it stays so.
+    // An externally set higher rate for broker 3 is kept.
     await cluster.throttleMoves(2000);
     await cluster.setBrokerConfig(3, new Map([[FOLLOWER_RATE, "3000"]]));
     await sync(cluster, [1, 2]);
@@ -106,7 +106,7 @@ Deno.test("a move is throttled until its replicas are in sync, and what others s
     equal(await znodes.exists(MOVE_THROTTLE), null);
   }));
 
-Deno.test("the throttle of a move ends with it, however that ends", () =>
+Deno.test("the throttle of a reassignment is removed however the reassignment ends", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     for (const id of [2, 3]) await join(id);
@@ -126,7 +126,7 @@ Deno.test("the throttle of a move ends with it, however that ends", () =>
       await settled(cluster, isUnthrottled(cluster));
       equal(await znodes.exists(MOVE_THROTTLE), null);
     }
-    // Another target, another broker that is throttled.
+    // A different target throttles a different broker.
     await cluster.createTopic({ name: "t", assignments });
     await move(cluster, [2], 1000);
     await move(cluster, [3], 1000);
@@ -134,13 +134,13 @@ Deno.test("the throttle of a move ends with it, however that ends", () =>
       cluster,
       ({ topics }) => topics.get("t")!.config.get(FOLLOWERS) === "0:3",
     );
-    // What is refused is not throttled.
+    // A rejected reassignment is not throttled.
     const [rejection] = (await move(cluster, [9], 5)).get("t")!;
     equal(rejection?.errorName, "INVALID_REPLICA_ASSIGNMENT");
     equal(setIn(cluster).brokers[3][FOLLOWER_RATE], "1000");
   }));
 
-Deno.test("the next controller ends what the last one has throttled", () =>
+Deno.test("the next controller removes the previous one's throttles", () =>
   withCoordinator(async (sim, coordinator, join) => {
     const one = await join(1);
     const { cluster: two, znodes } = await join(2);
@@ -153,7 +153,7 @@ Deno.test("the next controller ends what the last one has throttled", () =>
     await move(two, null);
     await settled(two, isUnthrottled(two));
     equal(await znodes.exists(MOVE_THROTTLE), null);
-    // A note that somebody has broken throttles nothing.
+    // A corrupt throttle znode throttles nothing.
     await znodes.create(MOVE_THROTTLE, encodeUtf8("{"), "persistent");
     const three = await join(3);
     await two.close();

@@ -17,7 +17,7 @@ import {
  *
  * @returns False if its replicas were changed concurrently; an image with that change
  *   will follow.
- * @throws {ZkError} As `writeFenced`; BAD_VERSION where the image is behind.
+ * @throws {ZkError} As `writeFenced`; BAD_VERSION if the image is stale.
  */
 export async function writeMoves(
   znodes: ZnodeClient,

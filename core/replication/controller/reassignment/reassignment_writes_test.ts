@@ -8,7 +8,7 @@ import { beginReassignment } from "./decide_reassignment.ts";
 import { writeMoves } from "./reassignment_writes.ts";
 import { topicPath } from "../../metadata/znode_layout.ts";
 
-Deno.test("a move that was decided on other replicas than the znode has is not written", () =>
+Deno.test("a reassignment decided on different replicas than the znode has is not written", () =>
   withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     await cluster.createTopic({ name: "t", assignments: new Map([[0, [1]]]) });

@@ -18,12 +18,12 @@ import { writeMoves } from "./reassignment_writes.ts";
 import { openBrokers } from "../../metadata/cordoned_brokers.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
 
-/** Partitions that are given replicas at the same time. */
+/** How many partitions get additional replicas at the same time. */
 const RAISED_AT_ONCE = 5;
 
 interface ReassignmentsOptions {
   readonly znodes: ZnodeClient;
-  /** How many replicas some topics shall have, by their names. */
+  /** The target replication factor of some topics, by name. */
   readonly wantedReplicas: () => ReadonlyMap<string, number>;
   readonly isDiskFull?: (brokerId: number) => boolean;
   readonly logger: Logger;
@@ -37,14 +37,14 @@ export class Reassignments {
   readonly #options: ReassignmentsOptions;
   /** Topics with a reassignment in progress. */
   readonly #moving = new Set<string>();
-  /** Topics that were traced, until they have all their replicas. */
+  /** The topics that were logged, until they have all their replicas. */
   readonly #reported = new Set<string>();
 
   constructor(options: ReassignmentsOptions) {
     this.#options = options;
   }
 
-  /** Takes note of topics that may have changed. */
+  /** Records topics that may have changed. */
   note(topics: readonly TopicImage[]): void {
     for (const { name, partitions } of topics) {
       if (partitions.some(isReassigning)) this.#moving.add(name);
@@ -53,11 +53,11 @@ export class Reassignments {
   }
 
   /**
-   * Makes each step that can be made now.
+   * Performs each step that is possible now.
    *
    * @param isLeftAlone Topics that are being deleted.
-   * @param leaving Brokers that are about to stop: nothing new is begun meanwhile.
-   * @throws {ZkError} As `writeFenced`; BAD_VERSION where the image is behind.
+   * @param leaving Brokers in controlled shutdown: no new reassignment starts meanwhile.
+   * @throws {ZkError} As `writeFenced`; BAD_VERSION if the image is stale.
    */
   async advance(
     image: ClusterImage,
@@ -103,9 +103,9 @@ export class Reassignments {
   ): ReassignmentStep[] {
     const { brokers } = image;
     const { name, partitions } = topic;
-    // Others may count on the replicas that there are.
+    // Brokers that are not kq may rely on the existing replicas.
     if (![...brokers.values()].every(({ isKq }) => isKq)) return [];
-    // Those that wait for an offline broker would hold up all others.
+    // Reassignments that wait for an offline broker would block all others.
     const inFlight = partitions.filter(({ addingReplicas }) =>
       addingReplicas.length > 0 && addingReplicas.every((id) => brokers.has(id))
     );

@@ -1,4 +1,5 @@
-// Which topics the controller gives more replicas by itself, and beside whom.
+// When the controller raises a topic's replication factor by itself, depending on the
+// brokers.
 
 import { deepEqual, equal } from "node:assert/strict";
 import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
@@ -37,7 +38,7 @@ const topic: TopicImage = {
   }],
 };
 
-/** @returns What is traced of replicas that are added. */
+/** @returns The log messages about added replicas. */
 async function raised(
   kinds: readonly boolean[],
   leaving: readonly number[] = [],
@@ -66,7 +67,7 @@ async function raised(
   return lines;
 }
 
-Deno.test("topics get more replicas where all brokers are kq's, and all stay", async () => {
+Deno.test("topics get more replicas only if all brokers run kq and none is shutting down", async () => {
   equal((await raised([true, true, true])).length, 1);
   deepEqual(await raised([true, true]), []);
   deepEqual(await raised([true, true, true, false]), []);

@@ -4,7 +4,7 @@
 //   {"version":1,
 //    "rates":{"BROKER":{"KEY":"VALUE"}},
 //    "replicas":{"TOPIC":{"KEY":["PARTITION:BROKER",…]}},
-//    "before":{"rates":…,"replicas":…}}        what others had set there: it stays
+//    "before":{"rates":…,"replicas":…}}        values set externally, which are kept
 
 import {
   type NotedRate,

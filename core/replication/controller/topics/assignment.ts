@@ -13,7 +13,7 @@
 
 import type { BrokerPlaces } from "../../metadata/failure_domains.ts";
 
-/** Where to begin; both below the number of brokers. */
+/** The starting point; both values are below the number of brokers. */
 export interface AssignmentStart {
   /** Index of the first partition's first broker. */
   readonly brokerIndex: number;
@@ -23,7 +23,7 @@ export interface AssignmentStart {
   readonly partitionIndex: number;
 }
 
-/** A start drawn at random. */
+/** A random starting point. */
 export function randomStart(
   brokerCount: number,
   random: () => number,
@@ -38,7 +38,7 @@ export function randomStart(
 /**
  * Chooses the replicas of partitions.
  *
- * @param places Of all brokers that may be given replicas.
+ * @param places The failure domains of all brokers that may be given replicas.
  * @param wanted `replicationFactor` is at least 1 and at most the number of brokers.
  * @returns Broker ids by partition, the preferred leader first.
  */
@@ -74,7 +74,7 @@ export function assignReplicas(
   return assignments;
 }
 
-/** The place of a partition's further replica. */
+/** The position of an additional replica of a partition. */
 function placeOf(
   first: number,
   shift: number,
@@ -111,7 +111,7 @@ function spreadOverPlaces(
   return replicas;
 }
 
-/** Whether a partition may have another replica where a broker is. */
+/** Whether a partition may have another replica in a broker's failure domain. */
 function isPlaceFree(
   broker: number,
   replicas: readonly number[],
@@ -134,7 +134,7 @@ function isPlaceFree(
   );
 }
 
-/** Brokers one place after the other, until all are there. */
+/** Orders all brokers so that their failure domains alternate. */
 function alternatePlaces(
   ids: readonly number[],
   { of }: BrokerPlaces,

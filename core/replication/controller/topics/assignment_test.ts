@@ -19,7 +19,8 @@ function broker(id: number, host: string, rack: string | null = null) {
 }
 
 Deno.test("assignReplicas() chooses as Kafka's AdminUtils does", () => {
-  // What Kafka 3.9.1 answered for: brokers, racks, partitions, replicas, start, first partition.
+  // Kafka 3.9.1's results for: brokers, racks, partitions, replicas, start, first
+  // partition.
   // deno-fmt-ignore
   const cases: [number[], number[][]][] = [
     [[3, 0, 10, 3, 0, 0], [[0, 1, 2], [1, 2, 0], [2, 0, 1], [0, 2, 1], [1, 0, 2], [2, 1, 0], [0, 1, 2], [1, 2, 0], [2, 0, 1], [0, 2, 1]]],
@@ -49,7 +50,7 @@ Deno.test("assignReplicas() chooses as Kafka's AdminUtils does", () => {
   }
 });
 
-Deno.test("assignReplicas() leaves racks aside where not every broker has one", () => {
+Deno.test("assignReplicas() ignores racks if not every broker has one", () => {
   const some = placesOf([
     broker(5, "h5", "a"),
     broker(1, "h1"),
@@ -76,7 +77,7 @@ Deno.test("assignReplicas() spreads leaders evenly and repeats no broker in a pa
   ok(brokerIndex === 5 && shift === 5);
 });
 
-Deno.test("assignReplicas() puts replicas on different machines where no racks are set", () => {
+Deno.test("assignReplicas() puts replicas on different machines if no racks are set", () => {
   // Broker ids by machine.
   const clusters = [
     [[1, 2], [3, 4]],

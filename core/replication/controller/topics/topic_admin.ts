@@ -141,7 +141,7 @@ export class TopicAdmin {
       ]);
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS")) throw error;
-      // The response to an earlier try may have been lost with its connection.
+      // The response to an earlier attempt may have been lost with its connection.
       if (await this.#hasId(name, topicId)) return;
       const isEnding =
         await this.#znodes.exists(deleteTopicPath(name)) !== null;
@@ -200,7 +200,7 @@ export class TopicAdmin {
     return { assignments };
   }
 
-  /** Adds to what the znode says, which may be newer than the image, and is guarded by its version. */
+  /** Adds to the znode's content, which may be newer than the image; the write is guarded by its version. */
   async #addAssignments(topic: TopicImage, added: Assignments): Promise<void> {
     const path = topicPath(topic.name);
     const { data: present, stat } = await this.#znodes.get(path);
@@ -229,7 +229,7 @@ export class TopicAdmin {
       await this.#znodes.set(path, data, stat.version);
     } catch (error) {
       if (!isZkError(error, "BAD_VERSION", "NO_NODE")) throw error;
-      // The response to an earlier try may have been lost with its connection.
+      // The response to an earlier attempt may have been lost with its connection.
       if (await this.#holds(path, data)) return;
       throw new KafkaError("INVALID_PARTITIONS", concurrentChange(topic.name));
     }
@@ -254,7 +254,7 @@ export class TopicAdmin {
     );
   }
 
-  /** Makes a note again, so that the controller looks: it may have failed before. */
+  /** Recreates the deletion marker, so that the controller retries: it may have failed before. */
   async #askAgain(path: string): Promise<void> {
     try {
       await this.#znodes.multi([
@@ -262,7 +262,7 @@ export class TopicAdmin {
         { kind: "create", path, data: null, mode: "persistent" },
       ]);
     } catch (error) {
-      // It has just been done.
+      // The deletion has just completed.
       if (!isZkError(error, "NO_NODE")) throw error;
     }
   }
@@ -323,7 +323,7 @@ export class TopicAdmin {
     timeoutMs = TIMEOUT_MS,
     otherwise: string,
   ): Promise<void> {
-    // A client that does not wait never gets a response that the work is done.
+    // A client that does not wait never gets a success response.
     if (timeoutMs > 0 && await this.#options.waitFor(test, timeoutMs)) return;
     throw new KafkaError("REQUEST_TIMED_OUT", otherwise);
   }

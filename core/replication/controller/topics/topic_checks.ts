@@ -178,7 +178,7 @@ export function assignAddedPartitions(
     return checkAdded(options.assignments, { added, first, present }, image);
   }
   checkReplicationFactor(first.length, image.brokers.size);
-  // Goes on where the topic's first partition was put.
+  // Continues from the placement of the topic's first partition.
   const brokers = openBrokers(image, first.length, isDiskFull);
   const ids = brokers.map(({ id }) => id).sort((a, b) => a - b);
   const at = ids.findIndex((id) => id >= first[0]);

@@ -1,5 +1,4 @@
-// Where replicas of new partitions go when nobody says it, and what Kafka says of
-// those that somebody asks for.
+// The automatic assignment of new partitions, and Kafka's errors for manual assignments.
 
 import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import {
@@ -25,7 +24,7 @@ Deno.test("a topic may have as many replicas as there are brokers", () => {
   throws(() => make(4), { errorName: "INVALID_REPLICATION_FACTOR" });
 });
 
-Deno.test("replicas that are asked for are taken as they are, by the partitions' numbers", () => {
+Deno.test("a manual assignment is used as given, by partition number", () => {
   const assignments = new Map([[2, [30]], [0, [20]], [1, [10]]]);
   deepStrictEqual(
     assignNewTopic({ name: "t", assignments }, IMAGE, START),
@@ -33,12 +32,13 @@ Deno.test("replicas that are asked for are taken as they are, by the partitions'
   );
 });
 
-Deno.test("added partitions go on where the topic's first was put", () => {
+Deno.test("added partitions continue from the placement of the topic's first partition", () => {
   const topicOf = (...rows: number[][]) =>
     testTopic("t", rows.map((replicas, i) => testPartition(i, replicas)));
   const add = (rows: number[][], totalCount: number) =>
     assignAddedPartitions(topicOf(...rows), { name: "t", totalCount }, IMAGE);
-  // As a topic that was made with all of them at once, from its first broker on.
+  // The same as for a topic created with all partitions at once, starting at its first
+  // broker.
   for (const [place, first] of [10, 20, 30].entries()) {
     const all = assignNewTopic(
       { name: "t", partitionCount: 5, replicationFactor: 2 },
@@ -48,12 +48,12 @@ Deno.test("added partitions go on where the topic's first was put", () => {
     strictEqual(all[0][0], first);
     deepStrictEqual(add([[...all[0]], [...all[1]]], 5), all.slice(2));
   }
-  // The first broker may be gone: the next one counts, or the first of all.
+  // The first broker may be gone: the next one is used, or else the first of all.
   deepStrictEqual(add([[15]], 2), add([[20]], 2));
   deepStrictEqual(add([[99]], 2), add([[10]], 2));
 });
 
-Deno.test("a topic whose replicas are being moved gets no partitions", () => {
+Deno.test("a topic that is being reassigned gets no new partitions", () => {
   for (
     const changes of [{ addingReplicas: [10] }, { removingReplicas: [20] }]
   ) {
@@ -83,7 +83,7 @@ Deno.test("added partitions have as many replicas as the first", () => {
   );
 });
 
-Deno.test("an empty assignment is none, and the first added one is checked as the others", () => {
+Deno.test("an empty assignment counts as absent, and the first added partition is checked like the others", () => {
   const wanted = {
     name: "t",
     partitionCount: 1,

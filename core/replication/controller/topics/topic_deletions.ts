@@ -51,7 +51,7 @@ interface Writer {
   isFirst: boolean;
 }
 
-/** @throws {ZkError} If one cannot go, once all others have. */
+/** @throws {ZkError} If a topic cannot be deleted, after all others have been. */
 export async function deleteTopics(
   znodes: ZnodeClient,
   names: readonly string[],
@@ -72,7 +72,7 @@ export async function deleteTopics(
   if (failure !== null) throw failure;
 }
 
-/** Topics that fit one write; a large one is alone, and may take several. */
+/** Groups of topics that fit one write; a large topic is its own group, and may take several. */
 function* groupsOf(topics: readonly Deletion[]): Generator<Deletion[]> {
   let group: Deletion[] = [];
   let count = 0;
@@ -100,7 +100,7 @@ function tombstoneOf(
   return [createOperation(tombstonePath(topic.topicId), data)];
 }
 
-/** All that a topic has in the tree, children first. */
+/** All znodes of a topic, children first. */
 function pathsOf(name: string, image: ClusterImage): string[] {
   const partitions = image.topics.get(name)?.partitions ?? [];
   return [
@@ -115,7 +115,7 @@ function pathsOf(name: string, image: ClusterImage): string[] {
   ];
 }
 
-/** @returns Why a topic could not go: it has what the image does not show. */
+/** @returns Why a topic could not be deleted: it has znodes that the image does not show. */
 async function deleteGroup(
   writer: Writer,
   group: readonly Deletion[],
@@ -133,7 +133,7 @@ async function deleteGroup(
     if (!isOneAtFault) throw error;
     if (group.length === 1) return error;
   }
-  // By halves: most go with others still.
+  // Split in halves, so that most topics are still deleted in batches.
   const middle = group.length >> 1;
   const first = await deleteGroup(writer, group.slice(0, middle));
   const second = await deleteGroup(writer, group.slice(middle));

@@ -63,7 +63,7 @@ Deno.test("many topics are deleted in one write, up to a limit", () => {
 });
 
 for (const stuck of ["a", "c"]) {
-  Deno.test(`topic ${stuck} with a znode that nobody knows is told of, once the others have gone`, () => {
+  Deno.test(`topic ${stuck} with an unknown znode is reported after the others are deleted`, () => {
     const names = ["a", "b", "c"];
     return withTopics(names, async (znodes, left, clock) => {
       await create(znodes, [`${topicPath(stuck)}/stray`]);

@@ -17,9 +17,9 @@ import {
 } from "../../metadata/znode_layout.ts";
 
 /**
- * Writes down an id for each topic that may have one now.
+ * Writes an id for each topic that may have one now.
  *
- * @returns Their names: they are led once the image shows their ids.
+ * @returns Their names: they get leaders once the image shows their ids.
  */
 export async function assignTopicIds(
   znodes: ZnodeClient,
@@ -61,8 +61,8 @@ function tryParse(path: string, data: Uint8Array): TopicAssignment | null {
 }
 
 /**
- * The first release of kq takes a topic with another id for another topic, and its
- * data for that of a deleted one: what it may hold keeps having none.
+ * The first release of kq treats a topic with a different id as a different topic, and
+ * its data as that of a deleted one. So a topic that such a broker may hold gets no id.
  */
 function mayHaveId({ partitions }: TopicImage, { brokers }: ClusterImage) {
   return partitions.every(({ partitionEpoch }) => partitionEpoch === -1) ||

@@ -1,4 +1,4 @@
-// Topics whose znode has no id, as tools and clusters of former times leave them.
+// Topics whose znode has no id, as old tools and clusters leave them.
 
 import { deepStrictEqual, match, notStrictEqual } from "node:assert/strict";
 import { openEmbeddedCoordinator } from "../../../ensemble/embedded.ts";
@@ -42,7 +42,7 @@ function endOf({ broker }: TestBroker): number {
   return broker.partitions.find("t", 0)?.log?.logEndOffset ?? -1;
 }
 
-Deno.test("a topic made in the znodes alone gets an id, and can be used", async () => {
+Deno.test("a topic created directly in the znodes gets an id, and can be used", async () => {
   const sim = simHost(71);
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host);
@@ -62,7 +62,7 @@ Deno.test("a topic made in the znodes alone gets an id, and can be used", async 
   });
 });
 
-Deno.test("a topic keeps the id that somebody else was faster to give it", async () => {
+Deno.test("a topic keeps the id that a concurrent writer gave it first", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const path = topicPath("t");
@@ -85,7 +85,7 @@ Deno.test("a topic keeps the id that somebody else was faster to give it", async
   });
 });
 
-Deno.test("a topic without an id that turns into nonsense holds nothing up", async () => {
+Deno.test("a topic without an id whose znode becomes invalid blocks nothing", async () => {
   await withCoordinator(async (_sim, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     const path = topicPath("t");
@@ -153,7 +153,7 @@ Deno.test("a topic of a cluster that had no ids gets one, and keeps its records"
   });
 });
 
-Deno.test("beside brokers of other kinds only topics that were never led get an id", () =>
+Deno.test("in a mixed cluster, only topics that never had a leader get an id", () =>
   withCoordinator(async ({ host }, _coordinator, join) => {
     const { cluster, znodes } = await join(1);
     await cluster.close();

@@ -1,7 +1,7 @@
 // The follower's side of a fetch session with one leader.
 //
-//   full (epoch 0) → what has changed (1, 2, 3 …) → full again, where the leader has
-//                                                   lost it or an answer was lost
+//   full (epoch 0) → what has changed (1, 2, 3 …) → full again, if the leader has
+//                                                   lost it or a response was lost
 //
 // Paused partitions (their log is being truncated, or they are backing off after an
 // error) are removed from the session, so that the leader spends nothing on them.
@@ -13,7 +13,7 @@ import {
   INITIAL_EPOCH,
 } from "../../../platform/wire/kafka/fetch_session_epoch.ts";
 
-/** Where a partition goes on. */
+/** The position from which a partition is fetched. */
 export interface FetchPosition {
   readonly leaderEpoch: number;
   readonly fetchOffset: number;
@@ -21,7 +21,7 @@ export interface FetchPosition {
   readonly startOffset: number;
 }
 
-/** What one request names. `P` is what the owner knows a partition by. */
+/** The content of one request. `P` is the owner's key for a partition. */
 interface SessionRequest<P> {
   readonly sessionId: number;
   readonly sessionEpoch: number;
@@ -32,9 +32,9 @@ interface SessionRequest<P> {
 /** Tracks the partitions that this broker fetches from one leader in a fetch session. */
 export class LeaderSession<P> {
   readonly #wanted = new Map<P, FetchPosition>();
-  /** Wanted ones that the leader has not heard of as they are now. */
+  /** Wanted partitions whose current position has not been sent to the leader. */
   readonly #changed = new Set<P>();
-  /** Those that the leader knows and that are not wanted now. */
+  /** Partitions that the leader knows and that are no longer wanted. */
   readonly #forgotten = new Set<P>();
   /** The position last sent to the leader, for each partition that it knows. */
   readonly #known = new Map<P, FetchPosition>();
@@ -46,8 +46,8 @@ export class LeaderSession<P> {
   }
 
   /**
-   * What a response of the leader is about; `undefined` if that is over: the partition
-   * is not wanted any more, or from elsewhere.
+   * The position that the leader's response refers to; `undefined` if it is obsolete: the
+   * partition is no longer wanted, or is wanted from another position.
    */
   asked(partition: P): FetchPosition | undefined {
     const asked = this.#known.get(partition);
@@ -93,13 +93,13 @@ export class LeaderSession<P> {
     };
   }
 
-  /** @param sessionId 0 where the leader keeps no session: every request is full then. */
+  /** @param sessionId 0 if the leader keeps no session: every request is then a full fetch. */
   onResponse(sessionId: number): void {
     this.#id = sessionId;
     this.#epoch = epochAfterResponse(sessionId, this.#epoch);
   }
 
-  /** The leader knows nothing of the session, or what it knows is in doubt. */
+  /** Resets the session: the leader does not know it, or its state there is uncertain. */
   lost(): void {
     this.#id = 0;
     this.#epoch = INITIAL_EPOCH;

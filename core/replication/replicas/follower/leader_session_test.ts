@@ -8,14 +8,14 @@ const at = (fetchOffset: number, leaderEpoch = 1): FetchPosition => ({
   startOffset: 0,
 });
 
-/** Names and offsets of what a request wants, and what it forgets. */
+/** The names and offsets of the partitions that a request fetches, and those that it forgets. */
 function reported(session: LeaderSession<string>) {
   const { sessionId, sessionEpoch, wanted, forgotten } = session.next();
   const offsets = wanted.map(([name, { fetchOffset }]) => name + fetchOffset);
   return [sessionId, sessionEpoch, offsets.join(), forgotten.join()];
 }
 
-Deno.test("a session names everything once, then what has changed", () => {
+Deno.test("a session lists all partitions once, then only the changes", () => {
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.want("b", at(2));
@@ -29,7 +29,7 @@ Deno.test("a session names everything once, then what has changed", () => {
   deepStrictEqual(reported(session), [7, 2, "b3", ""]);
 });
 
-Deno.test("whatever moves a position is a change", () => {
+Deno.test("any change of a position counts as a change", () => {
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.next();
@@ -48,7 +48,7 @@ Deno.test("whatever moves a position is a change", () => {
   }
 });
 
-Deno.test("a leader is told what is not wanted any more, if it knows it", () => {
+Deno.test("a removed partition is sent as forgotten only if the leader knows it", () => {
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.want("b", at(1));
@@ -61,13 +61,13 @@ Deno.test("a leader is told what is not wanted any more, if it knows it", () => 
   session.leave("unheard of");
   deepStrictEqual(reported(session), [7, 1, "", "a"]);
   deepStrictEqual(reported(session), [7, 1, "", ""]);
-  // Back before the leader has heard that it went.
+  // Added again before the leader was notified of its removal.
   session.leave("b");
   session.want("b", at(5));
   deepStrictEqual(reported(session), [7, 1, "b5", ""]);
 });
 
-Deno.test("an answer counts for what is wanted as it was asked for", () => {
+Deno.test("a response applies only to partitions that are still wanted as they were requested", () => {
   const session = new LeaderSession<string>();
   strictEqual(session.asked("a"), undefined);
   session.want("a", at(1));
@@ -83,7 +83,7 @@ Deno.test("an answer counts for what is wanted as it was asked for", () => {
   strictEqual(session.asked("a"), undefined);
 });
 
-Deno.test("a session that is lost, or that the leader does not keep, begins anew", () => {
+Deno.test("a session that is lost, or that the leader does not keep, restarts with a full fetch", () => {
   const session = new LeaderSession<string>();
   session.want("a", at(1));
   session.next();
@@ -93,7 +93,7 @@ Deno.test("a session that is lost, or that the leader does not keep, begins anew
   session.want("b", at(1));
   session.leave("a");
   session.lost();
-  // What was to be forgotten, a new session does not know.
+  // A new session does not know the partitions that were to be forgotten.
   deepStrictEqual(reported(session), [0, 0, "b1", ""]);
   strictEqual(session.asked("b")?.fetchOffset, 1);
   session.onResponse(8);

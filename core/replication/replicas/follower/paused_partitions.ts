@@ -32,14 +32,14 @@ export class PausedPartitions {
     if (!this.isBusy(partition)) this.#holds.delete(partition);
   }
 
-  /** Leaves a partition out until `over` resolves. */
+  /** Pauses a partition until `over` resolves. */
   pause(partition: Partition, over: Promise<void>): void {
     const hold = this.#begin(partition, true);
     void over.then(() => this.#end(partition, hold));
   }
 
   /**
-   * Leaves a partition out until work on it is done.
+   * Pauses a partition until work on it is done.
    *
    * @param onError Called if the work fails. The partition stays paused until its
    *   result resolves.

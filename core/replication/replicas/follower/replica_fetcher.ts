@@ -63,7 +63,7 @@ import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 const FETCH = exchange(fetchRequest, fetchResponse);
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 
-/** First version in which a follower says who it is in `replicaState`. */
+/** The first version in which a follower identifies itself in `replicaState`. */
 const REPLICA_STATE_SINCE = 15;
 const LATEST = -1;
 const EARLIEST = -2;
@@ -93,7 +93,7 @@ export interface ReplicaFetcherOptions {
   readonly throttle: ReplicationThrottle;
   /** Called for each fetch response, which shows that the leader can be reached. */
   readonly onResponse: (leaderId: number) => void;
-  /** Of all leaders. */
+  /** Shared by the fetchers of all leaders. */
   readonly holds: PausedPartitions;
   readonly metrics: ReplicationMetrics;
   readonly logger: Logger;
@@ -104,11 +104,11 @@ export class ReplicaFetcher {
   readonly leaderId: number;
   readonly #options: ReplicaFetcherOptions;
   readonly #session = new LeaderSession<Partition>();
-  /** By topic id and number, as answers name them. */
+  /** By topic id and partition number, as responses name them. */
   readonly #followed = new PartitionMap<Partition>();
-  /** Those that had all that readers may see when they were last copied. */
+  /** The partitions that had reached the high watermark when they were last replicated. */
   readonly #upToDate = new WeakSet<Partition>();
-  /** On logs of partitions that are left out meanwhile. */
+  /** Work on the logs of partitions that are paused meanwhile. */
   readonly #works = new Set<Promise<void>>();
   #unwritten: Unwritten[] = [];
   /** Its waits share their timers. */
@@ -163,11 +163,12 @@ export class ReplicaFetcher {
     this.#isClosed = true;
   }
 
-  /** Asks for what comes after the end of a partition's log. */
+  /** Fetches from a partition's log end offset. */
   #resume(partition: Partition): void {
     const { log, leadership } = partition;
     if (log === null) return this.#session.leave(partition);
-    // The leader takes it that all before the offset is as safe as the topic asks for.
+    // The leader assumes that everything before the offset is as durable as the topic
+    // requires.
     const durable = log.settle();
     if (durable !== null) return this.#work(partition, durable);
     if (!partition.isCompared) return this.#compare(partition, log);
@@ -236,7 +237,7 @@ export class ReplicaFetcher {
           }),
       });
     } catch (error) {
-      // With Apache Kafka or an older kq as leader, the leader epochs alone decide.
+      // With Apache Kafka or an older kq as leader, only the leader epochs decide.
       if (isUnsupported(error)) return null;
       throw error;
     }
@@ -273,7 +274,8 @@ export class ReplicaFetcher {
   async #fetchAll(): Promise<void> {
     const { host, config } = this.#options;
     while (!this.#isClosed && this.#session.size > 0) {
-      // A request may wait at the leader: what is free in a moment is to be in it.
+      // A request may wait at the leader, so it should include the partitions that will
+      // resume shortly.
       if (this.#works.size > 0) {
         const works = [...this.#works];
         this.#works.clear();
@@ -283,7 +285,7 @@ export class ReplicaFetcher {
       try {
         await this.#fetchOnce();
       } catch (error) {
-        // A leader that is not to be reached: who leads next will be heard of.
+        // The leader is unreachable; a metadata update will name the next one.
         if (isLoginFailure(error)) {
           this.#options.logger(
             `Cannot replicate from broker ${this.leaderId}: ${error.message}`,
@@ -303,7 +305,8 @@ export class ReplicaFetcher {
       }
       if (this.#unwritten.length > 0) await this.#awaitWrites();
     }
-    // In the same step as the look that ends it: the next caller starts over.
+    // In the same step as the check that ends the loop, so that the next caller restarts
+    // it.
     this.#isRunning = false;
   }
 
@@ -518,7 +521,7 @@ export class ReplicaFetcher {
         this.#restartAtLeader(partition, null);
         return;
       case ErrorCode.FENCED_LEADER_EPOCH:
-        // There is a newer one: it goes on when that is heard of here.
+        // There is a newer leader epoch: fetching resumes when this broker learns of it.
         this.#session.leave(partition);
         return;
       default:
@@ -526,7 +529,7 @@ export class ReplicaFetcher {
     }
   }
 
-  /** The leader's log is elsewhere: it was truncated, or has lost its beginning. */
+  /** The offset is outside the leader's log, which was truncated or has lost its start. */
   #resolveOffset(partition: Partition): void {
     const isSameEpoch = this.#sameLeaderEpoch(partition);
     const find = async () => {
@@ -591,7 +594,7 @@ export class ReplicaFetcher {
     holds.pause(partition, restart().catch(onError));
   }
 
-  /** Tells whether a partition is still followed in the leader epoch of now. */
+  /** Returns a test for whether a partition is still followed in the current leader epoch. */
   #sameLeaderEpoch(partition: Partition): () => boolean {
     const { leaderEpoch } = partition.leadership;
     return () =>
@@ -599,7 +602,7 @@ export class ReplicaFetcher {
       partition.leadership.leaderEpoch === leaderEpoch;
   }
 
-  /** @throws {KafkaError} What the leader says. */
+  /** @throws {KafkaError} The leader's error. */
   async #offsetAt(partition: Partition, timestamp: number): Promise<number> {
     const { topic, partition: partitionIndex, leadership } = partition;
     const { topics } = await this.#options.lookups.ask(
@@ -659,7 +662,7 @@ export class ReplicaFetcher {
     this.#options.holds.pause(partition, this.#backoff(longestMs));
   }
 
-  /** Leaves a partition out until its log is as it has to be. */
+  /** Pauses a partition until the work on its log is done. */
   #work(partition: Partition, done: Promise<void>): void {
     this.#works.add(done);
     const end = () => void this.#works.delete(done);
@@ -693,7 +696,7 @@ export class ReplicaFetcher {
   }
 }
 
-/** How long a request may wait while partitions are left out that may go on at any time. */
+/** How long a request may wait while there are paused partitions that may resume at any time. */
 const SOON_MS = 20;
 
 /** How long a fetch waits for partitions whose records are being written or synced. */

@@ -13,7 +13,7 @@ import { PausedPartitions } from "./paused_partitions.ts";
 
 interface ReplicaFetcherManagerOptions
   extends Omit<ReplicaFetcherOptions, "holds" | "peers"> {
-  /** Connections of their own: a fetch waits on them, and all behind it. */
+  /** Separate connections, because a waiting fetch blocks all requests behind it. */
   readonly connect: () => PeerBrokers;
 }
 
@@ -40,7 +40,7 @@ export class ReplicaFetcherManager {
     });
   }
 
-  /** Follows a partition as it is now: from its leader, or not at all. */
+  /** Follows a partition according to its current state: from its leader, or not at all. */
   update(partition: Partition): void {
     if (this.#isClosed) return;
     const { leaderId } = partition.leadership;
@@ -63,7 +63,7 @@ export class ReplicaFetcherManager {
     }
   }
 
-  /** Follows a partition no more, until `update`. */
+  /** Stops following a partition, until `update`. */
   leave(partition: Partition): void {
     const place = this.#places.get(partition);
     if (place !== undefined) this.#leave(partition, place);
@@ -77,7 +77,7 @@ export class ReplicaFetcherManager {
     this.#places.clear();
   }
 
-  /** Partitions of a topic are next to each other, and with different fetchers so. */
+  /** Partitions of a topic get consecutive numbers, and therefore different fetchers. */
   #numberOf({ topic, partition, leadership }: Partition): number {
     const { config, brokerId } = this.#options;
     let hash = 0;
@@ -116,7 +116,7 @@ export class ReplicaFetcherManager {
   }
 }
 
-/** Far below where sums are inexact. */
+/** Far below the range in which sums are inexact. */
 const HASH_LIMIT = 1e9 + 7;
 
 function keyOf({ leaderId, number }: Place): string {

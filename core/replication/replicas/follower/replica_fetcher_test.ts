@@ -1,4 +1,4 @@
-// What a follower makes of its leader's answers, which may come late.
+// How a follower handles its leader's responses, which may arrive late.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { brokerConfig } from "../../../platform/config/broker/broker_config.ts";
@@ -32,15 +32,15 @@ interface PlacesAsked {
 }
 
 interface FollowerScene extends PartitionScene {
-  /** Offset, leader epoch and last epoch of what is asked next. */
+  /** The offset, leader epoch and last epoch of the next request. */
   asked(): Promise<string>;
-  /** What the leader says of the partition; nothing has come since where it is left out. */
+  /** Sends the leader's response for the partition; without an argument, there are no new records. */
   respond(data?: { readonly [field: string]: unknown }): void;
-  /** Takes over a new leader epoch, which broker 2 leads as well. */
+  /** Applies a new leader epoch, in which broker 2 is still the leader. */
   hear(leaderEpoch: number): void;
 }
 
-/** Follows a partition with three records of epoch 0, of which readers see one. */
+/** Follows a partition with three records of epoch 0, one of them below the high watermark. */
 function withFollower(
   test: (scene: FollowerScene) => Promise<void>,
 ): Promise<void> {
@@ -124,10 +124,10 @@ function withFollower(
   });
 }
 
-Deno.test("a follower asks from its end on, with the last epoch that it has", () =>
+Deno.test("a follower fetches from its log end offset, with its last leader epoch", () =>
   withFollower(async ({ log, asked, respond }) => {
     strictEqual(await asked(), "3 1 0");
-    // Nothing new: the epoch is known all the same (KAFKA-15510).
+    // No new records, but the epoch is still known (KAFKA-15510).
     respond({ records: new Uint8Array(0) });
     respond();
     const records = testBatch(["d"], {
@@ -139,7 +139,7 @@ Deno.test("a follower asks from its end on, with the last epoch that it has", ()
     strictEqual(log.highWatermark, 4);
   }));
 
-Deno.test("a refusal in a former leader epoch keeps nobody from the next one (KAFKA-7786)", () =>
+Deno.test("an error in an earlier leader epoch does not block fetching in the next (KAFKA-7786)", () =>
   withFollower(async ({ asked, respond, hear }) => {
     strictEqual(await asked(), "3 1 0");
     hear(2);
@@ -147,11 +147,11 @@ Deno.test("a refusal in a former leader epoch keeps nobody from the next one (KA
     strictEqual(await asked(), "3 2 0");
   }));
 
-Deno.test("each leader epoch has the logs compared, though the leader stays (KAFKA-7164)", () =>
+Deno.test("the logs are compared in each leader epoch, even if the leader stays (KAFKA-7164)", () =>
   withFollower(async ({ log, asked, respond, hear }) => {
     strictEqual(await asked(), "3 1 0");
     hear(2);
-    // It was asked for before, and is not taken any more (KAFKA-18723).
+    // It was requested earlier, and is no longer accepted (KAFKA-18723).
     const records = testBatch(["x"], {
       baseOffset: 3,
       partitionLeaderEpoch: 1,
@@ -164,7 +164,7 @@ Deno.test("each leader epoch has the logs compared, though the leader stays (KAF
     strictEqual(log.logEndOffset, 2);
   }));
 
-Deno.test("readers see nothing more of a log before it is cut (KAFKA-14704)", () =>
+Deno.test("the high watermark does not advance before the log is truncated (KAFKA-14704)", () =>
   withFollower(async ({ sim, log, asked, respond }) => {
     await asked();
     respond({ highWatermark: 3, divergingEpoch: { epoch: 0, endOffset: 2 } });
@@ -175,7 +175,7 @@ Deno.test("readers see nothing more of a log before it is cut (KAFKA-14704)", ()
     strictEqual(log.highWatermark, 2);
   }));
 
-Deno.test("a follower whose records its leader has deleted begins anew there (KAFKA-9491)", () =>
+Deno.test("a follower whose records its leader has deleted restarts at the leader's log start offset (KAFKA-9491)", () =>
   withFollower(async ({ log, asked, respond }) => {
     strictEqual(await asked(), "3 1 0");
     respond({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE });

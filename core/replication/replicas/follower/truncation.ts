@@ -16,8 +16,8 @@ interface EpochEnd {
 /**
  * The offset to which the follower must truncate its log.
  *
- * @param own The follower's largest epoch at or below the leader's, and its end
- * there; (-1, -1) where it knows none.
+ * @param own The follower's largest epoch at or below the leader's, and its end there;
+ * (-1, -1) if it knows none.
  */
 export function decideTruncation(
   leader: EpochEnd,

@@ -3,23 +3,23 @@ import { type EpochEnd, LeaderEpochs } from "../../../log/leader_epochs.ts";
 import { SimRandom } from "../../../testing/sim/random.ts";
 import { decideTruncation } from "./truncation.ts";
 
-Deno.test("decideCut() cuts where the first of both logs leaves the epoch", () => {
+Deno.test("decideTruncation() truncates where the epoch ends first in the two logs", () => {
   const leader = { epoch: 2, endOffset: 7 };
   strictEqual(decideTruncation(leader, { epoch: 2, endOffset: 5 }, 9), 5);
   strictEqual(decideTruncation(leader, { epoch: 2, endOffset: 8 }, 9), 7);
   strictEqual(decideTruncation(leader, { epoch: 2, endOffset: 8 }, 6), 6);
 });
 
-Deno.test("decideCut() goes by the leader alone where no epoch is known", () => {
+Deno.test("decideTruncation() uses only the leader's offset if no epoch is known", () => {
   const unknown = { epoch: -1, endOffset: -1 };
   strictEqual(decideTruncation({ epoch: 2, endOffset: 7 }, unknown, 9), 7);
   strictEqual(decideTruncation({ epoch: 2, endOffset: 7 }, unknown, 4), 4);
-  // An epoch that began with the log is one that is known.
+  // An epoch that began at the start of the log counts as known.
   const empty = { epoch: 1, endOffset: 0 };
   strictEqual(decideTruncation({ epoch: 1, endOffset: 7 }, empty, 9), 0);
 });
 
-/** A log by the epochs of its records. */
+/** A log, as the leader epochs of its records. */
 interface Log {
   epochs: number[];
   known: LeaderEpochs;
@@ -34,7 +34,7 @@ function respond({ epochs, known }: Log, asked: number): EpochEnd {
   return known.endOf(asked, epochs.length);
 }
 
-Deno.test("two logs that parted agree after some cuts, whatever each had (KIP-101, KAFKA-6361)", () => {
+Deno.test("two diverged logs agree after some truncations, whatever each had (KIP-101, KAFKA-6361)", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const random = new SimRandom(seed);
     const common = random.below(5);
@@ -44,7 +44,7 @@ Deno.test("two logs that parted agree after some cuts, whatever each had (KIP-10
       return log;
     });
     const [leader, follower] = logs;
-    // Each epoch is written by one of both alone.
+    // Each epoch is written to only one of the two logs.
     for (let epoch = 1; epoch < 8; epoch++) {
       const log = logs[random.below(2)];
       const count = random.below(4);

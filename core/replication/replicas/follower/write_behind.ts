@@ -11,7 +11,7 @@ export const PIECE_BYTES = 16 * MIB;
 
 interface Piece {
   sizeBytes: number;
-  /** The one before it, while that is on its way to the device. */
+  /** The previous piece, while it is being written to the device. */
   before: Promise<void> | null;
 }
 
@@ -27,10 +27,7 @@ export class WriteBehind {
     this.#disk = disk;
   }
 
-  /**
-   * @returns What to wait for before more is replicated, where the device is behind; it
-   *   never rejects.
-   */
+  /** @returns What to wait for before more is replicated, if the device is behind; it never rejects. */
   copied(log: PartitionLog, sizeBytes: number): Promise<void> | null {
     const piece = this.#pieces.get(log) ?? { sizeBytes: 0, before: null };
     this.#pieces.set(log, piece);
@@ -39,13 +36,13 @@ export class WriteBehind {
     if (piece.before !== null) return piece.before;
     piece.sizeBytes = 0;
     const end = () => void (piece.before = null);
-    // A flush that fails takes its directory offline, and says so there.
+    // A failed flush takes its directory offline, which reports the failure.
     piece.before = this.#writeOut(log).then(end, end);
     return null;
   }
 
   async #writeOut(log: PartitionLog): Promise<void> {
-    // A piece may have begun in the segment before.
+    // A piece may have begun in the previous segment.
     const written = log.segments.all().slice(-2)
       .map(({ log: file, sizeBytes }) => ({ file, sizeBytes }));
     await log.flush();

@@ -3,7 +3,7 @@ import { appendTest } from "../../../testing/fixtures/log_fixture.ts";
 import { withPartition } from "../../../testing/fixtures/partition_fixture.ts";
 import { PIECE_BYTES, WriteBehind } from "./write_behind.ts";
 
-Deno.test("a piece leaves the page cache once it is synced, and the next but one waits for that", () =>
+Deno.test("a piece leaves the page cache once it is synced, and the piece after the next waits for that", () =>
   withPartition(async ({ log }) => {
     const left: unknown[] = [];
     const behind = new WriteBehind({

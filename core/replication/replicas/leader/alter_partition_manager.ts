@@ -1,8 +1,8 @@
 // Sends ISR changes of the partitions that this broker leads to the controller. All
 // changes of one event loop tick go in one request, and only one request is in flight.
 //
-//   proposed ─► waits for the request under way ─► asked ─► confirmed, or refused
-//                                                     └──► not answered: asked again
+//   proposed ─► waits for the request in flight ─► sent ─► confirmed, or rejected
+//                                                     └──► no response: retried
 //
 // Source: KIP-497 (AlterPartition).
 
@@ -24,13 +24,10 @@ import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 
 const ALTER_PARTITION = exchange(alterPartitionRequest, alterPartitionResponse);
 
-/** First version with the registrations of the in-sync replicas. */
+/** The first version with the broker epochs of the ISR members. */
 const MEMBER_EPOCHS_SINCE = 3;
 
-/**
- * Before a follower is proposed again that was rejected: it is about to stop, or was
- * registered again.
- */
+/** The backoff before a rejected follower is proposed again: it is shutting down, or has re-registered. */
 const REJECTED_BACKOFF_MS = 500;
 
 /** Errors that mean that the controller has newer state, which will arrive here too. */
@@ -128,7 +125,7 @@ export class AlterPartitionManager {
           isr: stored.state.isr,
         });
       } else if (OUTDATED.has(errorCode)) {
-        // What has changed is on its way here, and ends the proposal.
+        // The newer state will arrive here, and ends the proposal.
         continue;
       } else if (errorCode === ErrorCode.NOT_CONTROLLER) {
         isAgain = true;
@@ -152,7 +149,7 @@ export class AlterPartitionManager {
     }
   }
 
-  /** @throws Where the controller cannot be asked. */
+  /** @throws If the request to the controller fails. */
   async #ask(
     proposals: readonly IsrProposal[],
   ): Promise<readonly IsrOutcome[]> {

@@ -23,7 +23,7 @@ export function isOnAllReplicas(
 }
 
 /**
- * Resolves once readers may see all that is before the end of an append.
+ * Resolves once the high watermark has reached the end of an append.
  *
  * @throws {KafkaError} REQUEST_TIMED_OUT, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR.
  */
@@ -126,7 +126,7 @@ class PendingAppend implements Watcher {
 
   changed(): void {
     try {
-      // The current leader decides; what this broker had alone may be gone.
+      // The current leader decides; records that only this broker had may be lost.
       if (!this.#partition.isVisibleYet(this.#endOffset)) {
         return this.#partition.writers.add(this);
       }

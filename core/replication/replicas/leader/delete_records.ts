@@ -7,18 +7,18 @@ import type { Partition } from "../partition.ts";
 import type { Purgatory } from "../purgatory.ts";
 
 interface DeletedBefore {
-  /** The lowest start of all live replicas. */
+  /** The lowest log start offset of all live replicas. */
   readonly lowWatermark: number;
-  /** Whether some live replica had not deleted them when the time was up. */
+  /** Whether some live replica had not deleted them by the timeout. */
   readonly isLate: boolean;
 }
 
 /**
- * Resolves once every live replica has deleted all records before an offset, or the
- * time is up.
+ * Resolves once every live replica has deleted all records before an offset, or at the
+ * timeout.
  *
- * @throws {KafkaError} As `Partition.deleteRecordsBefore`; NOT_LEADER_OR_FOLLOWER where
- * another leads meanwhile.
+ * @throws {KafkaError} As `Partition.deleteRecordsBefore`; NOT_LEADER_OR_FOLLOWER if the
+ * leader changes meanwhile.
  */
 export function deleteOnReplicas(
   partition: Partition,

@@ -1,4 +1,4 @@
-// Records that were deleted stay so, whoever leads next.
+// Deleted records stay deleted, whichever replica leads next.
 
 import { deepEqual, equal } from "node:assert/strict";
 import {
@@ -18,7 +18,7 @@ import {
 
 const DELETE_RECORDS = [deleteRecordsRequest, deleteRecordsResponse] as const;
 
-/** Makes a topic of five records on all three brokers; gives its leader. */
+/** Creates a topic of five records on all three brokers; returns its leader. */
 async function fiveRecords({ brokers }: BrokerWorld): Promise<number> {
   await brokers[0].createTopic("t", { replicationFactor: 3 });
   const { leaderId } = brokers[0].broker.partitions.get("t", 0).leadership;
@@ -59,7 +59,7 @@ Deno.test("records are deleted once all live replicas have deleted them", () =>
     deepEqual(starts(world), [3, 3, 3]);
   }));
 
-Deno.test("a deletion tells when a replica has not followed in time", () =>
+Deno.test("a deletion reports when a replica has not followed in time", () =>
   withBrokers(3, async (world) => {
     const leaderId = await fiveRecords(world);
     world.machines[leaderId % 3].stall(2000);
@@ -74,12 +74,12 @@ Deno.test("a deletion tells when a replica has not followed in time", () =>
     deepEqual(whole, { errorCode: ErrorCode.NONE, lowWatermark: 3 });
   }));
 
-Deno.test("a deletion waits for nobody who is gone", () =>
+Deno.test("a deletion does not wait for an offline broker", () =>
   withBrokers(3, async (world) => {
     const leaderId = await fiveRecords(world);
     const offline = leaderId % 3 + 1;
     world.machines[offline - 1].crash("kill");
-    // Its session has 6 s to end.
+    // Its session takes 6 s to expire.
     const limits = { offset: 4, timeoutMs: 20_000 };
     const found = await deleteBefore(world, leaderId, limits);
     deepEqual(found, { errorCode: ErrorCode.NONE, lowWatermark: 4 });

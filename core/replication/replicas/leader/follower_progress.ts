@@ -11,24 +11,24 @@ export const UNKNOWN_END = -1;
 /** One follower. */
 export interface Progress {
   readonly brokerId: number;
-  /** The registration that it last fetched under; -1 if it does not say. */
+  /** The broker epoch of its last fetch; -1 if it sent none. */
   brokerEpoch: number;
-  /** The end of its log; `UNKNOWN_END` before its first fetch. */
+  /** Its log end offset; `UNKNOWN_END` before its first fetch. */
   endOffset: number;
-  /** The start of its log; -1 if it is not known. */
+  /** Its log start offset; -1 if unknown. */
   startOffset: number;
-  /** When it last had all that there was. */
+  /** When it was last caught up. */
   caughtUpMs: number;
-  /** When it fetched last, and where the leader's log ended then. */
+  /** When it last fetched, and the leader's log end offset at that time. */
   fetchedMs: number;
   leaderEndThen: number;
-  /** The controller would not have it in sync, and it has not fetched since. */
+  /** The controller rejected it as an ISR member, and it has not fetched since. */
   isRejected: boolean;
   /** It was removed from the ISR, and has not fetched since. */
   hasLeftIsr?: boolean;
 }
 
-/** What a fetch tells of the follower that sends it. */
+/** What a fetch reports about the follower that sends it. */
 export interface FollowerFetch {
   readonly brokerId: number;
   readonly brokerEpoch: number;
@@ -46,7 +46,7 @@ export function newProgress(
     brokerEpoch: -1,
     endOffset: UNKNOWN_END,
     startOffset: -1,
-    // Who is in sync has the whole time allowed to be heard of.
+    // An ISR member gets the full lag time for its first fetch.
     caughtUpMs: isInSync ? nowMs : -Infinity,
     fetchedMs: -Infinity,
     leaderEndThen: 0,
@@ -54,7 +54,7 @@ export function newProgress(
   };
 }
 
-/** Takes note of a fetch. @param leaderEnd Where the leader's log ends now. */
+/** Records a fetch. @param leaderEnd The leader's current log end offset. */
 export function noteFetch(
   progress: Progress,
   fetch: FollowerFetch,
@@ -73,7 +73,7 @@ export function noteFetch(
   progress.isRejected = progress.hasLeftIsr = false;
 }
 
-/** Whether a follower has all that there is, or had it within the time allowed. */
+/** Whether a follower is caught up, or was within the allowed lag time. */
 export function isCaughtUp(
   { endOffset, caughtUpMs }: Progress,
   { leaderEnd, nowMs, lagMaxMs }: {

@@ -13,7 +13,7 @@ const fetchAt = (endOffset: number) => ({
   startOffset: 1,
 });
 
-Deno.test("a follower has the whole time allowed to be heard of, if it is in sync", () => {
+Deno.test("an in-sync follower gets the full lag time for its first fetch", () => {
   const at = { leaderEnd: 5, lagMaxMs: 100 };
   const inSync = newProgress(2, { isInSync: true, nowMs: 1000 });
   strictEqual(inSync.endOffset, UNKNOWN_END);
@@ -23,7 +23,7 @@ Deno.test("a follower has the whole time allowed to be heard of, if it is in syn
   strictEqual(isCaughtUp(other, { ...at, nowMs: 1000 }), false);
 });
 
-Deno.test("a follower that has everything is caught up, however long ago it said so", () => {
+Deno.test("a follower that has everything is caught up, however long ago it fetched", () => {
   const progress = newProgress(2, { isInSync: false, nowMs: 0 });
   noteFetch(progress, fetchAt(5), { leaderEnd: 5, nowMs: 10 });
   const late = { nowMs: 9000, lagMaxMs: 100 };
@@ -31,7 +31,7 @@ Deno.test("a follower that has everything is caught up, however long ago it said
   strictEqual(isCaughtUp(progress, { ...late, leaderEnd: 6 }), false);
 });
 
-Deno.test("noteFetch() takes over what a fetch says", () => {
+Deno.test("noteFetch() records what a fetch reports", () => {
   const progress = newProgress(2, { isInSync: false, nowMs: 0 });
   noteFetch(progress, fetchAt(3), { leaderEnd: 8, nowMs: 10 });
   const { brokerId, brokerEpoch, endOffset, startOffset, fetchedMs } = progress;
@@ -41,18 +41,18 @@ Deno.test("noteFetch() takes over what a fetch says", () => {
   );
 });
 
-Deno.test("who always has what there was at its last fetch was caught up then", () => {
+Deno.test("a follower that reaches the log end offset of its previous fetch was caught up at that time", () => {
   const progress = newProgress(2, { isInSync: false, nowMs: 0 });
   noteFetch(progress, fetchAt(3), { leaderEnd: 8, nowMs: 10 });
   strictEqual(progress.caughtUpMs, -Infinity);
-  // One short of what there was, then all of it, then more.
+  // One short of the previous log end offset, then exactly there, then beyond it.
   noteFetch(progress, fetchAt(7), { leaderEnd: 12, nowMs: 20 });
   strictEqual(progress.caughtUpMs, -Infinity);
   noteFetch(progress, fetchAt(12), { leaderEnd: 15, nowMs: 30 });
   strictEqual(progress.caughtUpMs, 20);
   noteFetch(progress, fetchAt(15), { leaderEnd: 15, nowMs: 40 });
   strictEqual(progress.caughtUpMs, 40);
-  // A log that was cut may say less than before; that takes nothing back.
+  // A truncated log may report a lower offset; the caught-up time does not go back.
   noteFetch(progress, fetchAt(2), { leaderEnd: 15, nowMs: 50 });
   strictEqual(progress.caughtUpMs, 40);
 });

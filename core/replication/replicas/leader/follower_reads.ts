@@ -19,25 +19,25 @@ import type { ReplicationThrottle } from "../throttle/replication_throttle.ts";
 
 const TOPIC_IDS_SINCE = 13;
 
-/** Who asks: from its own words, as Kafka's brokers trust each other. */
+/** The follower's identity as it reports it, since Kafka's brokers trust each other. */
 export interface FollowerId {
   readonly brokerId: number;
-  /** Its registration; -1 if it does not say. */
+  /** Its broker epoch; -1 if it sent none. */
   readonly brokerEpoch: number;
 }
 
 /** A follower's session, or a request without one. */
 export interface OpenSession {
   readonly session: FollowerSession<Partition>;
-  /** The fetch that waits, if one does. */
+  /** The waiting fetch, if there is one. */
   readonly waiting: WaitList;
   /** When its last request came. */
   askedMs: number;
   /** When its last response was sent. */
   respondedMs: number;
-  /** When the next request is due, and somewhat later. */
+  /** When the next request is due, plus a margin. */
   dueMs: number;
-  /** The follower's registration as it last said it. */
+  /** The broker epoch that the follower last sent. */
   brokerEpoch: number;
 }
 
@@ -59,12 +59,12 @@ export class FollowerReads {
     this.#options = options;
   }
 
-  /** For what followers are given. */
+  /** Throttles the data sent to followers. */
   get throttle(): ReplicationThrottle {
     return this.#options.throttle;
   }
 
-  /** When a follower last asked for anything; -Infinity for never. */
+  /** When a follower last fetched; -Infinity for never. */
   heardMs(brokerId: number): number {
     return this.#heardMs.get(brokerId) ?? -Infinity;
   }
@@ -96,12 +96,12 @@ export class FollowerReads {
     for (const open of this.#sessions.values()) open.waiting.wakeSoon();
   }
 
-  /** Whether followers are expected to ask for more than they do. */
+  /** Whether followers are expected to add partitions to their fetches. */
   get isHurried(): boolean {
     return this.#options.clock.monotonicMs() < this.#hurriedUntilMs;
   }
 
-  /** A follower gets its response now. */
+  /** Called when a follower's response is sent. */
   onResponse(open: OpenSession): void {
     open.respondedMs = this.#options.clock.monotonicMs();
   }
@@ -115,7 +115,7 @@ export class FollowerReads {
     }
   }
 
-  /** There are partitions that were not there before. */
+  /** Called when partitions have been added. */
   partitionsAdded(): void {
     for (const open of this.#sessions.values()) {
       const { session } = open;
@@ -127,9 +127,9 @@ export class FollowerReads {
   }
 
   /**
-   * Takes note of what a follower's request says, in its session.
+   * Applies a follower's request to its session.
    *
-   * @returns An error code where the session is not as the follower thinks.
+   * @returns An error code if the session does not match the follower's request.
    */
   open(
     follower: FollowerId,
@@ -143,8 +143,8 @@ export class FollowerReads {
     // A follower that was gone may have left ISRs, and rejoins only by fetching.
     if (nowMs > open.dueMs) open.session.markAll();
     open.askedMs = nowMs;
-    // A request that this broker finds after a pause of its own may be as old as that:
-    // it proves that the follower followed when it was answered last.
+    // A request that this broker reads after its own pause may be as old as the pause: it
+    // only proves that the follower was following at the last response.
     open.dueMs = open.respondedMs + request.maxWaitMs + LATE_MS;
     const { session } = open;
     const find = (wanted: Wanted) => this.#find(session, wanted);
@@ -169,7 +169,7 @@ export class FollowerReads {
     return open;
   }
 
-  /** @returns An error code where the session is not as the follower thinks. */
+  /** @returns An error code if the session does not match the follower's request. */
   #openFor(
     { brokerId, brokerEpoch }: FollowerId,
     request: FetchRequest,
@@ -208,14 +208,15 @@ export class FollowerReads {
     }
     session.expectedEpoch = nextSessionEpoch(sessionEpoch);
     if (brokerEpoch !== open.brokerEpoch) {
-      // It was registered again and goes on: it has all that it said it has.
+      // The follower has re-registered and continues: it still has everything that it
+      // reported.
       open.brokerEpoch = brokerEpoch;
       session.markAll();
     }
     return open;
   }
 
-  /** Forgets sessions that were not used for long: their brokers have others, or will open them. */
+  /** Drops sessions that have long been unused: their brokers have others, or will open them. */
   #dropSilent(): void {
     const limitMs = this.#options.clock.monotonicMs() - SILENT_MS;
     for (const [id, { askedMs }] of this.#sessions) {
@@ -244,9 +245,9 @@ export class FollowerReads {
   }
 }
 
-/** How much later than a leader its followers may hear that it leads. */
+/** How much later than a new leader its followers may learn of the election. */
 const NEWS_MS = 500;
 /** How late a follower's next request may be. */
 const LATE_MS = 1000;
-/** A follower asks at least every `replica.fetch.wait.max.ms`. */
+/** A follower fetches at least every `replica.fetch.wait.max.ms`. */
 const SILENT_MS = 120_000;

@@ -5,16 +5,16 @@
 // partition marks it, and a response considers only marked partitions. So the cost
 // depends on what changed, not on how many partitions are followed.
 //
-//   marked   something to tell that can wait for the next answer (a high watermark)
-//   urgent   records, or an error: the fetch that waits is to be answered
+//   marked   a change that can wait for the next response (a high watermark)
+//   urgent   records, or an error: the waiting fetch must be completed
 //
 // Source: KIP-227 (fetch sessions).
 
 import { PartitionMap } from "../../../platform/base/partition_map.ts";
 
-/** One partition that a follower wants, as it last said. */
+/** One partition that a follower fetches, as last requested. */
 export interface Followed<P> {
-  /** The topic's name, or its id where requests have ids. */
+  /** The topic's name, or its id if requests have ids. */
   readonly topicKey: string;
   readonly index: number;
   /** `null` if this broker does not know it (yet). */
@@ -31,7 +31,7 @@ export interface Followed<P> {
   sentStartOffset: number;
 }
 
-/** What a request says of one partition. */
+/** The fields of one partition in a request. */
 export type Wanted = Pick<
   Followed<unknown>,
   | "topicKey"
@@ -78,17 +78,17 @@ export class FollowerSession<P> {
     return this.#isUrgent;
   }
 
-  /** Those with something to tell, as of now. */
+  /** The partitions that currently have something to send. */
   marked(): Followed<P>[] {
     return [...this.#marked];
   }
 
-  /** Whether the follower wants a partition, as of a leader epoch. */
+  /** Whether the follower fetches a partition in a leader epoch. */
   follows(partition: P, leaderEpoch: number): boolean {
     return this.#byPartition.get(partition)?.currentLeaderEpoch === leaderEpoch;
   }
 
-  /** Takes over what a request says of a partition. */
+  /** Applies a request's entry for a partition. */
   want(wanted: Wanted, find: (wanted: Wanted) => P | null): Followed<P> {
     const { topicKey, index } = wanted;
     let followed = this.#followed.get(topicKey, index);
@@ -129,7 +129,7 @@ export class FollowerSession<P> {
     }
   }
 
-  /** Something has happened to a partition. @returns Whether this follower wants it. */
+  /** Marks a partition after an event. @returns Whether this follower fetches it. */
   note(partition: P, isUrgent: boolean): boolean {
     const followed = this.#byPartition.get(partition);
     if (followed === undefined) return false;
@@ -137,7 +137,7 @@ export class FollowerSession<P> {
     return true;
   }
 
-  /** All that is followed is to be looked at again, though nothing has happened to it. */
+  /** Marks all followed partitions for a recheck, although nothing has happened to them. */
   markAll(): void {
     for (const followed of this.#followed.values()) {
       followed.isReported = false;
@@ -145,7 +145,7 @@ export class FollowerSession<P> {
     }
   }
 
-  /** Looks again for partitions that were not known. @returns Whether one was found. */
+  /** Retries the lookup of unknown partitions. @returns Whether one was found. */
   findMissing(find: (wanted: Wanted) => P | null): boolean {
     let isAnyFound = false;
     for (const followed of this.#missing) {
@@ -170,7 +170,7 @@ export class FollowerSession<P> {
     this.#marked.delete(followed);
   }
 
-  /** Nothing urgent is left until the next mark; called when a response is made. */
+  /** Clears the urgent flag until the next mark; called when a response is built. */
   settle(): void {
     this.#isUrgent = false;
   }

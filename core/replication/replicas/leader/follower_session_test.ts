@@ -11,7 +11,7 @@ const wanted = (topicKey: string, index = 0, fetchOffset = 0): Wanted => ({
   lastFetchedEpoch: 0,
 });
 
-/** Partitions are known by their names, save those that begin with `?`. */
+/** Partitions are known by their names, except those that begin with `?`. */
 const find = ({ topicKey, index }: Pick<Wanted, "topicKey" | "index">) =>
   topicKey.startsWith("?") ? null : `${topicKey}-${index}`;
 
@@ -24,7 +24,7 @@ const sessionOf = (...topics: string[]) => {
 const names = (session: FollowerSession<string>) =>
   session.marked().map(({ topicKey, index }) => `${topicKey}-${index}`).join();
 
-/** Tells everything that is marked. */
+/** Sends everything that is marked. */
 function tellAll(session: FollowerSession<string>, highWatermark = 5): void {
   session.settle();
   for (const each of session.marked()) {
@@ -32,7 +32,7 @@ function tellAll(session: FollowerSession<string>, highWatermark = 5): void {
   }
 }
 
-Deno.test("what a follower names is looked at once, and again when something happens", () => {
+Deno.test("a partition that a follower lists is checked once, and again after an event", () => {
   const session = sessionOf("a", "b");
   strictEqual(session.size, 2);
   strictEqual(session.isUrgent, true);
@@ -54,7 +54,7 @@ Deno.test("what a follower names is looked at once, and again when something hap
   deepStrictEqual([b.sentHighWatermark, b.sentStartOffset], [5, 1]);
 });
 
-Deno.test("a partition that is named again is the same one, with another offset", () => {
+Deno.test("a partition that is listed again is the same one, with a new offset", () => {
   const session = sessionOf("a");
   tellAll(session);
   const followed = session.want(wanted("a", 0, 9), find);
@@ -66,7 +66,7 @@ Deno.test("a partition that is named again is the same one, with another offset"
   strictEqual(session.note("a-1", false), true);
 });
 
-Deno.test("what is forgotten is not followed any more", () => {
+Deno.test("a forgotten partition is no longer followed", () => {
   const session = sessionOf("a", "?b");
   session.forget("a", 0);
   session.forget("?b", 0);
@@ -77,7 +77,7 @@ Deno.test("what is forgotten is not followed any more", () => {
   strictEqual(session.findMissing(() => "b-0"), false);
 });
 
-Deno.test("partitions that are not known are looked for when there are new ones", () => {
+Deno.test("unknown partitions are looked up again when there are new ones", () => {
   const session = sessionOf("a", "?b", "?c");
   tellAll(session);
   strictEqual(session.findMissing(find), false);
@@ -89,11 +89,11 @@ Deno.test("partitions that are not known are looked for when there are new ones"
   strictEqual(session.isUrgent, true);
   strictEqual(session.note("b", true), true);
   tellAll(session);
-  // It is found; the other is still looked for.
+  // It is found; the other is still missing.
   strictEqual(session.findMissing(some), false);
 });
 
-Deno.test("a topic that was made anew takes the place of the one that went", () => {
+Deno.test("a recreated topic replaces the deleted one", () => {
   const session = sessionOf("a");
   session.want(wanted("a"), () => "new");
   strictEqual(session.note("a-0", true), false);
@@ -103,7 +103,7 @@ Deno.test("a topic that was made anew takes the place of the one that went", () 
   strictEqual(session.findMissing(() => "newer"), true);
 });
 
-Deno.test("markAll() has everything looked at, and nobody woken for it", () => {
+Deno.test("markAll() marks every partition without waking a fetch", () => {
   const session = sessionOf("a", "b");
   tellAll(session);
   session.markAll();
@@ -111,7 +111,7 @@ Deno.test("markAll() has everything looked at, and nobody woken for it", () => {
   strictEqual(session.isUrgent, false);
 });
 
-Deno.test("a follower follows a leader in the epoch that it asked with", () => {
+Deno.test("a follower follows a leader in the epoch that it fetched with", () => {
   const session = sessionOf("a");
   strictEqual(session.follows("a-0", 1), true);
   strictEqual(session.follows("a-0", 2), false);

@@ -6,26 +6,26 @@
 import { isCaughtUp, type Progress } from "./follower_progress.ts";
 
 interface HighWatermarkInput {
-  /** Where the leader's own log ends, as far as that counts. */
+  /** The leader's own log end offset, as far as it counts. */
   readonly leaderEnd: number;
   readonly followers: Iterable<Progress>;
-  /** Brokers in sync, as the controller has confirmed. */
+  /** The ISR that the controller has confirmed. */
   readonly isr: readonly number[];
   /** Brokers that were proposed and not confirmed yet: they count at once. */
   readonly proposed: readonly number[] | null;
-  /** The fewest replicas in sync with which it may move. */
+  /** The minimum ISR size with which it may advance. */
   readonly isrMin: number;
-  /** Whether a broker lives, so that it may join the in-sync replicas. */
+  /** Whether a broker is alive, so that it may join the ISR. */
   readonly isLive: (brokerId: number) => boolean;
   readonly nowMs: number;
   readonly lagMaxMs: number;
 }
 
 /**
- * The offset below which every replica in sync has everything; followers that are
- * about to join count as well, so that it need not wait for them afterwards.
+ * The offset below which every in-sync replica has all records. Followers that are about
+ * to join count too, so that it need not wait for them afterwards.
  *
- * @returns `null` if too few are in sync: it stays where it is.
+ * @returns `null` if the ISR is too small: it does not advance.
  */
 export function decideHighWatermark(input: HighWatermarkInput): number | null {
   const { leaderEnd, followers, isr, proposed, isrMin, isLive } = input;

@@ -15,7 +15,7 @@ interface IsrInput {
 }
 
 /**
- * Those that stay in sync after the ones that were behind for too long have left.
+ * The ISR without the replicas that have lagged for too long.
  *
  * @returns `null` if no replica has to leave the ISR.
  */

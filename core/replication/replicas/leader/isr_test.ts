@@ -7,7 +7,7 @@ const caughtUp = (brokerId: number, caughtUpMs: number): [number, Progress] => [
   { ...newProgress(brokerId, { isInSync: false, nowMs: 0 }), caughtUpMs },
 ];
 
-Deno.test("who is behind for too long leaves; the leader never does", () => {
+Deno.test("a follower that lags for too long leaves the ISR; the leader never does", () => {
   const input = {
     leaderId: 1,
     isr: [3, 1, 2],
@@ -21,7 +21,7 @@ Deno.test("who is behind for too long leaves; the leader never does", () => {
     [1, 2],
   );
   strictEqual(shrunkIsr(input, new Map([inTime, caughtUp(3, 900)])), null);
-  // Nothing is known of a broker that is no replica any more.
+  // Nothing is known of a broker that is no longer a replica.
   deepStrictEqual(shrunkIsr(input, new Map([inTime])), [1, 2]);
 });
 
@@ -36,7 +36,7 @@ Deno.test("a follower joins once it has all that may have been acknowledged", ()
   const joins = (endOffset: number, more = {}) =>
     mayJoin({ ...follower, endOffset }, { ...at, ...more });
   strictEqual(joins(7), true);
-  // What was written before the term may have been acknowledged (KAFKA-7128).
+  // Records written before the leader epoch may have been acknowledged (KAFKA-7128).
   strictEqual(joins(6), false);
   strictEqual(joins(7, { highWatermark: 8 }), false);
   strictEqual(joins(8, { highWatermark: 8 }), true);

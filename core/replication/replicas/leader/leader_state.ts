@@ -4,7 +4,7 @@
 //
 //   begins (epoch, ISR) ─► fetches of followers ─► high watermark
 //                          a follower joins, or is behind for too long
-//                             ─► proposal ─► the controller confirms or refuses
+//                             ─► proposal ─► the controller confirms or rejects
 //
 // Only one ISR proposal is in flight at a time. A replica that it adds counts for the
 // high watermark at once; one that it removes counts until the change is confirmed. So
@@ -21,7 +21,7 @@ import {
   type Progress,
 } from "./follower_progress.ts";
 
-/** What the controller has decided of a partition, as far as its leader needs it. */
+/** The controller's state of a partition, as far as its leader needs it. */
 export interface IsrState {
   readonly leaderEpoch: number;
   /** Version of the partition's state: the guard of its next change. */
@@ -30,7 +30,7 @@ export interface IsrState {
   readonly isr: readonly number[];
 }
 
-/** By what a leader goes; looked up each time, since all of it may change. */
+/** The inputs of a leader's decisions; looked up each time, since all of them may change. */
 interface LeaderRules {
   readonly nowMs: number;
   /** `replica.lag.time.max.ms`. */
@@ -42,7 +42,7 @@ interface LeaderRules {
 interface LeaderStateOptions {
   readonly brokerId: number;
   readonly state: IsrState;
-  /** Where its log ended when it became leader. */
+  /** Its log end offset when it became leader. */
   readonly epochStartOffset: number;
   readonly nowMs: number;
   /**
@@ -71,8 +71,8 @@ export class LeaderState {
     this.#brokerId = brokerId;
     this.#epochStartOffset = epochStartOffset;
     this.#state = state;
-    // Who has left the in-sync replicas has to be heard of again: it may be dead, and
-    // nothing that is written from now on shall wait for it.
+    // A follower that has left the ISR must fetch again first: it may be dead, and no new
+    // write should wait for it.
     for (const [id, follower] of former?.followers ?? []) {
       if (state.isr.includes(id)) this.#followers.set(id, follower);
     }
@@ -100,14 +100,14 @@ export class LeaderState {
     return this.#proposed;
   }
 
-  /** Takes over a newer state of the same leader epoch; an older one changes nothing. */
+  /** Applies a newer state of the same leader epoch; an older one changes nothing. */
   update(state: IsrState, nowMs: number): void {
     assert(
       state.leaderEpoch === this.#state.leaderEpoch,
       "Another leader epoch is another term",
     );
     if (state.partitionEpoch < this.#state.partitionEpoch) return;
-    // A proposal was made from a state that is over.
+    // Any proposal was made from an outdated state.
     if (state.partitionEpoch > this.#state.partitionEpoch) {
       this.#proposed = null;
     }
@@ -132,7 +132,7 @@ export class LeaderState {
     }
   }
 
-  /** Takes note of a fetch. @returns Whether it comes from a replica. */
+  /** Records a fetch. @returns Whether it comes from a replica. */
   fetched(fetch: FollowerFetch, leaderEnd: number, nowMs: number): boolean {
     const follower = this.#followers.get(fetch.brokerId);
     if (follower === undefined) return false;
@@ -141,10 +141,10 @@ export class LeaderState {
   }
 
   /**
-   * How far the high watermark may go.
+   * How far the high watermark may advance.
    *
-   * @param isrMin `min.insync.replicas`, as far as there are as many replicas.
-   * @returns `null` if too few are in sync.
+   * @param isrMin `min.insync.replicas`, capped at the number of replicas.
+   * @returns `null` if the ISR is too small.
    */
   highWatermark(
     leaderEnd: number,
@@ -161,10 +161,7 @@ export class LeaderState {
     });
   }
 
-  /**
-   * Proposes a follower that has caught up; `null` if it may not join, or something is
-   * in progress.
-   */
+  /** Proposes a follower that has caught up; `null` if it may not join, or a proposal is in flight. */
   proposeExpand(
     brokerId: number,
     highWatermark: number,
@@ -183,7 +180,7 @@ export class LeaderState {
     return this.#proposed = [...isr, brokerId];
   }
 
-  /** As `proposeExpand`, for the first that may: something else than its fetch has changed. */
+  /** As `proposeExpand`, for the first eligible follower, after a change other than its fetch. */
   proposeAnyExpand(
     highWatermark: number,
     rules: Pick<LeaderRules, "isLive">,
@@ -195,7 +192,7 @@ export class LeaderState {
     return null;
   }
 
-  /** Proposes to go on without those that are behind; `null` if there are none. */
+  /** Proposes an ISR without the lagging followers; `null` if there are none. */
   proposeShrink(
     leaderEnd: number,
     { nowMs, lagMaxMs, isSilent }: Omit<LeaderRules, "isLive">,
@@ -213,7 +210,7 @@ export class LeaderState {
     return this.#proposed = shrunkIsr(input, this.#followers);
   }
 
-  /** The proposal will not come true: what the controller confirmed last holds. */
+  /** The proposal has failed: the ISR that the controller last confirmed applies. */
   rejected(): void {
     for (const brokerId of this.#proposed ?? []) {
       const follower = this.#followers.get(brokerId);

@@ -33,7 +33,7 @@ function fetched(
   return leaderState.fetched(fetch, leaderEnd, nowMs);
 }
 
-Deno.test("a term follows all replicas but its own, and hears nobody else", () => {
+Deno.test("a leader tracks all other replicas, and ignores fetches from non-replicas", () => {
   const leaderState = leaderStateOf();
   deepStrictEqual([...leaderState.followers.keys()], [2, 3]);
   strictEqual(fetched(leaderState, 2, 5), true);
@@ -49,7 +49,7 @@ Deno.test("a term follows all replicas but its own, and hears nobody else", () =
   deepStrictEqual([...leaderState.followers.keys()], [3, 4, 5]);
 });
 
-Deno.test("those in sync have to be heard of before the high watermark moves", () => {
+Deno.test("ISR members must fetch before the high watermark advances", () => {
   const leaderState = leaderStateOf();
   strictEqual(leaderState.highWatermark(5, 1, RULES), -1);
   fetched(leaderState, 2, 3);
@@ -59,7 +59,7 @@ Deno.test("those in sync have to be heard of before the high watermark moves", (
   strictEqual(leaderState.highWatermark(5, 1, RULES), 5);
 });
 
-Deno.test("a follower is proposed once, when it has all that was written before the term", () => {
+Deno.test("a follower is proposed once, when it has everything written before the leader epoch", () => {
   const leaderState = leaderStateOf();
   fetched(leaderState, 3, 4);
   strictEqual(leaderState.proposeExpand(3, 2, RULES), null);
@@ -77,7 +77,7 @@ Deno.test("a follower is proposed once, when it has all that was written before 
   deepStrictEqual(leaderState.proposeAnyExpand(5, RULES), [1, 2, 3]);
 });
 
-Deno.test("who is proposed counts for the high watermark, refused or not caught up any more", () => {
+Deno.test("a proposed follower counts for the high watermark until it is rejected, even if it lags", () => {
   const leaderState = leaderStateOf();
   fetched(leaderState, 2, 20, { leaderEnd: 20 });
   fetched(leaderState, 3, 6, { leaderEnd: 20 });
@@ -87,7 +87,7 @@ Deno.test("who is proposed counts for the high watermark, refused or not caught 
   strictEqual(leaderState.highWatermark(20, 1, { ...RULES, nowMs: 900 }), 20);
 });
 
-Deno.test("who is behind for too long is proposed to leave, and counts until that is confirmed", () => {
+Deno.test("a lagging follower is proposed for removal, and counts until that is confirmed", () => {
   const leaderState = leaderStateOf();
   fetched(leaderState, 2, 3);
   strictEqual(
@@ -117,7 +117,7 @@ Deno.test("a newer state ends a proposal, an older one changes nothing", () => {
   throws(() => leaderState.update({ ...STATE, leaderEpoch: 5 }, 0));
 });
 
-Deno.test("a leader that goes on in a new epoch knows how far its followers are", () => {
+Deno.test("a leader that continues in a new epoch keeps its followers' progress", () => {
   const former = leaderStateOf();
   fetched(former, 2, 5);
   const leaderState = leaderStateOf({ leaderEpoch: 5 }, {
@@ -128,7 +128,7 @@ Deno.test("a leader that goes on in a new epoch knows how far its followers are"
   strictEqual(leaderState.epochStartOffset, 5);
 });
 
-Deno.test("who had everything was caught up until it was last heard of", () => {
+Deno.test("a follower that had everything was caught up until its last fetch", () => {
   const leaderState = leaderStateOf({}, { nowMs: -1000 });
   fetched(leaderState, 2, 5, { nowMs: 10 });
   fetched(leaderState, 3, 4, { nowMs: 10 });
@@ -140,7 +140,7 @@ Deno.test("who had everything was caught up until it was last heard of", () => {
   deepStrictEqual(caughtUp(), [60, -Infinity]);
 });
 
-Deno.test("nobody waits for a follower that was refused, until it fetches again", () => {
+Deno.test("nothing waits for a rejected follower until it fetches again", () => {
   const leaderState = leaderStateOf();
   fetched(leaderState, 2, 20, { leaderEnd: 20 });
   fetched(leaderState, 3, 6, { leaderEnd: 6 });
@@ -150,7 +150,7 @@ Deno.test("nobody waits for a follower that was refused, until it fetches again"
   strictEqual(leaderState.highWatermark(20, 1, RULES), 20);
   fetched(leaderState, 3, 7, { leaderEnd: 7 });
   strictEqual(leaderState.highWatermark(20, 1, RULES), 7);
-  // Who is in sync counts, whatever was refused.
+  // An ISR member counts, whatever was rejected.
   fetched(leaderState, 2, 9, { leaderEnd: 9 });
   leaderState.proposeExpand(3, 7, RULES);
   leaderState.rejected();

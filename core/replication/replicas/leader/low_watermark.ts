@@ -5,10 +5,7 @@
 
 import type { Progress } from "./follower_progress.ts";
 
-/**
- * The lowest start of the logs of a leader and of its followers that live; -1 if one of
- * these has not said yet where its log starts.
- */
+/** The lowest log start offset of a leader and its live followers; -1 if one of them has not reported it yet. */
 export function lowWatermark(
   leaderStart: number,
   followers: Iterable<Progress>,

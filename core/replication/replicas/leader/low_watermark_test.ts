@@ -2,7 +2,7 @@ import { strictEqual } from "node:assert/strict";
 import { lowWatermark } from "./low_watermark.ts";
 import { newProgress } from "./follower_progress.ts";
 
-Deno.test("lowWatermark() is where the last of the living replicas begins", () => {
+Deno.test("lowWatermark() is the lowest log start offset of the live replicas", () => {
   const lowest = (starts: readonly number[], leaderStart = 5) =>
     lowWatermark(
       leaderStart,
@@ -16,7 +16,7 @@ Deno.test("lowWatermark() is where the last of the living replicas begins", () =
   strictEqual(lowest([7, 6]), 5);
   strictEqual(lowest([3, 4]), 3);
   strictEqual(lowest([4, 3]), 3);
-  // Broker 4 is dead; broker 3 has not said it yet.
+  // Broker 4 is dead; broker 3 has not reported it yet.
   strictEqual(lowest([4, 4, 2]), 4);
   strictEqual(lowest([4, -1]), -1);
 });

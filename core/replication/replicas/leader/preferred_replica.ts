@@ -5,7 +5,7 @@
 import type { Progress } from "./follower_progress.ts";
 
 interface ReaderPlace {
-  /** Of the consumer; empty if it does not say. */
+  /** The consumer's rack; empty if it sent none. */
   readonly rack: string;
   readonly fetchOffset: number;
 }
@@ -13,13 +13,13 @@ interface ReaderPlace {
 interface ReplicaPlaces {
   readonly leaderId: number;
   readonly isr: readonly number[];
-  /** `null` if a broker is in none, or cannot be reached by the consumer. */
+  /** `null` if a broker has no rack, or the consumer cannot reach it. */
   readonly rackOf: (brokerId: number) => string | null;
 }
 
 /**
- * The follower to read from: in sync, in the consumer's rack, with the offset in its
- * log; of several the one that is furthest, or else has the highest id.
+ * The follower to read from: in sync, in the consumer's rack, and with the offset in its
+ * log. Of several, the one that is furthest ahead, then the one with the highest id.
  *
  * @returns `null` if the leader is the one to read from.
  */

@@ -37,7 +37,7 @@ Deno.test("a consumer reads from a follower that is in sync and has the offset",
   strictEqual(choose(followers, { fetchOffset: 5 }), 2);
   strictEqual(choose(followers, { fetchOffset: 9 }), 2);
   strictEqual(choose(followers, { fetchOffset: 10 }), null);
-  // Where its log starts is not known yet.
+  // Its log start offset is not known yet.
   strictEqual(choose([follower(2, { startOffset: -1 })]), null);
   strictEqual(
     choose([follower(2, { startOffset: 0 })], { fetchOffset: 0 }),
@@ -45,8 +45,8 @@ Deno.test("a consumer reads from a follower that is in sync and has the offset",
   );
 });
 
-Deno.test("of several followers a consumer reads from the one that is furthest", () => {
-  /** Whichever comes first. */
+Deno.test("of several followers, a consumer reads from the one that is furthest ahead", () => {
+  /** The choice must not depend on the order. */
   const better = (a: Progress, b: Progress) => {
     const chosen = choose([a, b]);
     strictEqual(choose([b, a]), chosen);

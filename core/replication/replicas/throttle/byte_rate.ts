@@ -24,20 +24,17 @@ export class ByteRate {
     } else this.#windows.push({ startMs: nowMs, byteCount });
   }
 
-  /**
-   * How long nothing may go by until the rate, in bytes per second, is no higher than a
-   * limit; 0 if it is not.
-   */
+  /** How long traffic must pause until the rate, in bytes/s, is within a limit; 0 if it already is. */
   msUntil(limit: number, nowMs: number, windows: RateWindows): number {
     const { byteCount, elapsedMs } = this.#sum(nowMs, windows);
     const neededMs = byteCount * 1000 / limit;
     if (byteCount === 0 || neededMs <= elapsedMs) return 0;
-    // The oldest window may be over before.
+    // The oldest window may expire earlier.
     const endMs = Math.min(neededMs, windows.count * windows.sizeMs);
     return Math.max(1, this.#windows[0].startMs + endMs - nowMs);
   }
 
-  /** Over all windows that count still, and one window at least. */
+  /** Over all unexpired windows, and at least one window. */
   #sum(nowMs: number, { count, sizeMs }: RateWindows) {
     const limitMs = nowMs - count * sizeMs;
     while (this.#windows.length > 0 && this.#windows[0].startMs <= limitMs) {

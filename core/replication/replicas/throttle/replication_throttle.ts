@@ -32,14 +32,14 @@ interface ReplicationThrottleOptions {
 export class ReplicationThrottle {
   readonly #options: ReplicationThrottleOptions;
   readonly #rate = new ByteRate();
-  /** Lists as topics have them, made for looking up. */
+  /** The topics' lists of throttled replicas, as sets for lookup. */
   readonly #named = new WeakMap<readonly string[], ReadonlySet<string>>();
 
   constructor(options: ReplicationThrottleOptions) {
     this.#options = options;
   }
 
-  /** How long a partition, if it is behind, has to wait; 0 if it may go on. */
+  /** How long a partition must wait if it is behind; 0 if it may continue. */
   waitMs(partition: Partition): number {
     if (!this.#isNamed(partition)) return 0;
     const { side, clock, config } = this.#options;

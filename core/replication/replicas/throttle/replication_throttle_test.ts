@@ -1,5 +1,5 @@
-// Throttled copies take the time that their rate says, on either side; and other keys
-// of copying that change while brokers run.
+// Throttled replication takes the time that its rate implies, on either side; and other
+// replication settings that change while brokers run.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import {
@@ -31,7 +31,7 @@ async function createFilled(world: BrokerWorld, name: string): Promise<void> {
   client.io.close();
 }
 
-/** Gives a topic a second replica; says how long that took. */
+/** Gives a topic a second replica; returns how long that took. */
 async function copyMs(world: BrokerWorld, topic: string): Promise<number> {
   const { clock } = world.zk.host;
   const startMs = clock.monotonicMs();
@@ -47,7 +47,7 @@ async function copyMs(world: BrokerWorld, topic: string): Promise<number> {
 }
 
 for (const side of ["leader", "follower"] as const) {
-  Deno.test(`what a topic throttles at its ${side} is copied at that rate, and nothing else`, () =>
+  Deno.test(`only what a topic throttles at its ${side} is replicated at that rate`, () =>
     withBrokers(2, async (world) => {
       const { cluster } = world.broker(1).broker;
       const brokerId = side === "leader" ? 1 : 2;
@@ -56,7 +56,7 @@ for (const side of ["leader", "follower"] as const) {
         "slow",
         new Map([[`${side}.replication.throttled.replicas`, `0:${brokerId}`]]),
       );
-      // For one broker, over what is said for all.
+      // A per-broker setting overrides the cluster-wide default.
       const rate = `${side}.replication.throttled.rate`;
       await cluster.setBrokerConfig(null, new Map([[rate, "1"]]));
       await cluster.setBrokerConfig(brokerId, new Map([[rate, `${RATE}`]]));
@@ -66,14 +66,14 @@ for (const side of ["leader", "follower"] as const) {
       );
       ok(await copyMs(world, "other") < 1000);
       const tookMs = await copyMs(world, "slow");
-      // The last fetch may go past the rate, by the most that one carries.
+      // The last fetch may exceed the rate, by up to the maximum fetch size.
       const leastMs = (BYTES - 2 ** 20) / RATE * 1000;
       ok(tookMs > 0.9 * leastMs, `${tookMs} ms`);
       ok(tookMs < 2 * BYTES / RATE * 1000, `${tookMs} ms`);
     }));
 }
 
-Deno.test("partitions go on being copied when the number of fetchers changes", () =>
+Deno.test("replication continues when the number of fetchers changes", () =>
   withBrokers(2, async (world) => {
     const { cluster } = world.broker(1).broker;
     const assignments = new Map(
@@ -102,7 +102,7 @@ Deno.test("partitions go on being copied when the number of fetchers changes", (
   }));
 
 for (const side of ["leader", "follower"] as const) {
-  Deno.test(`a throttle at the ${side} holds no replica back that is in sync (KAFKA-4313)`, () =>
+  Deno.test(`a throttle at the ${side} does not hold back in-sync replicas (KAFKA-4313)`, () =>
     withBrokers(2, async (world) => {
       const { cluster } = world.broker(1).broker;
       const { clock } = world.zk.host;

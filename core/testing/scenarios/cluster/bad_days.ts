@@ -41,7 +41,7 @@ const badDayKinds = [
 ] as const;
 type BadDayKind = typeof badDayKinds[number];
 
-/** What a test fixes for every seed. */
+/** Options that a test fixes for all seeds. */
 export interface BadDaysShape {
   readonly faults?: readonly BadDayKind[];
   /** Whether the controller waits for all replicas before it compares logs. */

@@ -29,7 +29,7 @@ function catches(
   reason: RegExp,
   remove = () => () => {},
 ): void {
-  Deno.test(`the bad days catch it if ${name}`, () =>
+  Deno.test(`the bad-days scenario fails if ${name}`, () =>
     expectCaught(
       { ...badDaysScenario, run: (run) => runBadDays(run, shape) },
       reason,

@@ -9,9 +9,9 @@ interface ClusterBrokerOptions {
   readonly id: number;
   readonly sim: SimHost;
   readonly config: { readonly [key: string]: string | number };
-  /** Whether what is acknowledged is on the disk, so that any power cut is survived. */
+  /** Whether acknowledged records are flushed to disk, so that they survive any power failure. */
   readonly isFlushing: boolean;
-  /** Partitions in whose ISR it is. */
+  /** The partitions whose ISR contains the broker. */
   readonly inSync: (id: number) => Iterable<string>;
   readonly logger: (line: string) => void;
 }
@@ -21,15 +21,15 @@ export class ClusterBroker {
   readonly id: number;
   readonly sim: SimHost;
   /**
-   * Partitions of which it may have lost what it had acknowledged, until the controller
-   * has taken it out of the in-sync replicas; as in `t-0`.
+   * Partitions in which it may have lost acknowledged records, until the controller
+   * removes it from the ISR; as in `t-0`.
    */
   readonly tainted = new Set<string>();
   readonly #options: ClusterBrokerOptions;
   #running: TestBroker | null = null;
   #isStarting = false;
   #isOver = false;
-  /** A sync may have failed: nobody can tell what of the page cache is on the disk. */
+  /** A sync may have failed, so it is unknown which parts of the page cache are on disk. */
   #isInDoubt = false;
 
   constructor(options: ClusterBrokerOptions) {
@@ -42,12 +42,12 @@ export class ClusterBroker {
     return this.sim.name;
   }
 
-  /** `null` while it does not serve. */
+  /** `null` while it is not serving. */
   get running(): TestBroker | null {
     return this.sim.isCrashed ? null : this.#running;
   }
 
-  /** It was stopped, has failed, or could not start: it is to be started again. */
+  /** It was stopped, has failed, or could not start, and needs a restart. */
   get isDown(): boolean {
     return this.#isOver || this.sim.isCrashed;
   }
@@ -56,7 +56,7 @@ export class ClusterBroker {
     return this.#isStarting && !this.isDown;
   }
 
-  /** Begins a life, on what the last one has left. */
+  /** Starts the broker on the data that its previous run left. */
   start(): void {
     const { sim, id, config } = this.#options;
     if (this.#isOver) this.crash(this.#isInDoubt ? "power" : "kill");
@@ -122,7 +122,8 @@ export class ClusterBroker {
 
   #fail(error: Error): void {
     this.#logger(`has failed: ${error.message}`);
-    // The others are well now; later it may have the last copy of what was not flushed.
+    // The other brokers are healthy now; later it may have the last copy of unflushed
+    // records.
     if (!this.#options.isFlushing) return this.crash("power");
     this.#isInDoubt = true;
     this.stop();

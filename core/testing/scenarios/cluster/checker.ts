@@ -1,13 +1,13 @@
-// Looks at every broker of a simulated cluster after each event: what was once below a
-// high watermark is there forever, the same on all that are in sync.
+// Checks every broker of a simulated cluster after each event: records that were once
+// below a high watermark are never lost, and are identical on all in-sync replicas.
 //
-// Where readers may see a record, it is committed. Its batch is remembered, and:
+// A record is committed once consumers can see it. Its batch is recorded, and:
 //
-//   a leader begins a term      it has all that is committed
-//   a high watermark rises      what it passes is what others have there, and
-//                               everybody in sync has it
-//   a high watermark falls      never, in one life of a broker
-//   two lead in one epoch       never
+//   a leader epoch begins       the leader has all committed records
+//   a high watermark rises      the records it passes match those of other replicas, and
+//                               every in-sync replica has them
+//   a high watermark falls      never, within one run of a broker
+//   two leaders in one epoch    never
 
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
@@ -17,15 +17,15 @@ import type { ClusterBroker } from "./broker.ts";
 import { LogMarks } from "./watermarks.ts";
 import type { ClusterStates } from "./states.ts";
 
-/** What is known forever of a partition. */
+/** The committed history of a partition. */
 interface History {
   /** The batches that are committed, by offset. */
   readonly committed: string[];
-  /** Who has led, by leader epoch. */
+  /** The leader of each leader epoch. */
   readonly leaders: Map<number, number>;
 }
 
-/** One broker's replica, as it was seen last. */
+/** One broker's replica, as last observed. */
 interface Seen {
   readonly log: PartitionLog;
   readonly marks: LogMarks;
@@ -41,7 +41,7 @@ export class ClusterJudge {
   readonly #brokers: readonly ClusterBroker[];
   readonly #states: ClusterStates;
   readonly #histories = new Map<string, History>();
-  /** By broker, for the life that it is in. */
+  /** By broker, for its current run. */
   readonly #seen = new Map<object, Map<Partition, Seen>>();
 
   constructor(brokers: readonly ClusterBroker[], states: ClusterStates) {
@@ -54,7 +54,7 @@ export class ClusterJudge {
     return this.#histories.get(`${topicId} ${index}`)?.committed.length ?? 0;
   }
 
-  /** @throws {SimFailure} If something is as it must not be. */
+  /** @throws {SimFailure} If an invariant is violated. */
   look(): void {
     for (const broker of this.#brokers) {
       const { running } = broker;
@@ -74,7 +74,7 @@ export class ClusterJudge {
   ): void {
     const { leaderState } = partition;
     let seen = all.get(partition);
-    // What has failed in this very moment may have shown more just before.
+    // A log that has just failed may have exposed more records right before.
     const log = partition.log ?? seen?.log ?? null;
     if (log === null || (!log.isOnline && log !== seen?.log)) return;
     if (seen?.log !== log) {
@@ -87,7 +87,7 @@ export class ClusterJudge {
       };
       all.set(partition, seen);
     }
-    // What it knew before its term began may be from a time with others in sync.
+    // A high watermark from before its leader epoch may date from a different ISR.
     const isSameLeaderState = leaderState === seen.leaderState;
     if (!isSameLeaderState) {
       seen.leaderState = leaderState;
@@ -126,7 +126,7 @@ export class ClusterJudge {
     this.#checkInSync(partition, highWatermark, name);
   }
 
-  /** Whoever may lead next has all that readers see. */
+  /** Every replica that may become leader has all records that consumers can see. */
   #checkInSync(partition: Partition, end: number, name: string): void {
     const { topic, partition: index } = partition;
     const isr = this.#states.states.get(`${topic}-${index}`)?.isr ?? [];
@@ -157,7 +157,7 @@ export class ClusterJudge {
       `${broker.name} and ${other} both lead ${name} in epoch ${leaderEpoch}`,
     );
     leaders.set(leaderEpoch, broker.id);
-    // It may hear late of a term that is over.
+    // The broker may learn late that its leader epoch has ended.
     const now = this.#states.states.get(name);
     if (now?.leaderEpoch !== leaderEpoch) return;
     const start = partition.log!.logStartOffset;

@@ -1,6 +1,5 @@
-// The clients of a simulated cluster: producers that want each record on all in-sync
-// replicas, a reader, and an admin client that creates, grows and deletes a topic
-// meanwhile.
+// The clients of a simulated cluster: producers with acks=all, a consumer, and an admin
+// client that concurrently creates, expands and deletes a topic.
 
 import { createAdmin } from "../../../client/admin.ts";
 import { createConsumer } from "../../../client/consumer.ts";
@@ -14,9 +13,9 @@ export interface ClientStage {
   readonly random: SimRandom;
   readonly bootstrap: string;
   readonly logger: (line: string) => void;
-  /** Keeps the first thing that must not be. */
+  /** Runs a check and records the first violation. */
   readonly judge: (act: () => void) => void;
-  /** Whether a record is where readers may see it. */
+  /** Whether a record is visible to consumers. */
   readonly isCommitted: (
     topic: string,
     partition: number,
@@ -26,7 +25,7 @@ export interface ClientStage {
 
 const FOR_EVER_MS = "3600000";
 
-/** What a client is given to reach its cluster, whatever befalls that. */
+/** Client settings that keep a client retrying through any cluster fault. */
 function patient({ bootstrap }: ClientStage): Record<string, string> {
   return {
     "bootstrap.servers": bootstrap,
@@ -42,7 +41,7 @@ function patient({ bootstrap }: ClientStage): Record<string, string> {
 export class ClusterWriter {
   readonly name: string;
   readonly isIdempotent: boolean;
-  /** Where each value is, by partition, as it was told. */
+  /** The acknowledged offset of each value, by partition. */
   readonly acknowledged: Map<string, number>[] = [];
   readonly sent: string[][] = [];
   readonly #stage: ClientStage;
@@ -72,7 +71,7 @@ export class ClusterWriter {
     return this.acknowledged.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Sends no more; `run` ends once everything is acknowledged. */
+  /** Stops sending; `run` ends once everything is acknowledged. */
   end(): void {
     this.#isOver = true;
   }
@@ -117,7 +116,7 @@ export class ClusterWriter {
   }
 }
 
-/** Reads everything, from the start on. */
+/** Reads everything from the beginning. */
 export class ClusterReader {
   /** By partition and offset. */
   readonly values: string[][] = [];
@@ -169,12 +168,12 @@ export class ClusterReader {
   }
 }
 
-/** Makes topics, grows them and deletes them, one after another. */
+/** Creates, expands and deletes topics, one after another. */
 export class ClusterOperator {
   readonly #stage: ClientStage;
   readonly #replicationFactor: number;
   #isOver = false;
-  /** What went well. */
+  /** The number of successful changes. */
   changeCount = 0;
 
   constructor(
@@ -213,7 +212,7 @@ export class ClusterOperator {
           : await admin.deleteTopics([name], limits);
         if (error === null) this.changeCount++;
       } catch {
-        // The cluster is not there, or did not respond in time.
+        // The cluster is unreachable, or did not respond in time.
       }
     }
     admin.close();

@@ -1,10 +1,10 @@
-// A whole cluster, of three to five brokers and a coordinator, its producers, a
-// reader and an operator, under kills, power cuts, cut and slow links, stalls,
-// failing and full disks and lost sessions; then all is healed, and must be well.
+// A whole cluster of three to five brokers and a coordinator, with producers, a consumer
+// and an operator, under kills, power failures, broken and slow links, stalls, failing
+// and full disks and lost sessions. Then all faults end, and the cluster must recover.
 //
-//   acknowledged → on every later leader, and read at the offset that was told
+//   acknowledged → on every later leader, and read at the acknowledged offset
 //   idempotent   → read once, in the order in which it was sent
-//   healed       → soon all partitions are led, and all replicas in sync
+//   healed       → soon all partitions have a leader, and all replicas are in sync
 //
 // While it runs, every state of a partition and every high watermark is judged;
 // see the files beside. With every tenth seed, the clients are a tenant (tenancy.ts).
@@ -43,7 +43,7 @@ const PARTITION_COUNT = 2;
 const REPLICATION_FACTOR = 3;
 const SESSION_MS = 1500;
 const STORY_MS = 10_000;
-/** After the last fault, all is well within this. */
+/** The cluster must recover within this time after the last fault. */
 const HEALING_MS = 60_000;
 const LIMIT_MS = 600_000;
 
@@ -53,15 +53,15 @@ export const clusterScenario: Scenario = {
   run: (run) => runCluster(run, { isTenant: run.seed % 10 === 0 }),
 };
 
-/** What is not left to chance. */
+/** Options that are fixed instead of random. */
 export interface ClusterShape {
-  /** Keys of the brokers' configuration. */
+  /** Broker settings. */
   readonly config?: { readonly [key: string]: string | number };
   readonly faults?: readonly ClusterFaultKind[];
   readonly isTenant?: boolean;
 }
 
-/** Runs it; what a shape says holds for each seed. */
+/** Runs the scenario; the shape applies to every seed. */
 export async function runCluster(
   run: ScenarioRun,
   shape: ClusterShape = {},
@@ -121,7 +121,7 @@ class ClusterStory {
       "replica.lag.time.max.ms": random.pick([800, 2000]),
       "replica.fetch.wait.max.ms": 300,
       "log.dir.stall.timeout.ms": 1000,
-      // Where it is small, followers need several fetches to catch up.
+      // With the small value, followers need several fetches to catch up.
       "replica.fetch.max.bytes": random.pick([600, 1_048_576]),
       "log.segment.bytes": random.pick([2000, 1_000_000]),
       ...(this.#isFlushing ? { "log.flush.interval.messages": 1 } : {}),
@@ -170,7 +170,7 @@ class ClusterStory {
     for (const { sim } of this.#brokers) sim.crash("kill");
   }
 
-  /** Keeps the first failure, however deep it is found. */
+  /** Records the first failure, however deep in the stack it is thrown. */
   #judging(act: () => void): void {
     if (this.#failure !== null) return;
     try {
@@ -317,7 +317,7 @@ class ClusterStory {
     }
   }
 
-  /** Stays well for as long as a session may be silent before it ends. */
+  /** Waits until the cluster has stayed healthy for a whole session timeout. */
   async #untilWell(): Promise<boolean> {
     let wellMs = 0;
     for (let round = 0; round < 100 && wellMs < 1.5 * SESSION_MS; round++) {
@@ -328,7 +328,7 @@ class ClusterStory {
     return wellMs >= 1.5 * SESSION_MS;
   }
 
-  /** After a loss the others must be left alone until the controller has heard of it. */
+  /** After a data loss, the other brokers must be spared until the controller has learned of it. */
   async #untilClean(): Promise<void> {
     const isClean = () =>
       this.#brokers.every(({ tainted }) => tainted.size === 0);
@@ -338,14 +338,14 @@ class ClusterStory {
     }
   }
 
-  /** Starts those again that are down, by chance. */
+  /** Restarts each stopped broker with the given probability. */
   #raise(probability: number): void {
     for (const broker of this.#brokers) {
       if (broker.isDown && this.#random.chance(probability)) broker.start();
     }
   }
 
-  /** No faults any more: soon all is well again. */
+  /** Ends all faults; the cluster must recover soon. */
   async #heal(): Promise<void> {
     this.#logger("-- healed");
     this.#net.heal();
@@ -381,7 +381,7 @@ class ClusterStory {
     }
   }
 
-  /** What each broker thinks of each partition, for whoever has to find out. */
+  /** Logs each broker's view of each partition, for debugging. */
   #describe(): void {
     for (const { name, running } of this.#brokers) {
       for (const each of running?.broker.partitions ?? []) {
@@ -403,7 +403,7 @@ class ClusterStory {
   }
 }
 
-/** Everything that was acknowledged is read where it was told to be. */
+/** Checks that every acknowledged record is read at its acknowledged offset. */
 function checkRead(writer: ClusterWriter, reader: ClusterReader): void {
   for (const [partition, acknowledged] of writer.acknowledged.entries()) {
     const values = reader.values[partition];

@@ -9,10 +9,10 @@ import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
 import { caseCount } from "../../thoroughness.ts";
 
 const SEED_COUNT = caseCount(100, 3000);
-/** A rule that is left out shows within so many seeds. */
+/** A removed safeguard must be detected within this many seeds. */
 const PLANT_SEEDS_MAX = 150;
 
-Deno.test(`a cluster loses nothing that was acknowledged, whatever befalls it (${SEED_COUNT} seeds)`, async () => {
+Deno.test(`a cluster loses no acknowledged record under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
   for (let seed = 1; seed <= SEED_COUNT; seed++) {
     const { failure } = await runScenario(clusterScenario, seed);
@@ -23,7 +23,7 @@ Deno.test(`a cluster loses nothing that was acknowledged, whatever befalls it ($
   strictEqual(failures.length, 0, failures.join("\n"));
 });
 
-/** Puts something else in the place of a method of all objects of a class. */
+/** Replaces a method for all instances of a class. */
 type Plant = () => () => void;
 
 function method<T extends object, K extends keyof T & string>(
@@ -48,7 +48,7 @@ function finds(
   reason: RegExp,
   shape: ClusterShape = {},
 ): void {
-  Deno.test(`a cluster is seen to fail where ${name}`, async () => {
+  Deno.test(`the cluster scenario fails if ${name}`, async () => {
     const undo = plant();
     try {
       for (let seed = 1; seed <= PLANT_SEEDS_MAX; seed++) {
@@ -180,7 +180,7 @@ finds(
   },
 );
 
-/** Changes each operation of all that is done together. */
+/** Rewrites each operation of every multi. */
 const changing = (change: (operation: Step) => Step) =>
   method(
     ZooKeeperClient,

@@ -1,5 +1,5 @@
-// What befalls a simulated cluster: faults drawn by chance from those that a run
-// allows, each undone after a while.
+// Faults for a simulated cluster, chosen at random from those that a run allows. Each is
+// undone after a while.
 
 import type { SimNet } from "../../sim/net.ts";
 import type { SimRandom } from "../../sim/random.ts";
@@ -28,16 +28,16 @@ interface ClusterFaultsOptions {
   readonly random: SimRandom;
   readonly net: SimNet;
   readonly brokers: readonly ClusterBroker[];
-  /** Nodes of the coordinator and of clients. */
+  /** The coordinator node and the client nodes. */
   readonly coordinator: string;
   readonly clients: readonly string[];
   readonly kinds: readonly ClusterFaultKind[];
-  /** Whether what is acknowledged is on the disk, so that any power cut is survived. */
+  /** Whether acknowledged records are flushed to disk, so that they survive any power failure. */
   readonly isFlushing: boolean;
-  /** Waits a while for all partitions to be led and in sync; says whether they are. */
+  /** Waits a while for all partitions to have a leader and be in sync; returns whether they are. */
   readonly untilWell: () => Promise<boolean>;
   readonly logger: (line: string) => void;
-  /** Runs something after a while. */
+  /** Runs a callback after a delay. */
   readonly later: (delayMs: number, run: () => void) => void;
 }
 
@@ -49,7 +49,7 @@ export class ClusterFaults {
     this.#options = options;
   }
 
-  /** One fault, now; a power cut may have to wait for a good moment. */
+  /** Injects one fault now; a power failure may have to wait for a safe moment. */
   async strike(): Promise<void> {
     const { random, kinds, brokers, logger, isFlushing } = this.#options;
     const kind = random.pick(kinds);
@@ -88,8 +88,8 @@ export class ClusterFaults {
   }
 
   /**
-   * What was not flushed is lost: the others must be well then, or it was the last
-   * copy, and nobody promises that.
+   * Unflushed data is lost, so the other brokers must be healthy. Otherwise it could be
+   * the last copy, which no guarantee covers.
    */
   async #mayLose(target: ClusterBroker): Promise<boolean> {
     const { isFlushing, net, untilWell } = this.#options;
@@ -126,7 +126,7 @@ export class ClusterFaults {
     }
   }
 
-  /** Others are refused by a broker that lives, and may not hear what comes of it. */
+  /** A live broker refuses connections from others, and may not learn of the consequences. */
   #refuseConnections(name: string): void {
     const { random, net, brokers, coordinator, later } = this.#options;
     for (const { name: other } of brokers) {

@@ -14,7 +14,7 @@ import { check } from "../scenario.ts";
 const STATE = /^\/brokers\/topics\/([^/]+)\/partitions\/(\d+)\/state$/;
 const TOPIC = /^\/brokers\/topics\/([^/]+)$/;
 
-/** A partition as the coordinator has it. */
+/** A partition's state in the coordinator. */
 interface KnownState extends PartitionState {
   readonly topic: string;
   readonly index: number;
@@ -23,7 +23,7 @@ interface KnownState extends PartitionState {
 
 /** Checks every leader and ISR change as the coordinator applies it. */
 export class ClusterStates {
-  /** By topic and number, as in `t-0`. */
+  /** By topic and partition index, as in `t-0`. */
   readonly states = new Map<string, KnownState>();
   readonly #replicas = new Map<
     string,
@@ -31,17 +31,17 @@ export class ClusterStates {
   >();
   readonly #onChanged: (key: string, isr: readonly number[]) => void;
   #controllerEpoch = 0;
-  /** How often a partition got another leader. */
+  /** The number of leader changes. */
   electionCount = 0;
   /** How often a follower joined the in-sync replicas. */
   joinCount = 0;
 
-  /** @param onChanged Told who is in sync now. */
+  /** @param onChanged Called with the new ISR. */
   constructor(onChanged: (key: string, isr: readonly number[]) => void) {
     this.#onChanged = onChanged;
   }
 
-  /** Topics that there are. */
+  /** The existing topics. */
   get topics(): Iterable<string> {
     return this.#replicas.keys();
   }
@@ -50,12 +50,12 @@ export class ClusterStates {
     return this.#replicas.get(topic)?.get(index) ?? [];
   }
 
-  /** How many partitions a topic has been given. */
+  /** A topic's partition count. */
   partitionCount(topic: string): number {
     return this.#replicas.get(topic)?.size ?? 0;
   }
 
-  /** @throws {SimFailure} If a change must not be. */
+  /** @throws {SimFailure} If a change is illegal. */
   applied(txn: Txn): void {
     if (txn.kind !== "multi") return this.#apply(txn);
     if (txn.txns.some(({ kind }) => kind === "error")) return;

@@ -1,5 +1,5 @@
-// What a log of a simulated broker holds, by offset, as its disk has it: learned
-// without a call of the disk, so that watching changes nothing.
+// The on-disk content of a simulated broker's log, by offset. It is tracked without disk
+// calls, so that observing has no side effects.
 
 import { readUint32 } from "../../../platform/base/big_endian.ts";
 import { summarize } from "../../../log/segment/batch_summary.ts";
@@ -10,7 +10,7 @@ const CRC_POSITION = 17;
 
 /** Tracks the content of a simulated broker's log by offset, without calling its disk. */
 export class LogMarks {
-  /** By offset: the batch that holds it, told by its epoch, place and checksum. */
+  /** By offset: the batch that contains it, identified by its epoch, position and checksum. */
   readonly marks: string[] = [];
 
   /** Watches a log from now on. */

@@ -1,10 +1,10 @@
-// A client of a simulated ensemble: a session that goes from server to server, and
-// looks closely at whatever it hears.
+// A client of a simulated ensemble: a session that moves between servers and checks
+// everything it receives.
 //
-//   answers    in the order of the requests; a change's is the committed one
-//   zxids      never go back, on whichever server
-//   reads      what the committed history says of that zxid
-//   watches    an event for the change comes before anything newer is seen
+//   responses  in request order; a change's response is the committed result
+//   zxids      never decrease, on any server
+//   reads      match the committed history at that zxid
+//   watches    the event for a change arrives before anything newer is seen
 
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import { OpCode } from "../../../platform/wire/zookeeper/records.ts";
@@ -34,10 +34,10 @@ interface EnsembleClientOptions {
   readonly random: SimRandom;
   readonly history: EnsembleHistory;
   readonly judge: (run: () => void) => void;
-  /** It is told that its session has ended. */
+  /** Called when the client learns that its session has expired. */
   readonly expired: (sessionId: bigint) => void;
   readonly logger: (line: string) => void;
-  /** What it does with a session, for as long as it is connected. */
+  /** The workload to run on a session while it is connected. */
   readonly work: (client: EnsembleClient) => Promise<void>;
 }
 
@@ -73,7 +73,7 @@ export class EnsembleClient {
     this.#watches = this.#newWatches();
   }
 
-  /** 0n before it has one. */
+  /** 0n until it has a session. */
   get sessionId(): bigint {
     return this.#ticket.sessionId;
   }
@@ -82,7 +82,7 @@ export class EnsembleClient {
     return this.#ticket.timeoutMs;
   }
 
-  /** Goes on until `stop`. */
+  /** Runs until `stop`. */
   async run(): Promise<void> {
     const { clock } = this.#options.host;
     while (!this.#isOver) {
@@ -109,7 +109,7 @@ export class EnsembleClient {
     this.#wire?.close();
   }
 
-  /** Asks for a change. @returns 0, or the code that it was refused with. */
+  /** Requests a change. @returns 0, or the error code. */
   async change(what: EnsembleChange): Promise<number> {
     const { reply, xid } = await this.#order(
       what,
@@ -121,7 +121,7 @@ export class EnsembleClient {
     return reply.errorCode;
   }
 
-  /** Asks for several, which happen together or not at all. */
+  /** Requests several changes atomically. */
   async multi(changes: readonly EnsembleChange[]): Promise<void> {
     const what = { kind: "multi", changes } as const;
     const { reply, xid } = await this.#order(
@@ -132,7 +132,7 @@ export class EnsembleClient {
     this.#committed(xid, reply);
   }
 
-  /** Ends the session; the next one is another. */
+  /** Closes the session; the next connection starts a new one. */
   async closeSession(): Promise<void> {
     this.#isClosing = true;
     const { reply, xid } = await this.#order(
@@ -148,7 +148,7 @@ export class EnsembleClient {
     await this.#ask(OpCode.sync, (writer) => writeText(writer, path));
   }
 
-  /** @returns `null` if it is not there. */
+  /** @returns `null` if the znode does not exist. */
   async get(
     path: string,
     watch: boolean,
@@ -162,7 +162,7 @@ export class EnsembleClient {
     checkChildren(this.#options, path, reply);
   }
 
-  // What comes from the wire.
+  // Callbacks from the connection.
 
   saw(zxid: bigint): void {
     check(
@@ -201,7 +201,7 @@ export class EnsembleClient {
     while (wire.isOpen && !this.#isOver) await work(this);
   }
 
-  /** As clients do, first of all: what has changed meanwhile is heard of now. */
+  /** Restores watches first, as real clients do, so that events for missed changes arrive now. */
   async #setWatches(wire: EnsembleWire): Promise<void> {
     const { dataPaths, childPaths } = this.#watches;
     if (dataPaths.length + childPaths.length === 0) return;

@@ -1,9 +1,9 @@
-// A whole ensemble, of three or five servers and periodically an observer, and the
-// clients of it, under crashes with torn disks, partitions, slow links, stalls, failing
-// disks and drifting clocks; then all is healed, and must be well.
+// A whole ensemble of three or five servers and sometimes an observer, with its clients,
+// under crashes with torn writes, partitions, slow links, stalls, failing disks and
+// drifting clocks. Then all faults end, and the ensemble must recover.
 //
-// While it runs, every transaction that is logged, applied and shown is judged
-// against one history, and so is whatever clients see. See the files beside.
+// During the run, every transaction that is logged, applied or exposed is checked against
+// one history, and so is everything clients see. See the other files in this folder.
 
 import { SimLoop } from "../../sim/loop.ts";
 import { SimNet } from "../../sim/net.ts";
@@ -21,7 +21,7 @@ import { EnsembleHistory, hex } from "./history.ts";
 import type { EnsembleServer, Plant } from "./server.ts";
 
 const STORY_MS = 5000;
-/** After the last fault, clients' changes go on within this. */
+/** Client writes must resume within this time after the last fault. */
 const HEALING_MS = 15_000;
 const CALM_MS = 2500;
 /** All sessions have timed out by then. */
@@ -34,7 +34,7 @@ export const ensembleScenario: Scenario = {
   run: (run) => runEnsemble(run),
 };
 
-/** Runs it, with a fault built in where one is given. */
+/** Runs the scenario, with an injected bug if one is given. */
 export function runEnsemble(
   run: ScenarioRun,
   plant: Plant = {},
@@ -92,7 +92,7 @@ class EnsembleStory {
     await this.#end();
   }
 
-  /** Keeps the first failure, however deep it is found. */
+  /** Records the first failure, however deep in the stack it is thrown. */
   #judge(act: () => void): void {
     if (this.#failure !== null) return;
     try {
@@ -149,7 +149,7 @@ class EnsembleStory {
     }
   }
 
-  /** Starts those again that are down, by chance. */
+  /** Restarts each stopped server with the given probability. */
   #raise(probability: number): void {
     for (const server of this.#servers) {
       if (server.hasFailed || server.isStopped) server.crash("power");
@@ -159,7 +159,7 @@ class EnsembleStory {
     }
   }
 
-  /** No faults any more: within some seconds all is well again. */
+  /** Ends all faults; the ensemble must recover within seconds. */
   async #heal(): Promise<void> {
     this.#run.logger(`${Math.round(this.#loop.nowMs)} -- healed`);
     this.#isFaulty = false;
@@ -190,7 +190,7 @@ class EnsembleStory {
     this.#troubleMs = this.#loop.nowMs;
   }
 
-  /** Nothing but a leader that is held up for a while: no session may end. */
+  /** The only fault is a leader that stalls for a while; no session may expire. */
   async #beCalm(): Promise<void> {
     await this.#wait(CALM_MS);
     const leader = this.#servers.find(({ isLeading }) => isLeading);
@@ -218,7 +218,7 @@ class EnsembleStory {
     );
   }
 
-  /** A client is told that its session has ended. */
+  /** Called when a client learns that its session has expired. */
   #expired(sessionId: bigint): void {
     const isCalm = this.#loop.nowMs - this.#troubleMs > CALM_MS;
     const isOver = !this.#history.reference.sessions.has(sessionId);
@@ -227,7 +227,7 @@ class EnsembleStory {
     );
   }
 
-  /** Whether every server has all that is committed. */
+  /** Whether every server has all committed transactions. */
   #isEven(): boolean {
     const { tail } = this.#history;
     return this.#servers.every(({ tree }) =>
@@ -238,7 +238,7 @@ class EnsembleStory {
   async #end(): Promise<void> {
     this.#troubleMs = Infinity;
     for (const client of this.#clients) client.stop();
-    // Sessions that nobody renews end, and their ephemerals with them.
+    // Sessions that are not renewed expire, and their ephemeral znodes are deleted.
     const { reference } = this.#history;
     const untilMs = this.#loop.nowMs + ENDING_MS;
     const isOver = () => reference.sessions.size === 0 && this.#isEven();

@@ -7,10 +7,10 @@ import type { Plant } from "./server.ts";
 import { caseCount } from "../../thoroughness.ts";
 
 const SEED_COUNT = caseCount(50, 500);
-/** A fault that is built in shows within so many seeds. */
+/** An injected bug must be detected within this many seeds. */
 const PLANT_SEEDS_MAX = 150;
 
-Deno.test(`an ensemble keeps one history, whatever befalls it (${SEED_COUNT} seeds)`, async () => {
+Deno.test(`an ensemble keeps a single history under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
   for (let seed = 1; seed <= SEED_COUNT; seed++) {
     const { failure } = await runScenario(ensembleScenario, seed);
@@ -23,7 +23,7 @@ Deno.test(`an ensemble keeps one history, whatever befalls it (${SEED_COUNT} see
 
 /** Seeds are tried until one fails; it must do so for the expected reason. */
 function finds(name: string, plant: () => Plant, reason: RegExp): void {
-  Deno.test(`an ensemble is seen to fail where ${name}`, async () => {
+  Deno.test(`the ensemble scenario fails if ${name}`, async () => {
     for (let seed = 1; seed <= PLANT_SEEDS_MAX; seed++) {
       const { failure } = await runScenario({
         ...ensembleScenario,
@@ -146,7 +146,7 @@ finds(
   /another tree|reads .* where it is/,
 );
 
-/** Says at once that an epoch is written; the disk never hears of it. */
+/** Reports an epoch as written at once, but never writes it to disk. */
 function forgetfulEpochs(epochs: Epochs): Epochs {
   let { accepted, current } = epochs;
   return {
@@ -168,7 +168,7 @@ function forgetfulEpochs(epochs: Epochs): Epochs {
   } as Partial<Epochs> as Epochs;
 }
 
-/** Timers that are late believe that they are not, and let nobody else go first. */
+/** Late timers do not notice that they are late, and do not yield to other work. */
 function impatientClock(clock: Clock): Clock {
   let assumedMs: number | null = null;
   return {

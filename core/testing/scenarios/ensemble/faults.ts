@@ -1,5 +1,5 @@
-// What befalls a simulated ensemble: faults drawn by chance from those that a run
-// allows, each undone after a while.
+// Faults for a simulated ensemble, chosen at random from those that a run allows. Each is
+// undone after a while.
 
 import type { SimNet } from "../../sim/net.ts";
 import type { SimRandom } from "../../sim/random.ts";
@@ -25,11 +25,11 @@ interface FaultsOptions {
   readonly random: SimRandom;
   readonly net: SimNet;
   readonly servers: readonly EnsembleServer[];
-  /** Nodes of clients. */
+  /** The client nodes. */
   readonly clients: readonly string[];
   readonly kinds: readonly FaultKind[];
   readonly logger: (line: string) => void;
-  /** Runs something after a while. */
+  /** Runs a callback after a delay. */
   readonly later: (delayMs: number, run: () => void) => void;
 }
 
@@ -42,7 +42,7 @@ export class EnsembleFaults {
     this.#options = options;
   }
 
-  /** One fault, now. */
+  /** Injects one fault now. */
   strike(): void {
     const { random, kinds, servers, logger } = this.#options;
     const kind = random.pick(kinds);

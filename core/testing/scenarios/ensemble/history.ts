@@ -1,12 +1,12 @@
-// What an ensemble has agreed on, seen from above: every transaction that any
-// server has logged, which of them are committed, and what the tree is after each.
+// The global history of an ensemble: every transaction that any server has logged, which
+// of them are committed, and the tree after each.
 //
-//   entries    zxid → what it says, and which one is before it: the same everywhere
-//   committed  one line of entries that only grows at its end
+//   entries    zxid → its content and its predecessor: the same on all servers
+//   committed  a single append-only chain of entries
 //   reference  the committed entries applied to a tree, one by one
 //
-// Each committed entry is judged against the request that it answers: given the
-// order, its outcome is what one server alone would have come to.
+// Each committed entry is checked against its request: given the order, its result must
+// match that of a standalone server.
 
 import type { Proposal } from "../../../ensemble/proposal.ts";
 import type { TxnContext } from "../../../ensemble/tree/txn.ts";
@@ -20,17 +20,17 @@ interface Entry {
   readonly proposal: Proposal;
 }
 
-/** A znode as a committed entry left it. */
+/** A znode's state after a committed entry. */
 interface ZnodeState {
   readonly zxid: bigint;
-  /** `null` if it is not there. */
+  /** `null` if the znode does not exist. */
   readonly text: string | null;
   readonly version: number;
   readonly pzxid: bigint;
   readonly childCount: number;
 }
 
-/** What changes of a znode a watch hears of. */
+/** The kind of znode change that triggers a watch. */
 export type WatchedPart = "data" | "child";
 
 const LOW_32_BITS = 0xffffffffn;
@@ -53,11 +53,11 @@ export class EnsembleHistory {
     data: new Map<string, bigint[]>(),
     child: new Map<string, bigint[]>(),
   };
-  /** What each epoch started with, and who led it. */
+  /** The initial tail and the leader of each epoch. */
   readonly #epochs = new Map<bigint, { tail: bigint; leader: number }>();
   #tail = 0n;
 
-  /** The last that is committed. */
+  /** The last committed zxid. */
   get tail(): bigint {
     return this.#tail;
   }
@@ -70,7 +70,7 @@ export class EnsembleHistory {
     return this.#epochs.size;
   }
 
-  /** A server writes a transaction behind its last one. */
+  /** Records that a server appended a transaction to its log. */
   logged(server: number, before: bigint, proposal: Proposal): void {
     const { zxid } = proposal.context;
     const isNext = zxid === before + 1n ||
@@ -93,12 +93,12 @@ export class EnsembleHistory {
     );
   }
 
-  /** The entry before another. */
+  /** The predecessor of an entry. */
   before(zxid: bigint): bigint {
     return this.#entries.get(zxid)!.before;
   }
 
-  /** The last entry up to a zxid; no entry has the number at which an epoch starts. */
+  /** The last entry up to a zxid; no entry has an epoch's starting zxid. */
   entryOf(zxid: bigint): bigint {
     if (zxid === 0n || this.#entries.has(zxid)) return zxid;
     const epoch = this.#epochs.get(zxid >> 32n);
@@ -107,14 +107,14 @@ export class EnsembleHistory {
     return epoch.tail;
   }
 
-  /** The last entry up to a zxid, of those that end with `tail`. */
+  /** The last entry up to a zxid, in the chain that ends with `tail`. */
   ancestor(tail: bigint, zxid: bigint): bigint {
     let at = tail;
     while (at > zxid) at = this.before(at);
     return at;
   }
 
-  /** A server leads: its history is what the epoch starts with. */
+  /** Records that a server became leader; the epoch starts with its history. */
   led(server: number, epoch: bigint, tail: bigint): void {
     const known = this.#epochs.get(epoch);
     check(
@@ -124,7 +124,7 @@ export class EnsembleHistory {
     this.#epochs.set(epoch, { tail, leader: server });
   }
 
-  /** A server shows clients all up to an entry: it and those before are committed. */
+  /** Records that a server exposed an entry to clients, so it and all earlier entries are committed. */
   committed(server: number, zxid: bigint): void {
     if (zxid === 0n || this.#committed.has(zxid)) return;
     const line: bigint[] = [];
@@ -144,12 +144,12 @@ export class EnsembleHistory {
     return this.#digests.get(zxid)!;
   }
 
-  /** A client asks for a change. */
+  /** Records a client's write request. */
   asked(request: EnsembleRequest): void {
     this.#requests.set(keyOf(request.sessionId, request.cxid), request);
   }
 
-  /** The committed answer to a client's request, by its zxid. */
+  /** The committed result of a client's request, by its zxid. */
   respond(sessionId: bigint, cxid: number, zxid: bigint): Proposal {
     const entry = this.#entries.get(zxid);
     const { context } = entry?.proposal ?? {};
@@ -163,7 +163,7 @@ export class EnsembleHistory {
     return entry.proposal;
   }
 
-  /** A znode after all up to a zxid; `null` if it never was. */
+  /** A znode's state as of a zxid; `null` if it never existed. */
   stateAt(path: string, zxid: bigint): ZnodeState | null {
     const states = this.#states.get(path) ?? [];
     return states[states.findLastIndex((state) => state.zxid <= zxid)] ?? null;

@@ -1,5 +1,5 @@
-// What one server of a simulated ensemble has on its disk, across all its restarts, by
-// what its store was given and has confirmed; it must come back with no less.
+// Tracks the on-disk state of one simulated ensemble server across restarts, from the
+// writes that its store received and confirmed. A restart must lose no confirmed write.
 
 import type { Proposal } from "../../../ensemble/proposal.ts";
 import type { Epochs } from "../../../ensemble/quorum/epochs.ts";
@@ -12,7 +12,7 @@ interface JudgedLogOptions {
   readonly history: EnsembleHistory;
   readonly judge: (run: () => void) => void;
   readonly logger: (line: string) => void;
-  /** A session is to end that nobody has closed. */
+  /** Called when a session that was not closed is about to expire. */
   readonly expiring: (sessionId: bigint) => void;
 }
 
@@ -25,12 +25,12 @@ export class JudgedLog {
   readonly #name: string;
   /** The last entry in its files, written or about to be. */
   #tail = 0n;
-  /** What the disk has confirmed: it is there after any crash. */
+  /** The last entry confirmed as durable; it survives any crash. */
   #durable = 0n;
   #applied = 0n;
-  /** The newest epoch that it has been in step with. */
+  /** The newest epoch that it has synced with. */
   #epoch = 0n;
-  /** A whole tree that is being taken over. */
+  /** A snapshot that is being installed. */
   #replacing: bigint | null = null;
 
   constructor(options: JudgedLogOptions) {
@@ -43,7 +43,7 @@ export class JudgedLog {
     return this.#applied;
   }
 
-  /** A life begins with what was found. */
+  /** Called at startup with the recovered state. */
   opened(lastZxid: bigint): void {
     const { history, judge, logger } = this.#options;
     judge(() => {
@@ -73,12 +73,12 @@ export class JudgedLog {
     );
   }
 
-  /** It is in step with an epoch's leader, or leads. */
+  /** Called when it has synced with an epoch's leader, or has become leader. */
   entered(epoch: bigint): void {
     this.#epoch = epoch;
   }
 
-  /** Whoever enters an epoch has all that it begins with on the disk. */
+  /** A server that enters an epoch must have the epoch's initial history on disk. */
   watchEpochs(epochs: Epochs, isAlive: () => boolean): void {
     const { enter } = epochs;
     epochs.enter = (epoch) => {
@@ -87,7 +87,7 @@ export class JudgedLog {
     };
   }
 
-  /** Hears of all that the store is told. */
+  /** Observes all calls to the store. */
   watchStore(store: ZnodeStore, isAlive: () => boolean): void {
     const { judge, history, logger } = this.#options;
     const { log, apply, truncateTo, replaceTree } = store;
@@ -148,7 +148,7 @@ export class JudgedLog {
     this.#applied = zxid;
   }
 
-  /** Until that is done a crash may leave either. */
+  /** Until that completes, a crash may leave either state. */
   #isToGoBack(zxid: bigint): void {
     const { history } = this.#options;
     const kept = history.ancestor(this.#tail, zxid);

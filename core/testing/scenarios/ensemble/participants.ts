@@ -1,4 +1,4 @@
-// Who is in a simulated ensemble: servers and clients, with what chance gives them.
+// The servers and clients of a simulated ensemble, with randomized settings.
 
 import { QuorumConfig } from "../../../ensemble/quorum/quorum_config.ts";
 import { simHost } from "../../sim/host.ts";
@@ -14,7 +14,7 @@ export const TICK_MS = 200;
 const CLIENT_COUNT = 3;
 const HOUR_MS = 3_600_000;
 
-/** What all of them share. */
+/** State shared by all participants. */
 export interface EnsembleStage {
   readonly random: SimRandom;
   readonly loop: SimLoop;
@@ -22,13 +22,13 @@ export interface EnsembleStage {
   readonly history: EnsembleHistory;
   readonly logger: (line: string) => void;
   readonly judge: (act: () => void) => void;
-  /** A leader ends a session. */
+  /** Called when a leader expires a session. */
   readonly expiring: (sessionId: bigint) => void;
-  /** A client is told that its session has ended. */
+  /** Called when a client learns that its session has expired. */
   readonly expired: (sessionId: bigint) => void;
 }
 
-/** Three or five that vote, and sometimes one that observes. */
+/** Three or five voters, and sometimes an observer. */
 export function castServers(
   stage: EnsembleStage,
   plant: Plant,

@@ -1,4 +1,4 @@
-// The bytes of what clients of a simulated ensemble ask for.
+// Encodes the requests of a simulated ensemble's clients.
 
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Writer } from "../../../platform/wire/writer.ts";
@@ -15,7 +15,7 @@ import type { EnsembleChange } from "./rules.ts";
 
 const EVERYBODY = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 
-/** The operation that makes a change. */
+/** The opcode for a change. */
 export function opCodeOf({ kind }: EnsembleChange): number {
   if (kind === "create") return OpCode.create;
   return kind === "set" ? OpCode.setData : OpCode.delete;
@@ -43,7 +43,7 @@ export function writeChange(writer: Writer, change: EnsembleChange): void {
   }
 }
 
-/** Writes several, as the body of a multi. */
+/** Writes several changes as the body of a multi. */
 export function writeMulti(
   writer: Writer,
   changes: readonly EnsembleChange[],
@@ -56,7 +56,7 @@ export function writeMulti(
   header.encode(writer, { type: -1, done: true, err: -1 });
 }
 
-/** Writes what a session brings along to another server. */
+/** Writes the watches that a session restores on another server. */
 export function writeWatches(
   writer: Writer,
   relativeZxid: bigint,

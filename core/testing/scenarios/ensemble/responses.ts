@@ -1,5 +1,4 @@
-// Whether what a client of a simulated ensemble is answered is what the committed
-// history says.
+// Checks the responses to a simulated ensemble's clients against the committed history.
 
 import { decodeUtf8Lossy } from "../../../platform/base/bytes.ts";
 import type { Proposal } from "../../../ensemble/proposal.ts";
@@ -19,7 +18,7 @@ interface Asker {
   readonly judge: (run: () => void) => void;
 }
 
-/** The answer to a change is what was committed. */
+/** Checks that the response to a change matches the committed result. */
 export function checkChange(
   { errorCode, reader }: Reply,
   { txn }: Proposal,
@@ -31,7 +30,7 @@ export function checkChange(
   check(path === txn.path, `Answered ${path}, created ${txn.path}`);
 }
 
-/** A znode is read as it was at the answer's zxid; `null` if it is not there. */
+/** Checks that a znode is read as of the response's zxid; `null` if it does not exist. */
 export function checkGet(
   { name, history, judge }: Asker,
   path: string,
@@ -57,7 +56,7 @@ export function checkGet(
   return { text, version };
 }
 
-/** Children are those at the answer's zxid. */
+/** Checks that the children are those at the response's zxid. */
 export function checkChildren(
   { name, history, judge }: Asker,
   path: string,

@@ -1,5 +1,5 @@
-// What one coordinator alone would answer to a request, the simple way: the rules
-// that every committed transaction of an ensemble is judged by.
+// A simple model of a standalone coordinator's responses. Every committed transaction of
+// an ensemble is checked against it.
 
 import type { Txn, TxnContext } from "../../../ensemble/tree/txn.ts";
 import type { ZnodeTree } from "../../../ensemble/tree/znode_tree.ts";
@@ -25,7 +25,7 @@ export type EnsembleChange =
   }
   | { readonly kind: "delete"; readonly path: string };
 
-/** What a client has asked for. */
+/** A client's request. */
 export interface EnsembleRequest {
   readonly sessionId: bigint;
   readonly cxid: number;
@@ -36,10 +36,10 @@ export interface EnsembleRequest {
 }
 
 /**
- * Judges a transaction before it is applied.
+ * Checks a transaction before it is applied.
  *
- * @param request `null` for what no client has asked for.
- * @throws {SimFailure} If the outcome is not the one that the state asks for.
+ * @param request `null` if no client requested the transaction.
+ * @throws {SimFailure} If the outcome is not the one that the state requires.
  */
 export function checkDecision(
   tree: ZnodeTree,
@@ -121,7 +121,7 @@ function checkChange(
   }
 }
 
-/** The code that a change is refused with; 0 if it is not. */
+/** The error code that a change is rejected with; 0 if it is accepted. */
 function rejectionOf(tree: ZnodeTree, change: EnsembleChange): number {
   const node = tree.get(change.path);
   switch (change.kind) {

@@ -1,5 +1,5 @@
-// One server of a simulated ensemble, across all its restarts: what runs is the real
-// store, peer and client service; what it logs, applies and shows is checked.
+// One server of a simulated ensemble, across all its restarts. It runs the real store,
+// peer and client service; everything it logs, applies and exposes is checked.
 
 import { ClientService } from "../../../ensemble/server/client_service.ts";
 import { Epochs } from "../../../ensemble/quorum/epochs.ts";
@@ -17,7 +17,7 @@ import { type EnsembleHistory, hex } from "./history.ts";
 export const CLIENT_PORT = 2181;
 const DIRECTORY = "/data/coordinator";
 
-/** A fault built in on purpose, to show that a check finds it. */
+/** A deliberately injected bug, to show that a check finds it. */
 export interface Plant {
   readonly host?: (host: Host) => Host;
   readonly store?: (store: ZnodeStore) => void;
@@ -39,9 +39,9 @@ interface EnsembleServerOptions {
   readonly history: EnsembleHistory;
   readonly plant: Plant;
   readonly logger: (line: string) => void;
-  /** The leader ends a session that nobody has closed. */
+  /** Called when the leader expires a session that was not closed. */
   readonly expiring: (sessionId: bigint) => void;
-  /** Keeps the first thing that must not be, wherever it is found. */
+  /** Runs a check and records the first violation. */
   readonly judge: (run: () => void) => void;
 }
 
@@ -81,12 +81,12 @@ export class EnsembleServer {
     return this.sim.name;
   }
 
-  /** The disk has failed, or the process has found something that must not be. */
+  /** The disk has failed, or the process has detected a violated invariant. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** It has left the ensemble in order, or is about to. */
+  /** It has shut down cleanly, or is about to. */
   get isStopped(): boolean {
     return this.#isStopped;
   }
@@ -103,7 +103,7 @@ export class EnsembleServer {
     return this.#running?.store.tree ?? null;
   }
 
-  /** Begins a life. @throws What opening the directory throws. */
+  /** Starts the server. @throws Any error from opening the directory. */
   async start(): Promise<void> {
     const { sim, plant, config, timing } = this.#options;
     const isAlive = sim.lifeTeller;
@@ -144,7 +144,7 @@ export class EnsembleServer {
     if (isAlive()) this.#running = { store, clients, peer };
   }
 
-  /** Ends the life. */
+  /** Crashes the server. */
   crash(cause: "kill" | "power"): void {
     this.#logger(cause);
     this.#running = null;
@@ -152,7 +152,7 @@ export class EnsembleServer {
     this.sim.disk.clearFaults();
   }
 
-  /** Leaves the ensemble in order, and ends. */
+  /** Leaves the ensemble cleanly, and stops. */
   async stop(): Promise<void> {
     const running = this.#running;
     this.#isStopped = true;
@@ -168,7 +168,7 @@ export class EnsembleServer {
     logger(`${Math.round(sim.loop.nowMs)} ${sim.name}: ${line}`);
   }
 
-  /** What ends a connection must not be a mistake of the server's own. */
+  /** A connection must not be closed because of a bug in the server. */
   #hear(line: string): void {
     this.#logger(line);
     const isMistake =
@@ -235,7 +235,7 @@ export class EnsembleServer {
     };
   }
 
-  /** Clients see the tree as it is after an entry. */
+  /** Called when clients can see the tree as of an entry. */
   #shows(store: ZnodeStore, zxid: bigint): void {
     const { history } = this.#options;
     history.committed(this.id, zxid);

@@ -1,5 +1,5 @@
-// The watches of one client's session: each hears of the first change after it was
-// set, before the client is shown anything as new as that change.
+// The watches of one client session. Each fires for the first change after it was set,
+// before the client sees any state as new as that change.
 
 import { EventType } from "../../../ensemble/server/event_type.ts";
 import { check } from "../scenario.ts";
@@ -16,7 +16,7 @@ const PARTS = ["data", "child"] as const;
 export class JudgedWatches {
   readonly #name: string;
   readonly #history: EnsembleHistory;
-  /** Paths, and the zxid that the client was shown when it set the watch. */
+  /** Paths, and the zxid that the client had seen when it set the watch. */
   readonly #armed = {
     data: new Map<string, bigint>(),
     child: new Map<string, bigint>(),
@@ -29,7 +29,7 @@ export class JudgedWatches {
     this.#history = history;
   }
 
-  /** Whether it brings its watches along: what was missed comes in any order. */
+  /** Whether the session is restoring its watches; missed events then arrive in any order. */
   set isResuming(isResuming: boolean) {
     this.#isResuming = isResuming;
     this.#eventZxid = 0n;
@@ -49,7 +49,7 @@ export class JudgedWatches {
     if (!armed.has(path)) armed.set(path, zxid);
   }
 
-  /** The client is shown the tree as of a zxid. */
+  /** Called when the client sees the tree as of a zxid. */
   saw(zxid: bigint): void {
     for (const part of PARTS) {
       for (const [path, armedZxid] of this.#armed[part]) {
@@ -64,7 +64,7 @@ export class JudgedWatches {
     }
   }
 
-  /** The client hears of a change. */
+  /** Called when the client receives a watch event. */
   event(type: number, path: string): void {
     const heard = PARTS.filter((part) =>
       this.#armed[part].has(path) && HEARD[part].includes(type)

@@ -1,5 +1,5 @@
-// A client's connection to one server of a simulated ensemble: requests out,
-// answers in, in order. What it hears is given to its owner at once.
+// A client's connection to one server of a simulated ensemble. Requests and responses
+// stay in order, and incoming messages are passed to the owner at once.
 
 import type { Connection, Host } from "../../../platform/host/host.ts";
 import { readExactly } from "../../../ensemble/quorum/read_exactly.ts";
@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT_MS = 500;
 const PING_XID = -2;
 const EVENT_XID = -1;
 
-/** What a client brings along to a server. */
+/** The session state that a client presents to a server. */
 export interface SessionTicket {
   readonly sessionId: bigint;
   readonly password: Uint8Array;
@@ -27,7 +27,7 @@ export interface SessionTicket {
   readonly lastZxid: bigint;
 }
 
-/** Of a session that is still to begin. */
+/** The ticket for a new session. */
 export function newTicket(timeoutMs: number): SessionTicket {
   const password = new Uint8Array(16);
   return { sessionId: 0n, password, timeoutMs, lastZxid: 0n };
@@ -40,14 +40,14 @@ export interface Reply {
 }
 
 interface WireOwner {
-  /** An answer or a ping has come, and with it news of a zxid. */
+  /** Called with the zxid of each response or ping. */
   saw(zxid: bigint): void;
   event(type: number, path: string): void;
-  /** Runs what judges: a failure of it ends the run. */
+  /** Runs a check; its failure ends the run. */
   judge(run: () => void): void;
 }
 
-/** The connection has ended: what was asked may have happened or not. */
+/** The connection was lost; the request may or may not have been applied. */
 export class ConnectionLost extends Error {
   override readonly name = "ConnectionLost";
 }
@@ -87,7 +87,7 @@ export class EnsembleWire {
   /**
    * Connects, and begins or resumes a session.
    *
-   * @returns `null` instead of a ticket where the session is over.
+   * @returns `null` instead of a ticket if the session has expired.
    */
   static async open(
     host: Host,
@@ -140,9 +140,9 @@ export class EnsembleWire {
   }
 
   /**
-   * Asks, and waits for the answer.
+   * Sends a request and waits for the response.
    *
-   * @param atOnce Runs with the answer, before what comes behind it is looked at.
+   * @param atOnce Called with the response before any later message is processed.
    * @throws {ConnectionLost}
    */
   ask(

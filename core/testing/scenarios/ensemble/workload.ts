@@ -1,5 +1,5 @@
-// What clients of a simulated ensemble do: counters that several raise by their
-// version, names in sequence, ephemerals, several changes at once, watches.
+// The workload of a simulated ensemble's clients: shared counters with version checks,
+// sequential znodes, ephemeral znodes, multis and watches.
 
 import { sleep } from "../../../platform/host/host.ts";
 import type { EnsembleClient } from "./client.ts";
@@ -7,7 +7,7 @@ import type { EnsembleClient } from "./client.ts";
 const COUNTERS = ["/c0", "/c1", "/c2"];
 const QUEUE = "/q";
 
-/** One thing after the other, until the connection ends. */
+/** Runs operations one after another until the connection ends. */
 export async function ensembleWork(client: EnsembleClient): Promise<void> {
   for (const path of [...COUNTERS, QUEUE]) {
     if (await client.get(path, false) === null) {
@@ -79,7 +79,7 @@ async function keepEphemeral(client: EnsembleClient): Promise<void> {
   }
 }
 
-/** In flight together; they are carried out in this order. */
+/** Pipelined requests, which are executed in this order. */
 async function manyAtOnce(client: EnsembleClient): Promise<void> {
   const path = `/own-${client.name}`;
   const results = await Promise.allSettled([

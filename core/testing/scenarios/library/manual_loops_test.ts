@@ -5,7 +5,7 @@ import { libraryScenario } from "./manual_loops.ts";
 
 const SEED_COUNT = caseCount(4, 200);
 
-Deno.test(`the manual's loops lose nothing in silence (${SEED_COUNT} seeds)`, async () => {
+Deno.test(`the manual's loops lose no record silently (${SEED_COUNT} seeds)`, async () => {
   for (let seed = 1; seed <= SEED_COUNT; seed++) {
     const { failure } = await runScenario(libraryScenario, seed);
     equal(failure, null, `deno task sim ${seed} library: ${failure}`);

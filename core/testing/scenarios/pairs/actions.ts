@@ -1,5 +1,5 @@
-// What can be done to a topic. Each action runs on TOPIC of site `a`, checks the records and
-// settings that result, and returns the name of what happened.
+// Actions on a topic. Each runs on TOPIC of site `a`, checks the resulting records and
+// settings, and returns the name of the outcome.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { createShareConsumer } from "../../../client/share/share_consumer.ts";

@@ -1,4 +1,4 @@
-// Features in pairs: what a topic can be, crossed with what can be done to it.
+// Features in pairs: every topic state, crossed with every action on a topic.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { withSites } from "../../fixtures/mirror_world.ts";

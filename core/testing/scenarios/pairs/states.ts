@@ -1,4 +1,4 @@
-// What a topic can be. Each state leaves TOPIC on site `a`, with the committed keys KEYS.
+// Topic states. Each leaves TOPIC on site `a`, with the committed keys KEYS.
 
 import { match } from "node:assert/strict";
 import type { MirrorWorld, SimSite } from "../../fixtures/mirror_world.ts";

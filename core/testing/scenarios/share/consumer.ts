@@ -21,9 +21,9 @@ export interface ConsumerStage {
   readonly host: Host;
   readonly random: SimRandom;
   readonly ledger: ShareLedger;
-  /** The time of the simulation. */
+  /** The simulation time. */
   readonly nowMs: () => number;
-  /** The machine that some broker takes for the group coordinator, or for a leader. */
+  /** The machine that some broker considers the group coordinator, or a leader. */
   readonly coordinator: () => string | null;
   readonly leader: (topicId: string, partition: number) => string | null;
   readonly isOver: () => boolean;

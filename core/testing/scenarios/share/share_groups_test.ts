@@ -6,7 +6,7 @@ import { runScenario } from "../scenario.ts";
 import { shareScenario } from "./share_groups.ts";
 
 const SEED_COUNT = caseCount(4, 500);
-/** A planted bug shows within this many seeds. */
+/** An injected bug must be detected within this many seeds. */
 const PLANT_SEEDS_MAX = 20;
 
 /** The first failure within a number of seeds. */

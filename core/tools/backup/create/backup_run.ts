@@ -69,14 +69,14 @@ interface BackupOptions extends Takeovers {
 
 interface BackupProgress {
   readonly copiedBytes: number;
-  /** Of the offsets that this attempt has to copy, from 0 to 1. */
+  /** The completed fraction of the offsets that this attempt has to copy, from 0 to 1. */
   readonly doneShare: number;
 }
 
 export interface CreatedBackup {
   readonly id: string;
   readonly manifest: Manifest;
-  /** The record data that was new. */
+  /** The size of the new record data. */
   readonly uploadedBytes: number;
 }
 
@@ -91,7 +91,7 @@ export class BackupRun {
   #publisher: Publisher | null = null;
   #clusterId: string | null = null;
   #topics: readonly TopicState[] = [];
-  /** Of the newest backup, even if its data is not reused. */
+  /** The topics of the newest backup, even if its data is not reused. */
   #baseTopics: readonly TopicState[] = [];
   #hasUnpublishedData = false;
   #hasMergeFailed = false;
@@ -101,7 +101,7 @@ export class BackupRun {
   readonly #guard: LocationGuard;
   /** Since the last manifest. */
   #uploadedBytes = 0;
-  /** Of the last manifest. */
+  /** The doubts of the last manifest. */
   #doubts: readonly string[] = [];
 
   constructor(
@@ -136,7 +136,7 @@ export class BackupRun {
     }, shouldRetry);
   }
 
-  /** Makes the checks of a backup, and returns its topics. It writes nothing. */
+  /** Runs a backup's checks, and returns its topics. It writes nothing. */
   preview(): Promise<readonly TopicMetadata[]> {
     return retrying(this.#job, async () => {
       await this.#open();

@@ -1,4 +1,4 @@
-// Reads everything of a cluster that is not a record.
+// Reads all cluster state other than records.
 
 import type { Admin } from "../../../client/admin.ts";
 import { errorOfCode, isUnsupported } from "../../../client/client_error.ts";
@@ -49,7 +49,7 @@ const RETAINING_SETTINGS = [
 interface ClusterLayout {
   /** The topics to back up, sorted by name. */
   readonly topics: readonly TopicMetadata[];
-  /** Of all topics, wanted or not. */
+  /** The ids of all topics, selected or not. */
   readonly topicIds: readonly string[];
   /** Changes with the topics, their leaders, and the group and transaction coordinators. */
   readonly fingerprint: string;
@@ -214,7 +214,7 @@ export async function readAllGroupSettings(
   }
 }
 
-/** What the principal may not read is left out, with a warning. */
+/** Anything that the principal may not read is left out, with a warning. */
 export async function readAccessSettings(
   admin: Admin,
   warnings: string[],

@@ -42,7 +42,7 @@ export interface Cut {
   /** The producers that were examined; `null` if the cluster cannot list transactions. */
   readonly producerIds: ReadonlySet<number> | null;
   readonly warnings: readonly string[];
-  /** From which offsets on a producer's commit markers count as aborts. */
+  /** The offsets from which a producer's commit markers count as aborts. */
   commitEnds(producerId: number): readonly number[];
 }
 
@@ -182,7 +182,7 @@ async function describe(
   return found;
 }
 
-/** Returns whether any broker has done it. Apache Kafka cannot, and an ACL may deny it. */
+/** Returns whether any broker paused commits. Apache Kafka cannot, and an ACL may deny it. */
 async function pauseCommits(
   { cluster }: Admin,
   durationMs: number,

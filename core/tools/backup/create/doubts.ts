@@ -1,5 +1,5 @@
-// What the copied batches reveal against the consistency of a cut. Another cut usually
-// removes a doubt; one that stays becomes a warning of the backup.
+// Signs in the copied batches that a cut may be inconsistent. Another cut usually removes
+// a doubt; one that stays becomes a warning of the backup.
 
 import { lastExtent } from "../format/extent_index.ts";
 import type { Cut } from "./consistent_cut.ts";

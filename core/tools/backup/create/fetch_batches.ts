@@ -95,7 +95,7 @@ export async function fetchBatches(
       ? new RetryError(text)
       : new KafkaError(errorName, text);
   });
-  // Brokers before 0.10.1 cut off a batch that exceeds the limit.
+  // Brokers before 0.10.1 truncate a batch that exceeds the limit.
   const neededBytes = sizeOfCutBatch(results[0].bytes) ?? 0;
   if (neededBytes <= partitionMaxBytes) return results;
   return await fetchBatches(cluster, [wanted[0]], {

@@ -74,7 +74,7 @@ export class LocationGuard {
   /**
    * Compares the cluster with the state that a backup builds on, and changes nothing.
    *
-   * @param topicIds Of all the cluster's topics.
+   * @param topicIds The ids of all the cluster's topics.
    * @throws {ExitError} On a mismatch that the user has not accepted.
    */
   async check(
@@ -110,7 +110,7 @@ export class LocationGuard {
     }
   }
 
-  /** Precedes writes. @throws {ExitError | RetryError} On a mismatch. */
+  /** Call before each write. @throws {ExitError | RetryError} On a mismatch. */
   async beforeWrite(): Promise<void> {
     const nowMs = this.#admin.cluster.host.clock.monotonicMs();
     if (nowMs - (this.#renewedMs ?? -Infinity) < RENEW_EVERY_MS) {

@@ -18,7 +18,7 @@ interface Upload {
   readonly bytes: Uint8Array;
   /** Never rejects. */
   settled: Promise<void>;
-  /** Set while the upload has failed. It is repeated by the next wait. */
+  /** Set after the upload has failed. The next wait retries it. */
   failure: { readonly error: unknown } | null;
 }
 

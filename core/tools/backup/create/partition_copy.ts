@@ -72,7 +72,7 @@ interface CopyContext {
 interface CopyTarget {
   readonly startOffset: number;
   readonly endOffset: number;
-  /** From which offset on a producer's commit markers count as aborts. */
+  /** The offset from which a producer's commit markers count as aborts. */
   commitEnd(producerId: number): number;
 }
 

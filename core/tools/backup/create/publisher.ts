@@ -170,7 +170,7 @@ export class Publisher {
     return this.#published !== null;
   }
 
-  /** A copy without times, which later changes of the partitions leave alone. */
+  /** A copy without times, unaffected by later changes to the partitions. */
   #comparable(manifest: Manifest): Manifest {
     const names = new Set(manifest.topics.map(({ name }) => name));
     const newest = this.#newest;

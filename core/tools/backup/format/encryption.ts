@@ -42,7 +42,7 @@ export class BackupKey {
     this.id = encodeHex(this.#derive("id").subarray(0, 8));
   }
 
-  /** @param place Where the bytes are stored. They decrypt nowhere else. */
+  /** @param place Where the bytes are stored. They cannot be decrypted anywhere else. */
   encrypt(
     place: string,
     plain: Uint8Array,

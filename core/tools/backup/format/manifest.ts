@@ -50,7 +50,7 @@ interface Summary {
   readonly baseOffset: number;
   /** Exclusive. */
   readonly endOffset: number;
-  /** Of the record batches. */
+  /** The size of the record batches. */
   readonly dataBytes: number;
   readonly maxTimestampMs: number;
 }

@@ -6,7 +6,7 @@ import type { Blob } from "./manifest.ts";
 type Range = Pick<Blob, "pack" | "position" | "sizeBytes">;
 
 export class PackRanges {
-  /** By pack: the starts and ends of its ranges, in turns and ascending. */
+  /** By pack: the starts and ends of its ranges, alternating and ascending. */
   readonly #bounds = new Map<string, number[]>();
 
   packs(): Iterable<string> {

@@ -16,7 +16,7 @@ const HELD_MAX_BYTES = 56 * MIB;
 
 interface BlobSource {
   readBlob(blob: Blob, memory?: FrameMemory): Promise<Uint8Array>;
-  /** @param blobs Of one pack, ascending. A result is `null` if it is not intact. */
+  /** @param blobs Blobs of one pack, ascending. A result is `null` if it is not intact. */
   readTogether(blobs: readonly Blob[]): Promise<(Uint8Array | null)[]>;
 }
 

@@ -1,5 +1,5 @@
-// Restores tiered topics that are larger than the brokers' disks. Their local retention is
-// cut to nothing meanwhile, and appends wait until earlier ones have left the disks.
+// Restores tiered topics that are larger than the brokers' disks. Their local retention
+// is minimized meanwhile, and appends wait until earlier ones have left the disks.
 
 import type { Admin } from "../../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../../client/metadata.ts";
@@ -11,7 +11,7 @@ import type { Settings } from "../snapshot.ts";
 
 /** The ListOffsets timestamp of the local log start offset. */
 const EARLIEST_LOCAL = -4;
-/** Of the smallest free space. Deleted segments stay on disk for another minute. */
+/** A fraction of the smallest free space. Deleted segments stay on disk for another minute. */
 const DISK_SHARE = 0.2;
 const POLL_MS = SECOND_MS;
 /** Several task intervals of a broker. */
@@ -43,7 +43,7 @@ export class TierPacer {
     private limitBytes: number,
   ) {}
 
-  /** Returns `null` if so many bytes fit on every disk, or if the free space is unknown. */
+  /** Returns `null` if this many bytes fit on every disk, or if the free space is unknown. */
   static async open(
     job: Job,
     admin: Admin,

@@ -8,22 +8,22 @@ import { printable } from "../formats/rows.ts";
 
 export interface Candidate {
   readonly word: string;
-  /** `""` for nothing to say. */
+  /** `""` if there is no description. */
   readonly doc: string;
 }
 
 export type NameKind = "topic" | "group" | "txn" | "user";
 
-/** Flags of a line by their long names, with their values as typed. */
+/** A command line's flags by their long names, with their values as typed. */
 export type TypedFlags = readonly (readonly [name: string, text: string])[];
 
-/** Lists names in the cluster that the flags lead to. */
+/** Lists names from the cluster that the flags select. */
 type NameSource = (
   kind: NameKind,
   flags: TypedFlags,
 ) => Promise<readonly string[]>;
 
-/** By what an argument, a flag or its value is called. */
+/** The kind of name to complete, by the name of an argument, a flag or its value. */
 const KINDS: readonly (readonly [RegExp, NameKind])[] = [
   [/^topics?($|[:,])/i, "topic"],
   [/^group$/i, "group"],
@@ -31,7 +31,7 @@ const KINDS: readonly (readonly [RegExp, NameKind])[] = [
   [/^user$/i, "user"],
 ];
 
-/** @param words Those after the program's name; the last one is being typed. */
+/** @param words The words after the program's name; the last one is being typed. */
 export async function candidatesOf(
   words: readonly string[],
   table: CommandTable,
@@ -50,7 +50,7 @@ export async function candidatesOf(
   }
   return fitting(found);
 
-  // No shell takes a control code in a word without acting on it.
+  // Shells would interpret a control character in a candidate.
   function fitting(all: Candidate[]): Candidate[] {
     return all.filter(({ word }) =>
       word !== "" && word.startsWith(typed) && printable(word) === word
@@ -106,7 +106,7 @@ async function inCommand(
   return await values("", argument?.name ?? "");
 }
 
-/** Reads a line that is not whole; `open` is the flag that waits for its value. */
+/** Parses an incomplete line; `open` is the flag that still needs its value. */
 function scan(words: readonly string[], rows: FlagRows) {
   const flags: [string, string][] = [];
   let argumentCount = 0;

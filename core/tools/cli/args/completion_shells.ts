@@ -38,7 +38,7 @@ complete -c kq -f -a '(__kq_complete)'
 `,
 };
 
-/** The words of a line that may end anywhere, and the quote that is open there. */
+/** Splits a possibly incomplete line into words, and returns the quote left open at its end. */
 export function splitLine(line: string): { words: string[]; quote: string } {
   const words = [""];
   let quote = "";
@@ -60,9 +60,10 @@ export function splitLine(line: string): { words: string[]; quote: string } {
 }
 
 /**
- * A candidate as a shell's script reads it.
+ * Formats a candidate for a shell's completion script.
  *
- * @param kept The line up to where bash replaces it, which is also after `:` and `=`.
+ * @param kept The line up to where bash starts replacing, which may also be after `:` or
+ * `=`.
  */
 export function candidateLine(
   shell: Shell,
@@ -73,7 +74,7 @@ export function candidateLine(
   if (shell === "zsh") {
     return word.replaceAll(/[\\:]/g, "\\$&") + (doc === "" ? "" : `:${doc}`);
   }
-  // Bash puts it into the line as it is.
+  // Bash inserts it into the line verbatim.
   const { words, quote } = splitLine(kept);
   const rest = word.slice(words.at(-1)!.length);
   if (quote === "'") return rest.replaceAll("'", "'\\''");

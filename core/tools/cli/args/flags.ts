@@ -4,8 +4,8 @@
 /** One flag, by its long name. */
 export interface FlagRow {
   /**
-   * `switch` stands alone; `text`, `whole` (a whole number), `number`, `choice`
-   * (one of `of`) and `duration` (as `10s`, in milliseconds) take a value.
+   * `switch` has no value; `text`, `whole` (an integer), `number`, `choice` (one of `of`)
+   * and `duration` (such as `10s`, in milliseconds) take one.
    */
   readonly kind:
     | "switch"
@@ -26,9 +26,9 @@ export interface FlagRow {
   readonly default?: string | number;
   /** Accepts an empty value. Otherwise that is an error, because it is usually an unset shell variable. */
   readonly allowsEmpty?: true;
-  /** Added to the error for a missing or invalid value, where another tool gives the flag another meaning. */
+  /** Added to the error for a missing or invalid value, if the flag means something else in another tool. */
   readonly hint?: string;
-  /** What stands for the value in the help. */
+  /** The value's placeholder in the help. */
   readonly value?: string;
   readonly doc: string;
 }
@@ -49,7 +49,10 @@ type OneValue<F extends FlagRow> = F extends
   : F["kind"] extends keyof KindValues ? KindValues[F["kind"]]
   : never;
 
-/** What a command gets: a switch is false, a list empty, another flag undefined where it is not given. */
+/**
+ * Parsed flag values. If a flag is not given, a switch is false, a list is empty, and any
+ * other flag is undefined.
+ */
 export type FlagValues<T extends FlagRows> = {
   readonly [K in keyof T]: T[K] extends { readonly many: true }
     ? readonly OneValue<T[K]>[]
@@ -58,15 +61,15 @@ export type FlagValues<T extends FlagRows> = {
     : OneValue<T[K]> | undefined;
 };
 
-/** One argument without a flag. */
+/** One positional argument. */
 export interface ArgumentRow {
   /** In capitals, as in the help. */
   readonly name: string;
   readonly doc: string;
   readonly optional?: true;
-  /** Takes all that are left; only the last one may. */
+  /** Accepts all remaining arguments; only allowed on the last one. */
   readonly many?: true;
-  /** The flag that Kafka's tools have for it, without dashes; it is taken, too. */
+  /** The equivalent flag of Kafka's tools, without dashes; it is accepted too. */
   readonly flag?: string;
   /** Accepts an empty value. */
   readonly allowsEmpty?: true;
@@ -114,7 +117,7 @@ export const listingFlags = {
   },
 } as const satisfies FlagRows;
 
-/** How to reach a cluster: the flags of every client command. */
+/** The connection flags of every client command. */
 export const connectionFlags = {
   "bootstrap-server": {
     kind: "text",
@@ -159,7 +162,7 @@ export const OUTPUT_FORMATS = [
 
 export type OutputFormat = typeof OUTPUT_FORMATS[number];
 
-/** How rows are printed: the flag of every command that prints rows. */
+/** The output format flag of every command that prints rows. */
 export const outputFlags = {
   output: {
     kind: "choice",

@@ -29,7 +29,7 @@ export function commandHelp(
   return `${sections.join("\n\n")}\n`;
 }
 
-/** How a command is called, and what each argument and flag means: also for manual pages. */
+/** A command's usage and the descriptions of its arguments and flags; also used for man pages. */
 export function helpParts(name: string, command: AnyCommand) {
   const words = command.args.map((row) => {
     const word = row.many ? `${row.name}...` : row.name;

@@ -8,7 +8,7 @@ interface Meaning {
   readonly where?: string;
   /** kq's own flag, which takes the same value. */
   readonly same?: string;
-  /** What to do instead, where nothing takes the same value. */
+  /** What to do instead, if no flag accepts the same value. */
   readonly instead?: string;
 }
 
@@ -183,7 +183,7 @@ const FLAGS: { readonly [flag: string]: readonly Meaning[] } = {
 /**
  * The kq equivalent of a flag that a command does not have; `null` for an unknown flag.
  *
- * @param names Of the command's flags, and of its arguments.
+ * @param names The names of the command's flags and arguments.
  */
 export function kafkaFlag(
   shown: string,

@@ -32,7 +32,7 @@ const TOOLS: { readonly [tool: string]: string } = {
   "zookeeper-shell": "zk",
 };
 
-/** Commands by their group and the flag that says what to do. */
+/** Commands by their group and the flag that selects the action. */
 const ACTIONS: {
   readonly [group: string]: { readonly [flag: string]: string };
 } = {
@@ -70,7 +70,7 @@ const ACTIONS: {
   },
 };
 
-/** Commands by the words of rpk and kcl. */
+/** Commands by their rpk and kcl spellings. */
 const SPELLINGS: { readonly [words: string]: string } = {
   "acl create": "acl add",
   "acl delete": "acl remove",

@@ -24,8 +24,8 @@ type FlagValue = boolean | string | number;
 /**
  * Parses the arguments that follow a command's name.
  *
- * @throws {UsageError} For an unknown flag, a missing or wrong value, or an
- * argument too many or too few.
+ * @throws {UsageError} For an unknown flag, a missing or invalid value, or too many or
+ * too few arguments.
  */
 export function parseArgs<T extends FlagRows>(
   argv: readonly string[],
@@ -50,7 +50,7 @@ function absent(row: FlagRow): false | undefined {
 
 interface Collected {
   readonly given: Map<string, FlagValue[]>;
-  /** Arguments that were given by the flag of their row. */
+  /** Positional arguments that were given by their equivalent flag. */
   readonly named: Map<ArgumentRow, string[]>;
   readonly args: string[];
 }
@@ -131,7 +131,7 @@ function emptyValue(name: string): UsageError {
   return new UsageError(`${name} is empty: is a shell variable unset?`);
 }
 
-/** Each argument at the place of its row, however it was given. */
+/** Orders the arguments as their rows, whether given by position or by flag. */
 function inOrder(
   bare: readonly string[],
   named: ReadonlyMap<ArgumentRow, readonly string[]>,
@@ -147,7 +147,7 @@ function inOrder(
   return [...args, ...rest];
 }
 
-/** `--name=value` and `-nvalue` in two. */
+/** Splits `--name=value` and `-nvalue` into flag and value. */
 function splitFlag(arg: string): { shown: string; inline: string | null } {
   if (arg.startsWith("--")) {
     const end = arg.indexOf("=");
@@ -185,7 +185,7 @@ function findRow(
   throw new UsageError(`unknown flag ${shown}${hint}`);
 }
 
-/** All that a flag may be called, as typed; the long name first. */
+/** All spellings of a flag, as typed; the long name first. */
 export function flagNames(name: string, row: FlagRow): string[] {
   const long = [name, ...(row.also ?? [])].filter((other) => other.length > 1);
   return [
@@ -245,7 +245,7 @@ function convert(row: FlagRow, text: string): FlagValue | null {
   }
 }
 
-/** NaN where a number cannot hold the last digit. */
+/** NaN if a number cannot represent the value exactly. */
 function exactNumber(text: string): number {
   const value = Number(text);
   return Number.isSafeInteger(value) ? value : NaN;

@@ -42,7 +42,7 @@ function messageOf(...argv: string[]): string {
   return "taken";
 }
 
-Deno.test("parseArgs() takes flags in every form", () => {
+Deno.test("parseArgs() accepts flags in every form", () => {
   const cases: [argv: string[], expected: { [name: string]: unknown }][] = [
     [["a", "--number", "5"], { number: 5, args: ["a"] }],
     [["--number=5", "a"], { number: 5, args: ["a"] }],
@@ -67,7 +67,7 @@ Deno.test("parseArgs() takes flags in every form", () => {
   for (const [argv, expected] of cases) deepEqual(given(...argv), expected);
 });
 
-Deno.test("parseArgs() gives defaults, and nothing where there is none", () => {
+Deno.test("parseArgs() applies defaults, and leaves flags without one undefined", () => {
   const { flags } = parseArgs(["a"], ROWS, TOPICS);
   equal(flags.acks, "all");
   equal(flags.number, undefined);
@@ -75,7 +75,7 @@ Deno.test("parseArgs() gives defaults, and nothing where there is none", () => {
   deepEqual(flags.header, []);
 });
 
-Deno.test("parseArgs() says what is wrong in one line", () => {
+Deno.test("parseArgs() reports each error in one line", () => {
   const cases: [argv: string[], message: string][] = [
     [["a", "--nubmer", "5"], 'unknown flag --nubmer, did you mean "--number"?'],
     [["a", "-Z"], "unknown flag -Z"],
@@ -105,7 +105,7 @@ Deno.test("parseArgs() says what is wrong in one line", () => {
   for (const [argv, message] of cases) equal(messageOf(...argv), message);
 });
 
-Deno.test("parseArgs() refuses an argument too many", () => {
+Deno.test("parseArgs() rejects an extra argument", () => {
   let message = "";
   try {
     parseArgs(["a", "b"], ROWS, [{ name: "TOPIC", doc: "" }]);

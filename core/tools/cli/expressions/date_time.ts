@@ -8,7 +8,7 @@
 // A time without a zone is UTC. An invalid date or time is rejected, never rounded to a
 // valid one.
 
-/** A moment, in milliseconds since 1970 UTC, or why the text is none. */
+/** A timestamp in milliseconds since 1970 UTC, or the reason why the text is invalid. */
 export type TimeReading =
   | { readonly timestampMs: number }
   | { readonly reason: string };
@@ -18,7 +18,7 @@ const DAY = "(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)";
 const MONTHS = "Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec";
 const CLOCK = String.raw`(\d{1,2}):(\d{2})(?::(\d{2}))?`;
 
-/** Each with its groups' names, in their order. */
+/** Each pattern with the names of its groups, in order. */
 const FORMS: readonly [pattern: RegExp, groups: string][] = [
   [
     new RegExp(
@@ -54,7 +54,7 @@ const FORMS: readonly [pattern: RegExp, groups: string][] = [
 ];
 
 /**
- * Reads a date, or a date and time.
+ * Parses a date, or a date and time.
  *
  * ```ts
  * import { deepEqual } from "node:assert/strict";
@@ -65,7 +65,7 @@ const FORMS: readonly [pattern: RegExp, groups: string][] = [
  * deepEqual(readDateTime("soon"), null);
  * ```
  *
- * @returns `null` for a text of none of these forms.
+ * @returns `null` if the text has none of these forms.
  */
 export function readDateTime(text: string): TimeReading | null {
   for (const [pattern, names] of FORMS) {
@@ -88,7 +88,7 @@ function momentOf(fields: Fields): TimeReading {
   const month = monthOf(fields.month!);
   const hour = hourOf(Number(fields.hour ?? 0), fields.half);
   const ms = Number((fields.fraction ?? "").padEnd(3, "0").slice(0, 3));
-  // A day out of range becomes one of another month.
+  // A day out of range rolls over into another month.
   const date = new Date(Date.UTC(2000, month - 1, day));
   date.setUTCFullYear(year, month - 1, day);
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) {
@@ -111,14 +111,14 @@ function monthOf(text: string): number {
   return index === -1 ? Number(text) : index + 1;
 }
 
-/** Of 12 hours in two halves; 13 PM stays out of range. */
+/** Converts from a 12-hour clock; 13 PM stays out of range. */
 function hourOf(hour: number, half: string | undefined): number {
   if (half === undefined) return hour;
   if (hour < 1 || hour > 12) return hour + 24;
   return hour % 12 + (half.toUpperCase() === "PM" ? 12 : 0);
 }
 
-/** Milliseconds that a zone is ahead of UTC; no place is further than 14 hours. */
+/** A zone's offset from UTC in milliseconds; no zone is more than 14 hours off. */
 function offsetOf(zone: string): number | null {
   const match = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone);
   if (match === null) return 0;

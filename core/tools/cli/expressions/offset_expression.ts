@@ -1,8 +1,8 @@
 // Parses the start and end offset expressions that users type.
 //
-//   earliest | beginning | start | oldest     the first record there is
+//   earliest | beginning | start | oldest     the first available record
 //   latest | end | newest                     after the last one
-//   stored                                    where the group stands
+//   stored                                    the group's committed offset
 //   N    -N    +N                             offset N, N before the end, N after the start
 //   @T                                        the first record at or after a time
 
@@ -27,10 +27,10 @@ const NAMES: { readonly [name: string]: OffsetExpression } = {
 };
 
 /**
- * Reads an offset expression.
+ * Parses an offset expression.
  *
- * @param nowMs What relative times count from.
- * @throws {UsageError} If the text is none.
+ * @param nowMs The base for relative times.
+ * @throws {UsageError} If the text is not a valid expression.
  */
 export function parseOffset(text: string, nowMs: number): OffsetExpression {
   const named = Object.hasOwn(NAMES, text.toLowerCase())
@@ -54,10 +54,10 @@ export function parseOffset(text: string, nowMs: number): OffsetExpression {
 }
 
 /**
- * A point in time that the user typed, for a search by timestamps.
+ * Parses a time that the user typed, for a search by timestamp.
  *
- * @param shown What errors show of it.
- * @throws {UsageError} That says what is wrong with it.
+ * @param shown How errors quote it.
+ * @throws {UsageError} With the reason why it is invalid.
  */
 export function momentOf(shown: string, text: string, nowMs: number): number {
   const reading = readTime(text, nowMs);
@@ -68,25 +68,25 @@ export function momentOf(shown: string, text: string, nowMs: number): number {
       }: ${reading.reason}; ${TIME_FORMS}`,
     );
   }
-  // Below zero are the names of places, such as the end.
+  // Negative timestamps are reserved for special positions, such as the end.
   return Math.max(reading.timestampMs, 0);
 }
 
-/** What is known of a partition while its expressions become offsets. */
+/** The lookups that resolve an expression for one partition. */
 interface OffsetLookup {
-  /** The first offset there is. */
+  /** The log start offset. */
   earliest(): Promise<number>;
   /** The offset after the last record. */
   latest(): Promise<number>;
   /** The first offset at or after a time; `null` if there is none. */
   atTime(timestampMs: number): Promise<number | null>;
-  /** Where the group stands; `null` if it has never been. */
+  /** The group's committed offset; `null` if there is none. */
   stored(): Promise<number | null>;
 }
 
 /**
- * The offset that an expression means for a partition. Counts stay within the
- * partition; an offset given as such is taken as it is.
+ * Resolves an expression for a partition. Relative offsets are clamped to the partition;
+ * an absolute offset is used as given.
  */
 export async function resolveOffset(
   expression: OffsetExpression,

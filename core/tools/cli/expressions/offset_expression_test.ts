@@ -15,7 +15,7 @@ import { UsageError } from "../usage_error.ts";
 
 const NOW = Date.UTC(2024, 4, 1, 12);
 
-Deno.test("parseOffset() reads every form", () => {
+Deno.test("parseOffset() parses every form", () => {
   const time = (timestampMs: number): OffsetExpression => ({
     kind: "time",
     timestampMs,
@@ -52,7 +52,7 @@ Deno.test("parseOffset() reads every form", () => {
   }
 });
 
-Deno.test("parseOffset() refuses what is none", () => {
+Deno.test("parseOffset() rejects invalid expressions", () => {
   const cases = [
     "",
     "x",
@@ -73,7 +73,7 @@ Deno.test("parseOffset() refuses what is none", () => {
   }
 });
 
-Deno.test("parseTime() takes short numbers for seconds", () => {
+Deno.test("parseTime() treats short numbers as seconds", () => {
   equal(parseTime("0", NOW), 0);
   equal(parseTime("99999999999", NOW), 99_999_999_999_000);
   equal(parseTime("100000000000", NOW), 100_000_000_000);
@@ -81,7 +81,7 @@ Deno.test("parseTime() takes short numbers for seconds", () => {
   equal(parseDuration("90"), null);
 });
 
-Deno.test("readTime() reads dates as programs write them", () => {
+Deno.test("readTime() parses dates as programs write them", () => {
   const moment = "2026-12-17T11:00:00Z";
   const cases: [text: string, moment: string][] = [
     ["20261217110000", moment],
@@ -112,7 +112,7 @@ Deno.test("readTime() reads dates as programs write them", () => {
   }
 });
 
-Deno.test("readTime() refuses what the calendar does not have, and what may be two things", () => {
+Deno.test("readTime() rejects nonexistent and ambiguous dates", () => {
   const cases: [text: string, reason: RegExp][] = [
     ["2026-02-30", /no 2026-02-30/],
     ["2026-02-30T00:00:00", /no 2026-02-30/],
@@ -161,7 +161,7 @@ Deno.test("readTime() refuses what the calendar does not have, and what may be t
   }
 });
 
-Deno.test("parseOffset() says how to write a time, and never asks for one before 1970", () => {
+Deno.test("parseOffset() explains the time formats, and never requests a time before 1970", () => {
   throws(() => parseOffset("@2026121711", NOW), {
     name: "UsageError",
     message: 'expected a time, got "@2026121711": this may be a date as well ' +
@@ -175,7 +175,7 @@ Deno.test("parseOffset() says how to write a time, and never asks for one before
   }
 });
 
-Deno.test("resolveOffset() stays within the partition, save for an offset given as such", async () => {
+Deno.test("resolveOffset() stays within the partition, except for an absolute offset", async () => {
   const lookup = {
     earliest: () => Promise.resolve(10),
     latest: () => Promise.resolve(20),
@@ -199,7 +199,7 @@ Deno.test("resolveOffset() stays within the partition, save for an offset given 
   }
 });
 
-Deno.test("parseTopicSpec() reads partitions after a colon", () => {
+Deno.test("parseTopicSpec() parses partitions after a colon", () => {
   const cases: [text: string, topic: string, partitions: number[] | null][] = [
     ["orders", "orders", null],
     ["orders:0", "orders", [0]],
@@ -211,7 +211,7 @@ Deno.test("parseTopicSpec() reads partitions after a colon", () => {
   }
 });
 
-Deno.test("parseTopicSpec() refuses names and partitions that cannot be", () => {
+Deno.test("parseTopicSpec() rejects invalid names and partitions", () => {
   const cases = [
     "",
     ".",

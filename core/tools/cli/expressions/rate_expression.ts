@@ -13,9 +13,9 @@ const UNIT_BYTES: { readonly [unit: string]: number } = {
 };
 
 /**
- * Reads a rate: a number, a unit of bytes, and perhaps `/s`. MB are 10^6 bytes, MiB are
- * 2^20. Mb and mbps are megabits to most people, and are rejected, as is a fraction of
- * a byte: 64.000 may be sixty-four thousand.
+ * Parses a rate: a number, a byte unit, and an optional `/s`. MB is 10^6 bytes, MiB is
+ * 2^20. Mb and mbps are rejected because they usually mean megabits. So is a fraction of
+ * a byte: 64.000 may mean sixty-four thousand.
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
@@ -25,7 +25,7 @@ const UNIT_BYTES: { readonly [unit: string]: number } = {
  * strictEqual(parseRate("fast"), null);
  * ```
  *
- * @returns Bytes per second; `null` for anything else, and for nothing at all.
+ * @returns Bytes per second; `null` for anything else, and for a rate of zero.
  */
 export function parseRate(text: string): number | null {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgt]?i?b)?(?:\/s|ps)?$/i.exec(
@@ -45,7 +45,7 @@ function isBits(unit: string, text: string): boolean {
 
 const SHOWN = [["GB", 1e9], ["MB", 1e6], ["kB", 1e3]] as const;
 
-/** Bytes in the largest unit that leaves one or more, with three digits at most: `82.4 MB`. */
+/** Formats bytes in the largest unit that gives at least 1, with at most three digits: `82.4 MB`. */
 export function formatBytes(count: number): string {
   const [unit, size] = SHOWN.find(([, size]) => count >= size) ?? ["B", 1];
   const amount = count / size;

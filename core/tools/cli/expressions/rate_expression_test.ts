@@ -1,7 +1,7 @@
 import { equal } from "node:assert/strict";
 import { formatBytes, parseRate } from "./rate_expression.ts";
 
-Deno.test("parseRate() reads bytes a second in every unit", () => {
+Deno.test("parseRate() parses bytes per second in every unit", () => {
   const cases: [text: string, rate: number | null][] = [
     ["200MB/s", 2e8],
     ["200 mb", 2e8],
@@ -29,7 +29,7 @@ Deno.test("parseRate() reads bytes a second in every unit", () => {
   for (const [text, rate] of cases) equal(parseRate(text), rate, text);
 });
 
-Deno.test("formatBytes() takes the largest unit", () => {
+Deno.test("formatBytes() uses the largest unit", () => {
   const cases: [count: number, text: string][] = [
     [0, "0 B"],
     [999, "999 B"],

@@ -1,4 +1,4 @@
-// Conditions on records, as `kq consume --where` takes them:
+// Conditions on records, as accepted by `kq consume --where`:
 //
 //   value.order.id == 7 and not (header.source contains test or key == null)
 //
@@ -22,7 +22,7 @@ import { UsageError } from "../usage_error.ts";
 
 export type Condition = (record: RecordFields) => boolean;
 
-/** As it was written, and what that means. */
+/** A literal's source text and its value. */
 interface Literal {
   readonly text: string;
   readonly value: string | number | bigint | boolean | null;
@@ -46,7 +46,7 @@ const NAME = /[\p{L}\p{N}_$@-]+/uy;
 const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/y;
 const LENGTH_MAX = 2000;
 
-/** @throws {UsageError} That says what was expected where. */
+/** @throws {UsageError} With what was expected, and at which position. */
 export function parseCondition(text: string, nowMs: number): Condition {
   if (text.length > LENGTH_MAX) {
     throw new UsageError(`--where: expected ${LENGTH_MAX} characters at most`);
@@ -54,7 +54,7 @@ export function parseCondition(text: string, nowMs: number): Condition {
   return new Parser(text, nowMs).whole();
 }
 
-/** Negative, 0 or positive; NaN where the two cannot be compared. A text may be a number. */
+/** Negative, 0 or positive; NaN if the two cannot be compared. A string may be compared as a number. */
 function order(found: unknown, { text, value }: Literal): number {
   if (found === value) return 0;
   if (typeof found === "string" && typeof value === "string") {

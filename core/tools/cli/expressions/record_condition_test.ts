@@ -28,7 +28,7 @@ function holds(text: string, value: string | null = ORDER): boolean {
   );
 }
 
-Deno.test("conditions tell records apart", () => {
+Deno.test("conditions select the matching records", () => {
   for (
     const [yes, no] of [
       ["value.order.id == 7", "value.order.id == 8"],
@@ -64,7 +64,7 @@ Deno.test("conditions tell records apart", () => {
   }
 });
 
-Deno.test("null, empty and what is no JSON are told apart", () => {
+Deno.test("conditions distinguish null, empty and non-JSON values", () => {
   ok(
     holds("value == null", null) && !holds("value == null", "") &&
       !holds("value == null", "null"),
@@ -79,7 +79,7 @@ Deno.test("null, empty and what is no JSON are told apart", () => {
   ok(holds("value.a == 1", '\0\0\0\0\x07{"a":1}'));
 });
 
-Deno.test("a mistake in a condition is named with its place", () => {
+Deno.test("a syntax error in a condition is reported with its position", () => {
   throws(() => holds("value.id =="), /at column 12, got the end/);
   throws(() => holds("valeu.id == 1"), /no field "valeu".*value/);
   throws(() => holds("key == a b"), /and, or at column 10, got "b"/);

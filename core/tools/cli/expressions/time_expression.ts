@@ -12,7 +12,7 @@ const UNIT_MS: { readonly [unit: string]: number } = {
 };
 
 /**
- * Reads `1h30m`, `500ms`, `7d` or ISO 8601's `PT1H30M`, `P7D`.
+ * Parses `1h30m`, `500ms`, `7d` or ISO 8601's `PT1H30M`, `P7D`.
  *
  * ```ts
  * import { strictEqual } from "node:assert/strict";
@@ -45,13 +45,16 @@ export function parseDuration(text: string): number | null {
   return Math.round(sum);
 }
 
-/** Below this many, digits are seconds since 1970: it lies in 5138 as seconds, in 1973 as milliseconds. */
+/**
+ * Smaller numbers are seconds since 1970. The limit is in the year 5138 as seconds, and
+ * in 1973 as milliseconds.
+ */
 const SECONDS_LIMIT = 1e11;
 
-/** From here on, the year 2286, digits are no milliseconds of anybody's records. */
+/** From here on (the year 2286), a number is not a plausible record timestamp in milliseconds. */
 const MILLISECONDS_LIMIT = 1e13;
 
-/** A point in time as messages show it. */
+/** Formats a timestamp for messages. */
 export function formatMoment(timestampMs: number): string {
   const time = new Date(timestampMs);
   return Number.isNaN(time.getTime())
@@ -65,9 +68,9 @@ export const TIME_FORMS =
   "(13 digits) since 1970, or a time before now as -1h30m";
 
 /**
- * Reads a point in time: milliseconds or seconds since 1970, a date or date and
- * time (`date_time.ts`; UTC unless it says otherwise), or a duration before now,
- * with or without a minus.
+ * Parses a point in time: milliseconds or seconds since 1970, a date or date and time
+ * (`date_time.ts`; UTC unless it has a zone), or a duration before now, with or without a
+ * minus.
  *
  * @returns Milliseconds since 1970; `null` for anything else.
  */
@@ -76,11 +79,11 @@ export function parseTime(text: string, nowMs: number): number | null {
   return "reason" in reading ? null : reading.timestampMs;
 }
 
-/** Reads a point in time as `parseTime` does, and says why a text is none. */
+/** Like `parseTime`, but also reports why a text is invalid. */
 export function readTime(text: string, nowMs: number): TimeReading {
   const trimmed = text.trim();
   if (/^\d+$/.test(trimmed)) return readDigits(trimmed, nowMs);
-  // As programs print the clock: seconds with a fraction.
+  // Seconds with a fraction, as programs print the clock.
   const clock = /^(\d{10})\.(\d{1,9})$/.exec(trimmed);
   if (clock !== null) {
     const ms = clock[2].padEnd(3, "0").slice(0, 3);
@@ -91,8 +94,8 @@ export function readTime(text: string, nowMs: number): TimeReading {
   return readDateTime(trimmed) ?? { reason: "this is not a valid time" };
 }
 
-// Digits alone may be a date without separators, too: `date +%Y%m%d%H%M%S`.
-// What could be both is refused, since years lie between the two.
+// Plain digits may also be a date without separators: `date +%Y%m%d%H%M%S`. Ambiguous
+// input is rejected, because the two readings are years apart.
 function readDigits(digits: string, nowMs: number): TimeReading {
   const date = readDateTime(digits);
   if (date !== null) return date;
@@ -106,12 +109,12 @@ function readDigits(digits: string, nowMs: number): TimeReading {
     : { timestampMs };
 }
 
-/** Whether digits look like a part of a date, or like one with a short year. */
+/** Whether digits look like a partial date, or like a date with a two-digit year. */
 function mayBeDate(digits: string, isFuture: boolean): boolean {
   const size = digits.length;
   if (size === 6 || size === 8) return true;
   if (size >= 4 && size <= 9) return /^(19|20)/.test(digits);
-  // 2026121711 and 2612171100 are seconds, too, but of years to come.
+  // 2026121711 and 2612171100 are also valid as seconds, but in future years.
   if (size === 10 && isFuture) {
     return isDate(`${digits}00`) || isDate(`20${digits}`);
   }

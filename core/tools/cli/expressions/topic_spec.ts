@@ -4,14 +4,14 @@ import { UsageError } from "../usage_error.ts";
 
 export interface TopicSpec {
   readonly topic: string;
-  /** In ascending order, each once; `null` is all of them. */
+  /** In ascending order, without duplicates; `null` means all. */
   readonly partitions: readonly number[] | null;
 }
 
 /** More partitions than any topic has would only fill memory. */
 const PARTITION_COUNT_MAX = 1_000_000;
 
-/** @throws {UsageError} If the name or the partitions are no such thing. */
+/** @throws {UsageError} If the name or the partitions are invalid. */
 export function parseTopicSpec(text: string): TopicSpec {
   const colon = text.indexOf(":");
   const topic = colon === -1 ? text : text.slice(0, colon);
@@ -33,15 +33,15 @@ export function parseTopicSpec(text: string): TopicSpec {
   return { topic, partitions: [...partitions].sort((a, b) => a - b) };
 }
 
-/** Whether a topic can be called so. */
+/** Whether this is a valid topic name. */
 export function isTopicName(topic: string): boolean {
   return /^(?!\.{1,2}$)[\w.-]{1,249}$/.test(topic);
 }
 
 /**
- * Checks a topic's name as the broker will, so that a slip costs no request.
+ * Validates a topic name as the broker does, so that a typo costs no request.
  *
- * @throws {UsageError} If no topic can be called so.
+ * @throws {UsageError} If the name is invalid.
  */
 export function checkTopicName(topic: string): void {
   const reason = topic === ""

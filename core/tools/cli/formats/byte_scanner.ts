@@ -3,13 +3,13 @@
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { UsageError } from "../usage_error.ts";
 
-/** Gives the next bytes of a stream; `null` at its end. */
+/** Returns the next bytes of a stream; `null` at its end. */
 export type ReadChunk = () => Promise<Uint8Array | null>;
 
-/** How much may be taken at once. */
+/** The size limit for a single read. */
 export interface TakeLimit {
   readonly sizeBytes: number;
-  /** Said of what is longer. */
+  /** The error message for longer input. */
   readonly reason: string;
 }
 
@@ -17,23 +17,23 @@ const UNLIMITED: TakeLimit = { sizeBytes: Infinity, reason: "" };
 
 /** The input exceeds the size limit. The caller knows its position. */
 export class TooLongError extends UsageError {
-  /** The same error, at a place such as `line 3`. */
+  /** The same error, with a location such as `line 3`. */
   at(place: string): TooLongError {
     return new TooLongError(`${place}: ${this.message}`);
   }
 }
 
-/** Reads a stream piece by piece; what it gives belongs to the caller. */
+/** Reads a stream piece by piece; the returned bytes belong to the caller. */
 export class ByteScanner {
   readonly #read: ReadChunk;
-  /** What is left stands from `#position` to `#end`; behind it is room. */
+  /** Unread bytes are from `#position` to `#end`; the space after them is free. */
   #buffer: Uint8Array = NO_BYTES;
   #position = 0;
   #end = 0;
   #isEnded = false;
   readonly #limit: TakeLimit;
 
-  /** @param limit What no single take may pass. */
+  /** @param limit The size limit for a single read. */
   constructor(read: ReadChunk, limit: TakeLimit = UNLIMITED) {
     this.#read = read;
     this.#limit = limit;
@@ -45,8 +45,8 @@ export class ByteScanner {
   }
 
   /**
-   * Takes the bytes before a mark of one byte, and the mark, where both are here
-   * already; `null` if the stream has to be read.
+   * Consumes a one-byte delimiter and the bytes before it, if both are buffered; `null`
+   * if the stream has to be read.
    */
   untilBuffered(mark: number): Uint8Array | null {
     const at = this.#buffer.indexOf(mark, this.#position);
@@ -57,9 +57,9 @@ export class ByteScanner {
   }
 
   /**
-   * Takes the bytes before a mark, and the mark.
+   * Consumes a delimiter and the bytes before it.
    *
-   * @returns The bytes; `found` is false where the stream ended without it.
+   * @returns The bytes; `found` is false if the stream ended without the delimiter.
    */
   async until(
     mark: Uint8Array,
@@ -83,25 +83,25 @@ export class ByteScanner {
     }
   }
 
-  /** Takes `count` bytes; fewer only where the stream ends. */
+  /** Consumes `count` bytes; fewer only if the stream ends. */
   async exactly(count: number): Promise<Uint8Array> {
     while (this.#size() < count && await this.#fill());
     return this.#take(Math.min(count, this.#size()));
   }
 
-  /** Takes all that is left. */
+  /** Consumes all remaining bytes. */
   async rest(): Promise<Uint8Array> {
     while (await this.#fill());
     return this.#take(this.#size());
   }
 
-  /** The next byte, which stays; `null` at the end. */
+  /** Returns the next byte without consuming it; `null` at the end. */
   async peek(): Promise<number | null> {
     if (await this.atEnd()) return null;
     return this.#buffer[this.#position];
   }
 
-  /** Takes bytes as long as `goesOn` says so of each. */
+  /** Consumes bytes while `goesOn` returns true. */
   async while(goesOn: (byte: number) => boolean): Promise<Uint8Array> {
     let count = 0;
     for (;;) {
@@ -125,7 +125,7 @@ export class ByteScanner {
     return bytes;
   }
 
-  /** Whoever asks for more has not found the end of what is here. */
+  /** A caller that needs more has found no end in the buffered bytes. */
   async #fill(): Promise<boolean> {
     if (this.#isEnded) return false;
     if (this.#size() > this.#limit.sizeBytes) {
@@ -175,7 +175,7 @@ function indexOf(
   return -1;
 }
 
-/** A scanner over bytes that are there already. */
+/** A scanner over bytes in memory. */
 export function scannerOf(bytes: Uint8Array): ByteScanner {
   let isRead = false;
   return new ByteScanner(() => {

@@ -10,7 +10,7 @@ const OPENERS: readonly number[] = [0x7b, 0x5b];
 const CLOSERS: readonly number[] = [0x7d, 0x5d];
 
 /**
- * Takes a string, object, list, number or word; blanks before it are skipped.
+ * Consumes a string, object, array, number or keyword, skipping leading whitespace.
  *
  * @throws {UsageError} If the input ends inside the value.
  */
@@ -36,7 +36,7 @@ function char(byte: number): string {
   return String.fromCharCode(byte);
 }
 
-/** Tells of each byte whether it is the value's last one. */
+/** Returns a function that reports for each byte whether it ends the value. */
 function valueEnd(): (byte: number) => boolean {
   let depth = 0;
   let inString = false;

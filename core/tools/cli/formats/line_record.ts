@@ -34,7 +34,8 @@ export function isLineFormat(parts: readonly FormatPart[]): boolean {
 }
 
 /**
- * How to take the input of a format as text; `null` if it may be of any bytes.
+ * The line endings for reading a format's input as text; `null` if the input may be
+ * binary.
  *
  * @param isOwn The user supplied the format, and with it the record delimiter.
  */
@@ -57,10 +58,10 @@ export function lineEndsOf(
 }
 
 /**
- * Reads a line by a format of which `isLineFormat` holds.
+ * Parses a line with a format for which `isLineFormat` is true.
  *
- * @param line Without its line feed; the fields are parts of it.
- * @throws {UsageError} If the line does not fit.
+ * @param line Without its line feed; the fields are slices of it.
+ * @throws {UsageError} If the line does not match the format.
  */
 export function parseLine(
   parts: readonly FormatPart[],
@@ -98,7 +99,7 @@ export function parseLine(
   return fields;
 }
 
-/** The last mark ends the line, except for the line feed, which is not in it. */
+/** The last delimiter ends the line, except for its line feed, which the line omits. */
 function lastFieldEnd(line: Uint8Array, mark: Uint8Array): number {
   const end = line.length - (mark.length - 1);
   return end >= 0 && startsAt(line, mark.subarray(0, -1), end) ? end : -1;

@@ -11,7 +11,7 @@ export interface PrintedRecord {
   readonly offset: number;
   /** -1 if the record has none. */
   readonly timestampMs: number;
-  /** The time with full precision, where a number cannot hold it. */
+  /** The timestamp with full precision, if a number cannot hold it. */
   readonly wideTimestampMs?: bigint;
   readonly timestampType: "CreateTime" | "LogAppendTime" | "NoTimestampType";
   /** -1 if it is not known. */
@@ -23,12 +23,12 @@ export interface PrintedRecord {
 
 /** A record as commands read it, to be sent. */
 export interface InputRecord {
-  /** Where it stood in the input, such as `line 3`. */
+  /** Its position in the input, such as `line 3`. */
   readonly place: string;
   readonly topic?: string;
   readonly partition?: number;
   readonly timestampMs?: number;
-  /** As `PrintedRecord` has it. */
+  /** As in `PrintedRecord`. */
   readonly wideTimestampMs?: bigint;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;

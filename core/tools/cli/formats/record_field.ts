@@ -15,7 +15,7 @@ import { UsageError } from "../usage_error.ts";
 export interface Fields {
   readonly bytes: Map<string, Uint8Array | null>;
   readonly numbers: Map<string, number>;
-  /** The timestamp with full precision, where a number cannot hold it. */
+  /** The timestamp with full precision, if a number cannot hold it. */
   wideTimestampMs?: bigint;
   headers: readonly PrintedHeader[];
 }
@@ -25,7 +25,7 @@ export function noFields(): Fields {
   return { bytes: new Map(), numbers: new Map(), headers: [] };
 }
 
-/** Takes the text of a field. */
+/** Sets a field from its text. */
 export function setField(
   fields: Fields,
   part: FormatPart & { readonly kind: "bytes" | "number" },
@@ -44,7 +44,7 @@ export function setField(
   }
 }
 
-/** Sizes count the bytes themselves, not the digits that stand for them. */
+/** Sizes count the decoded bytes, not the characters that encode them. */
 export function encodedSize(
   form: BytesForm,
   size: number | undefined,
@@ -54,12 +54,12 @@ export function encodedSize(
   return form === "base64" ? 4 * Math.ceil(size / 3) : size;
 }
 
-/** Bytes of a number in binary; nothing for one in digits. */
+/** The size of a binary number; `undefined` for a number in digits. */
 export function binarySize(form: NumberForm): number | undefined {
   return form.kind === "binary" ? form.sizeBytes : undefined;
 }
 
-/** @throws {UsageError} If the text is no number. */
+/** @throws {UsageError} If the text is not a number. */
 function numberOf(
   form: NumberForm,
   bytes: Uint8Array | null,
@@ -91,7 +91,7 @@ function noNumber(bytes: Uint8Array | null, place: string): UsageError {
   );
 }
 
-/** @throws {UsageError} If the text is not of the form. */
+/** @throws {UsageError} If the text is not in the given form. */
 function bytesOf(
   form: BytesForm,
   bytes: Uint8Array | null,
@@ -105,7 +105,7 @@ function bytesOf(
     const value: { base64?: unknown } | string | null = JSON.parse(text);
     if (value === null) return null;
     if (typeof value === "string") return encodeUtf8(value);
-    // As written for bytes that are no text; any other JSON is its own bytes.
+    // This is how non-text bytes are written; any other JSON is used verbatim.
     return typeof value.base64 === "string" && Object.keys(value).length === 1
       ? decodeBase64(value.base64)
       : bytes;
@@ -116,7 +116,7 @@ function bytesOf(
   }
 }
 
-/** Bytes as an error shows them. */
+/** Formats bytes for an error message. */
 export function printedMark(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }

@@ -12,7 +12,7 @@ export const FIELDS = [
   "timestamp",
 ] as const;
 
-/** What a schema registry's serializers put first: a zero and the schema's id. */
+/** The prefix that schema registry serializers write: a zero byte and the schema id. */
 const SCHEMA_ID_BYTES = 5;
 
 export class RecordFields {
@@ -21,8 +21,8 @@ export class RecordFields {
   constructor(private readonly record: PrintedRecord) {}
 
   /**
-   * What is at a path: nothing, one value, or one for each header of that name. Bytes are
-   * text, and JSON where the path leads into them.
+   * The values at a path: none, one, or one for each header of that name. Bytes are read
+   * as text, or as JSON if the path leads into them.
    */
   at(field: typeof FIELDS[number], path: readonly string[]): unknown[] {
     const { record } = this;
@@ -40,7 +40,7 @@ export class RecordFields {
     }
   }
 
-  /** Whether key, value or a header has a text in it, in either case. */
+  /** Whether the key, the value or a header contains a string, ignoring case. */
   mentions(lowerCase: string): boolean {
     const { key, value, headers } = this.record;
     const inText = (text: string) => text.toLowerCase().includes(lowerCase);
@@ -59,10 +59,7 @@ export class RecordFields {
   }
 }
 
-/**
- * The number that a text is in JSON, a whole one to its last digit; `null` if it is
- * none.
- */
+/** Parses a JSON number, keeping integers exact; `null` if the text is not a number. */
 export function exactNumber(text: string): number | bigint | null {
   if (!/^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d{1,3})?$/i.test(text)) return null;
   return /^-?\d{16,100}$/.test(text) ? BigInt(text) : Number(text);
@@ -77,7 +74,7 @@ function follow(root: unknown, path: readonly string[]): unknown[] {
   return [found];
 }
 
-/** `null` for what has no fields. */
+/** `null` for a value that has no fields. */
 function documentOf(bytes: Uint8Array): unknown {
   const text = decodeUtf8Lossy(
     bytes[0] === 0 ? bytes.subarray(SCHEMA_ID_BYTES) : bytes,

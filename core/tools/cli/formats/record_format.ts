@@ -6,7 +6,7 @@
 //   %H         number of headers    %% a percent sign    %{ %} braces
 //   \n \t \r \\ \xHH                characters
 //
-// A modifier in braces says how bytes or numbers are written:
+// A modifier in braces selects how bytes or numbers are written:
 //   bytes    {hex} {base64} {json}
 //   numbers  {hex} {big64} {big32} {big16} {big8} {little64} … {byte}
 //   %d       {strftime[%F %T]}, in UTC
@@ -76,7 +76,7 @@ const IN_HEADERS = "kvKV";
 /**
  * Parses a format.
  *
- * @throws {UsageError} With the place of what it does not know.
+ * @throws {UsageError} With the position of the unknown element.
  */
 export function parseRecordFormat(format: string): FormatPart[] {
   return new FormatParser(format).parse();
@@ -155,7 +155,7 @@ class FormatParser {
     return { kind: "headers", parts };
   }
 
-  /** What stands in braces; a bracket keeps braces inside `strftime[…]`. */
+  /** The text in braces; braces inside the brackets of `strftime[…]` are literal. */
   #modifier(): string | null {
     if (this.#format[this.#position] !== "{") return null;
     const match = /^\{(\w+(?:\[[^\]]*\])?)\}/.exec(

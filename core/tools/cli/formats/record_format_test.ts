@@ -75,7 +75,7 @@ Deno.test("recordWriter() prints every field and modifier", () => {
   equal(text(recordWriter("%k{json}")({ ...RECORD, key: null })), "null");
 });
 
-Deno.test("parseRecordFormat() says where it does not understand", () => {
+Deno.test("parseRecordFormat() reports the position of an error", () => {
   const cases: [format: string, reason: RegExp][] = [
     ["%q", /character 1: %q is not a known placeholder/],
     ["ab%", /character 3: % is not a known placeholder/],
@@ -151,7 +151,7 @@ Deno.test("RecordReader reads JSON, hex and base64", async () => {
   await rejects(readAll("%v{json}\\n", '{"a"'), /ends inside a JSON value/);
 });
 
-Deno.test("RecordReader refuses formats whose fields have no end", () => {
+Deno.test("RecordReader rejects formats with undelimited fields", () => {
   for (
     const format of [
       "%k%v\\n",
@@ -165,7 +165,7 @@ Deno.test("RecordReader refuses formats whose fields have no end", () => {
   }
 });
 
-Deno.test("RecordReader refuses sizes and ends that cannot be", async () => {
+Deno.test("RecordReader rejects invalid sizes and ends", async () => {
   await rejects(readAll("%V %v\\n", "99 short"), /ends inside it/);
   await rejects(
     readAll("%V{big32}%v", new Uint8Array([0x7f, 255, 255, 255, 1])),
@@ -174,7 +174,7 @@ Deno.test("RecordReader refuses sizes and ends that cannot be", async () => {
   await rejects(readAll("%V %v\\n", "x y\n"), /expected a number, got "x"/);
 });
 
-Deno.test("what a format with sizes prints, it reads", async () => {
+Deno.test("a format with sizes reads back what it prints", async () => {
   const format = "%K{big32}%V{big32}%H{big16}%k%v%h{%K{big32}%V{big32}%k%v}";
   const content = fc.option(fc.uint8Array({ maxLength: 20 }));
   const records = fc.array(fc.record({
@@ -195,7 +195,7 @@ Deno.test("what a format with sizes prints, it reads", async () => {
   }));
 });
 
-Deno.test("ByteScanner finds marks over the borders of chunks", async () => {
+Deno.test("ByteScanner finds delimiters across chunk boundaries", async () => {
   await fc.assert(fc.asyncProperty(
     fc.array(fc.constantFrom("a", "b", "ab", "||", "|"), { maxLength: 30 }),
     async (chunks) => {
@@ -214,7 +214,7 @@ Deno.test("ByteScanner finds marks over the borders of chunks", async () => {
   ));
 });
 
-Deno.test("a record survives JSON: text, bytes, null, empty, headers", () => {
+Deno.test("a record survives a JSON round trip: text, bytes, null, empty, headers", () => {
   const content = fc.option(fc.uint8Array({ maxLength: 20 }));
   const record = fc.record({
     key: content,
@@ -237,7 +237,7 @@ Deno.test("a record survives JSON: text, bytes, null, empty, headers", () => {
   deepEqual(again.value, odd.value);
 });
 
-Deno.test("recordFromJson() refuses what would be sent wrongly", () => {
+Deno.test("recordFromJson() rejects input that would be sent incorrectly", () => {
   const cases: [line: string, reason: RegExp][] = [
     ["{", /line 4: is not valid JSON/],
     ["[]", /expected a JSON object/],

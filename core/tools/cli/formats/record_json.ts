@@ -17,7 +17,7 @@ import { jsonText } from "./json_text.ts";
 import type { InputRecord, PrintedRecord } from "./printed_record.ts";
 import { UsageError } from "../usage_error.ts";
 
-/** Bytes as JSON holds them. */
+/** The JSON representation of bytes. */
 export type JsonBytes = string | { readonly base64: string } | null;
 
 /** A record as one JSON object. */
@@ -36,7 +36,7 @@ interface JsonRecord {
   }[];
 }
 
-/** Text where the bytes are UTF-8, else base64. */
+/** Text if the bytes are UTF-8, otherwise base64. */
 export function jsonBytes(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null;
   try {
@@ -84,11 +84,11 @@ const FIELDS = [
 ];
 
 /**
- * Reads what `recordToJson` wrote; offset, leader epoch and timestamp type are the
- * broker's to give, and are skipped.
+ * Parses the output of `recordToJson`. Offset, leader epoch and timestamp type are
+ * skipped, because the broker assigns them.
  *
- * @param place How errors call the line.
- * @throws {UsageError} If the line is no such record.
+ * @param place The line's name in errors.
+ * @throws {UsageError} If the line is not a valid record.
  */
 export function recordFromJson(line: string, place: string): InputRecord {
   const object = parseObject(line, place);
@@ -151,7 +151,7 @@ function timeFields(timestamp: unknown, line: string, place: string) {
   return { timestampMs: optionalWhole(timestamp, place, "timestamp") };
 }
 
-/** A whole number as it was written, since `JSON.parse()` rounds it. */
+/** An integer exactly as written, since `JSON.parse()` rounds it. */
 function wideField(line: string, name: string, rounded: number): bigint | null {
   let found: bigint | null = null;
   const revive = (
@@ -165,7 +165,7 @@ function wideField(line: string, name: string, rounded: number): bigint | null {
     }
     return value;
   };
-  // The third argument is newer than the types of the library.
+  // The third argument is not yet in the standard library's types.
   JSON.parse(line, revive as (key: string, value: unknown) => unknown);
   return found;
 }

@@ -1,7 +1,7 @@
 // Parses records from bytes according to a format.
 //
-// A field ends where the literal after it begins, or has as many bytes as a
-// size read before it says; numbers in binary have their own size.
+// A field ends at the literal after it, or has the length given by a preceding size
+// field; binary numbers have a fixed size.
 
 import { decodeUtf8, NO_BYTES } from "../../../platform/base/bytes.ts";
 import { type ByteScanner, TooLongError } from "./byte_scanner.ts";
@@ -19,7 +19,7 @@ import {
 import { type FormatPart, parseRecordFormat } from "./record_format.ts";
 import { UsageError } from "../usage_error.ts";
 
-/** A field's size that no record has: somebody reads text as a binary size. */
+/** No record has a larger field; such a size means that text was read as a binary size. */
 const FIELD_BYTES_MAX = 1 << 30;
 const HEADER_COUNT_MAX = 100_000;
 
@@ -30,7 +30,7 @@ export class RecordReader {
   readonly #isLines: boolean;
   #count = 0;
 
-  /** @throws {UsageError} If the format is none, or cannot be read by. */
+  /** @throws {UsageError} If the format is invalid, or cannot be used for reading. */
   constructor(format: string, scanner: ByteScanner) {
     this.#parts = parseRecordFormat(format);
     this.#scanner = scanner;
@@ -39,11 +39,11 @@ export class RecordReader {
   }
 
   /**
-   * The next record; `null` at the end of the input. A promise only where the
-   * input has to be waited for.
+   * The next record; `null` at the end of the input. Returns a promise only if it has to
+   * wait for input.
    *
-   * @throws {UsageError} That names the record, where the input does not fit
-   * the format or ends inside a record.
+   * @throws {UsageError} If the input does not match the format or ends inside a record;
+   * the message names the record.
    */
   next(): InputRecord | null | Promise<InputRecord | null> {
     if (!this.#isLines) return this.#read();
@@ -73,7 +73,7 @@ export class RecordReader {
   }
 }
 
-/** Says where it was that something had no end. */
+/** Adds the input position to the error for an unterminated field. */
 export async function placed<T>(
   reading: Promise<T>,
   place: string,
@@ -140,7 +140,7 @@ async function readParts(
         !(part.kind === "bytes" && part.form === "json");
       setField(fields, part, text, place);
     }
-    // The literal after a field without size went with it.
+    // The literal after a field without a size was consumed with that field.
     if (endsAtMark) index++;
   }
 }
@@ -162,7 +162,7 @@ async function readText(
     if (bytes.length < size) throw endsInside(place);
     return bytes;
   }
-  // Without a mark the field is the last one, and takes all that is left.
+  // Without a delimiter the field is the last one, and consumes the rest.
   if (mark === null) return await scanner.rest();
   const { bytes, found } = await scanner.until(mark);
   if (!found && !isLast) {
@@ -181,7 +181,7 @@ async function readLiteral(
 ): Promise<void> {
   const bytes = await scanner.exactly(literal.length);
   const isSame = bytes.every((byte, index) => byte === literal[index]);
-  // The end of the last line may be missing.
+  // The last line may lack its line ending.
   if (!isSame || (bytes.length > 0 && bytes.length < literal.length)) {
     throw new UsageError(
       `${place}: expected ${JSON.stringify(printedMark(literal))}, got ${

@@ -20,7 +20,7 @@ import {
 import { jsonBytes } from "./record_json.ts";
 import { formatStrftime } from "./strftime.ts";
 
-/** Turns a record into what is printed. */
+/** Formats a record for output. */
 type RecordWriter = (record: PrintedRecord) => Uint8Array;
 
 type Part<T> = (record: T) => Uint8Array;
@@ -28,7 +28,7 @@ type Part<T> = (record: T) => Uint8Array;
 /**
  * Builds the writer of a format once, for any number of records.
  *
- * @throws {UsageError} If the format is none.
+ * @throws {UsageError} If the format is invalid.
  */
 export function recordWriter(format: string): RecordWriter {
   const parts = parseRecordFormat(format).map(writerOf);

@@ -29,10 +29,7 @@ export interface Column {
 
 export interface RowShape {
   readonly columns: readonly Column[];
-  /**
-   * The field that `name` prints, except for rows whose `error` says that they are no
-   * such thing.
-   */
+  /** The field that `name` prints, except for rows whose `error` shows that the item does not exist. */
   readonly nameField: string;
 }
 
@@ -72,7 +69,7 @@ export async function printRows(
   }
 }
 
-/** Prints one thing: a document in the JSON forms, else a field a line. */
+/** Prints one item: a document in the JSON formats, otherwise one field per line. */
 export async function printDocument(
   out: Output,
   format: OutputFormat,
@@ -114,7 +111,7 @@ function title(field: string): string {
   return field.replaceAll(/([a-z])([A-Z])/g, "$1 $2").toUpperCase();
 }
 
-/** A cell as text: lists by comma, objects as JSON, `-` for nothing. */
+/** A cell as text: lists comma-separated, objects as JSON, `-` for no value. */
 export function cellText(cell: Cell | undefined): string {
   if (cell === null || cell === undefined) return "-";
   if (Array.isArray(cell)) return cell.map((item) => cellText(item)).join(",");
@@ -145,7 +142,7 @@ async function printTable(
 // deno-lint-ignore no-control-regex
 const CONTROL = /[\x00-\x1f\x7f-\x9f]/g;
 
-/** A text that cannot move the cursor or forge a line. */
+/** Escapes text so that it cannot move the cursor or forge a line. */
 export function printable(text: string): string {
   if (text.search(CONTROL) < 0) return text;
   return text.replaceAll(CONTROL, (character) => {
@@ -155,7 +152,7 @@ export function printable(text: string): string {
   });
 }
 
-/** A row as a line of CSV (RFC 4180), without its end. */
+/** A row as a line of CSV (RFC 4180), without the line ending. */
 export function csvLine(
   row: Row,
   columns: readonly Column[],

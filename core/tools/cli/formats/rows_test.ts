@@ -79,7 +79,7 @@ Deno.test("a table cannot move the cursor", async () => {
   );
 });
 
-Deno.test("printDocument() prints a field a line", async () => {
+Deno.test("printDocument() prints one field per line", async () => {
   const process = new FakeProcess();
   const out = new Output(process);
   await printDocument(out, "table", { clusterId: "abc", controllerId: null });

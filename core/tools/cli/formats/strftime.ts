@@ -1,8 +1,8 @@
-// Points in time by the C library's `strftime` directives, in UTC.
+// Formats timestamps with the C library's `strftime` directives, in UTC.
 
 import { UsageError } from "../usage_error.ts";
 
-/** A text as it is, or one directive. */
+/** Literal text, or one directive. */
 export type StrftimePart = string | ((time: Date) => string);
 
 const DAYS = [

@@ -9,7 +9,7 @@ import { byteOrderMark } from "../../../platform/base/decode_text.ts";
 import type { ReadChunk } from "./byte_scanner.ts";
 import { UsageError } from "../usage_error.ts";
 
-/** What ends a line besides `\n`. */
+/** The line endings recognized besides `\n`. */
 export type LineEnds = "any" | "crlf" | "none";
 
 const LINE_FEED = 10;
@@ -21,7 +21,7 @@ export function textStream(read: ReadChunk, lineEnds: LineEnds): ReadChunk {
   return lineEnds === "none" ? text : withLineFeeds(text, lineEnds === "any");
 }
 
-/** Takes a byte order mark away, and decodes by it; other bytes stay as they are. */
+/** Strips a byte order mark and decodes accordingly; input without one is unchanged. */
 function markedText(read: ReadChunk): ReadChunk {
   let decode: ((chunk: Uint8Array | null) => Uint8Array | null) | null = null;
   return async () => {
@@ -43,7 +43,7 @@ function markedText(read: ReadChunk): ReadChunk {
   };
 }
 
-/** As many bytes as tell the encoding; they may come one by one. */
+/** Reads enough bytes to detect the encoding; they may arrive one at a time. */
 async function beginning(
   read: ReadChunk,
 ): Promise<{ bytes: Uint8Array; isEnded: boolean }> {
@@ -59,7 +59,7 @@ async function beginning(
   return { bytes, isEnded: false };
 }
 
-/** Whether to wait for more: an empty line, and a short one, are sent at once. */
+/** Whether to wait for more bytes; an empty or short line is passed on at once. */
 function isUndecided(bytes: Uint8Array): boolean {
   const [first, second] = bytes;
   if (bytes.length < 2) return first !== LINE_FEED && first !== RETURN;
@@ -67,7 +67,7 @@ function isUndecided(bytes: Uint8Array): boolean {
   return (first === 0) !== (second === 0) && bytes.length < 4;
 }
 
-/** Two letters of plain English, each beside a zero; a single one may be data. */
+/** Two ASCII characters, each next to a zero byte; a single one may be data. */
 function isUnmarkedUtf16([first, second, third, fourth]: Uint8Array): boolean {
   return fourth !== undefined && (first === 0) !== (second === 0) &&
     (first === 0) === (third === 0) && (second === 0) === (fourth === 0);
@@ -90,7 +90,7 @@ function decoder(encoding: "utf-16le" | "utf-16be") {
 }
 
 function withLineFeeds(read: ReadChunk, isAlone: boolean): ReadChunk {
-  /** The last byte was `\r`: alone it has been given out as `\n`, else it is held back. */
+  /** The last byte was `\r`. If a lone one ends a line, it was emitted as `\n`; otherwise it is held back. */
   let isAfterReturn = false;
   return async () => {
     const chunk = await read();

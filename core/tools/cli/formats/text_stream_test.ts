@@ -6,7 +6,7 @@ import { UsageError } from "../usage_error.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 
-/** Gives bytes in pieces of one size. */
+/** Returns bytes in chunks of one size. */
 function inPieces(bytes: Uint8Array, size: number): ReadChunk {
   let position = 0;
   return () => {
@@ -31,7 +31,7 @@ async function read(
 
 const latin1 = (text: string) => Buffer.from(text).toString("latin1");
 
-Deno.test("textStream() brings every form of a text to one, however it is cut", async () => {
+Deno.test("textStream() normalizes every form of a text, however it is chunked", async () => {
   const text = "ä:ü\n€ 😀\n\nz";
   const forms = [
     encode(text),
@@ -53,7 +53,7 @@ Deno.test("textStream() brings every form of a text to one, however it is cut", 
   }
 });
 
-Deno.test("textStream() ends lines where it is told to", async () => {
+Deno.test("textStream() uses the requested line endings", async () => {
   const cases: [lineEnds: LineEnds, input: string, expected: string][] = [
     ["any", "a\r\rb\r\n\r\nc\r", "a\n\nb\n\nc\n"],
     ["crlf", "a\r\rb\r\n\r\nc\r", "a\r\rb\n\nc\r"],
@@ -70,7 +70,7 @@ Deno.test("textStream() ends lines where it is told to", async () => {
   }
 });
 
-Deno.test("textStream() passes on bytes of no encoding, and what only begins as a mark", async () => {
+Deno.test("textStream() passes through binary data and partial byte order marks", async () => {
   for (const bytes of [[0xe4, 10], [0xef, 0xbb, 10], [0xef], [0xff], [0]]) {
     const given = Uint8Array.from(bytes);
     const expected = Buffer.from(given).toString("latin1");
@@ -80,13 +80,13 @@ Deno.test("textStream() passes on bytes of no encoding, and what only begins as 
   }
 });
 
-Deno.test("textStream() gives a typed line without waiting for the next", async () => {
+Deno.test("textStream() returns a typed line without waiting for the next", async () => {
   const chunks = ["\n", "a\r"].map(encode);
   const next = textStream(() => Promise.resolve(chunks.shift()!), "any");
   deepEqual([await next(), await next()], [encode("\n"), encode("a\n")]);
 });
 
-Deno.test("textStream() refuses half a character, and UTF-16 without its mark", async () => {
+Deno.test("textStream() rejects a truncated character, and UTF-16 without a byte order mark", async () => {
   await rejects(
     read(Uint8Array.of(0xff, 0xfe, 0x41), "any", 1000),
     new UsageError("the input begins as UTF-16LE text, and is none"),

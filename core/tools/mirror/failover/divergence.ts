@@ -52,7 +52,7 @@ async function* batchesFrom(
   }
 }
 
-/** What one side alone has, the other has compacted away. */
+/** A record that only one side has was compacted away on the other. */
 async function firstDifference(
   ones: AsyncGenerator<Uint8Array, void>,
   others: AsyncGenerator<Uint8Array, void>,

@@ -53,14 +53,14 @@ export class Failback {
     this.#link = link;
   }
 
-  /** What groups have committed of these topics, at one of the clusters. */
+  /** The groups' committed offsets for these topics, on one of the clusters. */
   async offsets(side: "source" | "target"): Promise<GroupOffset[]> {
     const names = new Set(
       this.ways.map(({ mirrored }) =>
         side === "source" ? mirrored.topic : mirrored.copyName
       ),
     );
-    // At the source every group is concerned by a cut, whether it is mirrored or not.
+    // On the source, a truncation affects every group, mirrored or not.
     const choice = side === "source" ? ALL_GROUPS : this.#link.flow.names;
     return (await readOffsets(this.#link[side], choice)).filter(({ topic }) =>
       names.has(topic)
@@ -76,7 +76,10 @@ export class Failback {
     if (group !== undefined) throw this.#inUse(group, side);
   }
 
-  /** For each topic: of groups that still read, or whose place at the source is known only roughly. */
+  /**
+   * Per topic, the records read again by groups that are still consuming, or whose source
+   * position is only approximate.
+   */
   async readAgain(offsets: readonly GroupOffset[]): Promise<number[]> {
     const { target } = this.#link;
     const active = await activeGroups(target, offsets);
@@ -108,7 +111,7 @@ export class Failback {
     );
   }
 
-  /** After `copyBack`. */
+  /** Call after `copyBack`. */
   async finish(): Promise<void> {
     await this.#each((way) => way.close());
     await this.checkIdle("target", await this.offsets("target"));
@@ -131,7 +134,7 @@ export class Failback {
     await this.#each((way) => way.finish());
   }
 
-  /** Topics of one share have one transactional id, and so go one after another. */
+  /** Topics of one share use the same transactional id, so they run sequentially. */
   async #each(step: (way: FailbackMethod) => Promise<void>): Promise<void> {
     const shares = [
       ...Map.groupBy(this.ways, ({ mirrored }) => mirrored.ledger).values(),

@@ -21,7 +21,7 @@ import {
 import { type Span, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 
-/** Where the two parted, on both sides. */
+/** The divergence point, on both sides. */
 async function partingOf(
   mirrored: Mirrored,
   partition: number,
@@ -40,9 +40,9 @@ async function partingOf(
 export class FailbackByAppend implements FailbackMethod {
   readonly cuts = false;
   readonly #parts: ReturnParts;
-  /** From where on the copy's records go back. */
+  /** The offsets from which the mirror topic's records are copied back. */
   readonly #starts: readonly number[];
-  /** Of the way back, at the source. */
+  /** The failback's ledger, on the source. */
   readonly #ledger: Ledger;
   #pair: Pair | null = null;
   #maps: readonly OffsetMap[] = [];
@@ -53,7 +53,8 @@ export class FailbackByAppend implements FailbackMethod {
   ): Promise<FailbackByAppend> {
     const { link, original, copy, topic, ledger } = mirrored;
     const spans = await spansOf(link.source, original?.partitions ?? []);
-    // Once records have gone back, the source no longer tells where the two parted.
+    // Once records have been copied back, the source no longer shows the divergence
+    // point.
     const noted = original === null ? null : ledger.returning(topic);
     const points = noted !== null
       ? []
@@ -130,7 +131,8 @@ export class FailbackByAppend implements FailbackMethod {
     const hasReadOn = found !== null &&
       found > map.inCopy(map.origin.since[0])!.offset;
     if (hasReadOn || !this.mirrored.hasOriginal) return found;
-    // Who has read none of what goes back reads the source's tail first.
+    // A group that has read none of the records to copy back reads the source's tail
+    // first.
     return this.mirrored.translation(partition).atSource(
       Math.min(offset, map.origin.since[0]),
     )?.offset ?? null;

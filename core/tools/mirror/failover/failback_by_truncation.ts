@@ -1,9 +1,9 @@
 // Failback between two kq clusters, which preserves all offsets.
 //
 //   at the source                          at the target
-//   marked, and cut where the two parted   promoted
-//   a copy of the copy                     closed, once nearly all is back
-//   without a mark                         a copy again, just before
+//   marked, and truncated at divergence    promoted
+//   a mirror of the mirror topic           closed, once nearly all is copied back
+//   without a mark                         a mirror topic again, just before
 //
 // At no time may clients write to both.
 
@@ -40,7 +40,7 @@ import {
 } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 
-/** The marks of the source's topic while it is cut, and afterwards. */
+/** The marks of the source topic during and after its truncation. */
 function marksOf(
   { link, copy }: Mirrored,
 ): { readonly cutting: Mark; readonly following: Mark } {
@@ -51,7 +51,7 @@ function marksOf(
   };
 }
 
-/** Whether the source's topic is on its way back. */
+/** Whether the source topic's failback is in progress. */
 export function isReturning(mirrored: Mirrored): boolean {
   const { original, keepsOffsets } = mirrored;
   return keepsOffsets && original !== null &&
@@ -66,11 +66,11 @@ function isCut(mirrored: Mirrored): boolean {
       marksOf(mirrored).following.source;
 }
 
-/** What becomes of one partition of the source. */
+/** The failback plan for one source partition. */
 interface Cut extends Span {
-  /** From here on its offsets, and those of its groups, are not the copy's. */
+  /** From this offset on, the partition's offsets and those of its groups differ from the mirror topic's. */
   readonly parted: number;
-  /** From here on it is filled from the copy. */
+  /** From this offset on, it is refilled from the mirror topic. */
   readonly cut: number;
 }
 
@@ -90,7 +90,7 @@ async function cutOf(
       parted: Math.max(parted, mirrored.promotedOffsets[partition] ?? 0),
     };
   }
-  // On any replica, records that go may have compacted away those before them.
+  // On any replica, the truncated records may have compacted away earlier ones.
   const isWhole = isCompacted(mirrored.original!.settings);
   return {
     ...span,
@@ -103,7 +103,7 @@ export class FailbackByTruncation implements FailbackMethod {
   readonly cuts = true;
   readonly tail: readonly Missing[];
   readonly #parts: ReturnParts;
-  /** Of the source's partitions. */
+  /** One entry per source partition. */
   readonly #plan: readonly Cut[];
   #pair: Pair | null = null;
   #ends: readonly Span[] = [];

@@ -25,22 +25,22 @@ import { throwFirst } from "../../../client/results.ts";
 
 const RETRY_MS = 200;
 
-/** One topic's way back; each step may be done again. */
+/** One topic's failback; each step can be repeated. */
 export interface FailbackMethod {
   readonly mirrored: Mirrored;
-  /** What the source has, and the copy never got. */
+  /** Records of the source that were never mirrored. */
   readonly tail: readonly Missing[];
-  /** Whether the tail is dropped; else it stays, and groups that read on in the copy pass it. */
+  /** Whether the tail is dropped. Otherwise it stays, and groups that continued in the mirror topic skip it. */
   readonly cuts: boolean;
-  /** How many records go back. */
+  /** The number of records to copy back. */
   readonly toCopy: number;
-  /** Brings back what the copy has by now; its clients go on. */
+  /** Copies back the mirror topic's current records while its clients keep running. */
   copyBack(offsets: readonly GroupOffset[]): Promise<void>;
-  /** Brings back the rest, after which nothing more may come. */
+  /** Copies back the remaining records; no more may be written afterwards. */
   close(): Promise<void>;
-  /** Where a reader of the copy goes on at the source, once it is closed. */
+  /** The source offset at which a consumer of the closed mirror topic continues. */
   translate(partition: number, offset: number): number | null;
-  /** Makes the copy a copy again, and gives the topic to clients. */
+  /** Makes the promoted topic a mirror topic again, and opens the source topic to clients. */
   finish(): Promise<void>;
 }
 
@@ -51,10 +51,13 @@ export interface ReturnParts {
   readonly say: (line: string) => void;
 }
 
-/** Clients are in the way. */
+/** Active clients block the operation. */
 export class InUse extends Error {}
 
-/** Gives the source a topic with the copy's partitions and settings. @param mark Of a new one. */
+/**
+ * Ensures that the source has a topic with the mirror topic's partitions and settings.
+ * @param mark The mark for a new topic.
+ */
 export async function pairBack(
   back: Link,
   { topic, copy, original }: Mirrored,
@@ -96,7 +99,7 @@ export async function pairBack(
   };
 }
 
-/** Tries again what may pass, until it has failed for the link's time. */
+/** Retries transient errors until they have lasted for the link's timeout. */
 export async function patiently<T>(
   { host: { clock }, timeoutMs }: Link,
   work: () => Promise<T>,
@@ -113,7 +116,7 @@ export async function patiently<T>(
   }
 }
 
-/** Copies one topic up to where it ends now. */
+/** Copies one topic up to its current end offsets. */
 export function copyAll(
   parts: ReturnParts,
   pair: Pair,
@@ -147,7 +150,7 @@ export function copyAll(
         );
       for (let before; (before = left()) > 0;) {
         await copier.round();
-        // A reader waits for its source forever; this ends where that is away.
+        // A reader waits for its source forever; this fails if the source is unreachable.
         if (left() === before) await look();
       }
     } finally {

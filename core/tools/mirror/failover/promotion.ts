@@ -1,6 +1,6 @@
 // Failover: mirror topics stop following their source and become writable by clients.
 //
-//   copy ─► closed ─► where it ends is noted ─► open transactions aborted ─► promoted
+//   copy ─► closed ─► end offsets recorded ─► open transactions aborted ─► promoted
 //
 // Each step is recorded on the target, so an interrupted promotion is completed by
 // running it again. The source is only read, and need not be reachable.
@@ -25,40 +25,40 @@ import { transactionalIdOf } from "../sink/translating_sink.ts";
 import { spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 
-/** How long a mirror that runs is given to copy the last records. */
+/** How long a running mirror gets to copy the last records. */
 const CATCH_UP_MS = 5000;
 const LOOK_MS = 200;
 
-/** What a fail-over costs of one topic. */
+/** The cost of a failover for one topic. */
 export interface Cost {
   readonly mirrored: Mirrored;
-  /** Records that readers will not get. */
+  /** Records that consumers will not get. */
   readonly lost: number;
   /** The most records that a group reads a second time. */
   readonly readAgain: ReadonlyMap<string, number>;
-  /** Partitions' parts of transactions that the source has left open. */
+  /** Transactions that the source left open, counted once per partition. */
   readonly aborted: number;
 }
 
-/** A group's place in a copy; `isFinal` where it has certainly read no further. */
+/** A group's position in a mirror topic; `isFinal` if it has certainly read no further. */
 type GroupPlace = GroupOffset & { readonly isFinal: boolean };
 
 export class Promotion {
   readonly #link: Link;
   readonly #topics: readonly Mirrored[];
 
-  /** @param topics Copies that are not promoted yet. */
+  /** @param topics Mirror topics that are not promoted yet. */
   constructor(
     link: Link,
     topics: readonly Mirrored[],
-    /** Why the source is not asked, or not any more: half of it may be left. */
+    /** Why the source is not contacted, or no longer: it may be partly available. */
     public sourceError: Error | null,
   ) {
     this.#link = link;
     this.#topics = topics;
   }
 
-  /** When a mirror last heard the source, of the topic where that is longest ago. */
+  /** When a mirror last reached the source; the oldest such time among the topics. */
   get heardMs(): number | null {
     const times = this.#topics.flatMap(({ ledger }) =>
       ledger.seen?.timeMs ?? []
@@ -66,7 +66,7 @@ export class Promotion {
     return times.length === 0 ? null : Math.min(...times);
   }
 
-  /** Without the source, `lost` is what a mirror saw last. */
+  /** Without the source, `lost` is based on a mirror's last observation. */
   async costs(): Promise<Cost[]> {
     const lost = await this.#awaitMirror();
     const places = Map.groupBy(
@@ -103,7 +103,7 @@ export class Promotion {
     );
   }
 
-  /** @returns The groups that read at the target already, and so keep their offsets. */
+  /** @returns The groups that already consume on the target, and so keep their offsets. */
   async run(): Promise<Set<string>> {
     const { target, flow } = this.#link;
     await mapAtOnce(this.#topics, (mirrored) => this.#close(mirrored));
@@ -158,7 +158,7 @@ export class Promotion {
     }
   }
 
-  /** The furthest of what the target has, what checkpoints say and what the source has. */
+  /** The furthest of the positions on the target, in the checkpoints and on the source. */
   async #groupPlaces() {
     const { target, flow: { names } } = this.#link;
     const copies = new Set(this.#topics.map(({ copyName }) => copyName));

@@ -11,7 +11,7 @@ import { emit } from "../sink/producing.ts";
 import type { Track } from "../source/track.ts";
 import { throwFirst } from "../../../client/results.ts";
 
-/** What a coordinator answers to a commit from outside, while the group has members. */
+/** The group coordinator's errors for a non-member's commit while the group has members. */
 const HAS_MEMBERS = new Set([
   "UNKNOWN_MEMBER_ID",
   "ILLEGAL_GENERATION",
@@ -37,7 +37,7 @@ export function groupKey(
   return `${partitionKey(each)} ${each.group}`;
 }
 
-/** What groups have committed; one that cannot be read does not hide the others. */
+/** The committed offsets of groups; one that cannot be read does not hide the others. */
 async function offsetsOf(admin: Admin, groups: readonly string[]) {
   const results = await admin.listGroupOffsets(
     groups.map((group) => ({ group, partitions: null })),
@@ -77,7 +77,7 @@ export async function readOffsets(
   return offsets;
 }
 
-/** What to say of a source whose groups cannot all be found; `null` for others. */
+/** The warning for a source whose groups cannot all be listed; otherwise `null`. */
 export async function unlistedGroups(
   { source, flow }: Link,
 ): Promise<string | null> {
@@ -126,7 +126,7 @@ export async function commitOffsets(
 }
 
 interface Change extends Checkpoint {
-  /** What was handed on last. */
+  /** The offset that was last synced. */
   readonly former: Handed | undefined;
   readonly done: () => void;
 }
@@ -135,7 +135,7 @@ interface Handed extends Checkpoint {
   readonly atMs: number;
 }
 
-/** Follows the groups of the source, for one of the two ways to hand their offsets on. */
+/** Follows the source's groups, for one of the two ways to sync their offsets. */
 export class GroupFollower {
   readonly #link: Link;
   readonly #handed = new WeakMap<Track, Map<string, Handed>>();
@@ -144,7 +144,7 @@ export class GroupFollower {
     this.#link = link;
   }
 
-  /** A group that has read on at the target is not set back; one that was set back at the source is. */
+  /** A group that has advanced on the target is not rewound, unless it was rewound on the source. */
   commit(topics: ReadonlyMap<string, readonly Track[]>): Promise<void> {
     const { target } = this.#link;
     return this.#follow(topics, async (changes) => {
@@ -215,11 +215,12 @@ export class GroupFollower {
     this.#handed.set(track, handed);
     const former = handed.get(group),
       atMs = this.#link.host.clock.monotonicMs();
-    // A map gets coarser with age; a group that has not gone back keeps what it had.
+    // An offset map gets coarser with age, so a group that was not rewound keeps its
+    // previous offset.
     const downstream = former !== undefined && upstream >= former.upstream
       ? Math.max(translated, former.downstream)
       : translated;
-    // Said again periodically, since the offsets of a group without members expire.
+    // Repeated periodically, because the offsets of a group without members expire.
     const isSaid = former?.upstream === upstream &&
       former.downstream === downstream &&
       former.metadata === metadata && atMs - former.atMs < HOUR_MS;

@@ -9,14 +9,14 @@ import type { Mirrored } from "../flow_status.ts";
 import { spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 
-/** So much of what is missing is looked at; the rest is taken to be like it. */
+/** This much of the missing data is sampled; the rest is extrapolated. */
 const SAMPLE_BYTES = 64 * KIB;
 
 interface Lag {
-  /** Offsets, which markers of transactions take too. */
+  /** In offsets, which include transaction markers. */
   readonly records: number;
   readonly bytes: number;
-  /** The age of the oldest batch that is missing; `null` if its time does not tell. */
+  /** The age of the oldest missing batch; `null` if its timestamp does not reveal it. */
   readonly ms: number | null;
 }
 
@@ -24,7 +24,7 @@ export interface Missing extends Place {
   readonly end: number;
 }
 
-/** What the source has and the copy has not. */
+/** The records that the source has and the mirror topic lacks. */
 export async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
   const { link, topic, original, keepsOffsets } = mirrored;
   const spans = await spansOf(

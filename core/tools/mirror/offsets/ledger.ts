@@ -4,10 +4,10 @@
 //
 //   key                     value, as JSON
 //   topic NAME              why it is stopped, what was missed
-//   promoted NAME           where a copy with other offsets ended when it was promoted
-//   returning NAME          where the two parted, while records are added to the source
+//   promoted NAME           the end offsets at promotion, if offsets are translated
+//   returning NAME          the divergence point, while records are added to the source
 //   offsets NAME N#SLOT     see `offset_map.ts`
-//   seen                    how the source stood when it was last heard
+//   seen                    the source's state when it was last reached
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { partitionForKey } from "../../../platform/base/murmur2.ts";
@@ -38,18 +38,18 @@ interface TopicNote {
 
 interface Seen {
   readonly timeMs: number;
-  /** Where the partitions ended, of topics that had more than their copies. */
+  /** The end offsets of topics that were ahead of their mirror topics. */
   readonly ends: readonly (readonly [topic: string, ends: readonly number[]])[];
 }
 
 interface Returning {
-  /** From where on the copy's records go back. */
+  /** The offsets from which the mirror topic's records are copied back. */
   readonly starts: readonly number[];
-  /** What the source had beyond the copy. */
+  /** The source's records beyond the end of the mirror topic. */
   readonly tail: readonly (Place & { readonly end: number })[];
 }
 
-/** A key and its text; `null` takes it away. */
+/** A key and its text; `null` deletes the key. */
 export type Entry = readonly [key: string, text: string | null];
 
 export function recordOf([key, text]: Entry): KeyValue {
@@ -73,7 +73,7 @@ export async function ensureLedger({ target, flow }: Link): Promise<void> {
   );
 }
 
-/** The notes of one share, as far as they were read. */
+/** The entries of one share, as far as they have been read. */
 export class Ledger {
   readonly place: TopicPartition;
   readonly #admin: Admin;
@@ -88,7 +88,7 @@ export class Ledger {
     this.place = { topic, partition: share };
   }
 
-  /** Reads what is committed. */
+  /** Reads the committed entries. */
   read(): Promise<void> {
     return this.#reads.run(async () => {
       const [{ start, end }] = await spansOf(
@@ -145,7 +145,7 @@ export class Ledger {
     await this.write([[`topic ${topic}`, text === "{}" ? null : text]]);
   }
 
-  /** `null` if it is not promoted; none while it is being promoted. */
+  /** `null` if it is not promoted; empty while it is being promoted. */
   promotedOffsets(topic: string): readonly number[] | null {
     return this.#value(`promoted ${topic}`);
   }

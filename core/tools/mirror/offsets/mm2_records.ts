@@ -17,13 +17,13 @@ export interface KeyValue {
   readonly value: Uint8Array | null;
 }
 
-/** One record's offset at the source and in the copy. */
+/** One record's offset on the source and in the mirror topic. */
 export interface OffsetSync extends TopicPartition {
   readonly upstream: number;
   readonly downstream: number;
 }
 
-/** Where a group goes on; `topic` is the copy. */
+/** The offset at which a group resumes; `topic` is the mirror topic. */
 export interface Checkpoint extends OffsetSync {
   readonly group: string;
   readonly metadata: string;

@@ -15,28 +15,28 @@ const RUNS_PER_PAGE = 32;
 const SLOTS_PER_LEVEL = 128;
 const HEAD = "head";
 
-/** An offset at the source, and one in the copy. */
+/** A source offset, and the matching offset in the mirror topic. */
 export type Point = readonly [source: number, copy: number];
 
 interface Page {
   readonly number: number;
-  /** Where the run before it ended. */
+  /** The end of the previous run. */
   readonly start: Point;
-  /** How many offsets lie before it at the source and in the copy, and how many it has. */
+  /** For each run: the gap before it on the source and in the mirror topic, and its length. */
   readonly runs: [sourceGap: number, copyGap: number, count: number][];
 }
 
-/** Of what a map is. */
+/** Identifies what a map belongs to. */
 interface Origin {
   readonly clusterId: string | null;
   readonly sourceId: string;
   readonly copyId: string;
-  /** From where on the two have the same records. */
+  /** The point from which both sides have the same records. */
   readonly since: Point;
 }
 
 interface Head extends Origin {
-  /** Pages before it are of an earlier map. */
+  /** Pages before this one belong to an earlier map. */
   readonly firstPage: number;
   page: Page;
   /** After the last run. */
@@ -46,9 +46,9 @@ interface Head extends Origin {
 }
 
 export interface Found {
-  /** Of the first record that was copied from there on, on the other side. */
+  /** The offset, on the other side, of the first record mirrored at or after the given offset. */
   readonly offset: number;
-  /** False if it is an earlier one. */
+  /** False if the offset is that of an earlier record. */
   readonly isExact: boolean;
 }
 
@@ -72,7 +72,7 @@ export class OffsetMap {
     this.#head = head;
   }
 
-  /** A map without runs, which takes the place of a former one. */
+  /** Creates a map without runs, which replaces any former one. */
   static begin(
     origin: Origin,
     start: Point,
@@ -109,7 +109,7 @@ export class OffsetMap {
     return this.#head;
   }
 
-  /** The next offset of the source to be copied. */
+  /** The next source offset to mirror. */
   get position(): number {
     return this.#head.position;
   }
@@ -118,7 +118,7 @@ export class OffsetMap {
     return this.#head.seam;
   }
 
-  /** After the last record that was copied. */
+  /** The offset after the last mirrored record. */
   get copyEnd(): number {
     return this.#head.end[1];
   }
@@ -137,20 +137,20 @@ export class OffsetMap {
     this.moveTo(source + count, null);
   }
 
-  /** All before an offset of the source is copied, or not to be. */
+  /** Records that everything before a source offset is mirrored or skipped. */
   moveTo(position: number, seam: Seam | null): void {
     this.#head.position = position;
     this.#head.seam = seam;
   }
 
-  /** What has to be written since this was last asked. */
+  /** The entries to write for the changes since the last call. */
   takeChanges(subject: string): Entry[] {
     const changes = this.#unsaved.set(HEAD, JSON.stringify(this.#head));
     this.#unsaved = new Map();
     return [...changes].map(([slot, text]) => [`${subject}#${slot}`, text]);
   }
 
-  /** @returns `null` before all that is known. */
+  /** @returns `null` if the offset is before the known range. */
   inCopy(sourceOffset: number): Found | null {
     return this.#find(sourceOffset, 0);
   }
@@ -199,8 +199,8 @@ function findIn(page: Page, offset: number, side: 0 | 1): Found {
 }
 
 /**
- * The more often two divides a page's index, the longer it keeps its slot; the first,
- * forever.
+ * The higher the power of two that divides a page's index, the longer the page keeps its
+ * slot; the first page keeps it forever.
  */
 function slotOf(index: number): number {
   if (index === 0) return -1;

@@ -17,7 +17,7 @@ function reloaded(
   return OffsetMap.load(slots)!;
 }
 
-Deno.test("every offset leads to the next record that was copied, both ways", () => {
+Deno.test("every offset maps to the next mirrored record, in both directions", () => {
   const run = fc.tuple(fc.nat(2), fc.nat(2), fc.integer({ min: 1, max: 3 }));
   fc.assert(
     fc.property(fc.array(run, { maxLength: 120, size: "max" }), (runs) => {
@@ -44,7 +44,7 @@ Deno.test("every offset leads to the next record that was copied, both ways", ()
   );
 });
 
-Deno.test("old runs are thinned out: nothing is left out, and little is read again", () => {
+Deno.test("old runs are thinned out: no record is skipped, and few are reread", () => {
   const written = OffsetMap.begin(ORIGIN, [0, 0], null), count = 70_000;
   for (let at = 0; at < count; at++) written.add([at, 2 * at], 1);
   const slots = new Map<string, string>(), map = reloaded(written, slots);

@@ -5,7 +5,7 @@ import type { Link } from "../link.ts";
 import { encodeOffsetSync, type OffsetSync } from "./mm2_records.ts";
 import { emit } from "../sink/producing.ts";
 
-/** So many wait for their cluster; older ones are dropped. */
+/** The maximum number of queued syncs; older ones are dropped. */
 const WAITING_MAX = 20_000;
 
 export class OffsetSyncs {

@@ -26,7 +26,7 @@ const TRANSACTION_TIMEOUT_MS = 60_000;
 const REQUESTS_AT_ONCE = 64;
 const SEQUENCE_COUNT = 2 ** 31;
 
-/** Answers after which a batch is certainly not in the log. */
+/** Error codes which guarantee that a batch is not in the log. */
 const REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
@@ -41,13 +41,13 @@ const REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
 ]);
 
-/** The batches for one partition, and what became of them. */
+/** The batches for one partition, and their outcome. */
 export class Delivery implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** Of the first so many batches. */
+  /** The offsets of the leading batches that were written. */
   readonly offsets: number[] = [];
-  /** Why the rest is not written. */
+  /** Why the remaining batches were not written. */
   rejection: KafkaError | null = null;
 
   constructor(to: TopicPartition, readonly batches: readonly Uint8Array[]) {
@@ -60,7 +60,7 @@ export class BatchWriter {
   readonly #admin: Admin;
   readonly #id: string;
   readonly #calls: TransactionCalls;
-  /** The next number of each partition that has taken a batch. */
+  /** The next sequence number of each partition that has accepted a batch. */
   readonly #sequences = new Map<string, number>();
   #producer: ProducerEpoch | null = null;
 
@@ -71,9 +71,9 @@ export class BatchWriter {
   }
 
   /**
-   * Shuts out all writers of the same id.
+   * Fences all other writers with the same id.
    *
-   * @returns Why there are no transactions; `null` if there are.
+   * @returns Why transactions are unavailable; `null` if they are available.
    */
   async begin(): Promise<Error | null> {
     const limits = { deadlineMs: this.#admin.cluster.deadline() };
@@ -94,10 +94,7 @@ export class BatchWriter {
     );
   }
 
-  /**
-   * Makes partitions part of the transaction; a topic that may not be written is
-   * rejected alone.
-   */
+  /** Adds partitions to the transaction; an unauthorized topic is rejected without affecting the others. */
   async include(deliveries: readonly Delivery[]): Promise<void> {
     if (this.#producer === null) return;
     const limits = { deadlineMs: this.#admin.cluster.deadline() };
@@ -167,7 +164,7 @@ export class BatchWriter {
     }
   }
 
-  /** A request has one batch of a partition. Numbers keep them in order, once the leader knows one. */
+  /** A request has one batch per partition. Sequence numbers keep them in order, once the leader knows one. */
   #nextRequests(deliveries: readonly Delivery[]): OutgoingBatch[][] {
     const requests: OutgoingBatch[][] = [];
     for (const delivery of deliveries) {

@@ -180,7 +180,7 @@ function callOf(
   };
 }
 
-/** Makes an empty copy start and end at an offset: by a batch without records, which followers copy. */
+/** Makes an empty mirror topic start and end at an offset, with an empty batch that followers replicate. */
 function emptyUpTo(offset: number) {
   const records = encodeBatch({
     records: [],

@@ -50,7 +50,7 @@ export function markOf({ all }: Settings): Mark {
   };
 }
 
-/** `null` for what is not set. */
+/** `null` for a setting that is not set. */
 export function settingsOf(mark: Mark): Map<string, string | null> {
   return new Map([
     ["mirror.state", mark.state === "none" ? null : mark.state],
@@ -67,7 +67,7 @@ export function setMark(
   return changeSettings(admin, topic, settingsOf(mark));
 }
 
-/** Whether all brokers are kq's, as far as they respond. */
+/** Whether all responding brokers are kq. */
 export async function canKeepOffsets(admin: Admin): Promise<boolean> {
   const brokers = await admin.apiVersions();
   const heard = brokers.filter(({ error }) => error === null);
@@ -129,12 +129,12 @@ export function askCopies(
   });
 }
 
-/** Whether a leader knows the topic by another mark. */
+/** Whether a leader has a different mark for the topic. */
 export function isOtherMark(error: Error | null): boolean {
   return error instanceof KafkaError && error.errorName === "POLICY_VIOLATION";
 }
 
-/** As `askCopies`, once the leaders have heard of a mark that was just set. */
+/** Like `askCopies`, but waits until the leaders have learned of a mark that was just set. */
 export async function askMarked(
   admin: Admin,
   action: Action,
@@ -150,7 +150,7 @@ export async function askMarked(
   }
 }
 
-/** Sets a mark, and has the leaders of all partitions do something once they go by it. */
+/** Sets a mark, and sends a request to the leaders of all partitions once they have applied it. */
 export async function markAndAsk(
   admin: Admin,
   topic: string,

@@ -33,7 +33,7 @@ export function batchesOf(
   return builders.map((builder) => builder.build());
 }
 
-/** Writes records of which the last of a key counts, so that they may come twice. */
+/** Writes records for which the last value of a key wins, so duplicates are harmless. */
 export async function writeRecords(
   cluster: Cluster,
   to: TopicPartition,
@@ -58,12 +58,12 @@ export async function writeRecords(
 
 interface OwnTopic {
   readonly name: string;
-  /** -1 for the cluster's default, `null` for three as far as there are brokers. */
+  /** -1 for the cluster's default; `null` for three, or fewer if there are fewer brokers. */
   readonly replicas: number | null;
   readonly partitionCount?: number;
 }
 
-/** Makes a compacted topic where it is missing. */
+/** Creates a compacted topic if it is missing. */
 export async function ensureTopic(
   admin: Admin,
   { name, replicas, partitionCount = 1 }: OwnTopic,
@@ -85,7 +85,10 @@ export async function ensureTopic(
   await refresh(admin, [name]);
 }
 
-/** The replicas of a new topic: those asked for, else the usual ones as far as there are brokers. */
+/**
+ * The replication factor of a new topic: the requested one, or else the usual one, capped
+ * at the number of brokers.
+ */
 export function replicasAt(
   { cluster }: Admin,
   asked: number | null,

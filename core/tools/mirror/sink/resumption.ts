@@ -32,7 +32,7 @@ import {
   spansOf,
 } from "../../../client/topic_lookups.ts";
 
-/** So many last records of a copy have to follow each other at the source. */
+/** This many of a mirror topic's last records must be consecutive on the source. */
 const TAIL_COUNT = 16;
 
 export class Resumption {
@@ -45,7 +45,7 @@ export class Resumption {
     this.#ledger = ledger;
   }
 
-  /** @throws {TopicStoppedError} If the copy has something else than its source. */
+  /** @throws {TopicStoppedError} If the mirror topic's records differ from its source's. */
   async mapsOf(pair: Pair): Promise<OffsetMap[]> {
     if (this.#ledger.promotedOffsets(pair.topic) !== null) throw new Promoted();
     const spans = await spansOf(
@@ -101,7 +101,7 @@ export class Resumption {
     const [span] = await spansOf(this.#link.source, [place], "read_committed");
     const found = tail && await this.#find(tail, place, span, lastNoted ?? 0);
     if (found !== null) return found;
-    // Retention or compaction may have taken what would show it.
+    // Retention or compaction may have removed the records that would prove it.
     const isGone = lastNoted !== undefined && lastNoted < span.end &&
       (tail === null || lastNoted < span.start ||
         !await this.#has(place, lastNoted));
@@ -117,7 +117,7 @@ export class Resumption {
     ).next()).done;
   }
 
-  /** The offset after the first place, from `least` on, where the source has the same last records. */
+  /** The offset after the first match of these last records on the source, from `least` on. */
   async #find(
     tail: RecordChunk,
     place: TopicPartition,
@@ -147,7 +147,7 @@ export class Resumption {
     return null;
   }
 
-  /** The last committed records of a copy. */
+  /** The last committed records of a mirror topic. */
   async #tailOf(
     place: TopicPartition,
     { start, end }: Span,
@@ -168,7 +168,7 @@ export class Resumption {
     return null;
   }
 
-  /** The last offsets that MirrorMaker 2 has noted; `null` if it never ran. */
+  /** The last offsets that MirrorMaker 2 stored; `null` if it never ran. */
   async #readNoted(): Promise<Map<string, number> | null> {
     const { target, flow } = this.#link;
     const name = flow.names.mirrorMakerOffsets;
@@ -185,7 +185,7 @@ export class Resumption {
   }
 }
 
-/** Kafka Connect's JSON, which other connectors may share the topic with. */
+/** Parses Kafka Connect's JSON; other connectors may share the topic. */
 function parsed(bytes: Uint8Array | null) {
   try {
     return bytes && JSON.parse(decodeUtf8Lossy(bytes));

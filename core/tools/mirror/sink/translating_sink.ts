@@ -39,7 +39,7 @@ interface TranslatingParts {
   readonly link: Link;
   readonly ledger: Ledger;
   readonly pace: RateLimit;
-  /** Notified of the last record of each batch that is safe. */
+  /** Called with the last record of each batch that is safely written. */
   readonly onSync?: (sync: OffsetSync) => void;
   readonly onNoTransactions?: (why: Error) => void;
 }
@@ -81,7 +81,8 @@ export class TranslatingSink implements Sink<MappedTrack> {
           asError,
         ),
     );
-    // Noted before the first record: what an aborted round leaves is not a stranger's.
+    // Recorded before the first record, so that the leftovers of an aborted round are not
+    // mistaken for another writer's.
     const tracks = opened.flatMap((each) => each instanceof Error ? [] : each);
     if (tracks.length > 0) {
       await this.#writer.include([new Delivery(ledger.place, [])]);
@@ -187,7 +188,7 @@ function trackOf(pair: Pair, partition: number, map: OffsetMap): MappedTrack {
   };
 }
 
-/** Takes what was written into the map. */
+/** Adds the written records to the offset map. */
 function noteWritten({ piece, packs, delivery }: Load): OffsetSync[] {
   const { topic, partition, map } = piece.track;
   const syncs = delivery.offsets.map((offset, index) => {

@@ -29,12 +29,12 @@ export type PartitionData =
 
 export class Cursor<T extends Track> {
   isInDoubt = true;
-  /** In a request, or in a response that was not taken yet. */
+  /** The partition is in a request, or in a response that is not processed yet. */
   isBusy = false;
   readonly #source: Admin;
   #next: number;
   #seam: Seam | null;
-  /** As it was last asked with. */
+  /** The leader epoch of the last request. */
   #leaderEpoch = -1;
   #maxBytes = MIB;
 
@@ -61,7 +61,7 @@ export class Cursor<T extends Track> {
     };
   }
 
-  /** @throws {DivergedError} Or what the leader says. */
+  /** @throws {DivergedError} Or the leader's error. */
   take(data: PartitionData, isCommittedOnly: boolean): Piece<T> | null {
     if (data.errorCode !== ErrorCode.NONE) {
       throw KafkaError.ofCode(data.errorCode);
@@ -89,7 +89,7 @@ export class Cursor<T extends Track> {
     };
   }
 
-  /** The source does not have the offset that was asked for. */
+  /** Handles a requested offset that the source does not have. */
   async findPlace(): Promise<Piece<T> | null> {
     const { track } = this, from = this.#next;
     const [{ start, end }] = await spansOf(this.#source, [track]);

@@ -24,7 +24,10 @@ import { refresh } from "../../../client/topic_lookups.ts";
 
 const WAIT_MS = 500;
 const RETRY_MS = 200;
-/** Answers grow while they are fetched and written within `SLOW_MS`, so that a thin line times nothing out. */
+/**
+ * Responses grow as long as they are fetched and written within `SLOW_MS`, so that a slow
+ * link causes no timeouts.
+ */
 const RESPONSE_BYTES = { min: 32 * KIB, max: 2 * MIB };
 const SLOW_MS = 2000;
 
@@ -55,7 +58,7 @@ export class SourceReader<T extends Track> {
   readonly #pace: RateLimit;
   readonly #isCommittedOnly: boolean;
   readonly #alarm: Alarm;
-  /** Who had records last comes last. */
+  /** The partition that most recently had records comes last. */
   readonly #cursors = new Map<T, Cursor<T>>();
   readonly #leaders = new Map<number, Leader>();
   #results: Result<T>[] = [];
@@ -85,7 +88,7 @@ export class SourceReader<T extends Track> {
     this.#alarm.ring();
   }
 
-  /** What has come, at most one piece of a partition; waits a while where nothing has. */
+  /** Returns the fetched data, at most one piece per partition; waits a while if there is none. */
   async poll(): Promise<Reading<T>> {
     if (this.#results.length === 0) await this.#alarm.sleep(2 * WAIT_MS);
     const reading: Reading<T> = {
@@ -149,7 +152,7 @@ export class SourceReader<T extends Track> {
       const topics = new Set(
         [...this.#cursors.keys()].map(({ topic }) => topic),
       );
-      // Who cannot be reached is named by the flow's own looks at the source.
+      // Unreachable brokers are reported by the flow's own checks of the source.
       await refresh(this.#source, [...topics]).catch(() => {});
       const { cluster } = this.#source;
       if (!cluster.isClosed) await sleep(cluster.host.clock, RETRY_MS);
@@ -206,7 +209,7 @@ export class SourceReader<T extends Track> {
       track.pair.topicId !== NO_TOPIC_ID
     );
     const wanted = cursors.map((cursor) => cursor.wanted());
-    // A session says nothing of a partition that it knows already.
+    // A fetch session omits partitions that it already knows.
     if (cursors.some(({ track }) => track.sourceEnd < 0)) {
       leader.session.failed();
     }

@@ -5,55 +5,55 @@ import type { TopicPartition } from "../../../client/metadata.ts";
 import type { Seam } from "../../../client/batches/batch_views.ts";
 import type { Troubles } from "../topic_errors.ts";
 
-/** A topic and its copy, which is there and has as many partitions. */
+/** A source topic and its mirror topic, which exists and has as many partitions. */
 export interface Pair {
   readonly topic: string;
   readonly topicId: string;
   readonly partitionCount: number;
   readonly copy: string;
   readonly copyId: string;
-  /** The copy's `mirror.source`; `null` if it has offsets of its own. */
+  /** The mirror topic's `mirror.source`; `null` if it has its own offsets. */
   readonly mark: string | null;
   readonly maxBatchBytes: number;
-  /** The copy was made just now: what the source has deleted before is not missed. */
+  /** The mirror topic was just created, so records that the source deleted earlier do not count as missed. */
   readonly isNew: boolean;
-  /** From where on records are added to whatever the copy has: for the way back. */
+  /** For failback: the offsets from which records are appended to the mirror topic's existing ones. */
   readonly startAt?: readonly number[];
 }
 
-/** One partition of the source while it is copied. */
+/** One source partition while it is being mirrored. */
 export interface Track extends TopicPartition {
   readonly pair: Pair;
-  /** Of the batch before the position that it began with. */
+  /** Identifies the batch before the starting position. */
   readonly seam: Seam | null;
-  /** All before it is safe in the copy. */
+  /** Everything before this offset is safely in the mirror topic. */
   position: number;
-  /** -1 until the source is seen to go on where the copy ends. */
+  /** -1 until the source is confirmed to continue where the mirror topic ends. */
   sourceEnd: number;
-  /** Where a reader goes on in the copy; `null` if that is not known. */
+  /** The offset at which a consumer resumes in the mirror topic; `null` if unknown. */
   translate(offset: number): number | null;
 }
 
-/** What the source has between two offsets. */
+/** The source's batches between two offsets. */
 export interface Piece<T extends Track> {
   readonly track: T;
   readonly from: number;
   readonly next: number;
-  /** None if the source has deleted them; the first ones may begin before `from`. */
+  /** Empty if the source has deleted them; the first ones may begin before `from`. */
   readonly batches: readonly Uint8Array[];
   readonly aborted: readonly AbortedTransaction[];
   readonly seam: Seam | null;
 }
 
-/** A way to write copies. Calls do not overlap; after one that throws there are no more. */
+/** A way to write mirror topics. Calls do not overlap, and none follows one that throws. */
 export interface Sink<T extends Track> {
   readonly isCommittedOnly: boolean;
-  /** How long records are gathered, once the copies have caught up. */
+  /** How long records are batched once the mirror topics have caught up. */
   readonly gatherMs: number;
-  /** Finds where the copies go on; in the order of the pairs. */
+  /** Finds where the mirror topics resume, in the order of the pairs. */
   open(pairs: readonly Pair[]): Promise<(T[] | Error)[]>;
-  /** Moves the positions of what is safe. */
+  /** Writes pieces, and advances the positions of those that are safely written. */
   write(pieces: readonly Piece<T>[]): Promise<Troubles>;
-  /** Looks whether the copies are as they were left. */
+  /** Checks that the mirror topics have not been changed since the last write. */
   verify(tracks: readonly T[]): Promise<Troubles>;
 }

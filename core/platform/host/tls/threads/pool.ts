@@ -17,21 +17,21 @@ import type { TlsServer, TlsThreading } from "../tls.ts";
 import type { HandshakeEvents, ThreadConnection } from "./connection.ts";
 import { ThreadLink } from "./link.ts";
 
-/** Another thread starts when each one has so many connections. */
+/** Another thread starts when each one has this many connections. */
 const CONNECTIONS_PER_THREAD = 2;
 
-/** After a thread has failed to start, TLS stays on the main thread for so long. */
+/** After a thread has failed to start, TLS stays on the main thread for this long. */
 const START_BACKOFF_MS = MINUTE_MS;
 
 /** What tests replace. */
 export interface PoolOptions {
   readonly start: typeof startWorker;
   readonly coreCount: number;
-  /** A thread without connections ends after so long. */
+  /** A thread without connections ends after this long. */
   readonly idleMs: number;
 }
 
-/** `null` where TLS has to stay on the main thread. */
+/** `null` if TLS has to stay on the main thread. */
 export function newThreadPool(threading: TlsThreading): TlsThreadPool | null {
   if (!usesWorkers() || linux() === null) return null;
   return new TlsThreadPool(threading, {

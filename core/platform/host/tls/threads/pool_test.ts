@@ -66,7 +66,7 @@ async function listening(options: Partial<PoolOptions> = {}) {
   };
 }
 
-/** Reads until the stream ends, fails or has given `maxBytes`. */
+/** Reads until the stream ends, fails or has delivered `maxBytes`. */
 async function readAll(connection: Connection, maxBytes = UNSENT_BYTES) {
   const all = new Uint8Array(maxBytes);
   let count = 0;
@@ -126,7 +126,7 @@ test("bytes and file ranges arrive in order, also if a close follows at once", a
   }));
 });
 
-test("a range never gives the bytes of another file, or those that replaced its own", async () => {
+test("a range never sends the bytes of another file, or those that replaced its own", async () => {
   using side = await listening();
   const cases = { renamed: true, truncated: false, deleted: false };
   for (const [change, isSent] of Object.entries(cases)) {

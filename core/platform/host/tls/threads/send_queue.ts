@@ -1,7 +1,7 @@
 // What one socket of a TLS thread has yet to send: bytes and file ranges, in order.
 //
 // They are gathered into blocks, with one write in flight. A file is read only when the
-// socket has room, so a client that does not read holds one block.
+// socket has buffer space, so a client that does not read holds one block.
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../../base/file_range.ts";
@@ -14,7 +14,7 @@ import { Turn } from "../../turns.ts";
 import { failureOf, SEND_WINDOW_BYTES, ToMain, toPayload } from "./messages.ts";
 import { RangeReader } from "./range_reader.ts";
 
-/** What a socket has of its thread. */
+/** What a socket needs from its thread. */
 export interface ThreadContext {
   /** Sends a message of this connection to the main thread. */
   readonly post: (kind: number, value?: number, payload?: Uint8Array) => void;

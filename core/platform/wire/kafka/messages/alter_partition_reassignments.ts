@@ -18,7 +18,7 @@ export const alterPartitionReassignmentsRequest = message({
         partitions: {
           array: {
             partitionIndex: "int32",
-            /** Null calls off the move that is in progress. */
+            /** Null cancels the reassignment in progress. */
             replicas: { array: "int32", nullableSince: 0, default: null },
           },
         },

@@ -30,7 +30,7 @@ export const apiVersionsRequest = message({
   },
 });
 
-/** With `UNSUPPORTED_VERSION` the response has the form of v0, whatever was asked in. */
+/** With `UNSUPPORTED_VERSION` the response has the form of v0, whatever the request's version. */
 export const apiVersionsResponse = message({
   key: 18,
   name: "ApiVersionsResponse",

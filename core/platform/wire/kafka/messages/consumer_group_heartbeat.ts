@@ -26,7 +26,7 @@ export const consumerGroupHeartbeatRequest = message({
       default: null,
     },
     serverAssignor: { type: "string", nullableSince: 0, default: null },
-    /** What the member owns; null where that has not changed. */
+    /** The partitions that the member owns; null if unchanged. */
     topicPartitions: {
       nullableSince: 0,
       default: null,

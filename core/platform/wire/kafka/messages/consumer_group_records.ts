@@ -1,6 +1,6 @@
 // Records of `__consumer_offsets` for KIP-848 consumer groups.
 //
-// The version of a key says what kind of record it is.
+// The version of a key is the record type.
 
 import { type Infer, message, struct } from "../schema.ts";
 

@@ -5,7 +5,7 @@
 
 import { type Infer, message } from "../schema.ts";
 
-/** What a member wants and, for the sticky assignors, what it owns. */
+/** A member's subscription and, for the sticky assignors, the partitions that it owns. */
 export const consumerProtocolSubscription = message({
   name: "ConsumerProtocolSubscription",
   versions: [0, 3],
@@ -31,7 +31,7 @@ export const consumerProtocolSubscription = message({
   },
 });
 
-/** What a member gets. */
+/** A member's assignment. */
 export const consumerProtocolAssignment = message({
   name: "ConsumerProtocolAssignment",
   versions: [0, 3],

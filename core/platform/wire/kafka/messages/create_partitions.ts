@@ -13,7 +13,7 @@ export const createPartitionsRequest = message({
     topics: {
       array: {
         name: "string",
-        /** Of partitions in all, not of new ones. */
+        /** The total number of partitions, not the number of new ones. */
         count: "int32",
         /** One for each new partition; null leaves it to the broker. */
         assignments: {

@@ -17,7 +17,7 @@ export const deleteRecordsRequest = message({
         partitions: {
           array: {
             partitionIndex: "int32",
-            /** The new start; -1 is the high watermark. */
+            /** The new log start offset; -1 is the high watermark. */
             offset: "int64",
           },
         },
@@ -27,7 +27,7 @@ export const deleteRecordsRequest = message({
   },
 });
 
-/** A low watermark of -1 says that the deletion failed. */
+/** A low watermark of -1 means that the deletion failed. */
 export const deleteRecordsResponse = message({
   key: 21,
   name: "DeleteRecordsResponse",

@@ -33,10 +33,10 @@ export const describeCompactionResponse = message({
             partitionIndex: "int32",
             errorCode: "int16",
             errorMessage: { type: "string", nullableSince: 0, default: null },
-            /** Whether `cleanup.policy` says so. */
+            /** Whether `cleanup.policy` includes compaction. */
             isCompacted: "bool",
             isRunning: "bool",
-            /** Part of what may be compacted that is dirty, 0 to 1. */
+            /** The dirty fraction of the compactable part of the log, 0 to 1. */
             dirtyRatio: "float64",
             cleanBytes: "int64",
             dirtyBytes: "int64",
@@ -50,13 +50,13 @@ export const describeCompactionResponse = message({
             bytesAfter: "int64",
             recordsBefore: "int64",
             recordsAfter: "int64",
-            /** Why the cleaner leaves it alone; null where it does not. */
+            /** Why the cleaner skips the partition; null if it does not. */
             uncleanableReason: {
               type: "string",
               nullableSince: 0,
               default: null,
             },
-            /** A request to compact it that waits or is served; 0 for none. */
+            /** The compaction request that is pending or in progress; 0 for none. */
             openRequestId: "int64",
             /** The last one that has ended; 0 for none. */
             endedRequestId: "int64",

@@ -18,7 +18,7 @@ export const describeConfigsRequest = message({
         /** 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */
         resourceType: "int8",
         resourceName: "string",
-        /** Null asks for all. */
+        /** Null requests all. */
         configurationKeys: { array: "string", nullableSince: 0 },
       },
     },

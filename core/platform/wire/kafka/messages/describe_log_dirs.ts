@@ -14,7 +14,7 @@ export const describeLogDirsRequest = message({
   versions: [0, 5],
   flexibleSince: 2,
   fields: {
-    /** Null asks for all. */
+    /** Null requests all. */
     topics: {
       nullableSince: 0,
       array: {
@@ -44,9 +44,9 @@ export const describeLogDirsResponse = message({
               array: {
                 partitionIndex: "int32",
                 partitionSize: "int64",
-                /** How far it is behind the log's end or its current copy. */
+                /** How far it is behind the log end offset or the current replica. */
                 offsetLag: "int64",
-                /** A copy that is on its way to another directory. */
+                /** A future replica, which is being moved to another directory. */
                 isFutureKey: "bool",
               },
             },
@@ -54,7 +54,7 @@ export const describeLogDirsResponse = message({
         },
         totalBytes: { type: "int64", since: 4, default: -1, ignorable: true },
         usableBytes: { type: "int64", since: 4, default: -1, ignorable: true },
-        /** The directory takes no new replicas (`cordoned.log.dirs`). */
+        /** The directory accepts no new replicas (`cordoned.log.dirs`). */
         isCordoned: { type: "bool", since: 5, default: false, ignorable: true },
       },
     },

@@ -1,4 +1,4 @@
-// DescribeQuorum (key 55): who is in a KRaft quorum, and how far each node is.
+// DescribeQuorum (key 55): the members of a KRaft quorum, and the progress of each.
 //
 // v1 adds `lastFetchTimestamp` and `lastCaughtUpTimestamp`; v2 adds
 // `errorMessage`, `replicaDirectoryId` and `nodes`.

@@ -1,4 +1,4 @@
-// DescribeTopicPartitions (key 75): what Metadata says about topics, in pages
+// DescribeTopicPartitions (key 75): the topic information of Metadata, in pages
 // (KIP-966).
 
 import { type Infer, message } from "../schema.ts";

@@ -26,13 +26,13 @@ export const fetchRequest = message({
       default: null,
       ignorable: true,
     },
-    /** -1 for consumers, else the id of the broker that follows. */
+    /** -1 for consumers, otherwise the follower's broker id. */
     replicaId: { type: "int32", until: 14, default: -1 },
     replicaState: {
       tag: 1,
       since: 15,
       struct: {
-        /** -1 for consumers, else the id of the broker that follows. */
+        /** -1 for consumers, otherwise the follower's broker id. */
         replicaId: { type: "int32", default: -1 },
         replicaEpoch: { type: "int64", default: -1 },
       },
@@ -44,7 +44,7 @@ export const fetchRequest = message({
     isolationLevel: { type: "int8", since: 4, default: 0, ignorable: true },
     /** 0 if no session is open. */
     sessionId: { type: "int32", since: 7, default: 0, ignorable: true },
-    /** 0 opens a session, -1 does without one or closes it. */
+    /** 0 opens a session; -1 closes it, or fetches without one. */
     sessionEpoch: { type: "int32", since: 7, default: -1, ignorable: true },
     /** In a session: only what changed since the last request. */
     topics: {
@@ -88,7 +88,7 @@ export const fetchRequest = message({
         },
       },
     },
-    /** What leaves the session. */
+    /** The partitions to remove from the session. */
     forgottenTopicsData: {
       since: 7,
       array: {
@@ -137,7 +137,7 @@ export const fetchResponse = message({
               default: -1,
               ignorable: true,
             },
-            /** Where a follower's log has parted from the leader's. */
+            /** Where a follower's log diverges from the leader's. */
             divergingEpoch: {
               tag: 0,
               since: 12,
@@ -171,7 +171,7 @@ export const fetchResponse = message({
                 firstOffset: "int64",
               },
             },
-            /** Where the consumer had better read; -1 for here. */
+            /** The replica that the consumer should read from; -1 for this one. */
             preferredReadReplica: { type: "int32", since: 11, default: -1 },
             records: { type: "records", nullableSince: 0 },
           },

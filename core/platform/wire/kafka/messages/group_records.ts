@@ -1,9 +1,8 @@
 // Records of `__consumer_offsets` for classic groups: committed offsets and
 // the state of groups.
 //
-// Key and value start with an int16 version, which is not part of these
-// schemas. The version of a key says what kind of record it is: 0 and 1 an
-// offset, 2 a group.
+// Key and value start with an int16 version, which is not part of these schemas. The
+// version of a key is the record type: 0 and 1 an offset, 2 a group.
 
 import { type Infer, message, struct } from "../schema.ts";
 

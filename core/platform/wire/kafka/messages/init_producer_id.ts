@@ -1,5 +1,5 @@
-// InitProducerId (key 22): how an idempotent or transactional producer gets
-// its id and epoch, and fences those before it.
+// InitProducerId (key 22): how an idempotent or transactional producer gets its id and
+// epoch, and fences its earlier instances.
 //
 // v2 is the first flexible version; v3 adds `producerId` and `producerEpoch`;
 // v6 adds `enable2Pc`, `keepPreparedTxn`, `ongoingTxnProducerId` and

@@ -46,7 +46,7 @@ export const listOffsetsRequest = message({
   },
 });
 
-/** An offset of -1 says that there is none. */
+/** An offset of -1 means that there is none. */
 export const listOffsetsResponse = message({
   key: 2,
   name: "ListOffsetsResponse",

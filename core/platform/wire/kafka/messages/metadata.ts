@@ -17,7 +17,7 @@ export const metadataRequest = message({
   versions: [0, 13],
   flexibleSince: 9,
   fields: {
-    /** Null asks for all; in v0 an empty list does. */
+    /** Null requests all topics; in v0 an empty list does. */
     topics: {
       nullableSince: 1,
       array: {

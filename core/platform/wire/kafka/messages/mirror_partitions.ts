@@ -6,9 +6,9 @@ import { type Infer, message } from "../schema.ts";
 
 export const MirrorAction = {
   describe: 0,
-  /** Takes `records` with their offsets, where the log ends at `offset`. */
+  /** Appends `records` with their offsets, if the log ends at `offset`. */
   append: 1,
-  /** Drops the records from `offset` on, on every replica. */
+  /** Truncates the log to `offset`, on every replica. */
   cut: 2,
   /** Aborts the transactions that the source has left open. */
   abort: 3,
@@ -25,7 +25,7 @@ export const mirrorPartitionsRequest = message({
     topics: {
       array: {
         name: "string",
-        /** What `mirror.state` and `mirror.source` have to be. */
+        /** The required values of `mirror.state` and `mirror.source`. */
         state: "string",
         source: "string",
         partitions: {
@@ -34,7 +34,7 @@ export const mirrorPartitionsRequest = message({
             offset: { type: "int64", default: -1 },
             /** Where an empty log starts once it has `records`. */
             startOffset: { type: "int64", default: -1 },
-            /** How all of `records` is compressed for the way. */
+            /** The codec with which all of `records` is compressed in transit. */
             compression: { type: "int8", default: 0 },
             records: { type: "records", nullableSince: 0, default: null },
           },

@@ -11,8 +11,9 @@ export const movePartitionsRequest = message({
   fields: {
     timeoutMs: { type: "int32", default: 60000 },
     /**
-     * What each broker that takes part may send and fetch for these moves; -1 for no
-     * limit. Without topics, it is the new limit of all that are throttled so.
+     * The rate at which each participating broker may send and fetch for these
+     * reassignments; -1 for no limit. Without topics, it is the new limit of all
+     * reassignments throttled this way.
      */
     bytesPerSecond: { type: "int64", default: -1 },
     topics: {
@@ -21,7 +22,7 @@ export const movePartitionsRequest = message({
         partitions: {
           array: {
             partitionIndex: "int32",
-            /** Null calls off the move that is in progress. */
+            /** Null cancels the reassignment in progress. */
             replicas: { array: "int32", nullableSince: 0, default: null },
           },
         },

@@ -29,7 +29,7 @@ export const offsetCommitRequest = message({
       nullableSince: 7,
       default: null,
     },
-    /** -1 for the broker's own. */
+    /** -1 for the broker's default. */
     retentionTimeMs: {
       type: "wideInt64",
       since: 2,

@@ -44,12 +44,12 @@ export const offsetFetchRequest = message({
         },
       },
     },
-    /** Rejects where an open transaction may still change the offset. */
+    /** Fails if an open transaction may still change the offset. */
     requireStable: { type: "bool", since: 7, default: false },
   },
 });
 
-/** An offset of -1 says that nothing is committed. */
+/** An offset of -1 means that nothing is committed. */
 export const offsetFetchResponse = message({
   key: 9,
   name: "OffsetFetchResponse",

@@ -34,7 +34,7 @@ export const offsetForLeaderEpochRequest = message({
   },
 });
 
-/** An end offset of -1 says that the epoch is not known. */
+/** An end offset of -1 means that the epoch is unknown. */
 export const offsetForLeaderEpochResponse = message({
   key: 23,
   name: "OffsetForLeaderEpochResponse",

@@ -7,7 +7,7 @@ const voter = struct({
   voterDirectoryId: { type: "uuid", since: 1 },
 });
 
-/** Who leads, and who voted for it. */
+/** The new leader, and the voters that elected it. */
 export const leaderChangeMessage = message({
   name: "LeaderChangeMessage",
   versions: [0, 1],

@@ -12,7 +12,7 @@ export const saslHandshakeRequest = message({
   },
 });
 
-/** With `UNSUPPORTED_SASL_MECHANISM` come the mechanisms that there are. */
+/** A response with `UNSUPPORTED_SASL_MECHANISM` lists the available mechanisms. */
 export const saslHandshakeResponse = message({
   key: 17,
   name: "SaslHandshakeResponse",

@@ -1,8 +1,7 @@
 // Records of `__consumer_offsets` for share groups (KIP-932).
 //
-// The version of a key says what kind of record it is. Share groups were an
-// early-access feature in Kafka 3.9, so two of its records differ from those
-// of 4.1.
+// The version of a key is the record type. Share groups were an early-access feature in
+// Kafka 3.9, so two of its records differ from those of 4.1.
 
 import { type Infer, message, struct } from "../schema.ts";
 

@@ -14,7 +14,7 @@ export const transactionLogKey = message({
   },
 });
 
-/** Where the transaction of an id stands. */
+/** The transaction state of a transactional id. */
 export const transactionLogValue = message({
   name: "TransactionLogValue",
   versions: [0, 1],

@@ -1,4 +1,4 @@
-// UnregisterBroker (key 64): how a broker is taken off a KRaft cluster.
+// UnregisterBroker (key 64): removes a broker from a KRaft cluster.
 
 import { type Infer, message } from "../schema.ts";
 

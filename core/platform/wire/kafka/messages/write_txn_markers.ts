@@ -25,7 +25,7 @@ export const writeTxnMarkersRequest = message({
           },
         },
         coordinatorEpoch: "int32",
-        /** 2 where the epoch is above that of the transaction's records. */
+        /** 2 if the epoch is higher than that of the transaction's records. */
         transactionVersion: {
           type: "int8",
           since: 2,

@@ -15,7 +15,7 @@ const HASHES_MAX = 256;
 const REGISTERS = 4096;
 const BITS = 12;
 
-/** Two hashes of 32 bits, of the text and of it with something before it. */
+/** Two 32-bit hashes: of the text, and of the text with a prefix. */
 function hashOf(text: string): Uint8Array {
   const bytes = encodeUtf8(text);
   const other = concatBytes([new Uint8Array([0x5a]), bytes]);

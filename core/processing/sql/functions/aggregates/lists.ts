@@ -36,7 +36,7 @@ function without(items: Items, value: Value): Items {
   return at < 0 ? items : items.toSpliced(at, 1);
 }
 
-/** The greatest first; a new one stands after its equals. */
+/** Greatest first; a new value goes after equal ones. */
 function insert(
   items: Value[],
   value: Value,
@@ -139,7 +139,7 @@ function offsetRows(name: string, isFirst: boolean): AggregateFunction[] {
 
 const HISTOGRAM_MAX = 1000;
 
-/** How often each value came. */
+/** How often each value occurred. */
 function counts(
   stateType: SqlType,
   result: (state: ReadonlyMap<Value, Value>) => Value,
@@ -170,7 +170,7 @@ function counts(
   };
 }
 
-/** The one value that all rows have: each with its count, NULL being one, too. */
+/** The one value that all rows share. The state counts each value, including NULL. */
 function attribute([type]: readonly SqlType[]): Aggregator {
   type Counted = readonly [Value, bigint];
   const step = (by: bigint) => (state: State, [value]: Items): State => {

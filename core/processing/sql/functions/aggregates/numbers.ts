@@ -16,7 +16,7 @@ type Any = any;
 
 const NUMBERS = ["INT", "BIGINT", "DOUBLE", "DECIMAL"];
 
-/** Rows for each type of number; the first one says what the function does. */
+/** One row for each numeric type; the first has the function's description. */
 function forNumbers(
   signature: string,
   does: string,
@@ -29,7 +29,7 @@ function forNumbers(
   }));
 }
 
-/** Numbers of one type brought together; INT and BIGINT wrap. */
+/** Adds numbers of one type; INT and BIGINT wrap. */
 function adding(type: SqlType): (a: Any, b: Any) => Value {
   switch (type.kind) {
     case "INT":

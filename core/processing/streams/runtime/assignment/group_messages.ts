@@ -17,7 +17,7 @@ import { partsOf, type TaskName, taskName } from "../task_name.ts";
 
 /** Of Kafka Streams 3.3 and later, and of kq. */
 export const GROUP_VERSION_MAX = 11;
-/** Of Kafka Streams 2.6, the first that tells how far its state is. */
+/** The version of Kafka Streams 2.6, the first that reports the progress of its state. */
 const GROUP_VERSION_MIN = 7;
 /** The first version that has a task in one piece. */
 const WHOLE_TASKS_VERSION_MIN = 10;
@@ -26,11 +26,11 @@ const WHOLE_TASKS_VERSION_MIN = 10;
 export const OffsetSum = {
   /** The task runs here. */
   running: -2,
-  /** There is state, but not how old it is. */
+  /** There is state, but its offsets are unknown. */
   unknown: -3,
 } as const;
 
-/** What the leader may say in place of tasks. */
+/** The errors that the leader may send instead of tasks. */
 export const AssignmentError = {
   none: 0,
   missingTopics: 1,
@@ -101,18 +101,18 @@ const assignmentInfo = message({
   },
 });
 
-/** What an instance tells the leader. */
+/** The subscription metadata that an instance sends to the leader. */
 export interface InstanceInfo {
-  /** As it spoke; a later one than is known here leaves the rest empty. */
+  /** The version that it used; with an unknown later one, the other fields are empty. */
   readonly version: number;
   readonly latestVersion: number;
   /** 16 bytes, as base64url. */
   readonly processId: string;
-  /** `host:port` for questions about its state; empty for none. */
+  /** `host:port` for interactive queries; empty for none. */
   readonly endpoint: string;
   /** By task: sum of the offsets of its changelogs, or one of `OffsetSum`. */
   readonly offsetSums: ReadonlyMap<TaskName, number>;
-  /** Another one with each join, so that the coordinator never takes two for the same. */
+  /** Changes with each join, so that the group coordinator never sees two as equal. */
   readonly uniqueField: number;
   readonly errorCode: number;
   readonly tags: ReadonlyMap<string, string>;
@@ -124,14 +124,14 @@ interface Place {
   readonly partition: number;
 }
 
-/** Where state can be asked for. */
+/** The host at which the state of partitions can be queried. */
 export interface HostPartitions {
   readonly host: string;
   readonly port: number;
   readonly partitions: readonly Place[];
 }
 
-/** What the leader tells an instance. */
+/** The assignment that the leader sends to an instance. */
 export interface TaskAssignment {
   readonly version: number;
   readonly commonVersion: number;
@@ -142,7 +142,7 @@ export interface TaskAssignment {
   readonly hosts: readonly HostPartitions[];
   readonly standbyHosts: readonly HostPartitions[];
   readonly errorCode: number;
-  /** When to ask for another round, by the wall clock; 0 for at once, `null` for never. */
+  /** When to request another rebalance, by the wall clock; 0 for at once, `null` for never. */
   readonly nextRebalanceMs: number | null;
 }
 
@@ -175,9 +175,9 @@ export function encodeInstanceInfo(info: InstanceInfo): Uint8Array {
 }
 
 /**
- * Reads what an instance tells; of versions that came later, which they are.
+ * Decodes an instance's metadata; for later versions, only the version numbers.
  *
- * @throws {DecodeError} If the bytes are none, or of a version before 7.
+ * @throws {DecodeError} If the bytes are invalid, or of a version before 7.
  */
 export function decodeInstanceInfo(bytes: Uint8Array): InstanceInfo {
   const reader = new Reader(bytes);
@@ -265,7 +265,7 @@ export function encodeTaskAssignment(assignment: TaskAssignment): Uint8Array {
   return writer.written();
 }
 
-/** @throws {DecodeError} If the bytes are none, or of a version before 7. */
+/** @throws {DecodeError} If the bytes are invalid, or of a version before 7. */
 export function decodeTaskAssignment(bytes: Uint8Array): TaskAssignment {
   const reader = new Reader(bytes);
   const version = reader.int32();

@@ -59,7 +59,7 @@ const ASSIGNMENT: TaskAssignment = {
   nextRebalanceMs: null,
 };
 
-Deno.test("what instances tell each other is Java's to the byte, in each version", () => {
+Deno.test("group messages match Java's byte for byte, in each version", () => {
   for (const [text, hex] of Object.entries(INSTANCES)) {
     const version = Number(text);
     const info = {
@@ -80,14 +80,14 @@ Deno.test("what instances tell each other is Java's to the byte, in each version
   }
 });
 
-Deno.test("of a version to come, its number is known; one too old is refused", () => {
+Deno.test("a future version's number is read, and a too old version is rejected", () => {
   const later = decodeInstanceInfo(decodeHex("0000000d0000000e99"));
   strictEqual(later.version, 13);
   strictEqual(later.latestVersion, 14);
   throws(() => decodeInstanceInfo(decodeHex("00000005")), DecodeError);
 });
 
-Deno.test("the metadata of offsets is Java's, and what is none says nothing", () => {
+Deno.test("offset metadata matches Java's, and invalid metadata is ignored", () => {
   const plain = { partitionMs: 1_700_000_000_000, emitted: new Map() };
   const emitting = { partitionMs: -1, emitted: new Map([["KSTREAM-X", 77]]) };
   for (

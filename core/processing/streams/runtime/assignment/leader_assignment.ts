@@ -10,7 +10,7 @@ import {
 } from "./group_messages.ts";
 import type { MemberShare, StreamsMember } from "./member_shares.ts";
 
-/** The group's leader has no work for its members, and says why. */
+/** The group leader assigned no tasks, and sent the reason. */
 export class AssignmentRejectedError extends Error {
   override readonly name = "RefusedWork";
   /** True if an instance has asked all others to stop. */
@@ -57,7 +57,7 @@ export function assignmentFor(
     & { readonly probingMs: number | null },
 ): Map<string, Uint8Array> {
   const versions = versionsOf(members);
-  // One member is enough to ask for another round.
+  // One member is enough to request another rebalance.
   let isProbing = probingMs !== null;
   return new Map(members.map(({ member: { memberId } }) => {
     const { active, standby, isWaiting } = shares.get(memberId)!;
@@ -77,7 +77,7 @@ export function assignmentFor(
   }));
 }
 
-/** Tells all members why there is no work for them. */
+/** Sends all members the reason why they get no tasks. */
 export function rejection(
   members: readonly StreamsMember[],
   errorCode: number,

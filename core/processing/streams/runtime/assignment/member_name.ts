@@ -16,11 +16,12 @@ import type { StreamsSettings } from "../settings.ts";
 import { topicsToRead } from "./subscription.ts";
 
 const LEAVE_TIMEOUT_MS = 10_000;
-/** From these versions on: headers, offsets that name their member, leaving by name. */
+/** The first versions with headers, offset commits that name their member, and leaving by instance id. */
 const VERSIONS_MIN = { produce: 3, offsets: 3, leave: 3 } as const;
 
 /**
- * The name to join by; `null` if the configuration has one, or the brokers take none.
+ * The instance id to join with; `null` if the configuration has one, or the brokers do
+ * not support it.
  *
  * @throws {KafkaError} If the brokers are too old for the application.
  */
@@ -33,7 +34,7 @@ export async function claimName(
   const takesNames = await checkBrokers(admin.cluster, settings.isExactlyOnce);
   if (!takesNames || settings.consumer.has("group.instance.id")) return null;
   const name = uuidText(instance.id);
-  // The place comes back with its former tasks, which another program has no use for.
+  // A static member gets its former tasks back, which a different program cannot use.
   const program = JSON.stringify([
     String(topicsToRead(plan, settings.applicationId)),
     plan.subtopologies.map((
@@ -46,7 +47,7 @@ export async function claimName(
   return name;
 }
 
-/** Has the others take over at once. */
+/** Leaves the group, so that the other instances take over at once. */
 export async function leaveByName(
   admin: Admin,
   { applicationId }: StreamsSettings,
@@ -57,7 +58,7 @@ export async function leaveByName(
     reason: "the instance is being closed",
     timeoutMs: LEAVE_TIMEOUT_MS,
   }).catch(() => {
-    // They do so when its session ends.
+    // They take over when its session expires.
   });
 }
 

@@ -15,18 +15,18 @@ import type { Share } from "./placement.ts";
 import { compareTasks, type TaskName } from "../task_name.ts";
 import type { Place, PlannedTask } from "../work_plan.ts";
 
-/** A member of the group with what it said. */
+/** A group member with its subscription metadata. */
 export interface StreamsMember {
   readonly member: AssignedMember;
   readonly info: InstanceInfo;
 }
 
-/** What a member gets. */
+/** A member's assignment. */
 export interface MemberShare {
   readonly partitions: readonly Place[];
   readonly active: readonly TaskName[];
   readonly standby: TaskAssignment["standby"];
-  /** True if it has to wait for partitions that others still have. */
+  /** True if it must wait for partitions that other members still own. */
   readonly isWaiting: boolean;
 }
 
@@ -72,13 +72,13 @@ function spreadTasks(
   return spread;
 }
 
-/** What the members of an instance get, as far as the partitions are free. */
+/** The assignments of an instance's members, as far as the partitions are free. */
 export function shareOut(
   members: readonly StreamsMember[],
   share: Share,
   facts: {
     readonly tasks: ReadonlyMap<TaskName, PlannedTask>;
-    /** By `partitionKey`: the member that had a partition before this round. */
+    /** By `partitionKey`: the member that owned a partition before this rebalance. */
     readonly owners: ReadonlyMap<string, string>;
   },
 ): Map<string, MemberShare> {
@@ -92,7 +92,7 @@ export function shareOut(
         (owners.get(partitionKey(place)) ?? memberId) === memberId
       );
     const waiting = active.filter((task) => !isFree(task));
-    // What is known of a state is kept until the task itself comes.
+    // Existing state is kept until the task itself is assigned.
     const kept = waiting.filter((task) =>
       isStateful(task) && info.offsetSums.has(task)
     );

@@ -14,7 +14,7 @@ export interface Party {
   readonly members: StreamsMember[];
 }
 
-/** Members by their instances, those in the order that Java's UUIDs have. */
+/** Groups members by instance, with the instances in Java's UUID order. */
 export function partiesOf(members: readonly StreamsMember[]): Party[] {
   const byId = new Map<string, StreamsMember[]>();
   for (const each of members) {
@@ -39,7 +39,7 @@ function orderOf(processId: string): string {
   return encodeHex(bytes);
 }
 
-/** Where the state of each partition can be asked for. */
+/** The host at which the state of each partition can be queried. */
 export function hostsOf(
   parties: readonly Party[],
   { shares }: Placement,

@@ -25,19 +25,19 @@ export interface Instance {
   readonly id: string;
   /** How many tasks it runs at a time: its members of the group. */
   readonly capacity: number;
-  /** By task with state, each of them: offsets that are missing, or `RUNNING`. */
+  /** For each stateful task: the number of missing offsets, or `RUNNING`. */
   readonly lags: ReadonlyMap<TaskName, number>;
 }
 
 export interface PlacementRules {
   readonly standbyCount: number;
-  /** How far state may be behind to be caught up. */
+  /** The maximum lag at which state counts as caught up. */
   readonly acceptableLag: number;
-  /** How many copies may warm up at a time, on top of the standbys. */
+  /** How many warm-up replicas may exist at a time, in addition to the standbys. */
   readonly warmupsMax: number;
 }
 
-/** What one instance gets. */
+/** One instance's assignment. */
 export interface Share {
   readonly active: Set<TaskName>;
   readonly standby: Set<TaskName>;
@@ -50,7 +50,7 @@ export interface Placement {
   readonly needsProbing: boolean;
 }
 
-/** A task that should go somewhere, where its state is not at hand. */
+/** A task whose target instance lacks its state. */
 interface Move {
   readonly task: TaskName;
   readonly to: Placed;
@@ -99,7 +99,7 @@ export function placeTasks(
   };
 }
 
-/** An instance with what it has got so far. */
+/** An instance with the tasks assigned to it so far. */
 class Placed implements Share {
   readonly id: string;
   readonly capacity: number;
@@ -139,7 +139,7 @@ class Placed implements Share {
   }
 }
 
-/** Copies that may warm up beyond the standbys that were asked for. */
+/** The warm-up replicas allowed in addition to the configured standbys. */
 class Warmups {
   readonly #given = new Map<Placed, Set<TaskName>>();
   #left: number;
@@ -148,7 +148,7 @@ class Warmups {
     this.#left = most;
   }
 
-  /** @returns Whether another copy may warm up. */
+  /** @returns Whether another warm-up replica is allowed. */
   take(): boolean {
     return this.#left-- > 0;
   }
@@ -164,7 +164,7 @@ class Warmups {
   }
 }
 
-/** Of those that fit the one with the least load, the first of equals. */
+/** The least loaded eligible instance; the first one on a tie. */
 function leastLoaded(
   all: readonly Placed[],
   fits: (each: Placed) => boolean,
@@ -178,7 +178,7 @@ function leastLoaded(
   return least;
 }
 
-/** Moves tasks from those who have more to those who have less, until that helps nobody. */
+/** Moves tasks from more to less loaded instances, until that no longer improves the balance. */
 function evenOut(all: readonly Placed[], kind: "active" | "standby"): void {
   for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
@@ -204,8 +204,8 @@ function wouldHelp(from: Placed, to: Placed): boolean {
 }
 
 /**
- * Tasks that are where their state is not caught up, though another has more of it; of
- * copies of the same task the one that Java's heap gives first.
+ * Tasks placed on an instance that is not caught up, although another has more of their
+ * state. Of replicas of the same task, the one that Java's heap returns first.
  */
 function movesOf(
   all: readonly Placed[],
@@ -227,7 +227,7 @@ function movesOf(
   return Array.from({ length: queue.size }, () => queue.poll()!);
 }
 
-/** Has a task run where its state is, and warm up where it should be. */
+/** Runs a task where its state is, and warms it up on its target instance. */
 function holdActive(
   all: readonly Placed[],
   { task, to }: Move,
@@ -247,7 +247,7 @@ function holdActive(
   holder.active.add(task);
 }
 
-/** As `holdActive`, for a copy. @returns Whether there was another place for it. */
+/** As `holdActive`, for a standby. @returns Whether another instance could take it. */
 function holdStandby(
   all: readonly Placed[],
   { task, to }: Move,
@@ -263,7 +263,7 @@ function holdStandby(
   return true;
 }
 
-/** Who has more of a task's state than `than` has: the most, the first of equals. */
+/** The instance with the most of a task's state, if that is more than `than` has; the first one on a tie. */
 function nearest(
   all: readonly Placed[],
   task: TaskName,

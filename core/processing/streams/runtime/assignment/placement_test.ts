@@ -8,7 +8,7 @@ import {
 } from "./placement.ts";
 import { compareTasks, type TaskName, taskName } from "../task_name.ts";
 
-/** A line of the data: what Java was asked, and what it said. */
+/** One line of the test data: Java's input and its result. */
 interface JavaCase {
   readonly instances: readonly {
     readonly id: string;
@@ -58,7 +58,7 @@ const groups = fc.record({
   warmupsMax: fc.integer({ min: 1, max: 4 }),
 });
 
-Deno.test("a group settles: caught up, all tasks are even, and nothing moves any more", () => {
+Deno.test("a group converges: state is caught up, tasks are balanced, and nothing moves", () => {
   fc.assert(
     fc.property(groups, (group) => {
       const { instanceCount, partitionCount } = group;
@@ -73,7 +73,7 @@ Deno.test("a group settles: caught up, all tasks are even, and nothing moves any
         ),
       };
       const rules = { ...group, acceptableLag: 10 };
-      // All state is at the first instance; the others have just come.
+      // All state is on the first instance; the others have just joined.
       let lags = Array.from({ length: instanceCount }, (_, i) =>
         new Map(
           tasks.stateful.map((task) => [task, i === 0 ? RUNNING : 1000]),
@@ -101,7 +101,7 @@ Deno.test("a group settles: caught up, all tasks are even, and nothing moves any
       let placement = place();
       while (placement.needsProbing) {
         ok(rounds++ < 2 * partitionCount * (1 + group.standbyCount), "settles");
-        // Until the next round, copies catch up, and what is not copied is deleted.
+        // Before the next rebalance, standbys catch up, and unassigned state is deleted.
         lags = placement.shares.map(({ active, standby }) =>
           new Map(tasks.stateful.map((task) => [
             task,

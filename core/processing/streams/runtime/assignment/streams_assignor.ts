@@ -46,12 +46,12 @@ import {
   type WorkPlan,
 } from "../work_plan.ts";
 
-/** What an instance has been given to do. */
+/** An instance's assignment. */
 export interface GivenWork {
   readonly active: ReadonlyMap<TaskName, readonly Place[]>;
   readonly standby: TaskAssignment["standby"];
   readonly hosts: readonly HostPartitions[];
-  /** When to ask for another round, by the wall clock; `null` for never. */
+  /** When to request another rebalance, by the wall clock; `null` for never. */
   readonly nextRebalanceMs: number | null;
 }
 
@@ -62,11 +62,11 @@ export interface StreamsAssignorParts {
   readonly processId: string;
   readonly admin: () => Admin;
   readonly wallMs: () => number;
-  /** How far the states are that this instance has. */
+  /** The offset sums of this instance's task states. */
   readonly offsetSums: () => ReadonlyMap<TaskName, number>;
   readonly onWarning: (message: string) => void;
   readonly onWork: (work: GivenWork) => void;
-  /** Notified of what keeps the whole application from working. */
+  /** Called with a problem that stops the whole application. */
   readonly onProblem: (error: Error) => void;
 }
 
@@ -76,16 +76,16 @@ export class StreamsAssignor implements GroupAssignor {
   readonly #parts: StreamsAssignorParts;
   #version = GROUP_VERSION_MAX;
   #uniqueField = 0;
-  /** Why this member, as the leader, has told everybody to stop. */
+  /** Why this member, as the leader, has told all members to stop. */
   #problem: Error | null = null;
-  /** True from when all instances are to end. */
+  /** True once a shutdown of all instances was requested. */
   #isShuttingDown = false;
 
   constructor(parts: StreamsAssignorParts) {
     this.#parts = parts;
   }
 
-  /** Asks all instances to end, in the next round. */
+  /** Asks all instances to shut down, in the next rebalance. */
   requestShutdown(): void {
     this.#isShuttingDown = true;
   }
@@ -138,7 +138,7 @@ export class StreamsAssignor implements GroupAssignor {
         this.#problem ?? new AssignmentRejectedError(assignment.errorCode),
       );
     }
-    // All speak the lowest version that is there, and the highest that all know.
+    // All members use the lowest version in the group, and the highest that all support.
     const version = Math.min(assignment.commonVersion, GROUP_VERSION_MAX);
     const isOtherVersion = version !== this.#version;
     this.#version = version;
@@ -209,7 +209,7 @@ export class StreamsAssignor implements GroupAssignor {
     };
   }
 
-  /** @returns Those that were made. */
+  /** @returns The topics that were created. */
   async #ensureTopics(
     { internalTopics }: WorkPlan,
   ): Promise<ReadonlySet<string>> {
@@ -220,7 +220,7 @@ export class StreamsAssignor implements GroupAssignor {
     };
     const made = await ensureTopics(admin(), internalTopics, defaults);
     const old = internalTopics.filter(({ name }) => !made.has(name));
-    // Nobody waits for this, and the application needs no right to it.
+    // Nothing waits for this, and the application needs no permission for it.
     policyProblems(admin(), old, defaults).then(
       (problems) => problems.forEach((line) => onWarning(line)),
       () => {},
@@ -228,7 +228,7 @@ export class StreamsAssignor implements GroupAssignor {
     return made;
   }
 
-  /** How far each instance's states are behind. */
+  /** The lag of each instance's state. */
   async #instances(
     work: WorkPlan,
     parties: readonly Party[],
@@ -239,7 +239,7 @@ export class StreamsAssignor implements GroupAssignor {
     );
     const asked = stateful.flatMap(({ changelogs }) => changelogs)
       .filter(({ topic }) => !made.has(topic));
-    // An application that starts has nothing to compare.
+    // A new application has nothing to compare.
     const isNew = parties.every(({ members }) =>
       members.every(({ info }) => info.offsetSums.size === 0)
     );
@@ -265,7 +265,7 @@ export class StreamsAssignor implements GroupAssignor {
           );
           const sum = sums.get(name) ?? 0;
           if (sum === OffsetSum.running) return [name, RUNNING];
-          // More than there is: the topic is another one by now.
+          // Beyond the end offset: the topic has been recreated.
           return [name, sum < 0 || sum > end ? end : end - sum];
         })),
       };

@@ -8,7 +8,7 @@ import {
   type TopologyPlan,
 } from "../../topology/plan.ts";
 
-/** Names, or one expression for all, where a source has one. */
+/** The topic names, or one regular expression for all if a source has a pattern. */
 export function topicsToRead(
   plan: TopologyPlan,
   applicationId: string,
@@ -34,7 +34,7 @@ export function topicsToRead(
   return new RegExp(sources.join("|"));
 }
 
-/** The names on the cluster of the topics that a part reads, but those of expressions. */
+/** The cluster names of the topics that a subtopology reads, except those matched by patterns. */
 export function sourcesOf(
   part: Subtopology,
   plan: TopologyPlan,
