@@ -41,16 +41,18 @@ export class CachedSchema {
     const { clock } = this;
     if (clock.monotonicMs() < this.#untilMs) return this.#lookup;
     this.#untilMs = Infinity;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel = clock.after(
-      this.#hasFailed ? WAIT_MS.afterFailure : WAIT_MS.usual,
-      resolve,
-    );
-    schemaById(this.registry, this.schema.id, this.subject)
-      .then((found) => this.update(found), () => {
-        this.#hasFailed = true;
-        this.#untilMs = clock.monotonicMs() + FRESH_MS;
-      }).then(resolve);
+    let cancel = () => {};
+    const promise = new Promise<void>((resolve) => {
+      cancel = clock.after(
+        this.#hasFailed ? WAIT_MS.afterFailure : WAIT_MS.usual,
+        resolve,
+      );
+      schemaById(this.registry, this.schema.id, this.subject)
+        .then((found) => this.update(found), () => {
+          this.#hasFailed = true;
+          this.#untilMs = clock.monotonicMs() + FRESH_MS;
+        }).then(resolve);
+    });
     return this.#lookup = promise.then(() => {
       cancel();
       this.#lookup = null;
