@@ -21,9 +21,7 @@ export function isSameSource(
 ): boolean {
   return a.kind === b.kind && a.text === b.text &&
     a.references.size === b.references.size &&
-    a.references.entries().every(([name, text]) =>
-      b.references.get(name) === text
-    );
+    [...a.references].every(([name, text]) => b.references.get(name) === text);
 }
 
 export class SchemaStore {

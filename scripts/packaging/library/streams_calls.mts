@@ -247,6 +247,7 @@ async function onBroker(): Promise<void> {
   const bytes = (await serde.serialize("left", "x"))!;
   equal(await serde.deserialize(bytes), "x");
   await serde.prepare("left", "value");
+  await serde.refresh();
   await serde.prepareDecode([bytes]);
   equal(serde.decode(serde.encode("y", "left")), "y");
   const producer = kq.createProducer(broker.clientConfig);
