@@ -99,9 +99,9 @@ Deno.test("two brokers from one file join an external ensemble, and share one me
     const metrics = await fetch(`http://127.0.0.1:${port + 2}/metrics`);
     match(await metrics.text(), /broker_up\{kq_broker="10001"\} 1/);
   } finally {
-    const exitCode = await service?.stop();
+    await service?.stop();
     await ensemble.stop();
-    equal(exitCode, 0, service?.output);
   }
+  equal(await service.ended(), 0, service.output);
   await Deno.remove(folder, { recursive: true });
 });
