@@ -153,7 +153,7 @@ class DenoProcess implements Process {
           "-c",
           'exec "$@" >>"$0" 2>&1',
           outputPath,
-          Deno.execPath(),
+          runtimePath(),
           ...argumentsOf(words),
         ],
         stdin: "null",
@@ -209,6 +209,11 @@ const RUN_BUNDLE = [
 ];
 const RUN_SOURCE = ["run", "--quiet", "--no-prompt", "--cached-only", "-A"];
 
+/** macOS gives the link that was called, and under a name such as kafka-topics.sh a compiled kq runs that script. */
+function runtimePath(): string {
+  return Deno.realPathSync(Deno.execPath());
+}
+
 /** The runtime's arguments for running this program with these arguments. */
 function argumentsOf(words: readonly string[]): string[] {
   const main = Deno.mainModule;
@@ -220,7 +225,7 @@ function startChild(
   words: readonly string[],
   onLine: (line: string) => void,
 ): ChildProcess {
-  const child = new Deno.Command(Deno.execPath(), {
+  const child = new Deno.Command(runtimePath(), {
     args: argumentsOf(words),
     env: { [HAS_PARENT]: "1" },
     stdin: "piped",
