@@ -2,6 +2,7 @@
 // ensemble at zookeeper.connect, or from the controller quorum of a KRaft-style node.
 
 import type { Logger } from "../../core/platform/base/logger.ts";
+import { adoptZookeeperData } from "../../core/broker/adoption/zookeeper_changes.ts";
 import type { MetadataQuorum } from "../../core/broker/common/metadata_quorum.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { coordinatorLogin } from "../../core/tools/cli/jaas_file.ts";
@@ -58,7 +59,14 @@ export async function brokerCoordinator(
         "../../core/client/zookeeper/broker_znodes.ts"
       );
       const login = coordinatorLogin(jaas) ?? container?.zookeeperLogin;
-      return await brokerZnodes(host, config, logger, login);
+      const znodes = await brokerZnodes(host, config, logger, login);
+      try {
+        await adoptZookeeperData({ host, config, texts }, znodes, note);
+      } catch (error) {
+        await znodes.close();
+        throw error;
+      }
+      return znodes;
     },
     close: () => Promise.resolve(),
   };

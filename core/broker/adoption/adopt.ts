@@ -43,6 +43,7 @@ import { sealPassword } from "../../platform/security/stored_passwords.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { adoptionOperations } from "./adopted_znodes.ts";
 import { adoptionChanges } from "./changes.ts";
+import { rejectProblems } from "./check_image.ts";
 import { METADATA_VERSION } from "../../log/metadata_log/feature_levels.ts";
 import { chooseSource, type VoterReport } from "./choose_source.ts";
 import { describeImage, inspectNode, type KafkaData } from "./inspect_node.ts";
@@ -81,7 +82,7 @@ export function prepareAdoption(options: AdoptionOptions): Adoption {
   rejectInterruptedExport(marker, node.metadataDirectory);
   const data = inspectNode(disk, node);
   if (data !== null) {
-    rejectProblems(data);
+    rejectProblems(`KRaft cluster ${data.clusterId}`, data.problems);
     requireStoppedKafka(disk, node);
     logChanges(options, data);
   }
@@ -111,17 +112,6 @@ function requireStoppedKafka(disk: Disk, node: LocalNode): void {
       `Apache Kafka seems to be running on this node. ${error.message}`,
     );
   }
-}
-
-function rejectProblems({ problems, clusterId }: KafkaData): void {
-  if (problems.length === 0) return;
-  const [{ what, fix }, ...others] = problems;
-  const more = others.length === 0
-    ? ""
-    : ` (and ${others.length} more, which kq doctor FILE lists)`;
-  throw new ConfigError(
-    `Cannot adopt KRaft cluster ${clusterId}: ${what}${more}. Nothing was changed; ${fix}`,
-  );
 }
 
 interface AdoptionOptions {

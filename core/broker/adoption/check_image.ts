@@ -1,4 +1,4 @@
-// Finds what kq cannot adopt of a KRaft cluster, and what has no effect in kq. Pure.
+// Finds what kq cannot adopt of a cluster's metadata, and what has no effect in kq. Pure.
 
 import { brokerKeyEffect } from "../../platform/config/broker/broker_checks.ts";
 import {
@@ -50,16 +50,9 @@ export function checkImage(
   image: KraftImage,
   config: BrokerConfig,
 ): ImageReport {
-  const report: ImageReport = {
-    problems: featureProblems(image),
-    warnings: [],
-  };
-  if (report.problems.length > 0) return report;
-  for (const each of image.configs.values()) {
-    for (const [key, text] of each.values) {
-      checkSetting(report, each, { key, text }, config);
-    }
-  }
+  const problems = featureProblems(image);
+  if (problems.length > 0) return { problems, warnings: [] };
+  const report = checkSettings(image.configs.values(), config);
   report.problems.push(...topicProblems(image), ...securityProblems(image));
   if (report.problems.length > 0) return report;
   for (const operation of adoptionOperations(image, (text) => text)) {
@@ -75,6 +68,38 @@ export function checkImage(
     });
   }
   return report;
+}
+
+/** Checks the dynamic settings of topics, brokers and groups. */
+export function checkSettings(
+  resources: Iterable<KraftConfig>,
+  config: BrokerConfig,
+): ImageReport {
+  const report: ImageReport = { problems: [], warnings: [] };
+  for (const each of resources) {
+    for (const [key, text] of each.values) {
+      checkSetting(report, each, { key, text }, config);
+    }
+  }
+  return report;
+}
+
+/**
+ * @param subject What is adopted, for the message.
+ * @throws {ConfigError} If there is a problem.
+ */
+export function rejectProblems(
+  subject: string,
+  problems: readonly Problem[],
+): void {
+  if (problems.length === 0) return;
+  const [{ what, fix }, ...others] = problems;
+  const more = others.length === 0
+    ? ""
+    : ` (and ${others.length} more, which kq doctor FILE lists)`;
+  throw new ConfigError(
+    `Cannot adopt ${subject}: ${what}${more}. Nothing was changed; ${fix}`,
+  );
 }
 
 function featureProblems(image: KraftImage): Problem[] {
@@ -124,7 +149,9 @@ function checkSetting(
         );
       }
       const row = topicConfig.row(key);
-      if (row === undefined) return ignore(`topic ${name}`);
+      if (row === undefined || row.effect === "none") {
+        return ignore(`topic ${name}`);
+      }
       return parse(`topic ${name}`, () => parseValue(row, key, text));
     }
     case ConfigResource.BROKER: {

@@ -1,4 +1,10 @@
-import { match, strictEqual } from "node:assert/strict";
+import {
+  deepStrictEqual,
+  doesNotMatch,
+  match,
+  strictEqual,
+} from "node:assert/strict";
+import { isKqFile } from "../../log/directories/kraft_directory.ts";
 import { DoctorScene } from "../../testing/fixtures/doctor_scene.ts";
 
 Deno.test("doctor says what retention deletes in ZooKeeper mode, with the dynamic settings", async () => {
@@ -35,4 +41,63 @@ Deno.test("doctor says what retention deletes in ZooKeeper mode, with the dynami
   const address = connect.split("=")[1];
   const root = await scene.kq(["zk", "ls", "/", `--zookeeper=${address}`]);
   strictEqual(root.includes("other"), false);
+});
+
+Deno.test("doctor and the first start report the dynamic settings in ZooKeeper that kq ignores", async () => {
+  await using scene = new DoctorScene();
+  const connect = await scene.coordinator();
+  const stop = await scene.broker([connect, "broker.id=7"]);
+  await scene.kq("topic create orders");
+  await scene.kq("produce orders", "a\n");
+  await stop();
+  // Apache Kafka leaves none of kq's own files.
+  const data = `${scene.directory}/1`;
+  const files = () =>
+    [...Deno.readDirSync(data)].map(({ name }) => name).sort();
+  for (const name of files().filter(isKqFile)) {
+    Deno.removeSync(`${data}/${name}`);
+  }
+  const before = files();
+  const CLIENT_AUTH = "listener.name.plaintext.ssl.client.auth";
+  const store = (verb: string, path: string, config: Record<string, string>) =>
+    scene.kq([
+      ...[
+        "zk",
+        verb,
+        `/config/${path}`,
+        JSON.stringify({ version: 1, config }),
+      ],
+      `--zookeeper=${connect.split("=")[1]}`,
+    ]);
+  await store("set", "topics/orders", { "preallocate": "true" });
+  await store("create", "brokers/<default>", { "metric.reporters": "a.Own" });
+  await store("create", "brokers/7", { [CLIENT_AUTH]: "required" });
+  await store("create", "brokers/8", { "listeners": "OTHER://:9092" });
+  const file = (...lines: string[]) =>
+    scene.file(
+      "server.properties",
+      connect,
+      `listeners=PLAINTEXT://${scene.address}`,
+      `log.dirs=${data}`,
+      ...lines,
+    );
+
+  const problem =
+    /broker 7 has the dynamic setting .*client\.auth, which kq reads only/;
+  match(await scene.found("adoption", [file()]), problem);
+  const rejected = await scene.run(["broker", "start", file()]);
+  strictEqual(rejected.exitCode, 2);
+  match(rejected.stderr, problem);
+  deepStrictEqual(files(), before);
+
+  const fixed = file(`${CLIENT_AUTH}=required`);
+  const report = await scene.kq(["doctor", fixed, "--only=adoption"]);
+  const firstLog = await scene.startAndStop(fixed);
+  for (const text of [report, firstLog]) {
+    match(text, /metric\.reporters of all brokers has no effect/);
+    match(text, /preallocate of topic orders has no effect/);
+    match(text, /group\.coordinator\.rebalance\.protocols defaults to/);
+    match(text, /will delete nothing/);
+  }
+  doesNotMatch(await scene.startAndStop(fixed), /Adoption/);
 });
