@@ -3,7 +3,7 @@
 //
 // usage: scripts/deno run -A scripts/conformance/swap/main.ts
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, fail, match } from "node:assert/strict";
 import { ConfigResourceType, createAdmin } from "../../../core/client/admin.ts";
 import { brokerKeyEffect } from "../../../core/platform/config/broker/broker_checks.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
@@ -11,6 +11,7 @@ import { runCommand } from "../../../core/testing/fixtures/command_world.ts";
 import { parseProperties } from "../../../core/platform/config/properties.ts";
 import { eventually } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
+import { MixedCluster } from "../../harness/brokers/mixed_brokers.ts";
 import {
   KAFKA_3,
   KAFKA_4,
@@ -18,16 +19,24 @@ import {
   SMALL_JVM,
 } from "../../harness/java/apache_kafka.ts";
 import { compileProgram } from "../../harness/java/compile.ts";
+import { JavaPrograms } from "../../harness/java/java_programs.ts";
 import { LineProcess } from "../../harness/line_process.ts";
 import { variableMixes } from "./variable_mixes.ts";
 
 const MIX_COUNT = 500;
 
+const ZOOKEEPER_MODE = `${KAFKA_3} in ZooKeeper mode`;
+
+const DIFFERING_IN_3: readonly string[] = [
+  "broker group.coordinator.rebalance.protocols",
+  "broker group.share.partition.max.record.locks",
+];
+
 /** The settings whose value differs after a swap. docs/migrating.md has the same list. */
 const DIFFERING: Readonly<Record<string, readonly string[]>> = {
+  [ZOOKEEPER_MODE]: DIFFERING_IN_3,
   [KAFKA_3]: [
-    "broker group.coordinator.rebalance.protocols",
-    "broker group.share.partition.max.record.locks",
+    ...DIFFERING_IN_3,
     // The harness sets these two. Kafka 3.9 does not know them, so it hides their values.
     "broker share.coordinator.state.topic.min.isr",
     "broker share.coordinator.state.topic.replication.factor",
@@ -50,12 +59,12 @@ const APACHE_NODE = {
 };
 
 /** The values of the broker's and of a topic's settings, by `broker KEY` and `topic KEY`. */
-async function describe(
-  { bootstrap }: KraftCluster,
-): Promise<Map<string, string | null>> {
+type Description = ReadonlyMap<string, string | null>;
+
+async function describe(bootstrap: string): Promise<Description> {
   const admin = createAdmin(denoHost(), { "bootstrap.servers": bootstrap });
   try {
-    const configs = { "retention.ms": "86400000" };
+    const configs = { "retention.ms": "86400000", "preallocate": "true" };
     await admin.createTopics([{
       name: "orders",
       partitionCount: 1,
@@ -79,15 +88,52 @@ async function describe(
   }
 }
 
-async function compareDescriptions(
+async function swapKraftNode(
   directory: string,
   version: string,
 ): Promise<void> {
   await using cluster = await KraftCluster.start({ directory, version });
-  const before = await describe(cluster);
+  const before = await describe(cluster.bootstrap);
   await cluster.stop();
   await cluster.startKq();
-  const after = await describe(cluster);
+  compareDescriptions(version, before, await describe(cluster.bootstrap));
+  expectChangesLogged(cluster.nodes[0].logFile);
+}
+
+async function swapZookeeperBroker(directory: string): Promise<void> {
+  await Deno.mkdir(directory);
+  const cluster = await MixedCluster.open({
+    directory,
+    programs: new JavaPrograms(await requireKafkaClassPath(KAFKA_3)),
+    brokerCount: 1,
+    problem: fail,
+  });
+  try {
+    const [broker] = cluster.brokers;
+    await cluster.startAgain(broker);
+    const before = await describe(broker.address);
+    await broker.stop();
+    broker.kind = "kq";
+    await cluster.startAgain(broker);
+    compareDescriptions(ZOOKEEPER_MODE, before, await describe(broker.address));
+    expectChangesLogged(broker.logFile);
+  } finally {
+    await cluster.end();
+  }
+}
+
+function expectChangesLogged(logFile: string): void {
+  match(
+    Deno.readTextFileSync(logFile),
+    /Adoption: preallocate of topic orders has no effect.*protocols defaults to.*will delete nothing/s,
+  );
+}
+
+function compareDescriptions(
+  version: string,
+  before: Description,
+  after: Description,
+): void {
   const differing = [...before.keys()].sort().filter((name) =>
     after.has(name)
       ? after.get(name) !== before.get(name)
@@ -163,8 +209,9 @@ const work = await Deno.makeTempDir({ prefix: "kq-swap-" });
 const checks = [
   () => compareWithWrapper(work),
   ...[KAFKA_3, KAFKA_4].map((version) => () =>
-    compareDescriptions(`${work}/${version}`, version)
+    swapKraftNode(`${work}/${version}`, version)
   ),
+  () => swapZookeeperBroker(`${work}/zookeeper-mode`),
 ];
 let failed = 0;
 for (const check of checks) {

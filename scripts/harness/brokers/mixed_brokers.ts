@@ -43,10 +43,11 @@ export class MixedBroker {
   readonly id: number;
   readonly port = freePorts();
   readonly dataDirectory: string;
+  /** The output of every process that ran as this broker. */
+  readonly logFile: string;
   kind: Kind = "Apache";
   readonly #programs: JavaPrograms;
   readonly #file: string;
-  readonly #log: string;
   #process: ManagedProcess | null = null;
 
   constructor(
@@ -62,7 +63,7 @@ export class MixedBroker {
     this.#programs = programs;
     this.dataDirectory = `${directory}/data-${id}`;
     this.#file = `${directory}/broker-${id}.properties`;
-    this.#log = `${directory}/broker-${id}.log`;
+    this.logFile = `${directory}/broker-${id}.log`;
     const properties = {
       "broker.id": id,
       "zookeeper.connect": coordinator,
@@ -92,7 +93,7 @@ export class MixedBroker {
 
   start(kind: Kind = this.kind): void {
     this.kind = kind;
-    const files = { out: this.#log, err: this.#log };
+    const files = { out: this.logFile, err: this.logFile };
     this.#process = kind === "kq"
       ? new KqProcess(["broker", "start", this.#file], files)
       : this.#programs.spawn("-Xmx384m", "kafka.Kafka", [this.#file], files);
