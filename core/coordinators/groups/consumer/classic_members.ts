@@ -98,8 +98,8 @@ export class ClassicMembers {
     });
     group.checkedTopics = rules.view.topics;
     // It must send SyncGroup in time.
-    this.#watch.hasLived(shard, group, group.members.get(memberId)!, {
-      waiting: "anew",
+    this.#watch.noteActivity(shard, group, group.members.get(memberId)!, {
+      rebalanceTimeout: "restart",
     });
     return response;
   }
@@ -125,7 +125,9 @@ export class ClassicMembers {
       throw new KafkaError("INCONSISTENT_GROUP_PROTOCOL");
     }
     if (!canSync(group, member)) {
-      this.#watch.hasLived(shard, group, member, { waiting: "anew" });
+      this.#watch.noteActivity(shard, group, member, {
+        rebalanceTimeout: "restart",
+      });
       throw new KafkaError("REBALANCE_IN_PROGRESS");
     }
     const response = {
@@ -137,8 +139,8 @@ export class ClassicMembers {
         view: this.#settings.view(),
       }),
     };
-    const waiting = mustRejoin(group, member) ? "anew" : "over";
-    this.#watch.hasLived(shard, group, member, { waiting });
+    const rebalanceTimeout = mustRejoin(group, member) ? "restart" : "cancel";
+    this.#watch.noteActivity(shard, group, member, { rebalanceTimeout });
     return shard.run(() => ({ records: [], response }));
   }
 
@@ -154,8 +156,8 @@ export class ClassicMembers {
   ): number {
     const { member } = classicMemberOf(group, request);
     const isCalled = mustRejoin(group, member);
-    this.#watch.hasLived(shard, group, member, {
-      waiting: isCalled ? "still" : "unchanged",
+    this.#watch.noteActivity(shard, group, member, {
+      rebalanceTimeout: isCalled ? "start" : "unchanged",
     });
     return isCalled ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   }

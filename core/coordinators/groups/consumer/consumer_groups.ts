@@ -91,12 +91,12 @@ export class ConsumerGroups {
       }
       group.checkedTopics = rules.view.topics;
       const { member, hasMoved } = decision!;
-      this.#watch.hasLived(shard, group, member, {
-        waiting: member.state !== MemberState.UNREVOKED_PARTITIONS
-          ? "over"
+      this.#watch.noteActivity(shard, group, member, {
+        rebalanceTimeout: member.state !== MemberState.UNREVOKED_PARTITIONS
+          ? "cancel"
           : hasMoved
-          ? "anew"
-          : "still",
+          ? "restart"
+          : "start",
       });
     }
     return response;
@@ -144,8 +144,8 @@ export class ConsumerGroups {
       : undefined;
     if (member !== undefined) {
       // It has left temporarily, and has one session timeout to come back.
-      const sign = { waiting: "over" } as const;
-      this.#watch.hasLived(shard, group as ConsumerGroup, member, sign);
+      const activity = { rebalanceTimeout: "cancel" } as const;
+      this.#watch.noteActivity(shard, group as ConsumerGroup, member, activity);
     }
     removed(this.#settings, shard, groupId);
     return response;

@@ -12,13 +12,10 @@ import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 /** Keeps these deadlines separate from those of a classic group with the same id. */
 const TIMER_PREFIX = "\0consumer:";
 
-/** How a sign of life affects the member's deadlines. */
-interface LifeSign {
-  /**
-   * `anew`: the wait for the member starts now; `still`: it may already have started;
-   * `over`: there is nothing to wait for; `unchanged`: this sign does not affect it.
-   */
-  readonly waiting: "anew" | "still" | "over" | "unchanged";
+/** How a request of a member affects its deadlines. */
+interface MemberActivity {
+  /** What happens to its rebalance timeout. `start` keeps one that is already running. */
+  readonly rebalanceTimeout: "restart" | "start" | "cancel" | "unchanged";
 }
 
 export class SessionWatch {
@@ -38,22 +35,22 @@ export class SessionWatch {
   /** Gives every member a full session timeout from now. */
   beginGroup(shard: GroupShard, group: ConsumerGroup): void {
     for (const member of group.members.values()) {
-      const isLettingGo = member.state === MemberState.UNREVOKED_PARTITIONS;
+      const isRevoking = member.state === MemberState.UNREVOKED_PARTITIONS;
       this.#note(shard, group, member, {
-        waiting: isLettingGo ? "anew" : "over",
+        rebalanceTimeout: isRevoking ? "restart" : "cancel",
       });
     }
     this.#arm(shard, group);
   }
 
   /** Records that a member is alive. */
-  hasLived(
+  noteActivity(
     shard: GroupShard,
     group: ConsumerGroup,
     member: ConsumerMember,
-    sign: LifeSign,
+    activity: MemberActivity,
   ): void {
-    this.#note(shard, group, member, sign);
+    this.#note(shard, group, member, activity);
     this.#arm(shard, group);
   }
 
@@ -61,17 +58,19 @@ export class SessionWatch {
     shard: GroupShard,
     { groupId, deadlines }: ConsumerGroup,
     { memberId, classic, rebalanceTimeoutMs }: ConsumerMember,
-    { waiting }: LifeSign,
+    { rebalanceTimeout }: MemberActivity,
   ): void {
     const { monotonicMs } = shard.now();
     const sessionMs = classic?.sessionTimeoutMs ??
       this.#settings.groupConfig(groupId)["consumer.session.timeout.ms"];
     deadlines.renew(memberId, monotonicMs + sessionMs);
-    if (waiting === "unchanged") return;
-    if (waiting === "still" && deadlines.expectsRelease(memberId)) return;
+    if (rebalanceTimeout === "unchanged") return;
+    if (rebalanceTimeout === "start" && deadlines.expectsRelease(memberId)) {
+      return;
+    }
     deadlines.expectRelease(
       memberId,
-      waiting === "over" || rebalanceTimeoutMs < 0
+      rebalanceTimeout === "cancel" || rebalanceTimeoutMs < 0
         ? Infinity
         : monotonicMs + rebalanceTimeoutMs,
     );
