@@ -115,6 +115,11 @@ export class ConsumerSession {
     return this.#partitions.size;
   }
 
+  /** A closed session watches no partition, so its fetch must not wait. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** Takes over what a request says of a partition. A new one is read last. */
   want(wanted: WantedPartition): void {
     const { topicKey, partition } = wanted;
@@ -195,6 +200,7 @@ export class ConsumerSession {
   close(): void {
     this.#isClosed = true;
     for (const each of this.#partitions.values()) each.watch(null);
+    this.waiting.wakeSoon();
   }
 
   #list(partition: SessionPartition): void {

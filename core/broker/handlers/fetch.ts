@@ -207,7 +207,7 @@ class Fetch {
         (!isUnknown && read.errorCode !== ErrorCode.NONE);
     }
     this.#found = found;
-    if (hasNews || knownCount === 0) return true;
+    if (hasNews || knownCount === 0 || session?.isClosed) return true;
     if (byteCount >= this.#minBytes) return true;
     return this.#request.maxWaitMs <= 0;
   }

@@ -485,6 +485,29 @@ Deno.test("Fetch in a session waits too, and is woken", async () => {
   });
 });
 
+Deno.test("Fetch ends its wait when its session is closed", async () => {
+  await withBroker(async ({ host, broker, client }) => {
+    const { sessionId } = await client.call(
+      FETCH,
+      12,
+      body([{}], { sessionId: 0, sessionEpoch: 0 }),
+    );
+    const startMs = host.clock.monotonicMs();
+    const waiting = client.call(FETCH, 12, {
+      maxWaitMs: 20_000,
+      minBytes: 1,
+      sessionId,
+      sessionEpoch: 1,
+      topics: [],
+    });
+    await sleep(host.clock, 100);
+    const other = await broker.connect();
+    await other.call(FETCH, 12, body([], { sessionId, sessionEpoch: -1 }));
+    deepStrictEqual((await waiting).responses, []);
+    ok(host.clock.monotonicMs() - startMs < 1000);
+  });
+});
+
 Deno.test("Fetch gives old clients the message sets that they know", async () => {
   await withBroker(async ({ client }) => {
     await produceOne(client, "t", batchOf(["a", "b"]));
