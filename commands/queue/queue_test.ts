@@ -290,6 +290,10 @@ scenario(
       /1 discarded and 2 expired/,
     );
     const { stdout } = await scene.attempt("doctor --only queues");
+    match(
+      stdout,
+      /0 in flight, 0 retried, 0 dead-lettered, 1 discarded, 2 expired/,
+    );
     match(stdout, /"g" has discarded 1 /);
     match(stdout, /deleted 2 /);
   },

@@ -200,6 +200,31 @@ async function groupActions(tab: Tab, shop: Shop) {
   await tab.sees("Delete the group", "Deleted old");
 }
 
+async function redrive(tab: Tab, shop: Shop) {
+  await shop.kq("topic create jobs dlq.jobs --replica-assignment 1");
+  await shop.kq(
+    "topic alter dlq.jobs --config errors.deadletterqueue.group.enable=true",
+  );
+  await shop.kq(
+    "config set group workers errors.deadletterqueue.topic.name=dlq.jobs",
+  );
+  await shop.kq("produce jobs", "bad\n");
+  await shop.kq(
+    "queue work jobs -g workers --from-beginning --until-empty --reject-code 1 -- false",
+  );
+  await tab.follow("Groups", "workers");
+  await tab.sees(
+    "Offsets and members",
+    "In flight0Retried0Dead-lettered1Discarded0Deleted unprocessed0",
+  );
+  await tab.submit("Preview a redrive of dlq.jobs");
+  await tab.sees("Dead letters", "jobs:0:0");
+  equal(await shop.kq("consume jobs --until-end"), "bad\n");
+  await tab.submit("Redrive 1 record");
+  await tab.sees("Dead letters", "jobs:0:1");
+  equal(await shop.kq("consume jobs --until-end"), "bad\nbad\n");
+}
+
 async function topicActions(tab: Tab, shop: Shop) {
   await tab.follow("Topics");
   await tab.submit("Create", {
@@ -307,6 +332,7 @@ export const STEPS = [
   access,
   accessActions,
   groupActions,
+  redrive,
   topicActions,
   schemas,
   darkAndNarrow,

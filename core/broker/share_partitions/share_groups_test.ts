@@ -49,7 +49,7 @@ import {
 } from "../../platform/wire/kafka/messages/share_group_describe.ts";
 import { brokerMbeans } from "../monitor/broker_mbeans.ts";
 
-const { ACCEPT, RELEASE } = AcknowledgeType;
+const { ACCEPT, REJECT, RELEASE } = AcknowledgeType;
 
 async function offsets({ client }: ShareWorld): Promise<string[]> {
   const { groups } = await client.call(
@@ -255,6 +255,16 @@ Deno.test("lag and metrics count the records that are not complete", () =>
         "AcquiredCount",
       ),
     ], [8, 4, 1, 1, 4, 2]);
+    await member.acknowledge([ack(8, 8, REJECT)]);
+    deepEqual(
+      ["Retried", "DeadLettered", "Discarded", "Expired"].map((name) =>
+        read(
+          "kq:type=SharePartition,group=g,topic=jobs,partition=0",
+          `${name}Count`,
+        )
+      ),
+      [1, 0, 1, 0],
+    );
   }));
 
 Deno.test("offsets are reset and deleted only in an empty group, and the leader follows", () =>
