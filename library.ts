@@ -183,9 +183,8 @@ export function createConsumer(config: ConfigTexts): Consumer {
  *   "auto.offset.reset": "earliest",
  * });
  * consumer.subscribe(["orders"]);
- * const chunks = await consumer.poll(1000);
- * await consumer.commitSync();
- * await consumer.close();
+ * process.once("SIGINT", () => consumer.close());
+ * for await (const { value } of consumer) console.log(new TextDecoder().decode(value));
  * ```
  *
  * @param config Kafka settings: `bootstrap.servers` and `group.id` at least.
@@ -277,7 +276,7 @@ export function createStreams(
   for (const line of unknownStreamsSettings(config)) onWarning(line);
   if (host.databases === null) {
     onWarning(
-      "this Node has no SQLite, so states are in memory and read anew at each start: " +
+      "this Node has no SQLite, so state is kept in memory and restored at each start: " +
         "use Node 22.13 or later, or npm install @photostructure/sqlite@1",
     );
   }

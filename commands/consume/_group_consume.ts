@@ -78,7 +78,9 @@ export async function readAsGroup(
   if (!config.has("metadata.max.age.ms")) {
     config.set("metadata.max.age.ms", `${LOOK_INTERVAL_MS}`);
   }
-  const consumer = createGroupConsumer(context.host, config);
+  const consumer = createGroupConsumer(context.host, config, undefined, {
+    commitsStart: request.from.kind === "latest",
+  });
   const wake = () => consumer.wakeup();
   context.interrupted.addEventListener("abort", wake);
   const loop = new GroupLoop(context, consumer, request);
@@ -277,7 +279,7 @@ class GroupLoop {
     });
   }
 
-  /** Seeks in partitions for which the group has no committed offset. */
+  /** Sets and commits the start in partitions for which the group has no committed offset. */
   async #assigned(added: readonly TopicPartition[]): Promise<void> {
     this.#isAssigned = true;
     this.#consumer.pause(
@@ -290,15 +292,20 @@ class GroupLoop {
       };
     }
     const { from } = this.#request;
-    if (added.length > 0 && from.kind !== "earliest") {
+    // The consumer finds either end of the log itself.
+    if (
+      added.length > 0 && from.kind !== "earliest" && from.kind !== "latest"
+    ) {
       const stored = await this.#stored(added);
       const open = added.filter((place, index) =>
         stored[index] < 0 && this.#atStart.has(partitionKey(place))
       );
-      // The consumer finds the end of an offline partition once it has a leader again.
-      if (from.kind === "latest") return this.#consumer.seekToEnd(open);
-      const starts = open.length === 0 ? [] : await this.#resolve(open, from);
+      if (open.length === 0) return;
+      const starts = await this.#resolve(open, from);
       open.forEach((place, i) => this.#consumer.seek(place, starts[i]));
+      // After an early crash, a relative start would resolve to a later offset.
+      await this.printed.flush();
+      await this.printed.commit();
     }
   }
 

@@ -183,6 +183,25 @@ Deno.test("a member with blocked output stays in the group, then leaves and repo
     equal(next.process.stdout, "a\nb\n");
   }));
 
+Deno.test("consume --group commits its start before it prints", async () => {
+  for (const [start, rest] of [["latest", "c"], ["-1", "b c"]]) {
+    await scene(async ({ sim, partition, consume }) => {
+      fill(partition, "a", "b");
+      const { process, ended } = consume(`t -g g -s ${start}`);
+      process.holdStdout();
+      // Less than the commit interval.
+      await sleep(sim.host.clock, 2000);
+      fill(partition, "c");
+      await sleep(sim.host.clock, 1000);
+      process.signal("SIGTERM");
+      await ended;
+      const next = consume("t -g g -s latest --until-end");
+      equal(await next.ended, 0);
+      equal(next.process.stdout.trim().replaceAll("\n", " "), rest);
+    });
+  }
+});
+
 Deno.test("consume --group reports records that were deleted before it read them", () =>
   scene(async ({ sim, partition, consume }) => {
     fill(partition, ...Array.from({ length: 200 }, (_, index) => `${index}`));

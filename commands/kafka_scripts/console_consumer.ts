@@ -91,7 +91,12 @@ export default command({
       const [a, b] = context.host.randomBytes(2);
       config.set("group.id", `console-consumer-${a * 256 + b}`);
     }
-    const consumer = createGroupConsumer(context.host, config);
+    const consumer = createGroupConsumer(
+      context.host,
+      config,
+      undefined,
+      commits ? {} : { commitsStart: false },
+    );
     const loop = new PrintLoop(context, consumer, commits);
     try {
       if (flags.partition !== undefined) {

@@ -141,6 +141,8 @@ export class Consumer {
   #iterationPoll: Promise<unknown> | null = null;
   /** The record that `for await` took last, until the loop asks for the next one. */
   #unfinished: ConsumerRecord | null = null;
+  /** By `partitionKey`: the first offset of the last `poll` that may not be processed yet. */
+  readonly #polled = new Map<string, number>();
   readonly #findCommitted: CommittedFinder | null;
 
   static {
@@ -374,6 +376,7 @@ export class Consumer {
       const nextMs = this.#pump();
       if (chunks.length > 0 || hasMoved || this.#isWoken) {
         this.#isWoken = false;
+        if (this.#settings.group?.commitsItself) this.notePolled(chunks);
         return chunks;
       }
       if (this.cluster.host.clock.monotonicMs() >= deadlineMs) return [];
@@ -480,8 +483,31 @@ export class Consumer {
     return this.#unfinished = { topic, partition, ...record };
   }
 
+  /** Notes what a `poll` returns. The records of the previous one are then finished. */
+  protected notePolled(chunks: readonly RecordChunk[]): void {
+    this.#polled.clear();
+    if (this.#loop.isRunning) return;
+    for (const chunk of chunks) {
+      const key = partitionKey(chunk);
+      if (!this.#polled.has(key)) {
+        this.#polled.set(key, chunk.records[0].offset);
+      }
+    }
+  }
+
+  /** Whether the last `poll` returned records that the application has not committed. */
+  protected get hasUnfinishedPoll(): boolean {
+    return [...this.#polled].some(([key, offset]) =>
+      offset < (this.#positions.get(key)?.offset ?? -1)
+    );
+  }
+
   /** Notes that the application has committed offsets itself. */
   protected noteCommitted(offsets: readonly OffsetToCommit[]): void {
+    for (const each of offsets) {
+      const key = partitionKey(each);
+      if (this.#polled.has(key)) this.#polled.set(key, each.offset);
+    }
     const record = this.#unfinished;
     const isCovered = record !== null &&
       offsets.some((each) =>
@@ -502,15 +528,17 @@ export class Consumer {
     await this.#loop.ended(timeoutMs);
   }
 
-  /** As `positions`, but before a record whose `for await` body has not completed. */
+  /** As `positions`, but before the records that the application may not have finished. */
   protected finishedPositions(): OffsetToCommit[] {
     const open = this.#unfinished;
-    return this.positions().map((position) =>
-      open !== null && partitionKey(open) === partitionKey(position) &&
-        position.offset > open.offset
-        ? { ...position, offset: open.offset, leaderEpoch: -1 }
-        : position
-    );
+    const firsts = new Map(this.#polled);
+    if (open !== null) firsts.set(partitionKey(open), open.offset);
+    return this.positions().map((position) => {
+      const offset = firsts.get(partitionKey(position)) ?? Infinity;
+      return offset < position.offset
+        ? { ...position, offset, leaderEpoch: -1 }
+        : position;
+    });
   }
 
   /** Makes the current `poll`, or the next one, return at once. */
@@ -546,6 +574,7 @@ export class Consumer {
     if (record !== null && partitionKey(record) === partitionKey(partition)) {
       this.#unfinished = null;
     }
+    this.#polled.delete(partitionKey(partition));
     return this.#assigned(partition);
   }
 

@@ -34,6 +34,7 @@ import type { ConsumerGroupMetadata } from "./transactions/transaction_calls.ts"
 import { partitionKey, type TopicPartition } from "./metadata.ts";
 import type { Obstacle } from "./stall_reason.ts";
 import { OffsetCommits } from "./group/offset_commits.ts";
+import { StartOffsets } from "./group/start_offsets.ts";
 import { rangeAssignor } from "./group/range_assignor.ts";
 import {
   cooperativeStickyAssignor,
@@ -103,16 +104,19 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
  *
  * @param config Kafka settings: `bootstrap.servers` and `group.id` at least.
  * @param assignors Used instead of those in `partition.assignment.strategy`.
+ * @param overrides For kq's commands, which choose this apart from `auto.offset.reset`.
  * @throws {ConfigError} If the configuration is invalid.
  */
 export function createGroupConsumer(
   host: ClientHost,
   config: ConfigTexts,
   assignors?: readonly GroupAssignor[],
+  overrides: Partial<Pick<GroupSettings, "commitsStart">> = {},
 ): GroupConsumer {
   const settings = readConsumerSettings(config);
+  const group = settings.group && { ...settings.group, ...overrides };
   const cluster = new Cluster(host, settings.client);
-  return new GroupConsumer(cluster, settings, assignors);
+  return new GroupConsumer(cluster, { ...settings, group }, assignors);
 }
 
 /**
@@ -125,6 +129,7 @@ export class GroupConsumer extends Consumer {
   readonly #isCooperative: boolean;
   readonly #member: Membership;
   readonly #commits: OffsetCommits;
+  readonly #starts: StartOffsets;
   #subscription: GroupSubscription | null = null;
   #listener: RebalanceListener = {};
   /** The last assignment, and its generation. */
@@ -154,7 +159,13 @@ export class GroupConsumer extends Consumer {
     super(
       cluster,
       settings,
-      (positions) => this.#commits.findPositions(positions),
+      (positions) =>
+        this.#commits.findPositions(
+          positions,
+          group.commitsStart
+            ? (open) => this.#starts.choose(open, this.#subscription)
+            : null,
+        ),
     );
     this.#settings = group;
     this.#metadata = { groupId: group.groupId };
@@ -162,6 +173,11 @@ export class GroupConsumer extends Consumer {
     this.#isCooperative = this.#assignors.every((a) => a.isCooperative);
     this.#member = this.#membership(group, settings.rack);
     this.#commits = new OffsetCommits(cluster, this.#member);
+    this.#starts = new StartOffsets(
+      cluster,
+      this.#commits,
+      settings.isolationLevel,
+    );
     this.#commitAtMs = this.#nowMs() + group.commitIntervalMs;
   }
 
@@ -235,12 +251,14 @@ export class GroupConsumer extends Consumer {
   }
 
   /**
-   * As `Consumer.poll`. Rebalances also run within it.
+   * As `Consumer.poll`. Rebalances also run within it. The records of the previous poll now
+   * count as processed.
    *
    * @throws {KafkaError} Also if this consumer cannot join the group.
    */
   override async poll(timeoutMs: number): Promise<RecordChunk[]> {
     const deadlineMs = this.cluster.deadline(timeoutMs);
+    this.notePolled([]);
     for (;;) {
       this.#member.notePoll();
       this.#isInterrupted = false;
@@ -319,6 +337,7 @@ export class GroupConsumer extends Consumer {
   /**
    * Commits if auto-commit is on, leaves the group and closes all connections. It first waits
    * for the running body of a `for await` loop, for at most half of `timeoutMs` (30 s).
+   * It does not commit the records of the last `poll`: call `commitSync` when they are processed.
    */
   override close(options: TimeoutOption = {}): Promise<void> {
     return this.#closing ??= this.#close(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
@@ -337,6 +356,12 @@ export class GroupConsumer extends Consumer {
 
   async #end(deadlineMs: number): Promise<void> {
     if (this.#settings.commitsItself && !this.#member.isLost) {
+      if (this.hasUnfinishedPoll) {
+        this.cluster.host.warn?.(
+          "The records of the last poll are not committed, and will be delivered again. " +
+            "If they were processed, call commitSync() before close()",
+        );
+      }
       await this.#commitQuietly(this.finishedPositions(), deadlineMs);
     }
     if (this.#subscription === null) return;
@@ -401,6 +426,7 @@ export class GroupConsumer extends Consumer {
     if (outcome !== null) await this.#joined(outcome, subscription);
     if (this.#member.needsJoin) {
       await subscription.known();
+      if (this.#settings.commitsStart) subscription.noteFirstTopics();
       await this.#prepareJoin(subscription);
       this.#member.join();
     }
@@ -487,8 +513,8 @@ export class GroupConsumer extends Consumer {
   }
 
   /**
-   * Without this commit, a program that crashes before its first automatic commit would
-   * restart at the new end, and skip the record that it failed on.
+   * After an offset was out of range: without this commit, a program that crashes before its
+   * next automatic commit would restart at the new end, and skip the record that it failed on.
    */
   protected override async saveStarts(
     offsets: readonly OffsetToCommit[],

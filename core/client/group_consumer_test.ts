@@ -417,6 +417,7 @@ Deno.test("a member without a reset policy needs an explicit start position", ()
     consumer.seek({ topic: "t", partition: 0 }, 2);
     const [{ records }] = await consumer.poll(1000);
     deepStrictEqual(records.map(({ offset }) => offset), [2]);
+    await consumer.commitSync();
     await consumer.close();
     strictEqual(group().offsets.get("t-0"), 3);
   }));

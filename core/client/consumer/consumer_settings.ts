@@ -61,6 +61,8 @@ export interface GroupSettings {
   readonly pollIntervalMaxMs: number;
   readonly commitsItself: boolean;
   readonly commitIntervalMs: number;
+  /** Whether a new group commits the end offsets as its start; see `StartOffsets`. */
+  readonly commitsStart: boolean;
   /** Names of assignors or of Java's classes, the preferred first. */
   readonly assignors: readonly string[];
   /** Whether patterns leave internal topics out. */
@@ -119,6 +121,7 @@ function groupSettings(
     pollIntervalMaxMs: values["max.poll.interval.ms"],
     commitsItself: values["enable.auto.commit"],
     commitIntervalMs: values["auto.commit.interval.ms"],
+    commitsStart: values["auto.offset.reset"] === "latest",
     assignors: values["partition.assignment.strategy"],
     excludesInternal: values["exclude.internal.topics"],
   };

@@ -75,7 +75,7 @@ export async function findPositions(
     const { position } = asked[i];
     // A seek in between wins.
     if (position.generation !== generations[i]) return;
-    if (result instanceof Error) return fail(cluster, position, result);
+    if (result instanceof Error) return failLookup(cluster, position, result);
     const before = position.offsetBeforeReset;
     if (
       position.resetTarget === null && before >= 0 && before !== result.offset
@@ -163,7 +163,7 @@ export async function validatePositions(
     if (position.generation !== generations[i]) return;
     // The application has advanced to records of another epoch, which is validated next.
     if (position.offsetEpoch !== offsetEpochs[i]) return;
-    if (error !== null) return fail(cluster, position, error);
+    if (error !== null) return failLookup(cluster, position, error);
     const { endOffset, leaderEpoch } = value!;
     if (endOffset < 0 || leaderEpoch < 0) {
       position.requestReset(null);
@@ -230,7 +230,8 @@ function truncated(
   }
 }
 
-function fail(
+/** Stores a permanent failure for the next poll, or schedules a retry. */
+export function failLookup(
   cluster: Cluster,
   position: PartitionPosition,
   error: Error,

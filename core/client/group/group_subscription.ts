@@ -3,6 +3,7 @@
 //
 // Source: Kafka documentation, "Consumer API": subscribe, metadata.max.age.ms.
 
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import type { Cluster } from "../cluster.ts";
 import { partitionCounts } from "./group_join.ts";
 import { decodeMetadata } from "../metadata.ts";
@@ -34,6 +35,8 @@ export class GroupSubscription {
   #counts: ReadonlyMap<string, number> | null = null;
   #looking: Promise<void> | null = null;
   #lookAtMs = 0;
+  /** The topics that existed at the first join; `null` if that is not known. */
+  #firstTopics: Promise<ReadonlySet<string> | null> | null = null;
 
   constructor(parts: GroupSubscriptionParts) {
     const { wanted } = parts;
@@ -64,6 +67,25 @@ export class GroupSubscription {
   /** Waits until the topics that match a pattern are known. */
   async known(): Promise<void> {
     if (!this.#isKnown) await this.#lookOnce();
+  }
+
+  /** Looks up in the background which topics exist, once; for `isNew`. */
+  noteFirstTopics(): void {
+    const { cluster } = this.#parts;
+    this.#firstTopics ??= this.#pattern !== null
+      ? Promise.resolve(new Set(this.#topics))
+      : cluster.fetchMetadata(this.#topics, { deadlineMs: cluster.deadline() })
+        .then(({ topics }) =>
+          new Set(
+            topics.filter(({ errorCode }) =>
+              errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+            ).map(({ name }) => name ?? ""),
+          ), () => null);
+  }
+
+  /** True if the topic was created after this subscription began. */
+  async isNew(topic: string): Promise<boolean> {
+    return (await this.#firstTopics)?.has(topic) === false;
   }
 
   /** Records the partition counts that an assignment used; `null` if another member computed it. */

@@ -16,6 +16,11 @@ import {
 import { isExpulsion, type Membership } from "./membership.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 import type { PartitionPosition } from "../consumer/position.ts";
+import { failLookup } from "../consumer/offset_finder.ts";
+
+type StartChooser = (
+  partitions: readonly TopicPartition[],
+) => Promise<ReadonlyMap<string, number | Error>>;
 
 export class OffsetCommits {
   readonly #cluster: Cluster;
@@ -99,41 +104,62 @@ export class OffsetCommits {
     }
   }
 
-  /** Seeks positions to the group's committed offsets; for `Consumer`. */
-  async findPositions(positions: readonly PartitionPosition[]): Promise<void> {
-    const generations = positions.map(({ generation }) => generation);
-    let found: ReadonlyMap<string, CommittedOffset>;
+  /**
+   * Seeks positions to the group's committed offsets; for `Consumer`.
+   *
+   * @param chooseStarts For the positions without one; see `StartOffsets.choose`. Without it,
+   *   they are reset by policy.
+   */
+  async findPositions(
+    positions: readonly PartitionPosition[],
+    chooseStarts: StartChooser | null,
+  ): Promise<void> {
+    const generations = new Map(
+      positions.map((each) => [each, each.generation]),
+    );
+    // A seek in between wins, and moves the position out of this list.
+    const open = () =>
+      positions.filter((each) => each.generation === generations.get(each));
     try {
       const deadlineMs = this.#cluster.deadline();
-      found = offsetsByKey(await this.#fetch(positions, deadlineMs));
+      const found = offsetsByKey(await this.#fetch(positions, deadlineMs));
+      for (const position of open()) {
+        const { offset, leaderEpoch } = found.get(partitionKey(position))!;
+        if (offset >= 0) position.seek(offset, leaderEpoch);
+        else if (chooseStarts === null) position.requestReset(null);
+      }
+      if (chooseStarts === null || open().length === 0) return;
+      const starts = await chooseStarts(open());
+      for (const position of open()) {
+        const start = starts.get(partitionKey(position))!;
+        if (start instanceof Error) failLookup(this.#cluster, position, start);
+        else position.seek(start);
+      }
     } catch (error) {
       this.#member.noteFailure(error);
       const { monotonicMs } = this.#clock;
       const retryAtMs = monotonicMs() +
         this.#cluster.settings.retryBackoff.firstMs;
-      for (const position of positions) {
-        const mayPass = isCoordinatorFailure(error) || isStale(error) ||
-          this.#member.isLost;
-        if (mayPass) {
+      for (const position of open()) {
+        if (this.mayPass(error)) {
           position.hinder(asError(error), monotonicMs());
           position.retryAtMs = retryAtMs;
         } else {
           position.error = asError(error);
         }
       }
-      return;
     }
-    positions.forEach((position, index) => {
-      // A seek in between wins.
-      if (position.generation !== generations[index]) return;
-      const { offset, leaderEpoch } = found.get(partitionKey(position))!;
-      if (offset < 0) position.requestReset(null);
-      else position.seek(offset, leaderEpoch);
-    });
+  }
+
+  /** True if a member's request may succeed later, possibly after a rebalance. */
+  mayPass(error: unknown): boolean {
+    return isCoordinatorFailure(error) || isStale(error) ||
+      this.#isRebalancing(error) || this.#member.isLost ||
+      (error instanceof KafkaError && isExpulsion(error));
   }
 
   /** True if another commit may go through once this member has joined. */
-  #isRebalancing(error: Error): boolean {
+  #isRebalancing(error: unknown): boolean {
     return error instanceof KafkaError &&
       (error.errorName === "REBALANCE_IN_PROGRESS" ||
         (error.errorName === "ILLEGAL_GENERATION" && this.#member.isJoining));

@@ -57,10 +57,14 @@ const settingValue: Shape = (value, name) =>
 
 function oneOf(...choices: string[]): Shape {
   const quoted = choices.map((choice) => `"${choice}"`);
-  return shape(
-    `${quoted.slice(0, -1).join(", ")} or ${quoted.at(-1)}`,
-    (value) => choices.includes(value as string),
-  );
+  const expected = `${quoted.slice(0, -1).join(", ")} or ${quoted.at(-1)}`;
+  return (value, name) => {
+    if (typeof value !== "string") throw wrongType(name, expected, value);
+    if (choices.includes(value)) return value;
+    throw new TypeError(
+      `${name} must be ${expected}, got ${JSON.stringify(value)}`,
+    );
+  };
 }
 
 /** As `objectOf`, but a misspelled field is an error: the default would apply silently. */

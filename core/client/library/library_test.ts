@@ -207,6 +207,13 @@ Deno.test("methods name the argument that is wrong, and take one item for a list
       }]),
       /changes\[0\].operation must be "set", "delete", "append" or "subtract"/,
     );
+    await rejects(
+      admin.incrementalAlterConfigs([{
+        resource: { type: 2, name: "ab" },
+        changes: [{ name: "retention.ms", operation: "put" } as never],
+      }]),
+      /or "subtract", got "put"/,
+    );
     const created = await admin.createTopics([
       { name: "a", configs: { "retention.ms": 1000 as never } },
     ]);
@@ -443,29 +450,37 @@ Deno.test("a loop body that outlasts max.poll.interval.ms is reported, with both
     }
   }));
 
-for (const protocol of ["classic", "consumer"]) {
-  Deno.test(`a new ${protocol} group commits its start offset before its first record`, () =>
-    withScene(async ({ world, producer }) => {
-      await send(producer, 2);
-      const consumer = createGroupConsumer(world.zk.host, {
+Deno.test("close does not commit the last poll, unless the program has committed it", () =>
+  withScene(async ({ world, producer, member }) => {
+    await send(producer, 6);
+    const place = { topic: "ab", partition: 0 };
+    const cases: [(consumer: GroupConsumer) => unknown, number, number][] = [
+      [() => {}, 2, 1],
+      [(consumer) => consumer.commitSync([{ ...place, offset: 3 }]), 3, 1],
+      [(consumer) => consumer.commitSync(), 4, 0],
+      [(consumer) => consumer.seek(place, 3), 3, 0],
+    ];
+    for (const [index, [finish, offset, warningCount]] of cases.entries()) {
+      const warnings: string[] = [];
+      const warn = (line: string) => void warnings.push(line);
+      const consumer = createGroupConsumer({ ...world.zk.host, warn }, {
         "bootstrap.servers": world.bootstrap,
         "group.id": "g",
-        "group.protocol": protocol,
-        "auto.commit.interval.ms": 600_000,
+        "max.poll.records": 2,
       });
-      consumer.subscribe("ab");
-      const sent = sleep(world.zk.host.clock, 10_000).then(() =>
-        send(producer, 1)
-      );
-      for await (const record of consumer) {
-        const [{ offset }] = await consumer.committed([record]);
-        deepStrictEqual([record.offset, offset], [2, 2]);
-        break;
-      }
-      await sent;
+      consumer.assign([place]);
+      consumer.seek(place, 0);
+      await consumer.poll(5000);
+      await consumer.poll(5000);
+      await finish(consumer);
       await consumer.close();
-    }));
-}
+      deepStrictEqual([index, await firstOffset(member()), warnings.length], [
+        index,
+        offset,
+        warningCount,
+      ]);
+    }
+  }));
 
 Deno.test("a consumer warns when an offset is out of range, but not after a seek to the end", () =>
   withScene(async ({ world, producer }) => {

@@ -56,8 +56,12 @@ class KqMember {
 
   async #run(): Promise<void> {
     try {
-      while (!this.#isLeaving) {
-        for (const chunk of await this.#consumer.poll(POLL_MS)) {
+      // `close` does not commit the last poll, so that one must be empty.
+      for (let hasRecords = false; !this.#isLeaving || hasRecords;) {
+        if (this.#isLeaving) this.#consumer.pause(this.#consumer.assignment);
+        const chunks = await this.#consumer.poll(POLL_MS);
+        hasRecords = chunks.length > 0;
+        for (const chunk of chunks) {
           for (const { offset, value } of chunk.records) {
             const text = new TextDecoder().decode(value!);
             this.#records.push([chunk.partition, offset, text]);

@@ -45,6 +45,7 @@ async function readAsMember(
         );
       }
     }
+    await consumer.commitSync();
   } finally {
     await consumer.close();
   }

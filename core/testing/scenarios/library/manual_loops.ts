@@ -1,6 +1,7 @@
 // The programs of docs/library.md and docs/queues.md, with default settings, against handlers
-// that are slow, throw or hang, with signals, kills, rebalances, broker failures and an
-// outage of the handlers' target.
+// that are slow, throw or hang, with signals, kills, rebalances, broker failures, added
+// partitions and an outage of the handlers' target. A new group starts at the end, so the
+// records are written once it has a start offset.
 //
 //   producer        a record is stored, or `flush` throws
 //   consumer loop   every stored record is handled
@@ -8,7 +9,6 @@
 //                   reported; without kills, a delivery count is the number of times seen
 
 import { createAdmin } from "../../../client/admin.ts";
-import { ConfigResourceType } from "../../../client/admin/types.ts";
 import { createProducer } from "../../../client/producer.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { type BrokerWorld, withBrokers } from "../../fixtures/broker_world.ts";
@@ -16,7 +16,13 @@ import { loadLazyModules } from "../../lazy_modules.ts";
 import { check, type Scenario, type ScenarioRun } from "../scenario.ts";
 import { Jobs, type LoopKind, Program, TOPIC } from "./program.ts";
 
-const KINDS: readonly LoopKind[] = ["classic", "queue", "KIP-848", "queue"];
+const KINDS: readonly LoopKind[] = [
+  "classic",
+  "queue",
+  "KIP-848",
+  "queue",
+  "poll",
+];
 const RECORD_COUNT = 240;
 const PARTITION_COUNT = 3;
 const FAULT_COUNT = 6;
@@ -34,6 +40,8 @@ export const libraryScenario: Scenario = {
       seed: run.seed,
       overridesOf: () => ({
         "min.insync.replicas": 2,
+        // Most of the simulated time is idle.
+        "replica.fetch.wait.max.ms": 10_000,
         "offsets.topic.num.partitions": 1,
         "offsets.topic.replication.factor": 3,
         "share.coordinator.state.topic.num.partitions": 1,
@@ -53,14 +61,26 @@ async function story(world: BrokerWorld, run: ScenarioRun): Promise<void> {
   await admin.createTopics([
     { name: TOPIC, partitionCount: PARTITION_COUNT, replicationFactor: 3 },
   ]);
-  await admin.alterConfigs([{
-    resource: { type: ConfigResourceType.group, name: "queue" },
-    configs: { "share.auto.offset.reset": "earliest" },
-  }]);
+  let partitionCount = PARTITION_COUNT;
   const jobs = new Jobs(random.fork(), RECORD_COUNT, kind);
   let lifeCount = 0;
   const start = () => new Program(world, `p${lifeCount++}`, kind, jobs, logger);
   const programs = [start(), start()];
+  const offsets = async () =>
+    (await admin.listShareGroupOffsets(["queue"]))[0].value ?? [];
+  const startedCount = async () => {
+    const all = kind === "queue"
+      ? (await offsets()).map(({ startOffset }) => ({ offset: startOffset }))
+      : (await admin.listGroupOffsets([{ group: kind, partitions: null }]))[0]
+        .value ?? [];
+    return all.filter(({ offset }) => offset >= 0).length;
+  };
+  // A consumer group gets all start offsets at once, a share group one by one.
+  const wantedCount = kind === "queue" ? PARTITION_COUNT : 1;
+  for (let count = 0; await startedCount() < wantedCount; count++) {
+    check(count < 600, "The group has no start offsets");
+    await wait(100);
+  }
 
   const replace = async (end: (program: Program) => Promise<void> | void) => {
     await end(programs.splice(random.below(programs.length), 1)[0]);
@@ -74,6 +94,13 @@ async function story(world: BrokerWorld, run: ScenarioRun): Promise<void> {
   const faults: Record<string, () => Promise<unknown> | unknown> = {
     "signal": () => replace((program) => program.signal()),
     "another member": () => programs.push(start()),
+    "added partition": async () => {
+      delete faults["added partition"];
+      const [{ error }] = await admin.createPartitions([
+        { name: TOPIC, partitionCount: ++partitionCount },
+      ]);
+      check(error === null, `Cannot add a partition: ${error}`);
+    },
     "target outage": async () => {
       delete faults["target outage"];
       jobs.isTargetDown = true;
@@ -88,7 +115,7 @@ async function story(world: BrokerWorld, run: ScenarioRun): Promise<void> {
   };
   const partSize = RECORD_COUNT / FAULT_COUNT;
   for (let round = 0; round < FAULT_COUNT; round++) {
-    await produce(world, run, round * partSize, partSize);
+    await produce(world, run, round * partSize, partSize, partitionCount);
     await wait(random.pick([0, 50, 3000]));
     const name = random.pick(Object.keys(faults));
     logger(`${Math.round(host.clock.monotonicMs())} ${name}`);
@@ -96,12 +123,10 @@ async function story(world: BrokerWorld, run: ScenarioRun): Promise<void> {
   }
 
   const unhandled = () => jobs.all.filter((job) => !job.isHandled);
-  const offsets = async () =>
-    (await admin.listShareGroupOffsets(["queue"]))[0].value ?? [];
   const isFinished = async () => {
     if (kind !== "queue") return unhandled().length === 0;
     const all = await offsets();
-    return all.length === PARTITION_COUNT && all.every(({ lag }) => lag === 0);
+    return all.length === partitionCount && all.every(({ lag }) => lag === 0);
   };
   const limitMs = host.clock.monotonicMs() + HEALING_MS;
   while (!await isFinished()) {
@@ -134,12 +159,17 @@ async function produce(
   { random }: ScenarioRun,
   firstId: number,
   count: number,
+  partitionCount: number,
 ): Promise<void> {
   const producer = createProducer(world.zk.host, {
     "bootstrap.servers": world.bootstrap,
   });
   for (let id = firstId; id < firstId + count; id++) {
-    await producer.sendNoWait({ topic: TOPIC, value: `${id}` });
+    await producer.sendNoWait({
+      topic: TOPIC,
+      partition: id % partitionCount,
+      value: `${id}`,
+    });
   }
   const isRejected = random.chance(0.3);
   if (isRejected) {

@@ -1,6 +1,10 @@
 // One process that runs a loop of the manual, and the jobs that its handler works on.
 
-import { createGroupConsumer } from "../../../client/group_consumer.ts";
+import { isCoordinatorFailure } from "../../../client/coordinator_calls.ts";
+import {
+  createGroupConsumer,
+  type GroupConsumer,
+} from "../../../client/group_consumer.ts";
 import {
   createShareConsumer,
   type ShareRecord,
@@ -21,7 +25,8 @@ const DELIVERY_LIMIT = 5;
 /** Longer than a lock, and than `max.poll.interval.ms`. */
 const [SLOW_MS, HANG_MS] = [40_000, 400_000];
 
-export type LoopKind = "classic" | "KIP-848" | "queue";
+/** `poll` is a group consumer that calls `poll`; the others use `for await`. */
+export type LoopKind = "classic" | "KIP-848" | "poll" | "queue";
 
 interface Job {
   readonly id: number;
@@ -141,9 +146,28 @@ export class Program {
       });
       return;
     }
+    if (kind === "poll") {
+      let consumer: GroupConsumer;
+      this.#close = () => consumer.close();
+      void this.#repeat(async () => {
+        consumer = createGroupConsumer(host, config);
+        consumer.subscribe(TOPIC);
+        try {
+          for (;;) {
+            for (const { partition, records } of await consumer.poll(1000)) {
+              for (const record of records) {
+                await jobs.handle(host.clock, { ...record, partition });
+              }
+            }
+          }
+        } finally {
+          await consumer.close();
+        }
+      }, isCoordinatorFailure);
+      return;
+    }
     const consumer = createGroupConsumer(host, {
       ...config,
-      "auto.offset.reset": "earliest",
       "group.protocol": kind === "KIP-848" ? "consumer" : "classic",
     });
     this.#close = () => consumer.close();
@@ -173,14 +197,17 @@ export class Program {
     check(this.#failure === null, `A loop has ended with ${this.#failure}`);
   }
 
-  /** Enters the loop again after the handler has thrown. */
-  async #repeat(loop: () => Promise<void>): Promise<void> {
+  /** Enters the loop again after the handler has thrown, or after an expected error. */
+  async #repeat(
+    loop: () => Promise<void>,
+    isExpected: (error: unknown) => boolean = () => false,
+  ): Promise<void> {
     while (!this.#isStopping) {
       try {
         await loop();
       } catch (error) {
         if (this.#isStopping) return;
-        if (!(error instanceof HandlerError)) {
+        if (!(error instanceof HandlerError) && !isExpected(error)) {
           return void (this.#failure = error);
         }
         await sleep(this.#machine.host.clock, 500);
