@@ -6,6 +6,7 @@ import {
   runCommand,
   startTestBroker,
 } from "../../core/testing/fixtures/command_world.ts";
+import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
 
 /** Runs a query in which `@` stands for a file with this text. */
 async function queryFile(suffix: string, text: string, query: string) {
@@ -368,3 +369,28 @@ Deno.test("groups, DISTINCT and set operations treat the spellings of an ISO tim
     );
   }
 });
+
+Deno.test("unbounded groups and joins treat the spellings of an ISO time as one key", () =>
+  withTerminal(async (kq) => {
+    const [utc, berlin] = [
+      "2024-05-01T09:30:00Z",
+      "2024-05-01T11:30:00.000+02:00",
+    ];
+    await kq("topic create a b -p 1");
+    await kq("produce a", `{"t":"${utc}","n":1}\n{"t":"${berlin}","n":2}\n`);
+    await kq("produce b", `{"t":"2024-05-01 09:30:00","m":5}\n`);
+    const sql = (query: string) =>
+      kq("sql -o csv", `set 'auto.offset.reset'='earliest'; ${query};`);
+    equal(
+      await sql(
+        "select t, sum(n) as s from a group by t having sum(n) > 1 emit changes limit 1",
+      ),
+      `T,S\n${utc},3\n`,
+    );
+    equal(
+      await sql(
+        "select n, m from a join b within 1 hour on a.t = b.t emit changes limit 2",
+      ),
+      "N,M\n1,5\n2,5\n",
+    );
+  }));

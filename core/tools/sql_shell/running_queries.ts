@@ -12,6 +12,7 @@ import type { ResultRecord } from "../../processing/sql/engine/record_writer.ts"
 import { sourcesOf } from "../../processing/sql/plan/query_plan.ts";
 import { applicationConfig } from "../../processing/sql/plan/settings.ts";
 import { QuerySchemas } from "../../processing/sql/registry/query_schemas.ts";
+import { storedKeyId } from "../../processing/sql/cluster/stored_keys.ts";
 import { SqlError } from "../../processing/sql/sql_error.ts";
 import { buildTopology } from "../../processing/sql/topology/build.ts";
 import { persistentQuery } from "../../processing/sql/topology/persistent_query.ts";
@@ -89,7 +90,13 @@ export class RunningQueries {
     const mark = crc32(
       encodeUtf8([sink, ...sources].map(({ topic }) => topic).join()),
     ).toString(16);
-    const schemas = new QuerySchemas(this.#inputs.schemas, query);
+    const applicationId = `_kq-sql-${id}-${mark}`,
+      topics = await cluster.topics();
+    const schemas = new QuerySchemas(
+      this.#inputs.schemas,
+      query,
+      (names) => storedKeyId(topics, applicationId, names),
+    );
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
       buildTopology(await schemas.prepare(), scope),
@@ -100,8 +107,8 @@ export class RunningQueries {
           settingTexts.get("auto.offset.reset") ??
             (cluster.span.from.kind === "latest" ? "latest" : "earliest"),
         ],
-        ...(await cluster.topics()).config,
-        ["application.id", `_kq-sql-${id}-${mark}`],
+        ...topics.config,
+        ["application.id", applicationId],
       ]),
       {
         beforeRecords: (topic, records) =>

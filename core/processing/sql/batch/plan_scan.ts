@@ -1,5 +1,6 @@
 // Plans the scan of a topic or file, and names the columns that it offers.
 
+import { isFramed } from "../formats/registry.ts";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import { castExpression } from "../plan/standard.ts";
 import { shortName } from "../text/format.ts";
@@ -67,10 +68,17 @@ export function planScan(planner: Planner, name: SourceName): From {
     }
   }
   const scan: Plan = { kind: "scan", table, columns: ids };
+  const keyColumns = ids.slice(0, table.source.keys.length);
+  const bounds = table.source.window === null
+    ? []
+    : ["WINDOWSTART", "WINDOWEND"];
   const versions = table.source.what === "STREAM" ? null : {
     scan,
     key: byName("raw key"),
-    keyColumns: ids.slice(0, table.source.keys.length),
+    keyValues: isFramed(table.source.key) && keyColumns.length > 0
+      ? [...keyColumns, ...bounds.map(byName)]
+      : null,
+    keyColumns,
     isTombstone: byName("is tombstone"),
     sequence: byName("sequence"),
     time,

@@ -10,6 +10,8 @@ import type { Planner } from "./planner.ts";
 export interface TableVersions {
   readonly scan: Plan;
   readonly key: Column;
+  /** What identifies a key whose bytes have a schema id; otherwise `null`. */
+  readonly keyValues: readonly Column[] | null;
   readonly keyColumns: readonly Column[];
   readonly isTombstone: Column;
   /** The order in which the records were read. */
@@ -41,21 +43,42 @@ function windowCall(
 /** The rows of a changelog, each with the time of the next record of its key. */
 function withNextTime(
   planner: Planner,
-  { scan, key, isTombstone, time }: TableVersions,
+  { scan, key, keyValues, isTombstone, time }: TableVersions,
   order: readonly Column[],
 ): [Plan, Column] {
   const next = planner.newColumn("next update", BIGINT);
   const timeOrZero = planner.call(BIGINT, [time], (ms) => ms ?? 0n);
   const [input, [ms]] = planner.materialize(scan, [timeOrZero]);
-  const calls = [windowCall(next, "LEAD", ms, [key], order)];
+  const calls = [windowCall(next, "LEAD", ms, keyValues ?? [key], order)];
   const isPresent: Expression = { kind: "not", of: isTombstone, at };
   return [planner.filter({ kind: "window", input, calls }, isPresent), next];
 }
 
 /** The last row of each key, unless a tombstone has deleted it. */
 export function currentRows(planner: Planner, versions: TableVersions): Plan {
-  const [plan, next] = withNextTime(planner, versions, [versions.sequence]);
+  const { keyValues, time, sequence } = versions;
+  // A key moves to another partition when its schema id changes, so times order the ids.
+  const [plan, next] = keyValues === null
+    ? withNextTime(planner, versions, [sequence])
+    : withNextTime(planner, {
+      ...versions,
+      scan: lastRecords(planner, versions),
+    }, [time, sequence]);
   return planner.filter(plan, { kind: "isNull", of: next, at });
+}
+
+/** The last record with each key's bytes, tombstones included. */
+function lastRecords(
+  planner: Planner,
+  { scan, key, sequence }: TableVersions,
+): Plan {
+  const next = planner.newColumn("next record", BIGINT);
+  const calls = [windowCall(next, "LEAD", sequence, [key], [sequence])];
+  return planner.filter({ kind: "window", input: scan, calls }, {
+    kind: "isNull",
+    of: next,
+    at,
+  });
 }
 
 /** All versions of a table, and the join conditions that pick the one valid at a time. */

@@ -7,6 +7,7 @@ import { compileTyped } from "../plan/compile.ts";
 import { graceOf, type GroupPlan } from "../plan/group_plan.ts";
 import { countDrop, DROP_REASONS, type Scope } from "../plan/scope.ts";
 import type { Row, SqlType, Value } from "../../values/sql_type.ts";
+import { hasTimeText, withTimeKeys } from "../../values/time_keys.ts";
 
 interface Group {
   readonly keys: Row;
@@ -26,8 +27,16 @@ export interface GroupChange {
   readonly memo: { isShown: boolean };
 }
 
-/** Builds the key that identifies a group; a single string or number is its own key. */
+/** Builds the key that identifies a group. All spellings of an ISO time have the same one. */
 function keyMaker(types: readonly SqlType[]): (keys: Row) => unknown {
+  const keyOf = plainKeyMaker(types);
+  return types.some(hasTimeText)
+    ? (keys) => keyOf(keys.map((key, index) => withTimeKeys(types[index], key)))
+    : keyOf;
+}
+
+/** A single string or number is its own key. */
+function plainKeyMaker(types: readonly SqlType[]): (keys: Row) => unknown {
   if (types.length === 1) {
     const { kind } = types[0];
     if (!["ARRAY", "MAP", "STRUCT", "BYTES"].includes(kind)) {

@@ -17,6 +17,8 @@ export interface JoinPlan {
   readonly isForeign: boolean;
   /** Of both sides. */
   readonly keyType: SqlType;
+  /** Whether both sides have ISO times as text, which are equal if their times are. */
+  readonly hasTimeKeys: boolean;
   /** Whether the rows get the joined value as another column, ROWKEY. */
   readonly addsKey: boolean;
   /** Over the rows so far. */

@@ -11,6 +11,7 @@ import {
 } from "../text/walk.ts";
 import { commonType } from "../../values/cast.ts";
 import { type SqlType, typeText } from "../../values/sql_type.ts";
+import { needsTimeKeys } from "./comparisons.ts";
 import { compileTyped } from "./compile.ts";
 import type { PlanContext } from "./context.ts";
 import { type Relation, resolveNames } from "./relation.ts";
@@ -19,6 +20,7 @@ interface Sides {
   readonly left: Expression;
   readonly right: Expression;
   readonly keyType: SqlType;
+  readonly hasTimeKeys: boolean;
 }
 
 /** In a bounded query, ON may have several equalities: they become one equality of two STRUCTs. */
@@ -61,6 +63,7 @@ export function joinSides(
     left,
     right: whole("right"),
     keyType: compileTyped(left, context.scope).type,
+    hasTimeKeys: false,
   };
 }
 
@@ -109,7 +112,8 @@ function sidesOf(
       at,
     );
   }
-  return { left, right: moved(right, -width), keyType };
+  const hasTimeKeys = needsTimeKeys(leftType, rightType);
+  return { left, right: moved(right, -width), keyType, hasTimeKeys };
 }
 
 /** The same expression over rows that have other columns before its own. */

@@ -89,7 +89,7 @@ function joined(
       join.at,
     );
   }
-  const { left, right, keyType } = joinSides(
+  const { left, right, keyType, hasTimeKeys } = joinSides(
     join,
     rows.relation,
     both,
@@ -97,7 +97,7 @@ function joined(
     !context.isPersistent && query.emit === null,
   );
   checkKinds(join, rows.isTable, source);
-  const isKeyed = rows.keys.length === 1 &&
+  const isKeyed = rows.keys.length === 1 && !rows.joins.at(-1)?.hasTimeKeys &&
     [...rows.keys[0], ...rows.keyExpressions].some((key) => isSame(key, left));
   const ownKeys = keysOf(own);
   const isRightKeyed = ownKeys.length === 1 &&
@@ -137,6 +137,7 @@ function joined(
       isRightKeyed,
       isForeign,
       keyType,
+      hasTimeKeys,
       addsKey,
     }],
     keys: isForeign

@@ -1,5 +1,6 @@
 // Keeps exactly the catalog's persistent queries running.
 
+import { storedKeyId } from "../cluster/stored_keys.ts";
 import { scopeOf, type Surroundings } from "../engine/apply.ts";
 import type { Catalog, PersistentQuery } from "../engine/catalog.ts";
 import { faultLines } from "../engine/misfits.ts";
@@ -9,7 +10,7 @@ import { QuerySchemas } from "../registry/query_schemas.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import type { Command } from "./command_records.ts";
 import { ProcessingLog } from "./processing_log.ts";
-import type { ServerWorld } from "./world.ts";
+import { groupOfQuery, type ServerWorld } from "./world.ts";
 
 /** The owner of the catalog. */
 interface Keeper {
@@ -53,7 +54,12 @@ export class PersistentQueries {
     const scope = this.scopeFor(id, settings);
     this.#known.set(id, { query, scope });
     if (query.isPaused) return;
-    const schemas = new QuerySchemas(this.#engine.schemas, query);
+    const schemas = new QuerySchemas(
+      this.#engine.schemas,
+      query,
+      (topics) =>
+        storedKeyId(world.cluster, groupOfQuery(world.serviceId, id), topics),
+    );
     await world.runner.start({
       id,
       scope,

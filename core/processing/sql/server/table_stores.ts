@@ -13,6 +13,7 @@ import { type Input, inputOf, TopicTail } from "../cluster/cluster.ts";
 import { leaveOut } from "../engine/misfits.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { splitWindowedKey } from "../engine/windowed_keys.ts";
+import { isFramed } from "../formats/registry.ts";
 import type { Scope } from "../plan/scope.ts";
 import { HEADERS_TYPE, type Source } from "../plan/source.ts";
 import type { Schemas } from "../registry/schemas.ts";
@@ -80,6 +81,8 @@ class TableStore {
   readonly #form: KeyForm;
   /** A canonical form of each key, whatever whitespace or schema it was written with. */
   readonly #plain: KeyForm;
+  /** A key moves to another partition when its schema id changes. Tombstones are then kept too. */
+  readonly #keysMove: boolean;
   readonly #partitions = new Set<number>();
   #waiting: Promise<ReadonlySet<string>> | null = null;
 
@@ -96,6 +99,7 @@ class TableStore {
     });
     this.#database = world.databases.open(path);
     this.#form = keyFormOf(source);
+    this.#keysMove = isFramed(source.key);
     this.#plain = source.key.format.name === "KAFKA"
       ? this.#form
       : new KeyForm(source.keys, { ...NEUTRAL, isBare: false }, source.window);
@@ -130,14 +134,15 @@ class TableStore {
     const { key, value, timestampMs, offset, headers } = record;
     if (key === null) return [];
     try {
-      const kept = value &&
-        KEPT.encode([
+      const kept = (value !== null || this.#keysMove)
+        ? KEPT.encode([
           key,
           value,
           timestampMs,
           offset,
           headers.map((header) => [header.key, header.value]),
-        ], "");
+        ], "")
+        : null;
       return [[this.#plain.recode(key, this.#form), kept]];
     } catch (error) {
       leaveOut(error, { ...record, topic: this.source.topic }, scope);
@@ -176,12 +181,28 @@ class TableStore {
         isDescending: false,
         countMax: PAGE_COUNT,
       });
-      yield page.filter(([stored]) => isOwn(stored)).map(([, kept]) =>
-        recordOf(kept, partition)
-      );
+      yield page.flatMap(([stored, kept]) => {
+        if (!isOwn(stored)) return [];
+        const record = recordOf(kept, partition);
+        return record.value === null || this.#hasMoved(stored, record)
+          ? []
+          : [record];
+      });
       if (page.length < PAGE_COUNT) return;
       from = concatBytes([page.at(-1)![0], Uint8Array.of(0)]);
     }
+  }
+
+  /** Whether another partition has a later record of the key. */
+  #hasMoved(stored: Uint8Array, record: TopicRecord): boolean {
+    return this.#keysMove && this.#partitions.values().some((partition) => {
+      const kept = partition === record.partition
+        ? null
+        : this.#database.get(`p${partition}`, stored);
+      return kept !== null &&
+        (recordOf(kept, partition).timestampMs - record.timestampMs ||
+            partition - record.partition) > 0;
+    });
   }
 
   remove(): Promise<void> {

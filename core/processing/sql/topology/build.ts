@@ -25,7 +25,7 @@ import { expressionText } from "../text/format.ts";
 import type { Row } from "../../values/sql_type.ts";
 import { addGroups, groupRow } from "./groups.ts";
 import { joinedStage } from "./joined_stage.ts";
-import { NEUTRAL, type Stage } from "./joins.ts";
+import { NEUTRAL } from "./joins.ts";
 import type { Key, KeyForm } from "./keys.ts";
 import { RecordStep } from "./record_step.ts";
 import { type RowsOptions, timeOption } from "./source_rows.ts";
@@ -99,7 +99,7 @@ export function buildTopology(
       scope,
       format: sink.key,
       emitsFinal: plan.emitsFinal,
-      isKeyed: isKeyedBy(plan, stage, sink),
+      isKeyed: isKeyedBy(plan, stage.keys, sink),
     });
     keys = grouped.keys;
     const having = group.having && condition(group.having, scope).f;
@@ -137,11 +137,11 @@ function sinkOptions({ window }: Source): Produced<Key | null, Key | null> {
 }
 
 /** Whether rows are already keyed by the groups' keys, in the same format. */
-function isKeyedBy(
+export function isKeyedBy(
   { group, relation, joins }: QueryPlan,
-  { keys }: Stage,
+  keys: KeyForm,
   sink: Source,
-) {
+): boolean {
   return keys.window === null &&
     keys.format.format === sink.key.format &&
     keys.columns.length === group!.by.length &&

@@ -3,6 +3,7 @@
 
 import type { KStream, KTable } from "../../streams/api.ts";
 import type { Windowed } from "../../streams/serde.ts";
+import { isFramed } from "../formats/registry.ts";
 import type { State } from "../functions/aggregate.ts";
 import { compileTyped } from "../plan/compile.ts";
 import {
@@ -16,6 +17,9 @@ import type { Row, SqlType } from "../../values/sql_type.ts";
 import type { Stage } from "./joins.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
+
+export const GROUPS_STORE = "Aggregate-Aggregate-Materialize";
+export const GROUPS_REPARTITION = "Aggregate-GroupBy";
 
 interface Grouped {
   /** States of groups: keys, then a state for each aggregate. */
@@ -35,7 +39,10 @@ interface GroupOptions {
 
 export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const { group, scope, emitsFinal } = options;
-  const keys = options.isKeyed
+  // A table's groups encode their keys, which needs a schema with a lasting id.
+  const lacksId = stage.kind === "table" && isFramed(stage.keys.format) &&
+    stage.keys.format.schemas.writeId === null;
+  const keys = options.isKeyed && !lacksId
     ? stage.keys
     : new KeyForm(group.keys, options.format);
   const by = group.by.map((key) => compileTyped(key, scope).f);
@@ -60,7 +67,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
     ...steps.map(({ stateType }) => stateType),
   ];
   const stored = {
-    store: "Aggregate-Aggregate-Materialize",
+    store: GROUPS_STORE,
     key: keySerde,
     value: rowSerde(types),
   };
@@ -75,7 +82,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
     return null;
   };
   const serdes = {
-    name: "Aggregate-GroupBy",
+    name: GROUPS_REPARTITION,
     key: keySerde,
     value: rowSerde(stage.types, stage.tailCount),
   };

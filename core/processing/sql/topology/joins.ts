@@ -7,10 +7,11 @@ import { compileTyped } from "../plan/compile.ts";
 import { DEFAULT_GRACE_MS } from "../plan/group_plan.ts";
 import type { JoinPlan } from "../plan/join_plan.ts";
 import type { Scope } from "../plan/scope.ts";
-import type { SideFormat } from "../plan/source.ts";
+import type { SideFormat, Source } from "../plan/source.ts";
 import type { Expression } from "../text/syntax.ts";
 import { widenTo } from "../../values/cast.ts";
 import { type Row, sameType, type SqlType } from "../../values/sql_type.ts";
+import { withTimeKeys } from "../../values/time_keys.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 import type { Rows, TableRows } from "./source_rows.ts";
@@ -34,6 +35,12 @@ export const NEUTRAL: SideFormat = {
   isBare: true,
   delimiter: ",",
 };
+
+/** A source's keys by their values, whatever whitespace or schema they were written with. */
+export function neutralKeyForm({ keys, window }: Source): KeyForm {
+  const format = keys.length === 1 ? NEUTRAL : { ...NEUTRAL, isBare: false };
+  return new KeyForm(keys, format, window);
+}
 
 export function addJoin(
   left: Stage,
@@ -61,7 +68,9 @@ export function addJoin(
       left.keys.window,
     );
   // Keys with the id of a schema differ wherever their writers' schemas do.
-  const neutral = isFramed(right.keys.format) ? formOf(NEUTRAL) : null;
+  const neutral = isFramed(right.keys.format) || join.hasTimeKeys
+    ? formOf(NEUTRAL)
+    : null;
   if (join.isForeign && left.kind === "table" && right.kind === "table") {
     const other = neutral === null ? right : keyed(right, join.right, false, {
       join,
@@ -69,7 +78,7 @@ export function addJoin(
       name: `${prefix}Right`,
       scope,
     }) as typeof right;
-    const keyOf = joinKey(join.left, join.keyType, other.keys, scope);
+    const keyOf = joinKey(join.left, join, other.keys, scope);
     const options = {
       name: `${prefix}Join`,
       on: (row: Row) => keyOf(row),
@@ -127,15 +136,16 @@ export function addJoin(
 /** Returns a function that encodes the join value; `null` for NULL. */
 function joinKey(
   expression: Expression,
-  type: SqlType,
+  { keyType, hasTimeKeys }: JoinPlan,
   keys: KeyForm,
   scope: Scope,
 ): (row: Row) => Key | null {
   const own = compileTyped(expression, scope);
-  const widen = widenTo(own.type, type) ?? ((value) => value);
+  const widen = widenTo(own.type, keyType) ?? ((value) => value);
   return (row) => {
     const value = widen(own.f(row));
-    return value === null ? null : keys.encode([value]);
+    if (value === null) return null;
+    return keys.encode([hasTimeKeys ? withTimeKeys(keyType, value) : value]);
   };
 }
 
@@ -150,12 +160,12 @@ function keyed(
     readonly scope: Scope;
   },
 ): Stage {
-  const isSame = isKeyed &&
+  const isSame = isKeyed && !join.hasTimeKeys &&
     (keys.format !== NEUTRAL || stage.keys.format === NEUTRAL) &&
     stage.keys.format.format === keys.format.format &&
     sameType(stage.keys.columns[0].type, keys.columns[0].type);
   if (isSame) return stage;
-  const keyOf = joinKey(expression, join.keyType, keys, scope);
+  const keyOf = joinKey(expression, join, keys, scope);
   const hasWindow = keys.window !== null;
   if (stage.kind === "stream") {
     const rows = stage.rows.selectKey<Key | null>((row, key) =>

@@ -3,6 +3,7 @@
 import type { Row } from "../../values/sql_type.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { ResultRows } from "../engine/result_rows.ts";
+import { isFramed } from "../formats/registry.ts";
 import type { Arrivals } from "../input/arrivals.ts";
 import type { QueryPlan } from "../plan/query_plan.ts";
 import type { Scope } from "../plan/scope.ts";
@@ -71,6 +72,8 @@ export class PushQuery {
 }
 
 /** Whether a push query needs its records in the order of their times. */
-export function needsOrder({ joins, group }: QueryPlan): boolean {
-  return joins.length > 0 || Boolean(group?.window);
+export function needsOrder({ source, joins, group }: QueryPlan): boolean {
+  // A key moves to another partition when its schema id changes.
+  return joins.length > 0 || Boolean(group?.window) ||
+    source.what === "TABLE" && isFramed(source.key);
 }

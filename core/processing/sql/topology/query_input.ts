@@ -40,7 +40,11 @@ export class QueryInput {
     const isStraight = plan.joins.length === 0 && plan.source.what === "STREAM";
     this.#run = isStraight ? null : new LocalRun((place) => {
       const builder = streamsBuilder();
-      const stage = joinedStage(builder, plan, { scope, place }, NEUTRAL);
+      const stage = joinedStage(builder, plan, {
+        scope,
+        place,
+        keysByValue: onChange !== undefined,
+      }, NEUTRAL);
       const rows = stage.kind === "table" ? stage.rows.toStream() : stage.rows;
       rows.process((): Processor<Key | null, Row | null> => ({
         process({ key, value: row, timestampMs }) {

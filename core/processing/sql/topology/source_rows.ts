@@ -28,6 +28,8 @@ export interface RowsOptions {
   readonly needed?: readonly number[];
   /** The position of the current record, if the topology does not read the topic itself. */
   readonly place?: () => RecordPlace | null;
+  /** Replaces the key of each record. */
+  readonly recode?: (key: Key) => Key;
 }
 
 /** Reads each record into a row. */
@@ -69,7 +71,12 @@ class RowReader
         row = new Array(this.#width).fill(null);
         this.#fill(row, record);
       }
-      this.#context.forward({ key, value: row, timestampMs, headers });
+      this.#context.forward({
+        key: key && (this.#options.recode?.(key) ?? key),
+        value: row,
+        timestampMs,
+        headers,
+      });
     } catch (error) {
       leaveOut(error, source, this.#options.scope);
     }
