@@ -7,6 +7,7 @@
 //   sim.restart();
 //   await sim.run(() => workAgain(sim.host));
 
+import { writeFileUnsynced } from "../../log/replace_file.ts";
 import { readWholeFile } from "../../tools/cli/read_whole_file.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { SimClock, type SimClockOptions } from "./clock.ts";
@@ -154,6 +155,37 @@ export class SimHost {
       copy("/original", `/${name}`);
       disk.removeTree("/original");
     }
+  }
+
+  /** Returns a function that reverts a stopped process's files. Directories keep their creation times. */
+  snapshotDisk(): () => void {
+    const walk = (folder: string): string[] => {
+      const { disk } = this.host;
+      return disk.list(folder || "/").map((name) => `${folder}/${name}`)
+        .flatMap((
+          path,
+        ) => [path, ...disk.stat(path)!.isDirectory ? walk(path) : []]);
+    };
+    const saved = new Map(
+      walk("").map((
+        path,
+      ) => [
+        path,
+        this.host.disk.stat(path)!.isDirectory
+          ? null
+          : this.host.readFile(path),
+      ]),
+    );
+    return () => {
+      const { disk } = this.host;
+      for (const path of walk("").reverse()) {
+        if (saved.get(path) !== null) disk.remove(path);
+      }
+      for (const [path, bytes] of saved) {
+        if (bytes !== null) writeFileUnsynced(disk, path, bytes);
+        else if (disk.stat(path) === null) disk.makeDirectory(path);
+      }
+    };
   }
 
   /** Kills the process, and restarts the machine with an empty disk. */

@@ -6,6 +6,7 @@
 //   tiered/TOPIC/deleted_TOPIC_ID         empty: the topic is in the trash
 //   tiered/TOPIC/PARTITION/index/NAME     the index of a remote segment, written last
 //   tiered/TOPIC/PARTITION/index/start_…  empty: objects before an offset may be deleted
+//   tiered/TOPIC/PARTITION/index/foreign_ID  empty: a clone wrote that segment
 //   tiered/TOPIC/PARTITION/data/ID/N      the batches of a remote segment
 //
 // TOPIC is the part of the topic id that an undelete keeps. A remote segment has records of
@@ -90,15 +91,22 @@ export function markerKey(folder: string, marker: StartMarker): string {
   return `${folder}index/start_${offsetName(marker.offset)}_${marker.epoch}`;
 }
 
+export function foreignKey({ folder, id }: RemoteSegment): string {
+  return `${folder}index/foreign_${id}`;
+}
+
 /** What the folder `index/` of a partition lists. */
 export interface PartitionListing {
   /** By base offset. */
   readonly segments: readonly RemoteSegment[];
   readonly markers: readonly StartMarker[];
+  /** The segments that a clone wrote. They are not among `segments`. */
+  readonly foreignIds: ReadonlySet<string>;
 }
 
 const SEGMENT_NAME =
   /^(\d{20})_(\d{20})_(-1|\d+)_(\d+)_(-1|\d+)_([\da-f]{16})$/;
+const FOREIGN_NAME = /^foreign_([\da-f]{16})$/;
 const MARKER_NAME = /^start_(\d{20})_(\d+)$/;
 
 /** Objects with other names are ignored. */
@@ -108,12 +116,15 @@ export async function parseListing(
 ): Promise<PartitionListing> {
   const segments: RemoteSegment[] = [];
   const markers: StartMarker[] = [];
+  const foreignIds = new Set<string>();
   for await (const { key, modifiedMs } of objects) {
     const name = key.slice(`${folder}index/`.length);
     const marker = MARKER_NAME.exec(name);
     if (marker !== null) {
       markers.push({ offset: Number(marker[1]), epoch: Number(marker[2]) });
     }
+    const foreign = FOREIGN_NAME.exec(name);
+    if (foreign !== null) foreignIds.add(foreign[1]);
     const match = SEGMENT_NAME.exec(name);
     if (match === null) continue;
     const [baseOffset, endOffset, epoch, sizeBytes] = match.slice(1).map(
@@ -130,7 +141,11 @@ export async function parseListing(
       copiedMs: modifiedMs,
     });
   }
-  return { segments, markers };
+  return {
+    segments: segments.filter(({ id }) => !foreignIds.has(id)),
+    markers,
+    foreignIds,
+  };
 }
 
 /** Whole batches that are read and verified together. */
@@ -155,6 +170,8 @@ interface RemoteTransaction {
 export interface SegmentIndex {
   /** Its own key, so that an object under a wrong name is detected. */
   readonly key: string;
+  /** Of the claim that it was copied under. Earlier releases wrote none. */
+  readonly storeId?: string | null;
   /** The log start offset when it was copied. */
   readonly startOffset: number;
   /** The leader epochs from there to the segment's end. */

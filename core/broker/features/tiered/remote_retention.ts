@@ -140,14 +140,16 @@ export async function deleteOrphans(pass: LeaderPass): Promise<void> {
   const { host, store, catalog, log, check } = pass;
   const ids = await store.listFolders(`${catalog.folder}data/`);
   if (ids.length === 0) return;
-  const { segments } = await catalog.refresh();
+  const { segments, foreignIds } = await catalog.refresh();
   const spans = cover(segments, log.leaderEpochs.entries, {
     startOffset: log.earliestOffset,
     endOffset: log.logStartOffset,
   });
   if (spans.some(({ segment }) => segment === null)) return;
   const indexed = new Set(segments.map(({ id }) => id));
-  for (const id of ids.filter((id) => !indexed.has(id))) {
+  for (
+    const id of ids.filter((id) => !indexed.has(id) && !foreignIds.has(id))
+  ) {
     const folder = dataFolder(catalog.folder, id);
     const objects = await Array.fromAsync(store.list(folder));
     const oldMs = host.clock.wallMs() - ORPHAN_AGE_MS;

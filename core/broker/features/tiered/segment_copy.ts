@@ -22,6 +22,7 @@ import {
 import type { Segment } from "../../../log/segment/segment.ts";
 import type { ObjectStore } from "../../../platform/objects/object_store.ts";
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
+import type { Ownership } from "./context.ts";
 import {
   type Block,
   dataFolder,
@@ -43,6 +44,7 @@ const THROTTLE_SLEEP_MS = 500;
 interface CopyOptions {
   readonly host: Host;
   readonly store: ObjectStore;
+  readonly ownership: Pick<Ownership, "storeId">;
   readonly memory: FrameMemory;
   readonly throttle: Throttle;
   readonly folder: string;
@@ -101,6 +103,7 @@ export class SegmentCopy {
     );
     const index: SegmentIndex = {
       key: indexKey(remote),
+      storeId: this.#options.ownership.storeId,
       startOffset: log.earliestOffset,
       epochs: epochsBelow(log.leaderEpochs.entries, range.endOffset),
       blocks: this.#blocks,

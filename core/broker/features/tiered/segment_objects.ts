@@ -129,8 +129,8 @@ export async function readBlocks(
 export async function verifySegment(
   store: ObjectStore,
   segment: RemoteSegment,
-): Promise<void> {
-  const { blocks } = await readIndex(store, segment);
+): Promise<SegmentIndex> {
+  const index = await readIndex(store, segment), { blocks } = index;
   const folder = dataFolder(segment.folder, segment.id);
   const sizes = new Map<string, number>();
   for await (const { key, sizeBytes } of store.list(folder)) {
@@ -143,6 +143,7 @@ export async function verifySegment(
       "it is missing or truncated",
     );
   }
+  return index;
 }
 
 /** @param check Called before each deletion; it throws to stop. */

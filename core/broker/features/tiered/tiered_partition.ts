@@ -16,6 +16,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { Catalog } from "./catalog.ts";
 import { isExpected, type TieredContext } from "./context.ts";
 import { cover, spansAt } from "./coverage.ts";
+import { differsFromLog, setAsideForeignSegments } from "./foreign_segments.ts";
 import { partitionFolder } from "./layout.ts";
 import type { ReadTarget, RemoteReader } from "./remote_reader.ts";
 import {
@@ -284,11 +285,12 @@ export class TieredPartition implements ReadTarget {
   }
 
   /** Finds out, once per leadership, how far the log is copied. */
-  async #lead({ log, catalog, check }: LeaderPass): Promise<true> {
+  async #lead(pass: LeaderPass): Promise<true> {
+    const { log, check } = pass;
     check();
     const { leadershipId } = this.partition;
     if (this.copiedEndOffset === null) {
-      await catalog.refresh();
+      await setAsideForeignSegments(pass);
       const endOffset = await this.#verifiedEnd(log, log.logEndOffset);
       check();
       this.#copied = { leadershipId, endOffset };
@@ -390,7 +392,10 @@ export class TieredPartition implements ReadTarget {
       before = offset;
       for (const { segment, endOffset } of spansAt(segments, epochs, offset)) {
         try {
-          await verifySegment(this.#context.store, segment);
+          const index = await verifySegment(this.#context.store, segment);
+          if (await differsFromLog(this.#context, log, segment, index)) {
+            continue;
+          }
           offset = endOffset;
           break;
         } catch (error) {

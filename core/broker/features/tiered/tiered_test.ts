@@ -649,6 +649,54 @@ test(
   { brokers: 2 },
 );
 
+for (const ids of [[1], [1, 2]]) {
+  test(
+    `a disk snapshot that had the store never replaces the original's records (${ids.length} replicas)`,
+    async (world) => {
+      const leader = () => world.partition(1).leadership.leaderId;
+      const write = async (prefix: string, count: number) => {
+        await world.sleep(15_000);
+        const values = Array.from({ length: count }, (_, i) => prefix + i);
+        for (const value of values) world.append(leader(), value);
+        return values;
+      };
+      await world.createTiered(ids);
+      const values = await write("shared", 12);
+      await world.untilRemote(...ids);
+      const reverts = await world.whileStopped(() =>
+        [world.zk, ...world.machines].map((each) => each.snapshotDisk())
+      );
+      // The snapshot runs first. Nothing tells it from the original.
+      await write("clone", 20);
+      await world.untilRemote(leader(), ...ids);
+      await world.whileStopped(() => reverts.forEach((revert) => revert()));
+      const keys = world.keys(""), dataKeys = world.keys("/data/");
+      values.push(...await write("own", 12));
+      await world.sleep(60_000);
+      assert.deepEqual(world.keys(""), keys);
+      for (const id of ids) {
+        assert.equal(world.partition(id).log!.logStartOffset, 24);
+      }
+      assert.deepEqual(await valuesOf(world, leader()), values);
+      assert.match(
+        (await kq(world, "cluster health", 1)).stdout,
+        /last written by another cluster.* claim-store/,
+      );
+
+      await kq(world, "cluster claim-store --yes");
+      values.push(...await write("later", 12));
+      await world.untilRemote(leader(), ...ids);
+      assert.deepEqual(await valuesOf(world, leader()), values);
+      assert.deepEqual(
+        dataKeys.filter((key) => !world.bucket.objects.has(key)),
+        [],
+      );
+      await kq(world, "cluster health");
+    },
+    { brokers: ids.length },
+  );
+}
+
 test("brokers that are moved one by one need no claim", async (world) => {
   await world.createTiered([1]);
   const values = fill(world, 12);
