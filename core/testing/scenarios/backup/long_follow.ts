@@ -11,7 +11,10 @@ import {
 } from "../../../platform/base/units.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { BackupRun } from "../../../tools/backup/create/backup_run.ts";
-import { partitionsOf } from "../../../tools/backup/format/manifest.ts";
+import {
+  type Blob,
+  partitionsOf,
+} from "../../../tools/backup/format/manifest.ts";
 import { countUpTo } from "../../../tools/backup/format/pack_ranges.ts";
 import { Repository } from "../../../tools/backup/format/repository.ts";
 import { openSnapshot } from "../../../tools/backup/open_snapshot.ts";
@@ -24,11 +27,12 @@ import { check } from "../scenario.ts";
 import { withWallClock } from "./wall_clock.ts";
 
 const FOLLOW_INTERVAL_MS = 5000;
+/** Of the partitions, which belong to a permanent topic. */
+export const PERMANENT_SHARE = 1 / 20;
 const QUARTER_MS = 15 * MINUTE_MS;
 
 export interface FollowPlan {
   readonly days: number;
-  /** A twentieth of them belong to a permanent topic. */
   readonly partitionCount: number;
   readonly retentionDays: number;
   readonly keptDays: number;
@@ -48,6 +52,8 @@ export interface FollowResult {
   readonly restoreRequests: number;
   /** One per MiB, plus ten per partition. */
   readonly allowedRequests: number;
+  /** What the backups of every 5 seconds have added to the location, in bytes. */
+  readonly fine: { records: number; merged: number; manifests: number };
 }
 
 export async function longFollow(
@@ -66,7 +72,7 @@ export async function longFollow(
     note() {},
   };
   const open = () => new Repository(bucket.connect(clock), null);
-  const permanentCount = Math.ceil(plan.partitionCount / 20);
+  const permanentCount = Math.ceil(plan.partitionCount * PERMANENT_SHARE);
   await a.kq(`topic create audit -p ${permanentCount} -c retention.ms=-1`);
   await a.kq(
     `topic create clicks -p ${
@@ -92,6 +98,10 @@ export async function longFollow(
   const writtenMs: number[] = [], bytesBefore = [0];
   const startMs = clock.wallMs();
   let elapsedMs = 0;
+  const fine = { records: 0, merged: 0, manifests: 0 },
+    blobs = new WeakSet<Blob>();
+  const storedBytes = () =>
+    sum([...bucket.objects.values()].map(({ bytes }) => bytes.length));
   const step = async () => {
     const intervalMs = intervalBefore(plan, plan.days * DAY_MS - elapsedMs);
     elapsedMs += intervalMs;
@@ -100,22 +110,38 @@ export async function longFollow(
     const value = new Uint8Array(
       Math.ceil(plan.bytesPerDay * intervalMs / DAY_MS),
     );
-    const batch = encodeBatch({
-      records: [{ key: null, value, timestampMs: nowMs }],
+    // Equal checksums and times would compress better in manifests than real ones do.
+    const batches = partitions.map(() => {
+      value.set(host.randomBytes(Math.min(4, value.length)));
+      const timestampMs = nowMs -
+        Math.floor(host.random() * FOLLOW_INTERVAL_MS);
+      return encodeBatch({ records: [{ key: null, value, timestampMs }] });
     });
     writtenMs.push(elapsedMs);
-    bytesBefore.push(bytesBefore.at(-1)! + batch.length);
+    bytesBefore.push(bytesBefore.at(-1)! + batches[0].length);
     const expiredCount = elapsedMs % HOUR_MS !== 0
       ? 0
       : countUpTo(writtenMs, elapsedMs - plan.retentionDays * DAY_MS);
-    for (const partition of partitions) {
-      partition.append(batch.slice(), { nowMs, needsAll: false });
+    for (const [at, partition] of partitions.entries()) {
+      partition.append(batches[at], { nowMs, needsAll: false });
       if (partition.topic === "clicks" && expiredCount > 0) {
         partition.deleteRecordsBefore(expiredCount);
       }
     }
     await world.sleep(10);
-    await run.backUp();
+    const before = storedBytes(),
+      { manifest, uploadedBytes } = (await run.backUp())!;
+    let extentBytes = 0;
+    for (const { index } of partitionsOf(manifest)) {
+      for (const { level, blob } of index) {
+        if (level === 0 && !blobs.has(blob)) extentBytes += blob.sizeBytes;
+        blobs.add(blob);
+      }
+    }
+    if (intervalMs !== FOLLOW_INTERVAL_MS) return;
+    fine.records += uploadedBytes;
+    fine.merged += extentBytes - uploadedBytes;
+    fine.manifests += storedBytes() - before - extentBytes;
   };
   const neededBytes = async (repository: Repository) => {
     const ends = partitions.map(() => 0);
@@ -146,14 +172,11 @@ export async function longFollow(
       clock.wallMs(),
     );
     await prune(job, host, repository, expired, false);
-    const storedBytes = sum(
-      [...bucket.objects.values()].map(({ bytes }) => bytes.length),
-    );
-    const ratio = storedBytes / await neededBytes(repository);
+    const ratio = storedBytes() / await neededBytes(repository);
     // The newest day is stored once for each merge, which needs some days to even out.
     if (day > plan.retentionDays) worstRatio = Math.max(worstRatio, ratio);
     plan.log?.(
-      `day ${day}: ${bucket.objects.size} objects, ${storedBytes} bytes, ratio ${
+      `day ${day}: ${bucket.objects.size} objects, ${storedBytes()} bytes, ratio ${
         ratio.toFixed(2)
       }`,
     );
@@ -198,6 +221,7 @@ export async function longFollow(
   );
   return {
     worstRatio,
+    fine,
     restoreRequests: requests() - before,
     allowedRequests: Math.floor(restoredBytes / MIB) + 10 * partitions.length,
   };

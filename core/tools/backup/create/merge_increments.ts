@@ -23,7 +23,7 @@ import type { Repository } from "../format/repository.ts";
 import type { PackWriter } from "./pack_writer.ts";
 import type { PartitionCopy } from "./partition_copy.ts";
 
-const PERIODS_MS = [DAY_MS, 3 * HOUR_MS, 15 * MINUTE_MS, MINUTE_MS];
+export const PERIODS_MS = [DAY_MS, 3 * HOUR_MS, 15 * MINUTE_MS, MINUTE_MS];
 /** Days end at 23:00 UTC, so the backup that `--keep-daily` keeps has them merged. */
 const PERIOD_SHIFT_MS = HOUR_MS;
 /** Bounds the delay of one backup. The next ones merge the rest. */
@@ -36,6 +36,11 @@ interface Merge {
   readonly isFinal: boolean;
 }
 
+/** Which period of a length a time is in. */
+export function periodNumber(timeMs: number, periodMs: number): number {
+  return Math.floor((timeMs + PERIOD_SHIFT_MS) / periodMs);
+}
+
 /** The merges that are due in an index. @param gapMs The time since the previous backup. */
 function dueMerges(
   index: readonly IndexEntry[],
@@ -44,8 +49,6 @@ function dueMerges(
 ): Merge[] {
   // If backups are rare, the last one before midnight ends the day early.
   const dayEndMs = nowMs + Math.max(0, gapMs - PERIOD_SHIFT_MS);
-  const numberOf = (timeMs: number, periodMs: number) =>
-    Math.floor((timeMs + PERIOD_SHIFT_MS) / periodMs);
   // No later increment can join those before a large extent.
   const closedCount = index.findLastIndex((entry) => !isIncrement(entry));
   const merges: Merge[] = [];
@@ -56,14 +59,14 @@ function dueMerges(
       : at < closedCount
       ? Infinity
       : PERIODS_MS.find((each) =>
-        numberOf(entry.copiedMs, each) <
-          numberOf(each === DAY_MS ? dayEndMs : nowMs, each)
+        periodNumber(entry.copiedMs, each) <
+          periodNumber(each === DAY_MS ? dayEndMs : nowMs, each)
       );
     if (periodMs === undefined || !isIncrement(entry)) {
       lastKey = null;
       continue;
     }
-    const key = `${periodMs} ${numberOf(entry.copiedMs, periodMs)}`;
+    const key = `${periodMs} ${periodNumber(entry.copiedMs, periodMs)}`;
     if (key !== lastKey || sizeBytes + entry.dataBytes > EXTENT_BYTES) {
       merges.push({ extents: [], isFinal: periodMs >= DAY_MS });
       [lastKey, sizeBytes] = [key, 0];

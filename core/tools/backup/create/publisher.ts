@@ -12,11 +12,9 @@ import { CorruptBackupError, RetryError } from "../errors.ts";
 import {
   backupId,
   type BackupState,
-  type Blob,
   type FormerTopic,
   type Manifest,
   numberedName,
-  PARTS_MAX,
   timeOfId,
 } from "../format/manifest.ts";
 import {
@@ -24,9 +22,9 @@ import {
   MANIFESTS,
   type Repository,
 } from "../format/repository.ts";
+import { ManifestChain } from "./manifest_chain.ts";
 import { PackWriter } from "./pack_writer.ts";
 import { diff } from "../format/json_patch.ts";
-import { packJson } from "../format/limits.ts";
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
 /** Pruning deletes a checkpoint after a day. */
@@ -51,14 +49,15 @@ export class Publisher {
   #newest: { readonly id: string; readonly manifest: Manifest } | null = null;
   /** This run's last manifest, as `comparable` returns it. */
   #published: Manifest | null = null;
-  /** Its parts. They are in packs that the current checkpoint protects. */
-  #parts: readonly Blob[] = [];
+  /** Its parts are in packs that the current checkpoint protects. */
+  #chain: ManifestChain;
 
   constructor(host: ClientHost, repository: Repository) {
     this.#host = host;
     this.#repository = repository;
     this.#runId = encodeHex(host.randomBytes(12));
     this.packs = new PackWriter(repository, this.#runId);
+    this.#chain = new ManifestChain(this.packs);
   }
 
   /**
@@ -117,7 +116,7 @@ export class Publisher {
     const timeMs = this.#host.clock.wallMs();
     const key = CHECKPOINTS +
       numberedName(this.#runId, this.#checkpointCount++);
-    this.#parts = [];
+    this.#chain = new ManifestChain(this.packs);
     await this.#write(key, { ...state, firstOpenPack: this.packs.openPack }, 1);
     const previous = this.#checkpoint;
     this.#checkpoint = { key, timeMs };
@@ -148,16 +147,8 @@ export class Publisher {
         1,
       );
     } else {
-      const earlier = this.#parts.length < PARTS_MAX ? this.#parts : [];
-      const part = earlier.length === 0
-        ? next
-        : diff(this.#published, next) ?? {};
-      const parts = [
-        ...earlier,
-        this.packs.add(packJson(JSON.stringify(part))),
-      ];
+      const parts = this.#chain.add(next, timeMs);
       await this.#write(MANIFESTS + id, { timeMs, parts }, 2);
-      this.#parts = parts;
     }
     this.#published = next;
     this.#newest = { id, manifest: next };

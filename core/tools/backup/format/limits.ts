@@ -27,7 +27,7 @@ function textLimit(storedBytes: number): number {
 
 /** Gzipped JSON. What would exceed the limits is stored without compression. */
 export function packJson(json: string): Uint8Array {
-  const text = encodeUtf8(json), packed = compress("gzip", text, { level: 1 });
+  const text = encodeUtf8(json), packed = compress("gzip", text, { level: 6 });
   return isWithinLimits(text, packed.length)
     ? packed
     : compress("gzip", text, { level: 0 });

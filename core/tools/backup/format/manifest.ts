@@ -130,7 +130,7 @@ export interface FormerTopic {
   readonly backupId: string;
 }
 
-/** How `--follow` stores a manifest: a whole one, and then a patch for each later backup. */
+/** How `--follow` stores a manifest: a whole one, and then patches. */
 export interface ManifestParts {
   readonly timeMs: number;
   /** Each is gzipped JSON. */

@@ -81,8 +81,8 @@ export const FOLDERS: readonly string[] = [
 /** Bytes can also be altered in transit. */
 const READ_ATTEMPTS = 3;
 const DELETES_AT_ONCE = 8;
-/** Consecutive manifests share all parts but the last, so recent results are kept. */
-const CACHED_STATES = 12;
+/** A manifest mostly patches one of the last minute, so recent results are kept. */
+const CACHED_STATES = 16;
 /** Manifests with different first parts share no memory. */
 const CACHED_CHAINS = 2;
 const HEADER = /^kq-backup (\d+) ([0-9a-f]{16}|plain) ([0-9a-f]{8})$/;
