@@ -246,6 +246,7 @@ class Starting {
       host.disk,
       store.files,
       store.lastLoggedZxid,
+      (write) => store.withReserve(write),
     );
     // Only a server in an ensemble pays for loading the quorum code.
     const { Peer } = await import("./quorum/peer.ts");

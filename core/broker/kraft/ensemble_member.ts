@@ -1,6 +1,6 @@
-// The ensemble member of a controller. If its disk is full, it leaves the quorum until
-// there is space. The node stays up meanwhile, and its broker uses the other controllers,
-// so that topics can be deleted. A single node has no others, and uses its `SpaceReserve` first.
+// The ensemble member of a controller. If its disk is full, it uses its `SpaceReserve`,
+// and then leaves the quorum until there is space. The node stays up meanwhile, and its
+// broker uses the other controllers, so that topics can be deleted.
 
 import { ERROR, INFO } from "../../platform/base/logger.ts";
 import { MIB } from "../../platform/base/units.ts";

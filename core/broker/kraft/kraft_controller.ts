@@ -225,7 +225,7 @@ export class KraftController implements ControllerState {
       release: BUILD_VERSION,
       // Kafka's metadata log is a history, of which a majority has everything.
       foundsWithAllVoters: !adoption?.log,
-      reservesSpace: isSingleNode(config),
+      reservesSpace: true,
       program: this.#program,
       logger,
     });

@@ -279,11 +279,11 @@ Deno.test("a combined node on a completely full disk stays up, restarts, and vot
       );
     };
     watch();
-    await world.controller(1)!.znodes.create(
-      "/large",
-      new Uint8Array(500_000),
-      "persistent",
-    );
+    // More than the voter's reserve.
+    for (const path of ["/large", "/large/child"]) {
+      await world.controller(1)!.znodes
+        .create(path, new Uint8Array(600_000), "persistent");
+    }
     await sleep(world.host.clock, 20_000);
     match(
       world.lines.join("\n"),

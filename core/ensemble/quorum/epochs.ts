@@ -13,12 +13,16 @@ import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
+/** Runs a write, and may repeat it. */
+type WriteRunner = (write: () => Promise<void>) => Promise<void>;
+
 const FILE_BYTES_MAX = 32;
 
 /** Persists a server's accepted epoch and current epoch. */
 export class Epochs {
   readonly #disk: Disk;
   readonly #directory: string;
+  readonly #run: WriteRunner;
   #accepted: bigint;
   #current: bigint;
   #failure: unknown = null;
@@ -28,7 +32,9 @@ export class Epochs {
     directory: string,
     accepted: bigint,
     current: bigint,
+    run: WriteRunner,
   ) {
+    this.#run = run;
     this.#disk = disk;
     this.#directory = directory;
     this.#accepted = accepted;
@@ -43,7 +49,12 @@ export class Epochs {
    * from it.
    * @throws {HostError} `io` if a file is invalid, or contradicts the log.
    */
-  static open(disk: Disk, directory: string, lastZxid: bigint): Epochs {
+  static open(
+    disk: Disk,
+    directory: string,
+    lastZxid: bigint,
+    run: WriteRunner = (write) => write(),
+  ): Epochs {
     const logged = lastZxid >> 32n;
     const written = read(disk, directory, "currentEpoch") ?? logged;
     // A learner logs an epoch's transactions before it may enter that epoch: it then has
@@ -56,7 +67,7 @@ export class Epochs {
         `"${directory}/acceptedEpoch" says ${accepted}, less than currentEpoch ${current}; restore the directory from a backup`,
       );
     }
-    return new Epochs(disk, directory, accepted, current);
+    return new Epochs(disk, directory, accepted, current, run);
   }
 
   get accepted(): bigint {
@@ -93,7 +104,7 @@ export class Epochs {
   async #write(name: EpochName, epoch: bigint): Promise<void> {
     if (this.#failure !== null) throw this.#failure;
     try {
-      await this.#replace(name, epoch);
+      await this.#run(() => this.#replace(name, epoch));
     } catch (error) {
       this.#failure = error;
       throw error;

@@ -195,7 +195,10 @@ export class HistoryGuard {
   /** Stores the lineage of the epoch's leader. The log must be a prefix of that history. */
   async enter(lineage: Lineage): Promise<void> {
     const path = `${this.#store.files}/lineage`;
-    await replaceFile(this.#host.disk, path, seal(encodeLineage(lineage)));
+    const bytes = seal(encodeLineage(lineage));
+    await this.#store.withReserve(() =>
+      replaceFile(this.#host.disk, path, bytes)
+    );
     this.#lineage = lineage;
   }
 

@@ -1,5 +1,5 @@
-// A file that holds disk space for the transaction log of a single node. Deleting a topic
-// is a metadata change, so without it a completely full disk could not be emptied.
+// A file that holds disk space for a node's transaction log and elections. Deleting a topic
+// is a metadata change, so without it completely full disks could not be emptied.
 //
 // The space is released in small steps, because whatever filled the disk may take the rest.
 
@@ -37,13 +37,28 @@ export class SpaceReserve {
         attempt();
         break;
       } catch (error) {
-        const isFull = error instanceof HostError && error.kind === "noSpace";
-        if (!isFull || !this.#release(STEP_BYTES)) throw error;
+        this.#releaseOrThrow(error, STEP_BYTES);
       }
     }
     if (
       this.#sizeBytes < RESERVE_BYTES && this.#freeBytes() > 2 * RESERVE_BYTES
     ) this.#resize(RESERVE_BYTES);
+  }
+
+  /** As `write`, for a whole file, which each attempt writes from its start. */
+  async writeFile<T>(attempt: () => Promise<T>): Promise<T> {
+    for (let stepBytes = STEP_BYTES;; stepBytes *= 2) {
+      try {
+        return await attempt();
+      } catch (error) {
+        this.#releaseOrThrow(error, stepBytes);
+      }
+    }
+  }
+
+  #releaseOrThrow(error: unknown, sizeBytes: number): void {
+    const isFull = error instanceof HostError && error.kind === "noSpace";
+    if (!isFull || !this.#release(sizeBytes)) throw error;
   }
 
   #release(sizeBytes: number): boolean {

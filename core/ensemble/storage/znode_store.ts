@@ -329,11 +329,13 @@ export class ZnodeStore {
     const { host } = this.#opened;
     this.#queue.resume(null);
     await this.#once(async () => {
-      const name = await writeSnapshot(host, this.files, tree, {
-        packing: this.#options.snapshotPacking,
-        // It has later changes in it already.
-        isExact: false,
-      });
+      const name = await this.withReserve(() =>
+        writeSnapshot(host, this.files, tree, {
+          packing: this.#options.snapshotPacking,
+          // It has later changes in it already.
+          isExact: false,
+        })
+      );
       await removeAllBut(host.disk, this.#folders, name);
     });
     this.#needsTree = false;
@@ -374,6 +376,11 @@ export class ZnodeStore {
     );
     await this.replaceTree(tree);
     return path;
+  }
+
+  /** Writes a file without which the server cannot join a quorum; see `SpaceReserve.writeFile`. */
+  withReserve<T>(write: () => Promise<T>): Promise<T> {
+    return this.#opened.reserve?.writeFile(write) ?? write();
   }
 
   /** Lists the folders of `setAside` that have not been removed. */

@@ -6,6 +6,7 @@
 //   one node is broken   if the other voters are a majority, writes and offset commits
 //                        resume well before a follower may lag out; no follower rejoins
 //                        without fetching; replication leaves reserved space free
+//   most disks are full  the nodes restart, and deleting a topic frees space
 //   once healed          health finds no problem; voters and in-sync replicas are equal; no
 //                        acknowledged record is lost
 //   several lost data    some disk has each acknowledged record that the fault left; a voter
@@ -20,6 +21,7 @@ import {
   cutAndObserve,
   cutPower,
   exhaustDisk,
+  exhaustDisks,
   fillDisk,
 } from "./half_broken.ts";
 import { Rollbacks } from "./rollbacks.ts";
@@ -38,6 +40,7 @@ const FAULTS = {
   "one-way cut": [2, (nodes) => cutAndObserve(nodes, "one-way cut")],
   "filling disk": [1, fillDisk],
   "full disk": [1, exhaustDisk],
+  "full disks": [1, exhaustDisks],
   "power cut": [1, cutPower],
   "corrupt batch": [1, corruptBatch],
   "corrupt tree": [1, corruptTree],

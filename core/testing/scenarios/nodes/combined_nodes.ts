@@ -154,7 +154,7 @@ export class CombinedNodes {
     this.client.net.heal();
     for (const id of world.ids) world.machine(id).disk.capacityBytes = Infinity;
     this.logger("-- healed");
-    await this.#until(async () => {
+    await this.until(async () => {
       const problem = this.#unsettled();
       if (problem !== null) return problem;
       await this.#createTopics();
@@ -169,10 +169,11 @@ export class CombinedNodes {
 
   /** Waits until all nodes serve with equal metadata and full ISRs. */
   settle(): Promise<void> {
-    return this.#until(() => this.#unsettled());
+    return this.until(() => this.#unsettled());
   }
 
-  async #until(
+  /** Waits until `findProblem` returns `null`. */
+  async until(
     findProblem: () => string | null | Promise<string | null>,
   ): Promise<void> {
     const limitMs = this.nowMs + HEALING_MS;

@@ -1,5 +1,6 @@
 // Faults of one node that stays alive, or that loses power: cuts, a filling disk, corruption.
 
+import { batchOf, produceOne } from "../../fixtures/broker_fixture.ts";
 import { CONTROLLER_PORT } from "../../fixtures/kraft_world.ts";
 import { PORT } from "../cluster/broker.ts";
 import { check } from "../scenario.ts";
@@ -14,6 +15,7 @@ import { TOPIC } from "./node_probe.ts";
 const RESUME_MS = 25_000;
 /** By then the brokers have noticed a fault. */
 const NOTICE_MS = 5000;
+const LARGE_BYTES = 100_000;
 
 export const CUTS = [
   "blocked port",
@@ -80,15 +82,57 @@ export async function fillDisk(nodes: CombinedNodes): Promise<void> {
   await observe(nodes, target, true);
 }
 
-/** Another program takes every free byte at once, also from the node's voter. */
+/** Another program takes every free byte at once. The node's voter may have no reserve left. */
 export async function exhaustDisk(nodes: CombinedNodes): Promise<void> {
   const { voters } = nodes;
   const { target } = pickTarget(nodes);
-  nodes.logger(`-- the disk of node ${target} is full`);
+  const hasReserve = nodes.random.chance(0.5);
+  nodes.logger(
+    `-- the disk of node ${target} is full (reserve: ${hasReserve})`,
+  );
   const { disk } = nodes.world.machine(target);
+  if (!hasReserve) {
+    disk.writeFile("/data/coordinator/.reserve", new Uint8Array());
+  }
   disk.capacityBytes = disk.usedBytes;
   await nodes.probe.failingRequests(witness(nodes, target));
-  await observe(nodes, target, survives(voters, target));
+  await observe(nodes, target, hasReserve || survives(voters, target));
+}
+
+/** Most or all disks are completely full, and some nodes restart. Deleting a topic must free space. */
+export async function exhaustDisks(nodes: CombinedNodes): Promise<void> {
+  const { random, world, probe } = nodes;
+  const name = `large-${Math.round(nodes.nowMs)}`;
+  const assignments = new Map([[0, world.ids]]);
+  await world.broker(1).cluster.createTopic({ name, assignments });
+  await nodes.wait(1000);
+  await nodes.settle();
+  const client = await world.connect(probe.partitionsOn(1, name)[0].leader);
+  await produceOne(client, name, batchOf(["x".repeat(LARGE_BYTES)]));
+  client.io.close();
+  const spared = random.chance(0.3) ? random.pick(world.ids) : null;
+  const full = world.ids.filter((id) => id !== spared);
+  const restarted = full.filter(() => random.chance(0.4));
+  nodes.logger(`-- the disks of ${full} are full; restart [${restarted}]`);
+  for (const id of restarted) world.kill(id);
+  const disks = full.map((id) => world.machine(id).disk);
+  for (const disk of disks) disk.capacityBytes = disk.usedBytes;
+  for (const id of restarted) nodes.start(id);
+  await nodes.wait(NOTICE_MS);
+  await nodes.until(() =>
+    world.nodes.size === world.ids.length ? null : "a node does not start"
+  );
+  await nodes.checkHealth(random.pick(world.ids));
+  await world.broker(random.pick(world.ids)).cluster.deleteTopic({ name });
+  await nodes.until(() =>
+    disks.some((disk) =>
+        disk.paths().some((path) =>
+          path.includes(name) && path.endsWith(".log")
+        )
+      )
+      ? "the deleted topic still fills a disk"
+      : null
+  );
 }
 
 export async function cutPower(nodes: CombinedNodes): Promise<void> {
