@@ -106,3 +106,16 @@ Deno.test("without a majority for either digest, the quorum goes on, and keeps t
     await corruptFiles(world, 2);
     await expectRepaired(world, [2]);
   }));
+
+Deno.test("a voter that responds to pings but confirms no digest does not count for the leader", () =>
+  withKraftWorld(THREE, async (world) => {
+    const leaderId = await start(world);
+    // Like a voter that has diverged again right after it took the leader's tree.
+    const { guard } = world.controller(1)!.view!.peer!;
+    guard.compareDigest = () => {
+      guard.isDifferent = true;
+      return null;
+    };
+    world.corruptTree(leaderId);
+    await expectRepaired(world, []);
+  }));

@@ -351,8 +351,13 @@ export class LeaderRole implements Replica {
   async #settleDispute(link: LearnerLink): Promise<void> {
     const { host, timing, guard, configs } = this.#options;
     link.isDisputing = true;
+    // A learner that synchronizes later may have got its tree from this leader meanwhile.
+    const before = new Map(
+      [...this.#links.values()].filter(({ isSynced }) => isSynced).map((
+        each,
+      ) => [each, each.matchCount]),
+    );
     this.sendDigest();
-    const { round } = this.#syncs;
     // A learner that differs disconnects, and returns with a dispute of its own.
     await Promise.race([
       sleep(host.clock, DISPUTE_TICKS * timing.tickMs),
@@ -362,7 +367,13 @@ export class LeaderRole implements Replica {
       each.isDisputing
     ).map(({ id }) => id);
     link.isDisputing = false;
-    if (this.#founding.isEstablished && this.#isConfirmed(round)) return;
+    const agreeing = [...before].filter(([each, count]) =>
+      each.matchCount > count
+    ).map(([{ id }]) => id);
+    if (
+      this.#founding.isEstablished &&
+      configs.isQuorum([this.serverId, ...agreeing])
+    ) return;
     if (!guard.isTreeVerified) guard.doubtTree();
     else if (configs.isQuorum(disputing)) guard.concede();
     else return;
@@ -475,6 +486,9 @@ export class LeaderRole implements Replica {
         link.pingReturned();
         this.#noteProgress(link, link.ackedZxid);
         return this.#syncs.check();
+      case PacketType.digestMatch:
+        link.matchCount++;
+        return;
       case PacketType.revalidate: {
         const [[sessionId, timeoutMs]] = decodeSessions(packet.data);
         const isAlive = this.#order?.take(sessionId, timeoutMs, link.id) ??

@@ -35,6 +35,8 @@ export class LearnerLink {
   isSynced = false;
   /** It waits for the other voters to decide between its digest and the leader's. */
   isDisputing = false;
+  /** How many of the leader's digests it has found equal to its own. */
+  matchCount = 0;
   /** The newest transaction that the learner is known to have logged. */
   ackedZxid = 0n;
   /** When it was last known to have every committed transaction. */

@@ -312,8 +312,10 @@ export class LearnerRole implements Replica {
       digest,
       this.#wasReplaced,
     );
-    if (!guard.isDifferent) this.#wasReplaced = false;
-    if (reason !== null) this.stop(new RoleEnd(reason));
+    if (reason !== null) return this.stop(new RoleEnd(reason));
+    if (guard.isDifferent) return;
+    this.#wasReplaced = false;
+    if (this.#isServing) this.#stream?.send(PacketType.digestMatch, NO_ZXID);
   }
 
   #tellStep({ type, zxid }: QuorumPacket): void {

@@ -39,6 +39,8 @@ export const PacketType = {
   leaderInfo: 17,
   ackEpoch: 18,
   informAndActivate: 19,
+  /** kq only: a learner's tree has the digest that a ping carried. */
+  digestMatch: 100,
 } as const;
 
 const READ_BYTES = 64 * 1024;
