@@ -83,6 +83,20 @@ Deno.test("an append to a full disk leaves nothing behind, and later appends suc
   ok(failedCount > 5, `only ${failedCount} appends failed`);
 });
 
+for (const method of ["truncateTo", "truncateFullyTo"] as const) {
+  Deno.test(`${method}() on a full disk keeps the directory online`, () =>
+    withLog(async (log, sim, dirs) => {
+      for (const leaderEpoch of [0, 1]) appendTest(log, ["a"], { leaderEpoch });
+      sim.disk.failRandomly(1, "noSpace", ({ action }) => action === "write");
+      log[method](1);
+      ok(dirs.directories[0].state.isOnline);
+      sim.disk.clearFaults();
+      appendTest(log, ["b"], { leaderEpoch: 2 });
+      strictEqual(await dirs.close(), true);
+      deepEqual(verifyPartition(sim.host.disk, "/data/logs/t-0"), []);
+    }));
+}
+
 Deno.test("any other write failure takes the directory offline permanently", () =>
   withLog(async (log, sim, dirs) => {
     appendTest(log, ["one"]);

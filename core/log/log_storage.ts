@@ -345,7 +345,7 @@ export class LogStorage {
       for (const segment of later) segment.remove();
       this.#endOffset = this.segments.active.truncate(offset);
       this.epochs.truncateEnd(this.#endOffset);
-      this.stateFiles.writeEpochs();
+      this.#nowOrLater(() => this.stateFiles.writeEpochs());
       this.#flusher.truncated(this.#endOffset);
       this.#recoveryPointMax = Infinity;
       this.#lowerCleaned(this.#endOffset);
@@ -372,7 +372,7 @@ export class LogStorage {
       this.segments.push(this.#writer.create(offset));
       this.#endOffset = offset;
       this.epochs.clear();
-      this.stateFiles.writeEpochs();
+      this.#nowOrLater(() => this.stateFiles.writeEpochs());
       if (producers === undefined) this.#snapshots.removeAbove(-1);
       else this.#keepSnapshotsOfSegments();
       this.producers.load(producers ?? []);
