@@ -147,6 +147,15 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
       test: "waits for the broker of a node without a vote",
     },
   },
+  "digest-match": {
+    file: "ensemble/quorum/leader_role.ts",
+    expression: "each.matchCount > count",
+    without: "true",
+    caughtBy: {
+      testFile: "broker/kraft/corrupt_voter_test.ts",
+      test: "confirms no digest",
+    },
+  },
   "running-brokers-recover": {
     file: "broker/metadata_copy/metadata_keeper.ts",
     expression: "this.#options.hasControllers",
@@ -328,8 +337,26 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     expression: "options.reservesSpace",
     without: "false",
     caughtBy: {
-      testFile: "broker/kraft/single_node_full_disk_test.ts",
+      testFile: "broker/kraft/full_disk_test.ts",
       test: "deletes a topic",
+    },
+  },
+  "election-reserve": {
+    file: "ensemble/storage/znode_store.ts",
+    expression: "this.#opened.reserve?.writeFile(write)",
+    without: "null",
+    caughtBy: {
+      testFile: "broker/kraft/full_disk_test.ts",
+      test: "deletes a topic",
+    },
+  },
+  "waiting-fetch": {
+    file: "log/directories/free_space.ts",
+    expression: "this.#waitingBytes > 0",
+    without: "false",
+    caughtBy: {
+      testFile: HALF_BROKEN_TEST,
+      test: "batch that would not leave",
     },
   },
   // Self-repair

@@ -258,16 +258,18 @@ Deno.test("a follower leaves the reserved space free, and deletes what its leade
     await world.untilAll(() => state().isr.length === 3);
   }, { "log.segment.bytes": 300_000, "log.segment.delete.delay.ms": 100 }));
 
-Deno.test("a follower rejects a batch that would not leave half of the reserved space free", () =>
-  withScene(async ({ world, ids, write, fill, wait }) => {
+Deno.test("a follower rejects a batch that would not leave half of the reserved space free, and leaves the ISR", () =>
+  withScene(async ({ world, ids, state, write, fill, wait, problems }) => {
     const { disk } = world.machines[ids[1] - 1];
     fill(ids[1], 1.2 * RESERVE_BYTES);
     await wait(1100);
-    await write(900_000);
-    equal(
-      world.broker(ids[2]).broker.partitions.get("t", 0).log!.logEndOffset,
-      1,
-    );
+    const { clock } = world.zk.host;
+    const startMs = clock.monotonicMs();
+    equal(await write(900_000), ErrorCode.NONE);
+    ok(clock.monotonicMs() - startMs < 3000);
+    await wait(5000);
+    deepEqual(state().isr, [ids[0], ids[2]]);
+    match(await problems(), /nearly full/);
     ok(disk.capacityBytes - disk.usedBytes > RESERVE_BYTES / 2);
   }));
 

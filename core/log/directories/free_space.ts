@@ -2,6 +2,7 @@
 // clients. When those are rejected, there must still be space for the broker's own
 // writes: offset commits, checkpoints, compaction, and the operations that eventually
 // free space. Replication may use the first half of that reserve, and never the second.
+// A fetch that does not fit makes the directory full, so that the follower leaves the ISR.
 //
 // The file system is queried once a second, and also whenever half of the space above
 // the limit has been appended. An append itself only increments a counter.
@@ -45,6 +46,8 @@ export class FreeSpace {
   #isTight = false;
   /** Free bytes above half of the limit, at the last check. */
   #replicaBytes = Infinity;
+  /** The size of a fetch that has not fit yet; 0 if there is none. */
+  #waitingBytes = 0;
   #cautiousLooks = 0;
   #rejectedMs = -Infinity;
   /** Appended bytes after which to check again. */
@@ -59,14 +62,22 @@ export class FreeSpace {
     return this.#rejection !== null;
   }
 
-  /** Whether half of the reserved space is used up. */
+  /** Whether replication has used up its half of the reserved space. */
   get isExhausted(): boolean {
-    return this.#replicaBytes < EXHAUSTED_BYTES;
+    return this.#replicaBytes < Math.max(EXHAUSTED_BYTES, this.#waitingBytes);
   }
 
   /** Whether a follower may append this much. */
   hasRoomToReplicate(sizeBytes: number): boolean {
     return this.#appendedBytes + sizeBytes <= this.#replicaBytes;
+  }
+
+  /** Whether a follower may append a fetch. If not, the directory is full until it may. */
+  admitFetch(sizeBytes: number): boolean {
+    if (this.hasRoomToReplicate(sizeBytes)) return true;
+    this.#waitingBytes = Math.max(this.#waitingBytes, sizeBytes);
+    this.look();
+    return this.hasRoomToReplicate(sizeBytes);
   }
 
   /** Whether the disk is close enough to the limit that the trash has to give way. */
@@ -130,11 +141,19 @@ export class FreeSpace {
     this.#replicaBytes = limitBytes === 0
       ? Infinity
       : freeBytes - limitBytes / 2;
+    if (this.#waitingBytes <= this.#replicaBytes) this.#waitingBytes = 0;
+    const isWaiting = this.#waitingBytes > 0;
+    this.#isTight ||= isWaiting;
     const wasLow = this.isLow;
-    if (freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)) {
+    if (
+      isWaiting || freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)
+    ) {
+      const waiting = isWaiting
+        ? `replication needs ${this.#waitingBytes}, `
+        : "";
       this.#rejection =
         `Log directory "${path}" is nearly full: ${freeBytes} bytes are ` +
-        `free, and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
+        `free, ${waiting}and log.dirs.min.free.bytes keeps ${limitBytes}; writes ` +
         "resume when there is enough free space.";
       if (!wasLow) report(this.#rejection, ERROR);
     } else if (wasLow) {

@@ -52,6 +52,18 @@ Deno.test("records are rejected below the limit, and accepted again a little abo
   match(lines[1], /accepts writes again/);
 });
 
+Deno.test("a fetch that does not fit makes the directory full until it does", () => {
+  const { room, use } = world(2 * MIB);
+  use(95);
+  ok(room.admitFetch(4 * MIB) && !room.isLow);
+  ok(!room.admitFetch(5 * MIB));
+  use(95);
+  throws(() => room.assertEnough(), /replication needs 5242880/);
+  ok(room.isExhausted && room.isTight);
+  use(94);
+  ok(!room.isLow && !room.isExhausted);
+});
+
 Deno.test("the default reserves a twentieth of a small disk, and 0 reserves nothing", () => {
   const small = world(null);
   small.use(95);

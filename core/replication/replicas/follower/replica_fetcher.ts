@@ -440,7 +440,7 @@ export class ReplicaFetcher {
     }
     if (
       data.records?.length &&
-      log.room?.hasRoomToReplicate(data.records.length) === false
+      log.room?.admitFetch(data.records.length) === false
     ) {
       return this.#waitForSpace(partition, log);
     }
