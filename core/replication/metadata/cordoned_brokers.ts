@@ -2,6 +2,7 @@
 // drained, and those whose disk is full.
 
 import type { BrokerImage, ClusterImage } from "./cluster_image.ts";
+import { placesOf } from "./failure_domains.ts";
 
 const KEY = "new.replicas.enable";
 
@@ -12,7 +13,10 @@ export function isCordoned(
   return brokerConfigs.get(brokerId)?.get(KEY) === "false";
 }
 
-/** The brokers to choose replicas from. Cordoned and full ones count only if there are too few others. */
+/**
+ * The brokers to choose replicas from. Cordoned and full ones count only if there are too few
+ * others, and a full one also if a partition would otherwise miss a failure domain.
+ */
 export function openBrokers(
   { brokers, brokerConfigs }: Pick<ClusterImage, "brokers" | "brokerConfigs">,
   replicationFactor: number,
@@ -21,11 +25,18 @@ export function openBrokers(
   const all = [...brokers.values()];
   const open = all.filter(({ id }) => !isCordoned({ brokerConfigs }, id));
   const candidates = open.length < replicationFactor ? all : open;
-  const full = candidates.filter(({ id }) => isDiskFull(id));
+  const { of, nodeOf } = placesOf(candidates);
+  const spreadOf = (chosen: readonly BrokerImage[]): number =>
+    [
+      chosen.length,
+      new Set(chosen.map(({ id }) => of.get(id))).size,
+      new Set(chosen.map(({ id }) => nodeOf.get(id))).size,
+    ].reduce((sum, count) => sum + Math.min(count, replicationFactor), 0);
   // A replica on a full disk cannot stay in the ISR, so a partition gets as few as possible.
-  const skipped = full.slice(
-    0,
-    Math.max(0, candidates.length - replicationFactor),
-  );
-  return candidates.filter((broker) => !skipped.includes(broker));
+  let chosen = candidates;
+  for (const full of candidates.filter(({ id }) => isDiskFull(id))) {
+    const others = chosen.filter((broker) => broker !== full);
+    if (spreadOf(others) === spreadOf(chosen)) chosen = others;
+  }
+  return chosen;
 }

@@ -24,3 +24,15 @@ Deno.test("new replicas avoid a cordoned broker", () => {
   );
   deepEqual(new Set(assigned.flat()), new Set([1, 3]));
 });
+
+Deno.test("new replicas avoid a full disk, unless a partition would miss its rack", () => {
+  const racks = testImage(
+    ["a", "b", "b", "c", "c"].map((rack, index) =>
+      testBroker(index + 1, { rack })
+    ),
+    [],
+  );
+  const ids = (factor: number) =>
+    openBrokers(racks, factor, (id) => id <= 2).map(({ id }) => id);
+  deepEqual([2, 3, 5].map(ids), [[3, 4, 5], [1, 3, 4, 5], [1, 2, 3, 4, 5]]);
+});

@@ -26,6 +26,8 @@ export class Layout implements Units {
   readonly bytes: number[];
   readonly #arriving: number[];
   readonly #placeOf: readonly number[];
+  /** By broker: the first broker of its node. */
+  readonly #nodeOf: readonly number[];
 
   constructor(
     brokers: readonly PlannedBroker[],
@@ -42,6 +44,11 @@ export class Layout implements Units {
     );
     const places = [...new Set(brokers.map(({ place }) => place))];
     this.#placeOf = brokers.map(({ place }) => places.indexOf(place));
+    this.#nodeOf = brokers.map(({ node }, broker) =>
+      node === undefined
+        ? broker
+        : brokers.findIndex((each) => each.node === node)
+    );
     this.held = brokers.map(() => 0);
     this.bytes = brokers.map(() => 0);
     this.#arriving = brokers.map(() => 0);
@@ -117,8 +124,10 @@ export class Layout implements Units {
     return Number(isNew) - Number(!before.includes(from));
   }
 
-  /** Whether moving a replica keeps the partition within its limit per failure domain. */
+  /** Whether moving a replica keeps the partition within its limit per failure domain, and on as many nodes. */
   #isApart(index: number, from: number, to: number): boolean {
+    if (this.#nodeOf[to] === this.#nodeOf[from]) return true;
+    if (this.onNode(index, to) >= this.onNode(index, from)) return false;
     const place = this.#placeOf[to];
     if (place === this.#placeOf[from]) return true;
     return this.inPlace(index, place) < this.partitions[index].limit;
@@ -129,6 +138,15 @@ export class Layout implements Units {
     let count = 0;
     for (const broker of this.partitions[index].now) {
       if (this.#placeOf[broker] === place) count++;
+    }
+    return count;
+  }
+
+  /** How many replicas of a partition are on a broker's node. */
+  onNode(index: number, broker: number): number {
+    let count = 0;
+    for (const other of this.partitions[index].now) {
+      if (this.#nodeOf[other] === this.#nodeOf[broker]) count++;
     }
     return count;
   }

@@ -1,5 +1,5 @@
 // Plans a reassignment: moves the fewest replicas that the goal needs, keeps replicas
-// in separate racks, does not overfill disks, and then balances replicas, bytes and
+// in separate racks and nodes, does not overfill disks, and then balances replicas, bytes and
 // leaders. The same input gives the same plan.
 //
 //   1. Replicas stay where they are if allowed; the others go to the least loaded
@@ -10,6 +10,7 @@
 //      ones.
 //   4. Leaders are spread by the order of the lists, which moves nothing.
 
+import { BARRED } from "./chains.ts";
 import { evenOut } from "./even_out.ts";
 import { fairShares, type Share } from "./fair_shares.ts";
 import { Layout, type Placed } from "./layout.ts";
@@ -60,6 +61,9 @@ export function planReassignment(
     removeReplicas(layout, index, { mayStay, isSpread: goal.even === "all" });
   }
   for (const index of bySize) fill(layout, index);
+  if (goal.even === "all") {
+    for (const index of bySize) separateNodes(layout, index);
+  }
   if (goal.even === "all" || goal.even.length > 0) {
     const filled = goal.even === "all" ? null : numbersOf(layout, goal.even);
     evenOut(layout, layout.held, sharesOf(layout), filled);
@@ -124,7 +128,9 @@ function removeReplicas(
     brokers.toSorted((a, b) =>
       Number(idOf(a) === leader) - Number(idOf(b) === leader) ||
       Number(isr.includes(idOf(a))) - Number(isr.includes(idOf(b))) ||
-      crowd(b) - crowd(a) || layout.held[b] - layout.held[a] || b - a
+      crowd(b) - crowd(a) ||
+      layout.onNode(index, b) - layout.onNode(index, a) ||
+      layout.held[b] - layout.held[a] || b - a
     )[0];
   while (partition.now.length > wanted) {
     layout.remove(index, worst(partition.now));
@@ -155,6 +161,19 @@ function fill(layout: Layout, index: number): void {
   }
 }
 
+/** Moves replicas that share a node to nodes without one, as far as the racks allow. */
+function separateNodes(layout: Layout, index: number): void {
+  // The preferred leader is first, and stays.
+  for (const from of layout.holdersOf(index).toReversed()) {
+    if (layout.onNode(index, from) === 1) continue;
+    const [to] = [...layout.brokers.keys()].filter((broker) =>
+      layout.onNode(index, broker) === 0 &&
+      layout.cost(index, from, broker) !== BARRED
+    ).sort((a, b) => compare(layout, index, a, b));
+    if (to !== undefined) layout.pass(index, from, to);
+  }
+}
+
 function cannotFill(
   { source, wanted, now }: Placed,
   freeCount: number,
@@ -171,11 +190,12 @@ function cannotFill(
   );
 }
 
-/** Prefers separate racks, then fewer replicas, then fewer bytes. */
+/** Prefers separate racks, then separate nodes, then fewer replicas, then fewer bytes. */
 function compare(layout: Layout, index: number, a: number, b: number): number {
   const { held, bytes } = layout;
   return layout.inPlace(index, layout.placeOf(a)) -
       layout.inPlace(index, layout.placeOf(b)) ||
+    layout.onNode(index, a) - layout.onNode(index, b) ||
     held[a] - held[b] || bytes[a] - bytes[b] || a - b;
 }
 

@@ -415,3 +415,37 @@ Deno.test("balancing bytes keeps the replica counts, and makes no broker the ful
     ok(even.every(({ bytes }) => bytes <= most));
   }));
 });
+
+Deno.test("with fewer racks than replicas, the replicas are on separate nodes", () => {
+  // Two brokers on each of four nodes; the first node has a rack to itself.
+  const nodeOf = (id: number) => Math.ceil(id / 2);
+  const all = [1, 2, 3, 4, 5, 6, 7, 8];
+  const brokers = all.map((id) => ({
+    ...broker(id, nodeOf(id) === 1 ? "a" : "b"),
+    node: `n${nodeOf(id)}`,
+  }));
+  const goals: [readonly number[], Partial<MoveGoal>][] = [
+    [[1, 3, 5], { holders: all.filter((id) => id !== 5) }],
+    [[1, 3, 5], { even: [2, 4] }],
+    [[1, 3, 5], { even: "all", evenBytes: true }],
+    [[1, 3, 4], { even: "all" }],
+    [[1], { replicationFactor: 3 }],
+    [[1, 3, 4, 5], { replicationFactor: 3 }],
+  ];
+  for (const [replicas, goal] of goals) {
+    const partitions = Array.from(
+      { length: 12 },
+      (_, index) => partition(index, replicas, 100 * index),
+    );
+    const plan = planReassignment(partitions, brokers, {
+      holders: all,
+      replicationFactor: null,
+      even: [],
+      ...goal,
+    });
+    for (const ids of after(partitions, plan)) {
+      equal(new Set(ids.map(nodeOf)).size, 3, `${replicas} became ${ids}`);
+      ok(ids.some((id) => nodeOf(id) === 1), "both racks are used");
+    }
+  }
+});

@@ -5,6 +5,8 @@ export interface PlannedBroker {
   readonly id: number;
   /** The failure domain: equal for the brokers of one rack, or else of one machine. */
   readonly place: string;
+  /** Equal for the brokers of one `brokers.per.machine`; omitted for a broker that runs alone. */
+  readonly node?: string;
   /** An offline broker keeps its replicas, and gets no new ones. */
   readonly isLive: boolean;
   /** The free space on its disks; `Infinity` if unknown. */

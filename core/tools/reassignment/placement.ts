@@ -101,6 +101,7 @@ function brokersOf(
   return nodes.map(({ id }) => ({
     id,
     place: places.of.get(id)!,
+    node: places.nodeOf.get(id),
     isLive: true,
     roomBytes: roomOf(
       logDirs.find(({ brokerId }) => brokerId === id)?.directories ?? [],

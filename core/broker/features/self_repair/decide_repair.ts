@@ -32,6 +32,8 @@ const URGENT_SHARE = 0.9;
 export interface LiveBroker {
   readonly id: number;
   readonly domain: string;
+  /** See `PlannedBroker.node`. */
+  readonly node?: string;
   readonly isCordoned: boolean;
   readonly totalBytes: number;
   readonly freeBytes: number;
@@ -187,11 +189,12 @@ function replaceDead(input: RepairInput): RepairDecision {
 
 function spreadDomains(input: RepairInput): RepairDecision | null {
   const { live, partitions } = input;
-  const openCount = new Set(
-    live.filter(({ isCordoned }) => !isCordoned).map(({ domain }) => domain),
-  ).size;
+  const open = live.filter(({ isCordoned }) => !isCordoned).map(({ id }) => id);
+  const possible = spreadOf(live, open);
   const crowded = partitions.filter(({ replicas }) =>
-    domainCount(live, replicas) < Math.min(replicas.length, openCount)
+    spreadOf(live, replicas).some((count, level) =>
+      count < Math.min(replicas.length, possible[level])
+    )
   );
   if (crowded.length === 0) return null;
   const cause = "replicas share a failure domain while another domain has none";
@@ -200,7 +203,7 @@ function spreadDomains(input: RepairInput): RepairDecision | null {
     even: "all",
     share: OPTIONAL_SHARE,
   })
-    .filter(({ from, to }) => domainCount(live, to) > domainCount(live, from));
+    .filter((move) => spreadGain(live, move) > 0);
   return stepOf(cause, moves) ??
     wait(`${cause}, but no broker there has enough free space`);
 }
@@ -234,7 +237,7 @@ function relieveDisk(input: RepairInput): RepairDecision | null {
       });
       const step = stepOf(
         causeOf(broker),
-        moves.filter((move) => keepsSpread(live, move)),
+        moves.filter((move) => spreadGain(live, move) >= 0),
       );
       if (step !== null) return step;
     }
@@ -266,7 +269,7 @@ function fillBrokers(input: RepairInput): RepairDecision | null {
     share: OPTIONAL_SHARE,
   })
     .filter((move) =>
-      keepsSpread(live, move) &&
+      spreadGain(live, move) >= 0 &&
       filling.some((id) => move.to.includes(id) && !move.from.includes(id))
     );
   const step = stepOf(
@@ -293,6 +296,7 @@ function plan(
       live.map((each) => ({
         id: each.id,
         place: each.domain,
+        node: each.node,
         isLive: !each.isCordoned,
         roomBytes: roomOf(each, share),
       })),
@@ -309,20 +313,24 @@ function roomOf({ freeBytes, totalBytes }: LiveBroker, share: number): number {
   return freeBytes - totalBytes * (1 - share);
 }
 
-function domainCount(
+function spreadOf(
   live: readonly LiveBroker[],
-  replicas: readonly number[],
-): number {
-  return new Set(
-    live.filter(({ id }) => replicas.includes(id)).map(({ domain }) => domain),
-  ).size;
+  ids: readonly number[],
+): [domainCount: number, nodeCount: number] {
+  const brokers = live.filter(({ id }) => ids.includes(id));
+  return [
+    new Set(brokers.map(({ domain }) => domain)).size,
+    new Set(brokers.map(({ id, node }) => node ?? id)).size,
+  ];
 }
 
-function keepsSpread(
+/** Positive if the replicas will be in more failure domains, or in as many but on more nodes. */
+function spreadGain(
   live: readonly LiveBroker[],
   { from, to }: PlannedMove,
-): boolean {
-  return domainCount(live, to) >= domainCount(live, from);
+): number {
+  const [before, after] = [spreadOf(live, from), spreadOf(live, to)];
+  return after[0] - before[0] || after[1] - before[1];
 }
 
 function stepOf(

@@ -98,6 +98,13 @@ Deno.test("each kind of repair moves only what it must", () => {
   );
 });
 
+Deno.test("replicas that share a node move to another node of their rack", () => {
+  const live = ["a", "a", "b", "b"].map((node, index) =>
+    broker(index + 1, { node, domain: "rack 1" })
+  );
+  match(decide({ live, partitions: partitionsOn([1, 2]) }), /^0:[12],[34]$/);
+});
+
 Deno.test("nothing is repaired while the cluster is in doubt", () => {
   equal(decide({ ...ONE_DEAD, quorumProblem: "no quorum" }), "no quorum");
   match(

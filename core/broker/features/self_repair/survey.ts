@@ -37,7 +37,7 @@ export async function surveyBrokers(
   peers: Pick<PeerBrokers, "ask">,
 ): Promise<Pick<RepairInput, "live" | "partitions">> {
   const brokers = [...image.brokers.values()].sort((a, b) => a.id - b.id);
-  const domains = placesOf(brokers).of;
+  const places = placesOf(brokers);
   const sizes = new Map<string, number>();
   const live = await Promise.all(
     brokers.map(async ({ id }): Promise<LiveBroker> => {
@@ -65,7 +65,8 @@ export async function surveyBrokers(
       // A broker that does not know its free space gets no replicas.
       return {
         id,
-        domain: domains.get(id)!,
+        domain: places.of.get(id)!,
+        node: places.nodeOf.get(id),
         isCordoned: totalBytes === 0 || isCordoned(image, id),
         totalBytes,
         freeBytes,

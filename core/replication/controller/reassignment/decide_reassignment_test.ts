@@ -1,4 +1,9 @@
 import { deepEqual, equal } from "node:assert/strict";
+import {
+  BROKER_ID_STEP,
+  PORT_STEP,
+} from "../../../platform/config/broker/machine_brokers.ts";
+import { testBroker } from "../../../testing/fixtures/image_fixture.ts";
 import type {
   BrokerImage,
   PartitionImage,
@@ -8,7 +13,10 @@ import {
   completeReassignment,
   isReassigning,
 } from "./decide_reassignment.ts";
-import { decideReplicationFactor } from "./decide_replication_factor.ts";
+import {
+  decideDomainSpread,
+  decideReplicationFactor,
+} from "./decide_replication_factor.ts";
 
 function partitionOf(given: Partial<PartitionImage>): PartitionImage {
   return {
@@ -146,6 +154,35 @@ Deno.test("preferred leaders are unchanged if they are already balanced", () => 
 Deno.test("further replicas go to other racks first", () => {
   const targets = targetsOf(alone(4), 2, brokersOf(["a", "a", "b"]));
   deepEqual(targets.map((each) => [...each].sort()), Array(4).fill([1, 3]));
+});
+
+Deno.test("with fewer racks than replicas, an internal topic uses separate nodes", () => {
+  const [first, ...others] = brokersOf(["a", "a", "b"]).map(({ id, rack }) =>
+    testBroker(id, { rack })
+  );
+  const twin = {
+    ...first,
+    id: first.id + BROKER_ID_STEP,
+    endpoints: first.endpoints.map((each) => ({
+      ...each,
+      port: each.port + PORT_STEP,
+    })),
+  };
+  const brokers = [first, twin, ...others];
+  deepEqual(targetsOf(alone(1), 3, brokers), [[1, 3, 2]]);
+  const replicas = [1, twin.id, 3];
+  const partitions = [partitionOf({ replicas, isr: replicas })];
+  const [{ target }] = decideDomainSpread({
+    name: "t",
+    topicId: "id",
+    partitions,
+    config: new Map(),
+  }, {
+    live: brokers,
+    open: brokers,
+    countMax: 1,
+  });
+  deepEqual(target, [1, 2, 3]);
 });
 
 Deno.test("no replicas are added while there are too few brokers, or no leader", () => {

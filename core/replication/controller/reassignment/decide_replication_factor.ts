@@ -53,7 +53,7 @@ export function decideReplicationFactor(
 
 /**
  * Replaces one replica of each partition that has two in one failure domain, while another
- * domain has none. Only partitions with all replicas in sync are changed.
+ * domain has none; likewise for the nodes of `brokers.per.machine`. Only partitions with all replicas in sync are changed.
  *
  * @param open The live brokers that may be given replicas.
  */
@@ -65,30 +65,37 @@ export function decideDomainSpread(
     readonly countMax: number;
   },
 ): ReplicaTarget[] {
-  const domains = placesOf(live).of;
+  const { of, nodeOf } = placesOf(live);
   const held = new Map<number, number>();
   for (const { replicas } of partitions) {
     for (const id of replicas) add(held, id, 1);
   }
   const byLoad = (a: number, b: number) =>
     (held.get(a) ?? 0) - (held.get(b) ?? 0);
+  const findMove = (
+    replicas: readonly number[],
+    domains: ReadonlyMap<number, string>,
+  ): { from: number; to: number } | null => {
+    const used = replicas.map((id) => domains.get(id));
+    // The first replica of each domain stays, and so does the preferred leader.
+    const from = replicas.filter((_, place) =>
+      used.indexOf(used[place]) < place
+    ).sort(byLoad).at(-1);
+    if (from === undefined) return null;
+    const [to] = open.map(({ id }) => id).filter((id) =>
+      !used.includes(domains.get(id))
+    ).sort(byLoad);
+    return to === undefined ? null : { from, to };
+  };
   const moves: ReplicaTarget[] = [];
   for (const partition of partitions) {
     if (moves.length >= countMax) break;
     const { replicas, isr } = partition;
-    const used = replicas.map((id) => domains.get(id));
-    if (new Set(used).size === used.length || isReassigning(partition)) {
-      continue;
-    }
-    if (!replicas.every((id) => isr.includes(id) && domains.has(id))) continue;
-    const [to] = open.map(({ id }) => id).filter((id) =>
-      !used.includes(domains.get(id))
-    ).sort(byLoad);
-    if (to === undefined) continue;
-    // The first replica of each domain stays, and so does the preferred leader.
-    const from = replicas.filter((_, place) =>
-      used.indexOf(used[place]) < place
-    ).sort(byLoad).at(-1)!;
+    if (isReassigning(partition)) continue;
+    if (!replicas.every((id) => isr.includes(id) && of.has(id))) continue;
+    const move = findMove(replicas, of) ?? findMove(replicas, nodeOf);
+    if (move === null) continue;
+    const { from, to } = move;
     add(held, from, -1);
     add(held, to, 1);
     moves.push({
@@ -119,13 +126,14 @@ class Spread {
     const places = placesOf(brokers);
     const replicas = [...before];
     while (replicas.length < count) {
-      const taken = replicas.map((id) => places.of.get(id));
+      const sharing = (id: number, keys: ReadonlyMap<number, string>) =>
+        replicas.filter((other) => keys.get(other) === keys.get(id)).length;
       const free = brokers.filter(({ id }) => !replicas.includes(id));
       if (free.length === 0) break;
       const cost = ({ id }: BrokerImage) =>
         (this.#held.get(id) ?? 0) +
-        taken.filter((place) => place === places.of.get(id)).length *
-          PLACE_TAKEN;
+        sharing(id, places.nodeOf) * NODE_TAKEN +
+        sharing(id, places.of) * PLACE_TAKEN;
       const next = free.reduce((best, each) =>
         cost(each) < cost(best) ? each : best
       );
@@ -150,7 +158,8 @@ class Spread {
 }
 
 /** More than any broker holds. */
-const PLACE_TAKEN = 1e9;
+const NODE_TAKEN = 1e9;
+const PLACE_TAKEN = 1000 * NODE_TAKEN;
 
 function add(counts: Map<number, number>, id: number, by: number): void {
   counts.set(id, (counts.get(id) ?? 0) + by);
