@@ -81,6 +81,17 @@ Deno.test("drain empties a dead broker that is still registered", () =>
     match(stderr, /broker 1: no replicas left\nnode 1 is still a voter/);
   }));
 
+Deno.test("drain warns of a broker whose trash has the only copy of a topic", () =>
+  withKraftWorld({ ...THREE, 4: "broker" }, async (world) => {
+    await start(world);
+    await kq(world, "topic create gone --replica-assignment 4");
+    equal((await kq(world, "topic delete gone --yes")).exitCode, 0);
+    await sleep(world.host.clock, 2000);
+    const { stderr } = await kq(world, "broker drain 4");
+    match(stderr, /broker 4 has logs of deleted topics in its trash/);
+    doesNotMatch(stderr, /ready to be decommissioned/);
+  }));
+
 Deno.test("after self-repair, its status and health say what to do about the dead voter", () =>
   withKraftWorld({ ...THREE, 4: "broker" }, async (world) => {
     await start(world);

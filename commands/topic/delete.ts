@@ -59,7 +59,9 @@ export default command({
         const list = names.length > 5
           ? `${names.length} topics`
           : names.join(", ");
-        const question = `Delete ${list} with all records?`;
+        const question = flags.purge
+          ? `Delete ${list} for good, also earlier topics with the same name in the trash?`
+          : `Delete ${list} with all records?`;
         await requireConfirmation(context, flags.yes, question);
       }
       const results = names.length === 0

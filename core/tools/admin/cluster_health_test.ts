@@ -94,3 +94,20 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
     },
   );
 });
+
+Deno.test("a broker that advertises another one's address warns, and health reports it", () =>
+  withKraftWorld({ 1: "broker,controller", 2: "broker" }, async (world) => {
+    await world.start([1]);
+    world.settingsOf = () => ({
+      "advertised.listeners": "PLAINTEXT://n1:9092",
+    });
+    await world.start([2]);
+    await sleep(world.host.clock, 1000);
+    match(world.lines.join("\n"), /advertises n1:9092, as broker 1 does/);
+    const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+    match(
+      (await clusterHealth(admin)).problems.join("\n"),
+      /brokers 1, 2 advertise the same address n1:9092/,
+    );
+    admin.close();
+  }));
