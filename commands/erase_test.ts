@@ -1,4 +1,4 @@
-// Follows "Erase a key or a time range" in docs/runbooks.md, and then searches every byte of the
+// Follows "Erase a key or a time range" in docs/operate/runbooks.md, and then searches every byte of the
 // brokers' disks, the tiered store and the backups for the erased values.
 
 import { deepEqual, equal } from "node:assert/strict";

@@ -1,5 +1,5 @@
 // Every kind of input file of kq, in every form in which programs save text. The table in
-// docs/files.md lists the outcomes: this test generates the forms, and compares.
+// docs/reference/files.md lists the outcomes: this test generates the forms, and compares.
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { encodeLatin1 } from "../core/platform/base/bytes.ts";
@@ -281,7 +281,7 @@ async function outcome(
 /** The table of the page, by row and column. */
 function documented(): { [row: string]: { [column: string]: string } } {
   const page = Deno.readTextFileSync(
-    new URL("../docs/files.md", import.meta.url),
+    new URL("../docs/reference/files.md", import.meta.url),
   );
   const section = page.split("## Text files")[1] ?? "";
   const rows = section.split("\n").filter((line) => line.startsWith("|"))
@@ -293,7 +293,7 @@ function documented(): { [row: string]: { [column: string]: string } } {
   ]));
 }
 
-Deno.test("each kind of text in each form has the outcome that docs/files.md lists", async () => {
+Deno.test("each kind of text in each form has the outcome that docs/reference/files.md lists", async () => {
   const directory = await Deno.makeTempDir({ prefix: "kq-forms-" });
   const broker = await startTestBroker(`${directory}/data`);
   try {

@@ -1,25 +1,19 @@
-// The table of Apache Kafka's scripts in docs/commands.md: each kq command in it works as
+// The table of Apache Kafka's scripts in docs/reference/command-line.md: each kq command in it works as
 // written, in that order.
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { startBroker, startCoordinator } from "./released/outcomes.ts";
 
-/** The test itself starts these servers and sends these signals. */
-const SERVERS = /^(kq broker start|kq coordinator start|kill) /;
-
 Deno.test("kq's commands beside Kafka's scripts work as shown", async () => {
   const page = await Deno.readTextFile(
-    new URL("../docs/commands.md", import.meta.url),
+    new URL("../docs/reference/command-line.md", import.meta.url),
   );
   const lines = [
     ...page.matchAll(/^\| `(?:kafka|zookeeper)-.*\| `(.*)` +\|$/gm),
   ]
-    .map(([, line]) => line).filter((line) => !SERVERS.test(line));
+    .map(([, line]) => line);
   ok(lines.length >= 20);
-  // Other tables are about the same topic.
-  const isDeletion = (line: string) => line.startsWith("kq topic delete ");
-  lines.sort((a, b) => Number(isDeletion(a)) - Number(isDeletion(b)));
 
   const work = await Deno.makeTempDir({ prefix: "kq-docs-" });
   await Deno.writeTextFile(

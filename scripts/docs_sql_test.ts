@@ -1,27 +1,14 @@
-// docs/sql.md: its tables match the code, its tour produces the output shown, and its
-// test passes.
+// docs/develop/sql.md: its tour produces the output shown, and its test passes.
 
-import { deepStrictEqual, equal, ok } from "node:assert/strict";
+import { equal, ok } from "node:assert/strict";
 import {
   runCommand,
   startTestBroker,
 } from "../core/testing/fixtures/command_world.ts";
-import { sqlTables } from "./sql_tables.ts";
 
 const page = await Deno.readTextFile(
-  new URL("../docs/sql.md", import.meta.url),
+  new URL("../docs/develop/sql.md", import.meta.url),
 );
-
-/** Table rows without the padding that the formatter adds. */
-function rows(markdown: string): string[] {
-  return markdown.split("\n").filter((line) => line.startsWith("|"))
-    .map((line) => line.replace(/ +/g, " ").replace(/-+/g, "---"));
-}
-
-Deno.test("the tables of docs/sql.md are what scripts/sql_tables.ts prints", () => {
-  const own = new Set(rows(page));
-  deepStrictEqual(rows(sqlTables()).filter((row) => !own.has(row)), []);
-});
 
 /** The words of a command line, and what it reads and writes. */
 function parseLine(line: string) {
@@ -32,7 +19,7 @@ function parseLine(line: string) {
   return { words, stdin: printed?.replaceAll("\\n", "\n"), to };
 }
 
-Deno.test("the tour of docs/sql.md produces the output shown", async () => {
+Deno.test("the tour of docs/develop/sql.md produces the output shown", async () => {
   const work = await Deno.makeTempDir({ prefix: "kq-docs-sql-" });
   const broker = await startTestBroker(`${work}/data`);
   const [, tour] = /```console\n([^]*?)```/.exec(page)!;
@@ -51,7 +38,7 @@ Deno.test("the tour of docs/sql.md produces the output shown", async () => {
   await Deno.remove(work, { recursive: true });
 });
 
-Deno.test("the test in docs/sql.md passes", async () => {
+Deno.test("the test in docs/develop/sql.md passes", async () => {
   const file = await Deno.makeTempFile({ suffix: ".sql" });
   const [, text] = /```sql\n([^]*?)```/.exec(page)!;
   await Deno.writeTextFile(file, text);

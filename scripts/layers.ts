@@ -1,6 +1,6 @@
 // The import rule, which scripts/lint_plugin.ts enforces: a group of `core/` imports only
 // the groups before it, and a folder only the folders before it in its group.
-// The map in docs/architecture.md is printed from the same table:
+// The map in docs/internals/architecture.md is printed from the same table:
 //
 //   deno run scripts/layers.ts
 

@@ -89,7 +89,7 @@ export default command({
       if (clusterId !== null && clusterId !== broker.clusterId) {
         throw new ExitError(
           ExitCode.REFUSED,
-          `the coordinator holds cluster ${clusterId}, not ${broker.clusterId}; set zookeeper.connect to an empty coordinator or an unused path. A broker with an empty disk creates a new cluster if it starts first: see docs/disaster-recovery.md`,
+          `the coordinator holds cluster ${clusterId}, not ${broker.clusterId}; set zookeeper.connect to an empty coordinator or an unused path. A broker with an empty disk creates a new cluster if it starts first: see docs/operate/disaster-recovery.md`,
         );
       }
       const { before, after } = await planMerge(znodes, broker);

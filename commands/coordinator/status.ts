@@ -58,7 +58,7 @@ export default command({
       context.note(
         `${
           serverText(address)
-        } has set aside metadata that diverged; see docs/disaster-recovery.md`,
+        } has set aside metadata that diverged; see docs/operate/disaster-recovery.md`,
       );
     }
   },

@@ -81,7 +81,7 @@ export default command({
       retiredBrokerFolders(host.disk, config).length > 0
     ) {
       throw new UsageError(
-        "Apache Kafka runs one broker from a file: drain the others, and start this node once with brokers.per.machine=1 (see docs/production.md)",
+        "Apache Kafka runs one broker from a file: drain the others, and start this node once with brokers.per.machine=1 (see docs/operate/deploy.md)",
       );
     }
     if (flags["dry-run"]) {

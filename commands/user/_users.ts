@@ -103,7 +103,7 @@ export async function protectNodeUser(
     `the nodes authenticate to each other as ${
       JSON.stringify(name)
     }, so this would cause an outage; ` +
-      `move them to a second user first ("Rotate the nodes' password" in docs/kraft.md), or pass --force`,
+      `move them to a second user first ("Rotate the nodes' password" in docs/operate/security.md), or pass --force`,
   );
 }
 

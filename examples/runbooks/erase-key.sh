@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Erases the values of one key from all replicas of a compacted topic. Exits with 4 if the topic has
-# no record with the key. The manual lists the other places to clear: docs/runbooks.md, "Erase a key
+# no record with the key. The manual lists the other places to clear: docs/operate/runbooks.md, "Erase a key
 # or a time range".
 set -euo pipefail
 [ $# -eq 2 ] && [ -n "$2" ] || { echo "usage: $0 TOPIC KEY" >&2; exit 2; }

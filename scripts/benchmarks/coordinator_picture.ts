@@ -1,5 +1,5 @@
 // The coordinator's throughput with 1, 3, 5 and 7 servers compared with Apache ZooKeeper,
-// drawn as docs/coordinator_servers.svg: see scripts/bench.
+// drawn as dist/coordinator_servers.svg: see scripts/bench.
 //
 // All servers and the client run on one machine, so more servers means fewer resources
 // for each. Each load runs on one coordinator and then on the other; each figure is the
@@ -28,7 +28,7 @@ const MEASURED_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 1000);
 const SERVER_COUNTS = (Deno.env.get("KQ_BENCH_SERVERS") ?? "1,3,5,7")
   .split(",").map(Number);
 const PICTURE = Deno.env.get("KQ_BENCH_PICTURE") ??
-  "docs/coordinator_servers.svg";
+  "dist/coordinator_servers.svg";
 
 const kq = Deno.args[0] ?? "dist/kq";
 const found = await kafkaClassPath();

@@ -32,7 +32,7 @@ export async function commandsPage(): Promise<string> {
   const longName = ([heading]: Row) =>
     code(/--[\w-]+|-\w/.exec(heading.replace(/^-\w, /, ""))![0]);
   return page("Command reference", [
-    "`kq COMMAND --help` prints the same. [The command line](../commands.md) explains output formats, exit codes and profiles.",
+    "`kq COMMAND --help` prints the same. [The command line](command-line.md) explains output formats, exit codes and profiles.",
     table(
       ["command", "what it does"],
       commands.map((

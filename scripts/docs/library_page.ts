@@ -118,7 +118,7 @@ export async function libraryPage(
         : 3
     }${name}`;
   return page("Library API reference", [
-    "See the guides for the [client library](../library.md) and for [streams](../streams.md).",
+    "See the guides for the [client library](../develop/client-library.md) and for [streams](../develop/streams.md).",
     ...Object.entries(entries).flatMap(([specifier, file]) => [
       `## ${code(specifier)}`,
       ...symbolsOf(file).toSorted((a, b) => order(a) < order(b) ? -1 : 1)

@@ -1,14 +1,16 @@
-// Writes or checks the pages under docs/reference/: see scripts/reference.
+// Writes or checks the generated pages under docs/reference/: see scripts/reference.
 
 import { commandsPage } from "./commands_page.ts";
 import { libraryPage } from "./library_page.ts";
 import { settingsPage } from "./settings_page.ts";
 import { permissionsPage } from "./permissions_page.ts";
+import { sqlFunctionsPage } from "./sql_functions_page.ts";
 
 const pages: Record<string, string> = {
   "docs/reference/commands.md": await commandsPage(),
   "docs/reference/permissions.md": permissionsPage(),
   "docs/reference/settings.md": settingsPage(),
+  "docs/reference/sql-functions.md": sqlFunctionsPage(),
   "docs/reference/library.md": await libraryPage({
     kq: "library.ts",
     "kq/testing": "testing.ts",

@@ -1,4 +1,4 @@
-// The procedures of docs/disaster-recovery.md, one after another on one cluster of each layout.
+// The procedures of docs/operate/disaster-recovery.md, one after another on one cluster of each layout.
 //
 // short: scripts/deno run -A scripts/kills/disaster_recovery.ts ensemble
 

@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { commands } from "../../commands/mod.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { SCRIPTS } from "../../core/tools/cli/args/completion_shells.ts";
+import { filesOf } from "../list.ts";
 import { run } from "./bundle.ts";
 import { manPages } from "./man_pages.ts";
 import {
@@ -60,14 +61,13 @@ async function putShared(share: string, date: Date): Promise<void> {
   for (const [name, text] of await manPages(commands, date)) {
     putPacked(`man/man1/${name}`, text);
   }
-  for (const { name, isFile } of Deno.readDirSync("docs")) {
-    if (!isFile) continue;
-    put(`${share}/doc/kq/${name}`, Deno.readFileSync(`docs/${name}`));
+  for (const path of filesOf("docs")) {
+    put(path.replace("docs", `${share}/doc/kq`), Deno.readFileSync(path));
   }
   putPacked(
     "doc/kq/changelog",
     `kq (${VERSION}) unstable; urgency=medium\n\n` +
-      "  * What differs from earlier versions is in upgrading.md.\n\n" +
+      "  * What differs from earlier versions is in operate/upgrading.md.\n\n" +
       ` -- ${MAINTAINER}  ${date.toUTCString().replace("GMT", "+0000")}\n`,
   );
   put(`${share}/bash-completion/completions/kq`, SCRIPTS.bash);

@@ -300,7 +300,7 @@ class Adoption implements NodeAdoption {
     if (!origin?.position.endOffset || clusterId !== data.clusterId) {
       throw new ConfigError(
         `"${node.metadataDirectory}" holds data of KRaft cluster ${data.clusterId}, but the other voters started a cluster without it. ` +
-          "Its topics are unchanged; correct log.dirs and metadata.log.dir of the voters (see docs/migrating.md)",
+          "Its topics are unchanged; correct log.dirs and metadata.log.dir of the voters (see docs/start/migrating.md)",
       );
     }
     await this.#mark({

@@ -63,6 +63,6 @@ export function chooseSource(reports: readonly VoterReport[]): SourceChoice {
   return {
     kind: "reject",
     reason:
-      `${found}, because a minority may lack committed changes; restore the other voters' data (see docs/migrating.md)`,
+      `${found}, because a minority may lack committed changes; restore the other voters' data (see docs/start/migrating.md)`,
   };
 }

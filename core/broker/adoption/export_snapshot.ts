@@ -209,7 +209,7 @@ async function requireIdleCluster(
   const isLost = stored === null || parseClusterId(stored.data) !== clusterId;
   if (isLost || await znodes.exists(RECOVERY) !== null) {
     throw new ExportError(
-      `The ensemble does not have the complete metadata of cluster ${clusterId}; start kq, recover it (docs/disaster-recovery.md), and export then`,
+      `The ensemble does not have the complete metadata of cluster ${clusterId}; start kq, recover it (docs/operate/disaster-recovery.md), and export then`,
     );
   }
   // A broker that was killed stays registered until its session expires.

@@ -187,7 +187,7 @@ export class HistoryGuard {
     this.#committedZxid = 0n;
     this.#logger(
       `This server's metadata has diverged from the quorum's: ${reason}. It was moved to "${path}", ` +
-        "and the server continues with the leader's; see docs/disaster-recovery.md",
+        "and the server continues with the leader's; see docs/operate/disaster-recovery.md",
       ERROR,
     );
   }

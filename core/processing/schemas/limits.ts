@@ -1,4 +1,4 @@
-// The limits on schemas and values. docs/schemas.md lists them.
+// The limits on schemas and values. docs/develop/schemas.md lists the main ones.
 
 /** The text of one schema. Kafka's default limit for a record batch is just above 1 MiB. */
 export const SCHEMA_LENGTH_MAX = 900_000;

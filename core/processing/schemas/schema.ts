@@ -24,7 +24,7 @@ export interface ParseOptions {
 }
 
 /**
- * How values appear in JSON. `plain` is described in docs/schemas.md. `sql` is what SQL's JSON
+ * How values appear in JSON. `plain` is described in docs/develop/schemas.md. `sql` is what SQL's JSON
  * format reads and writes: times are numbers, names match in any case, and types are coerced.
  */
 export type JsonStyle = "plain" | "sql";

@@ -105,7 +105,7 @@ async function checkLocation(
       allowsNewCluster: false,
     });
     await attempt(
-      "see docs/backup.md",
+      "see docs/operate/backup.md",
       () => guard.check(manifest ?? { clusterId: null, topics: [] }, topicIds),
     );
   }

@@ -577,13 +577,13 @@ const BREAKAGES: Record<string, Breakage> = {
     }),
 };
 
-Deno.test("every check has a test that triggers it, and a row in the manual", () => {
+Deno.test("every check has a test that triggers it, and is named in the manual", () => {
   const names = CHECKS.map(({ name }) => name);
   deepStrictEqual(Object.keys(BREAKAGES), names);
   const page = Deno.readTextFileSync(
-    new URL("../../../docs/doctor.md", import.meta.url),
+    new URL("../../../docs/operate/troubleshooting.md", import.meta.url),
   );
-  deepStrictEqual(names.filter((name) => !page.includes(`| \`${name}\``)), []);
+  deepStrictEqual(names.filter((name) => !page.includes(`\`${name}\``)), []);
 });
 
 for (const [name, breakage] of Object.entries(BREAKAGES)) {

@@ -23,7 +23,7 @@ export const dataChecks: readonly Check[] = [{
     return judgeDataHealth(reports.flat()).dataProblems.map((what) => ({
       what,
       why: "consumers cannot read these records",
-      mend: "see docs/disaster-recovery.md",
+      mend: "see docs/operate/disaster-recovery.md",
     }));
   },
   ofFile: ({ host, config }) => {

@@ -12,7 +12,7 @@ import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 
 const SHOWN_MAX = 20;
 const MEND =
-  "change or delete it with the registry that wrote it; see docs/schemas.md#replacing-a-registry";
+  "change or delete it with the registry that wrote it; see docs/develop/schemas.md#replacing-a-registry";
 
 export const schemasCheck: Check = {
   name: "schemas",

@@ -47,7 +47,7 @@ function judge(
       what: `${who}: ${MissingOffsets} offsets are missing from tiered storage`,
       why: "consumers cannot read these records",
       mend:
-        "restore the objects, or delete the records; see docs/tiered-storage.md",
+        "restore the objects, or delete the records; see docs/operate/tiered-storage.md",
     };
   }
   const backlog =
@@ -57,7 +57,7 @@ function judge(
       what: `${who}: ${attributes.Error} (${backlog})`,
       why: "local disks fill up, and old records may be unreadable",
       mend:
-        "fix the store or its credentials, or restore a lost object; see docs/tiered-storage.md",
+        "fix the store or its credentials, or restore a lost object; see docs/operate/tiered-storage.md",
     };
   }
   if (Number(StalledMs) < limitMs) return null;
@@ -67,6 +67,6 @@ function judge(
       `${who}: no progress for ${minutes} minutes, because ${attributes.Reason} (${backlog})`,
     why:
       "local segments are deleted only after they are copied, so disks fill up",
-    mend: "see docs/tiered-storage.md",
+    mend: "see docs/operate/tiered-storage.md",
   };
 }

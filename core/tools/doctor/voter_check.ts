@@ -8,7 +8,8 @@ export function divergenceFinding(what: string): Finding {
   return {
     what,
     why: "metadata changes that only this server had may be lost",
-    mend: 'see "Metadata that is set aside" in docs/disaster-recovery.md',
+    mend:
+      'see "Metadata that is set aside" in docs/operate/disaster-recovery.md',
   };
 }
 

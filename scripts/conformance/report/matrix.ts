@@ -1,4 +1,4 @@
-// The results as docs/clients.md shows them: a table for each topic, a column for
+// The results as scripts/conformance/README.md shows them: a table for each topic, a column for
 // each client, and in each cell kq's outcome beside Apache Kafka's. Features whose
 // outcomes are alike share a row; those that only one client has are listed.
 

@@ -32,7 +32,7 @@ const DIFFERING_IN_3: readonly string[] = [
   "broker group.share.partition.max.record.locks",
 ];
 
-/** The settings whose value differs after a swap. docs/migrating.md has the same list. */
+/** The settings whose value differs after a swap. docs/start/migrating.md summarizes them. */
 const DIFFERING: Readonly<Record<string, readonly string[]>> = {
   [ZOOKEEPER_MODE]: DIFFERING_IN_3,
   [KAFKA_3]: [

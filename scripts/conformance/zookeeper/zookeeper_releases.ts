@@ -159,7 +159,7 @@ async function problemOf(
   }
 }
 
-/** Markdown, as docs/coordinator.md has it. */
+/** Markdown, as scripts/conformance/README.md has it. */
 function tableLines(columns: ReadonlyMap<Column, readonly string[]>): string[] {
   const table = [
     ["command", ...columns.keys()],

@@ -1,5 +1,5 @@
 // TLS and authentication on every link between the processes of a run, using the commands
-// and files of docs/security.md. Coordinators also keep a plaintext port, through which a
+// and files of docs/operate/security.md. Coordinators also keep a plaintext port, through which a
 // run monitors them.
 
 import { parseProperties } from "../../../core/platform/config/properties.ts";

@@ -1,4 +1,4 @@
-// The worker loop of docs/queues.md with default settings, for worker_kills.ts. Its target is
+// The worker loop of docs/develop/queues.md with default settings, for worker_kills.ts. Its target is
 // a file, to which each finished job appends its number.
 //
 // usage: queue_loop.ts BOOTSTRAP TARGET_FILE OUTAGE_FILE

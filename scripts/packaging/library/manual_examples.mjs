@@ -13,7 +13,7 @@ import { startBroker } from "kq/testing";
 // It is installed next to a copy of this file, and is no dependency of kq.
 const { transformSync } = createRequire(import.meta.url)("esbuild");
 
-const PAGES = ["library", "queues", "streams", "use-in-tests"];
+const PAGES = ["client-library", "queues", "streams", "use-in-tests"];
 
 const CLIENTS = `
   const producer = kq.createProducer(CONFIG);
@@ -76,13 +76,6 @@ const PRELUDES = {
   "testDriver(topology)": {
     after: 'console.log(driver.store("counts").get("a"));',
     output: /^2$/m,
-  },
-  'step === "decode"': {
-    before: `
-      import topology from "./word_count.mjs";
-      const { createStreams } = kq;
-      const config = { ...CONFIG, "application.id": "errors", "state.dir": "state" };`,
-    after: "await streams.start(); await streams.close();",
   },
   "import { startBroker }": {},
   "broker.faults.add": {

@@ -33,7 +33,7 @@ expect "the library in Deno" "$wanted" "$("$deno" run --quiet --check -A example
 expect "streams in Node" "be: 4" "$(node --no-warnings compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1 | sed 's/, from.*//')"
 expect "streams in Deno" "be: 4, from the disk" "$("$deno" run --quiet -A streams_example.ts "127.0.0.1:$port" in-deno state 2>&1)"
 
-# The examples of docs/use-in-tests.md, as a user runs them.
+# The examples of docs/develop/use-in-tests.md, as a user runs them.
 quietly npm install kafkajs@2.2.4 vitest@3.2.4
 cp "$root"/examples/testing/*.test.* .
 quietly node --test node.test.mjs

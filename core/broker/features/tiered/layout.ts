@@ -1,4 +1,4 @@
-// The keys and documents of tiered storage (see docs/files.md).
+// The keys and documents of tiered storage (see docs/internals/formats.md).
 //
 //   tiered/cluster                        the cluster that writes here
 //   tiered/claims/NAME                    empty: its token (see store_claim.ts)

@@ -5,7 +5,7 @@
 // With exactly_once_v2, all steps but the last are one transaction. State that a crash
 // leaves missing on disk is restored from the changelogs.
 //
-// Source: KIP-447; docs/architecture.md, "Streams".
+// Source: KIP-447; docs/internals/architecture.md, "Streams".
 
 import type { GroupConsumer } from "../../../client/group_consumer.ts";
 import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";

@@ -4,7 +4,7 @@
 // Everything happens in one loop: records are fetched, tasks process them in turn, and
 // everything is committed periodically. Tasks are assigned and revoked within `poll`.
 //
-// Source: KIP-429, KIP-441, KIP-447; docs/architecture.md, "Streams".
+// Source: KIP-429, KIP-441, KIP-447; docs/internals/architecture.md, "Streams".
 
 import type { GroupConsumer } from "../../../client/group_consumer.ts";
 import { readProducerSettings } from "../../../client/producer/producer_settings.ts";

@@ -3,7 +3,7 @@
 //
 //   put, delete → changes in memory → (many, or a commit) database → commit
 //
-// Source: docs/architecture.md, "Streams".
+// Source: docs/internals/architecture.md, "Streams".
 
 import {
   decodeLatin1,

@@ -1,4 +1,4 @@
-// The programs of docs/library.md and docs/queues.md, with default settings, against handlers
+// The programs of docs/develop/client-library.md and docs/develop/queues.md, with default settings, against handlers
 // that are slow, throw or hang, with signals, kills, rebalances, broker failures, added
 // partitions and an outage of the handlers' target. A new group starts at the end, so the
 // records are written once it has a start offset.

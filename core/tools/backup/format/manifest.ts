@@ -1,4 +1,4 @@
-// The contents of a manifest. docs/files.md describes the objects.
+// The contents of a manifest. docs/internals/formats.md describes the objects.
 
 import type {
   AccessSettings,

@@ -1,0 +1,26 @@
+// The pages of the manual, for the tests that check them.
+
+import { filesOf } from "../list.ts";
+
+export const ROOT: string = new URL("../..", import.meta.url).pathname;
+
+/** The generated pages that do not count toward the word limit. */
+export const GENERATED: readonly string[] = [
+  "docs/reference/commands.md",
+  "docs/reference/library.md",
+  "docs/reference/permissions.md",
+  "docs/reference/settings.md",
+];
+
+/** The text of a file, by its path from the project's root. */
+export function read(path: string): string {
+  return Deno.readTextFileSync(ROOT + path);
+}
+
+/** The text of README and of all other pages under docs/, by path. */
+export const manual: ReadonlyMap<string, string> = new Map(
+  [`${ROOT}README.md`, ...filesOf(`${ROOT}docs`)]
+    .map((path) => path.slice(ROOT.length))
+    .filter((path) => path.endsWith(".md") && !GENERATED.includes(path))
+    .map((path) => [path, read(path)]),
+);
