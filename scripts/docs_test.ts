@@ -43,6 +43,7 @@ const QUESTIONS = [
   ["Where do failed jobs go?", "dead letter", "kq queue redrive"],
   ["How do I avoid duplicates?", "exactly once", "exactly_once_v2"],
   ["How do I read Avro records?", "Avro", "--decode"],
+  ["How do I send larger records?", "message size", "max.message.bytes"],
 ];
 
 /** Table rows without the padding that the formatter adds. */
