@@ -104,6 +104,7 @@ export function containerSetup(
   if (isImage && !hasFile && follows("wurstmeister", "debezium", "confluent")) {
     rejectUnreadFile(variables);
   }
+  if (follows("bitnami")) warnOfListenerVariables(variables);
   if (!hasFile) warnOfRivalPort(variables, image);
   if (!hasFile && candidatesOf(image).every(hasSampleFile)) {
     deriveSampleFile(variables, !hasZookeeper);
@@ -171,6 +172,19 @@ function warnOfRivalPort(variables: Variables, image: ReplacedImage): void {
         describeChoices(image)
       } to choose`,
   );
+}
+
+/** The releases of Bitnami's image disagree on these variables, and nothing tells which one ran. */
+function warnOfListenerVariables(variables: Variables): void {
+  for (const [name] of variables.rest) {
+    const listener = /^KAFKA_CFG_LISTENER_NAME_(SASL_(?:SSL|PLAINTEXT))_/.exec(
+      name,
+    )?.[1];
+    if (listener === undefined) continue;
+    variables.remarks.push(
+      `${name}: applies to listener ${listener}, as in later images of ${IMAGE_NAMES.bitnami}. Older ones ignored it, so check its value`,
+    );
+  }
 }
 
 /** For the log and for `kq doctor`: whose rules apply. */

@@ -697,3 +697,12 @@ Deno.test("a file that is mounted where wurstmeister's or Debezium's image reads
   );
   expectSettings(env, { [path]: sample }, { "process.roles": undefined });
 });
+
+Deno.test("a variable that only Bitnami's later images read gets a warning", () => {
+  const { texts, remarks } = setup({
+    KAFKA_CFG_ZOOKEEPER_CONNECT: "zookeeper:2181",
+    KAFKA_CFG_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH: "none",
+  });
+  strictEqual(texts.get("listener.name.sasl_ssl.ssl.client.auth"), "none");
+  match(remarks.join(), /CLIENT_AUTH: applies to listener SASL_SSL.*Older/);
+});
