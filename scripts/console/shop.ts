@@ -99,12 +99,13 @@ export class Shop {
 
   /** Runs a command that must succeed. @returns Its output. */
   async kq(line: string, stdin = "", ...more: string[]): Promise<string> {
-    const { exitCode, stdout, stderr } = await runCommand([
-      ...line.split(" "),
-      ...more,
-      "-b",
-      this.#address,
-    ], { stdin });
+    const words = [...line.split(" "), ...more];
+    // What follows `--` belongs to another program.
+    const flagsEnd = words.includes("--") ? words.indexOf("--") : words.length;
+    const { exitCode, stdout, stderr } = await runCommand(
+      words.toSpliced(flagsEnd, 0, "-b", this.#address),
+      { stdin },
+    );
     equal(exitCode, 0, stderr);
     return stdout;
   }
