@@ -1,4 +1,4 @@
-// Runs kq and other scripts of the project from source.
+// Runs kq and other scripts of the project.
 
 import { ManagedProcess, type OutputFiles } from "./process.ts";
 
@@ -19,13 +19,19 @@ export function denoCommand(script: string): string[] {
   return [Deno.execPath(), ...RUN, `${ROOT}${script}`];
 }
 
-/** A kq command that runs from source. */
+/** The command that starts kq: the executable that the variable KQ names, or the source. */
+export function kqCommand(): string[] {
+  const executable = Deno.env.get("KQ");
+  return executable ? [executable] : denoCommand("main.ts");
+}
+
+/** A running kq command. */
 export class KqProcess extends ManagedProcess {
   /** @param args The arguments after `kq`. */
   constructor(
     args: readonly string[],
     files: OutputFiles,
   ) {
-    super([...denoCommand("main.ts"), ...args], files);
+    super([...kqCommand(), ...args], files);
   }
 }

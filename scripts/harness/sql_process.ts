@@ -2,7 +2,7 @@
 
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { SqlClient } from "../../core/testing/fixtures/sql_client.ts";
-import { denoCommand } from "./kq_process.ts";
+import { kqCommand } from "./kq_process.ts";
 import { ManagedProcess } from "./process.ts";
 
 export class SqlProcess {
@@ -17,12 +17,10 @@ export class SqlProcess {
     readonly flags: readonly string[] = [],
   ) {}
 
-  /** KQ names the kq to start; by default it runs from source. */
   async start(): Promise<void> {
-    const kq = Deno.env.get("KQ");
     const log = `${this.directory}.log`;
     const started = this.#process = new ManagedProcess([
-      ...kq ? [kq] : denoCommand("main.ts"),
+      ...kqCommand(),
       ...["sql", "server", "-b", this.broker, "--listen", this.#address],
       ...["--state-dir", this.directory, ...this.flags],
     ], { out: log, err: log });

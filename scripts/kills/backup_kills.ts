@@ -27,7 +27,7 @@ import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { BrokerCluster } from "../harness/brokers/broker_cluster.ts";
 import { KraftCluster } from "../harness/brokers/kraft_cluster.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";
-import { denoCommand } from "../harness/kq_process.ts";
+import { kqCommand } from "../harness/kq_process.ts";
 import { startMinio } from "../harness/object_servers.ts";
 import { ManagedProcess } from "../harness/process.ts";
 import { numberFlags } from "./flags.ts";
@@ -58,7 +58,7 @@ async function kq(words: readonly string[], stdin?: string): Promise<string[]> {
 function spawn(log: string, words: readonly string[]): ManagedProcess {
   const files = { out: `${work}/${log}`, err: `${work}/${log}` };
   const process = new ManagedProcess(
-    [...denoCommand("main.ts"), ...words],
+    [...kqCommand(), ...words],
     files,
     env,
   );

@@ -1,7 +1,7 @@
 // A broker that can be killed and restarted on the same port and data.
 
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { denoCommand } from "../kq_process.ts";
+import { kqCommand } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 
 /** A listener's address, and the address that it advertises. */
@@ -14,6 +14,8 @@ export interface Listening {
 /** A broker that is killed and restarted on the same port and data. */
 export class BrokerProcess {
   readonly address: string;
+  /** The command that starts kq; it may change while the broker is stopped. */
+  kq: readonly string[] = kqCommand();
   readonly #directory: string;
   readonly #overrides: readonly string[];
   readonly #listeners: Listening[];
@@ -88,7 +90,7 @@ export class BrokerProcess {
 
   /** The start command, which accepts `--override`. */
   protected command(): string[] {
-    return [...denoCommand("main.ts"), "broker", "start"];
+    return [...this.kq, "broker", "start"];
   }
 
   /** Whether it has exited by itself. */

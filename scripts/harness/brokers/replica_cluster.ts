@@ -33,6 +33,8 @@ interface ReplicaClusterOptions {
   readonly isSecure?: boolean;
   /** Whether the brokers are combined nodes, without a coordinator process. */
   readonly isKraft?: boolean;
+  /** The command that starts kq, if it is not this version. */
+  readonly kq?: readonly string[];
   /** Called when an invariant is violated. */
   readonly problem: (text: string) => void;
 }
@@ -133,7 +135,7 @@ export class ReplicaCluster {
   readonly #external: ExternalCoordinator | null;
 
   private constructor(
-    { directory, network }: ReplicaClusterOptions,
+    { directory, network, kq }: ReplicaClusterOptions,
     metadata: ExternalCoordinator | QuorumSession,
     brokers: readonly ClusterBroker[],
   ) {
@@ -142,6 +144,7 @@ export class ReplicaCluster {
     this.quorum = metadata instanceof QuorumSession ? metadata : null;
     this.#external = metadata instanceof QuorumSession ? null : metadata;
     this.brokers = brokers;
+    for (const broker of brokers) broker.kq = kq ?? broker.kq;
   }
 
   /** Starts everything, and waits until all brokers are registered. */
@@ -154,6 +157,7 @@ export class ReplicaCluster {
       `${directory}/coordinator`,
       "",
     );
+    if (options.kq) coordinator.kq = options.kq;
     coordinator.configure({
       ...DEFAULT_SETTINGS,
       clientPortAddress: network === null ? "127.0.0.1" : "0.0.0.0",
@@ -327,8 +331,10 @@ export class ReplicaCluster {
     await this.#external!.coordinator.end("SIGKILL");
   }
 
-  async startCoordinator(): Promise<void> {
+  /** @param kq The command that starts it from now on. */
+  async startCoordinator(kq?: readonly string[]): Promise<void> {
     const { coordinator } = this.#external!;
+    coordinator.kq = kq ?? coordinator.kq;
     coordinator.spawn();
     await coordinator.untilServes(START_MAX_MS);
   }

@@ -5,7 +5,7 @@ import { readLog } from "../../../core/ensemble/storage/txn_log.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { kafkaClassPath } from "../java/apache_kafka.ts";
-import { denoCommand } from "../kq_process.ts";
+import { kqCommand } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 import { UnavailableError } from "../unavailable.ts";
 
@@ -14,7 +14,6 @@ export type ServerKind = "kq" | "zookeeper";
 /** A server's role in its ensemble, as it reports it. */
 type Mode = "leader" | "follower" | "observer" | "standalone";
 
-const KQ = [...denoCommand("main.ts"), "coordinator", "start"];
 const JAVA = [
   "java",
   "-Xmx256m",
@@ -40,6 +39,8 @@ export class ServerProcess {
   readonly id: number;
   /** May change while it is stopped; the other kind continues with the same files. */
   kind: ServerKind;
+  /** The command that starts kq; it may change while the server is stopped. */
+  kq: readonly string[] = kqCommand();
   /** kq finds them where ZooKeeper's scripts would. */
   javaOptions: readonly string[] = [];
   readonly clientPort = freePorts();
@@ -105,14 +106,16 @@ export class ServerProcess {
 
   /** Starts it, and does not wait. */
   spawn(): void {
-    const command = this.kind === "kq" ? [...KQ, this.configFile] : [
-      ...JAVA,
-      ...this.javaOptions,
-      "-cp",
-      this.#classPath,
-      ZOOKEEPER_MAIN,
-      this.configFile,
-    ];
+    const command = this.kind === "kq"
+      ? [...this.kq, "coordinator", "start", this.configFile]
+      : [
+        ...JAVA,
+        ...this.javaOptions,
+        "-cp",
+        this.#classPath,
+        ZOOKEEPER_MAIN,
+        this.configFile,
+      ];
     this.#child = new ManagedProcess(command, {
       out: this.logFile,
       err: this.logFile,
