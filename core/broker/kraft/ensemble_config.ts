@@ -1,6 +1,6 @@
 // The configuration of the ensemble member inside a controller.
 
-import { MIB } from "../../platform/base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import {
   type CoordinatorConfig,
@@ -21,6 +21,8 @@ export function ensembleConfig(
   options: { readonly directory: string; readonly isDynamic: boolean },
 ): CoordinatorConfig {
   const silenceMs = config["controller.quorum.fetch.timeout.ms"];
+  const snapshotBytes =
+    config["metadata.log.max.record.bytes.between.snapshots"];
   const settings = {
     "dataDir": options.directory,
     "clientPort": Channel.session,
@@ -29,6 +31,7 @@ export function ensembleConfig(
     "syncLimit": Math.max(2, Math.ceil(silenceMs / TICK_MS)),
     // Each broker's broker.session.timeout.ms applies.
     "maxSessionTimeout": INT_MAX,
+    "snapSizeLimitInKb": Math.ceil(snapshotBytes / KIB),
     "maxClientCnxns": 0,
     "jute.maxbuffer": REQUEST_MAX_BYTES,
     // The controller listener has authenticated and authorized every connection.

@@ -68,6 +68,14 @@ export const brokerRowsKraft = {
     doc: "Where a controller stores the metadata; the first of log.dirs if " +
       "not set.",
   },
+  "metadata.log.max.record.bytes.between.snapshots": {
+    type: "long",
+    default: 20_971_520,
+    min: 1,
+    importance: "high",
+    doc: "A controller writes a snapshot of the metadata after about this " +
+      "many bytes of changes.",
+  },
   "process.roles": {
     type: "list",
     default: [],

@@ -60,12 +60,6 @@ export const brokerRowsUnused = {
     oneOf: METADATA_VERSIONS,
     compared: withoutPatchNumber,
   }),
-  "metadata.log.max.record.bytes.between.snapshots": unused(
-    "long",
-    20_971_520,
-    "high",
-    { min: 1 },
-  ),
   "metadata.log.max.snapshot.interval.ms": unused("long", HOUR_MS, "high", {
     min: 0,
   }),
