@@ -8,6 +8,8 @@ import {
 } from "../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { KraftCluster, runKq } from "../harness/brokers/kraft_cluster.ts";
+import { KqProcess } from "../harness/kq_process.ts";
+import type { Properties } from "../harness/properties.ts";
 
 const MECHANISM = "SCRAM-SHA-512";
 const JAAS =
@@ -16,10 +18,11 @@ const JAAS =
 export class SecuredCluster {
   readonly nodes: KraftCluster;
   readonly #trust: Readonly<Record<string, string>>;
-  readonly #consolePort = freePorts(1);
+  readonly #firstHttpPort = freePorts(3);
   readonly sqlPort = freePorts(1);
 
-  constructor(readonly directory: string) {
+  /** @param settings More settings of each node. */
+  constructor(readonly directory: string, settings: Properties = {}) {
     this.#trust = {
       "ssl.truststore.type": "PEM",
       "ssl.truststore.location": `${directory}/certs/ca.crt`,
@@ -34,10 +37,10 @@ export class SecuredCluster {
         "--add-scram",
         `${MECHANISM}=[name=${name},password=${name}-secret]`,
       ]),
-      settings: ({ id, port, controllerPort }) => ({
+      settings: (node) => ({
         "listeners":
-          `SASL_SSL://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
-        "advertised.listeners": `SASL_SSL://127.0.0.1:${port}`,
+          `SASL_SSL://127.0.0.1:${node.port},CONTROLLER://127.0.0.1:${node.controllerPort}`,
+        "advertised.listeners": `SASL_SSL://127.0.0.1:${node.port}`,
         "listener.security.protocol.map":
           "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL",
         "inter.broker.listener.name": "SASL_SSL",
@@ -54,19 +57,22 @@ export class SecuredCluster {
         "super.users": "User:node;User:admin",
         "default.replication.factor": "3",
         "share.coordinator.state.topic.num.partitions": "1",
-        "schema.registry.listeners": `127.0.0.1:${port + 1}`,
+        "schema.registry.listeners": `127.0.0.1:${node.port + 1}`,
         "audit.topic.enable": "true",
         "remote.log.storage.url": `${directory}/remote`,
         "remote.log.manager.task.interval.ms": "500",
         "log.retention.check.interval.ms": "500",
         "log.initial.task.delay.ms": "0",
-        ...id === 1 &&
-          {
-            "http.listeners": `127.0.0.1:${this.#consolePort}`,
-            "http.console": "write",
-          },
+        "http.listeners": this.httpAddress(node.id),
+        "http.console": "write",
+        ...settings,
       }),
     });
+  }
+
+  /** Where a node serves its console and metrics. */
+  httpAddress(id: number): string {
+    return `127.0.0.1:${this.#firstHttpPort + id - 1}`;
   }
 
   async start(): Promise<void> {
@@ -81,16 +87,37 @@ export class SecuredCluster {
     await this.nodes.startKq();
   }
 
-  /** A user's client settings, each as `flag` and `prefix` followed by `KEY=VALUE`. */
-  flags(user: string, flag = "-X", prefix = ""): string[] {
-    return Object.entries({
+  /** A user's client settings. */
+  config(user: string): Record<string, string> {
+    return {
       "bootstrap.servers": this.nodes.bootstrap,
       "security.protocol": "SASL_SSL",
       "sasl.mechanism": MECHANISM,
       "sasl.username": user,
       "sasl.password": `${user}-secret`,
       ...this.#trust,
-    }).flatMap((pair) => [flag, prefix + pair.join("=")]);
+    };
+  }
+
+  /** A user's client settings, each as `flag` and `prefix` followed by `KEY=VALUE`. */
+  flags(user: string, flag = "-X", prefix = ""): string[] {
+    return Object.entries(this.config(user)).flatMap((
+      pair,
+    ) => [flag, prefix + pair.join("=")]);
+  }
+
+  /** Starts a SQL server on `sqlPort`, and waits until it is ready. */
+  async startSqlServer(user: string): Promise<KqProcess> {
+    const log = `${this.directory}/sql.log`;
+    const server = new KqProcess([
+      ...["sql", "server", "--listen", `127.0.0.1:${this.sqlPort}`],
+      ...["--state-dir", `${this.directory}/sql`, ...this.flags(user)],
+    ], { out: log, err: log });
+    await server.waitUntilReady(
+      "the SQL server",
+      () => /ready on/.test(Deno.readTextFileSync(log)),
+    );
+    return server;
   }
 
   /** Runs a command in this process, unless it starts programs of its own. */
@@ -131,7 +158,7 @@ export class SecuredCluster {
     body: object,
   ): Promise<{ status: number; text: string }> {
     const port = to === "console"
-      ? this.#consolePort
+      ? this.#firstHttpPort
       : to === "sql"
       ? this.sqlPort
       : this.nodes.nodes[to - 1].port + 1;

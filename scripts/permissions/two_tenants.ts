@@ -4,7 +4,7 @@ import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEvent } from "../../core/platform/base/audit_event.ts";
 import { isManagedSetting } from "../../core/tools/apply/cluster_state.ts";
-import { KqProcess } from "../harness/kq_process.ts";
+import type { KqProcess } from "../harness/kq_process.ts";
 import { SecuredCluster } from "./secured_cluster.ts";
 import { PROPAGATION_MS, Tenant } from "./tenant.ts";
 import { TENANT_STEPS } from "./tenant_steps.ts";
@@ -32,16 +32,7 @@ async function startSqlServer(cluster: SecuredCluster): Promise<KqProcess> {
     ]
   ) await cluster.must("admin", `acl add sql all ${acl}`);
   await sleep(PROPAGATION_MS);
-  const log = `${cluster.directory}/sql.log`;
-  const server = new KqProcess([
-    ...["sql", "server", "--listen", `127.0.0.1:${cluster.sqlPort}`],
-    ...["--state-dir", `${cluster.directory}/sql`, ...cluster.flags("sql")],
-  ], { out: log, err: log });
-  await server.waitUntilReady(
-    "the SQL server",
-    () => /ready on/.test(Deno.readTextFileSync(log)),
-  );
-  return server;
+  return await cluster.startSqlServer("sql");
 }
 
 /** What `kq export` shows, as keys and values. */
