@@ -1,4 +1,5 @@
 import { equal, ok } from "node:assert/strict";
+import { sleep } from "../../platform/host/host.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 
 /** The number of new snapshot files after a node has created 20 topics. */
@@ -19,6 +20,7 @@ async function snapshotCount(
         assignments: new Map([[0, [1]]]),
       });
     }
+    await sleep(world.host.clock, 1000);
     count = snapshots().filter((path) => !before.includes(path)).length;
   });
   return count;
