@@ -2,7 +2,7 @@
 //
 //   begin    create /kq/recovery; no broker registers while it exists
 //   merge    each broker in turn applies its copy, if it is the newest so far, and adds
-//            what its logs show
+//            what its logs show; its old registration is deleted
 //   finish   once all brokers with replicas have merged, or after a timeout: advance
 //            epochs and producer ids, start a new generation, delete /kq/recovery
 //
@@ -21,6 +21,7 @@ import { createOperation } from "../../metadata/saved_topic.ts";
 import { KQ_ROOT } from "../../metadata/tombstones.ts";
 import {
   arrayOf,
+  brokerPath,
   CLUSTER_ID,
   CONTROLLER,
   CONTROLLER_EPOCH,
@@ -180,6 +181,8 @@ export function mergeBroker(
     });
     await writeFenced(znodes, [
       ...await checkedOperations(znodes, before, after),
+      // A restored registration would keep the broker out of the elections until it expires.
+      ...await deleteTreeOperations(znodes, brokerPath(broker.brokerId)),
       { kind: "set", path: RECOVERY, data: next, version: -1 },
       ...controllerEpochOperations(before, after),
     ], epoch);
