@@ -23,6 +23,7 @@ const INSTANCES_MAX = 1000;
 const TASK_FILE = /^(\d+_\d+)\.db$/;
 const TABLE = "instance";
 const ID = encodeUtf8("id");
+const APPLICATION = encodeUtf8("application");
 const PROGRAM = encodeUtf8("program");
 const ID_BYTES = 16;
 
@@ -54,13 +55,16 @@ export class InstanceState {
     [this.directory, this.#own] = firstFree(
       databases,
       `${directory}/${applicationId}/kq`,
+      applicationId,
     );
     const known = this.#own.get(TABLE, ID);
     this.id = known === null
       ? encodeBase64Url(randomBytes(ID_BYTES))
       : decodeUtf8(known);
-    if (known !== null) return;
-    this.#own.write(TABLE, [[ID, encodeUtf8(this.id)]]);
+    this.#own.write(TABLE, [
+      [ID, encodeUtf8(this.id)],
+      [APPLICATION, encodeUtf8(applicationId)],
+    ]);
     this.#own.commit();
   }
 
@@ -135,11 +139,14 @@ export class InstanceState {
 function firstFree(
   databases: Databases,
   directory: string,
+  applicationId: string,
 ): [directory: string, own: Database] {
   for (let i = 1;; i++) {
     const place = `${directory}/${i}`;
     try {
-      return [place, databases.open(`${place}/instance.db`)];
+      const own = databases.open(`${place}/instance.db`);
+      if (!isOfNamesake(own, applicationId)) return [place, own];
+      own.close();
     } catch (error) {
       const isTaken = error instanceof HostError && error.kind === "locked";
       if (isTaken && i < INSTANCES_MAX) continue;
@@ -151,4 +158,12 @@ function firstFree(
       );
     }
   }
+}
+
+/** On a file system that ignores case, `Orders` and `orders` share a directory. */
+function isOfNamesake(own: Database, applicationId: string): boolean {
+  const known = own.get(TABLE, APPLICATION);
+  const owner = known === null ? applicationId : decodeUtf8(known);
+  return owner !== applicationId &&
+    owner.toLowerCase() === applicationId.toLowerCase();
 }
