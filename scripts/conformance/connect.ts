@@ -1,9 +1,11 @@
 // See scripts/conformance/connect.
 
 import { deepEqual, equal } from "node:assert/strict";
+import { dirname } from "node:path/posix";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { eventually } from "../../core/testing/wait_until.ts";
 import { freePort, startKq } from "../harness/brokers/single_broker.ts";
+import { condaTool } from "../harness/install/install.ts";
 import {
   connectClassPath,
   SMALL_JVM,
@@ -15,18 +17,19 @@ import { writeProperties } from "../harness/properties.ts";
 const ROWS_PER_STEP = 100;
 const WAIT = { timeoutMs: 300_000, intervalMs: 500 };
 
-const postgresBin = await output(["pg_config", "--bindir"]).catch(() => null);
-const classPath = postgresBin && await connectClassPath();
-if (!classPath) {
-  console.log(
-    "it takes Java, Maven and PostgreSQL\n0 passed, 0 failed, 1 skipped",
-  );
-  Deno.exit(0);
-}
+const classPath = await connectClassPath() ??
+  cannotRun("it needs Java, and Maven to fetch Kafka Connect");
+const postgresBin = await condaTool("postgres", "postgresql=18.6")
+  .then(dirname, (error: Error) => cannotRun(error.message));
 const work = await Deno.makeTempDir({ prefix: "kq-connect-" });
 const [kqPort, postgresPort, restPort] = [freePort(), freePort(), freePort()];
 const processes: ManagedProcess[] = [];
 let rowCount = 0;
+
+function cannotRun(reason: string): never {
+  console.log(`FAIL cannot run: ${reason}\n0 passed, 1 failed, 0 skipped`);
+  Deno.exit(1);
+}
 
 async function output([program, ...args]: readonly string[]): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(program, { args })
@@ -55,14 +58,8 @@ function sql(text: string): Promise<string> {
 async function startPostgres(): Promise<void> {
   const data = `${work}/postgres`;
   await Deno.mkdir(data);
-  // PostgreSQL does not run as root.
-  const asUser = Deno.uid() === 0
-    ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
-    : [];
-  if (asUser.length > 0) {
-    await Deno.chmod(work, 0o755);
-    await Deno.chown(data, 65534, 65534);
-  }
+  // PostgreSQL does not run as root, and a real other user cannot read root's cache.
+  const asUser = Deno.uid() === 0 ? ["unshare", "--map-user=65534"] : [];
   await output([
     ...asUser,
     `${postgresBin}/initdb`,
@@ -114,7 +111,7 @@ function startWorker(): ManagedProcess {
   return start("worker", [
     "java",
     ...SMALL_JVM,
-    ...toolArgs(classPath!, main, [file]),
+    ...toolArgs(classPath, main, [file]),
   ]);
 }
 
