@@ -5,7 +5,9 @@ import {
   strictEqual,
 } from "node:assert/strict";
 import { isKqFile } from "../../log/directories/kraft_directory.ts";
+import { CLEAN_SHUTDOWN } from "../../log/log_recovery/clean_shutdown.ts";
 import { DoctorScene } from "../../testing/fixtures/doctor_scene.ts";
+import { freePorts } from "../../testing/free_ports.ts";
 
 Deno.test("doctor says what retention deletes in ZooKeeper mode, with the dynamic settings", async () => {
   await using scene = new DoctorScene();
@@ -43,7 +45,7 @@ Deno.test("doctor says what retention deletes in ZooKeeper mode, with the dynami
   strictEqual(root.includes("other"), false);
 });
 
-Deno.test("doctor and the first start report the dynamic settings in ZooKeeper that kq ignores", async () => {
+Deno.test("doctor and each takeover report the dynamic settings in ZooKeeper that kq ignores", async () => {
   await using scene = new DoctorScene();
   const connect = await scene.coordinator();
   const stop = await scene.broker([connect, "broker.id=7"]);
@@ -57,6 +59,10 @@ Deno.test("doctor and the first start report the dynamic settings in ZooKeeper t
   for (const name of files().filter(isKqFile)) {
     Deno.removeSync(`${data}/${name}`);
   }
+  const shutdownMarker = `${data}/${CLEAN_SHUTDOWN}`;
+  const stopAsKafka = () =>
+    Deno.writeTextFileSync(shutdownMarker, '{"version":0,"brokerEpoch":-1}');
+  stopAsKafka();
   const before = files();
   const CLIENT_AUTH = "listener.name.plaintext.ssl.client.auth";
   const store = (verb: string, path: string, config: Record<string, string>) =>
@@ -77,17 +83,23 @@ Deno.test("doctor and the first start report the dynamic settings in ZooKeeper t
     scene.file(
       "server.properties",
       connect,
-      `listeners=PLAINTEXT://${scene.address}`,
+      `listeners=PLAINTEXT://127.0.0.1:${freePorts()}`,
       `log.dirs=${data}`,
       ...lines,
     );
 
   const problem =
     /broker 7 has the dynamic setting .*client\.auth, which kq reads only/;
-  match(await scene.found("adoption", [file()]), problem);
-  const rejected = await scene.run(["broker", "start", file()]);
-  strictEqual(rejected.exitCode, 2);
-  match(rejected.stderr, problem);
+  const expectStartRejected = async (path: string) => {
+    const rejected = await scene.run(["broker", "start", path]);
+    strictEqual(rejected.exitCode, 2);
+    match(rejected.stderr, problem);
+  };
+  const expectRejected = async () => {
+    match(await scene.found("adoption", [file()]), problem);
+    await expectStartRejected(file());
+  };
+  await expectRejected();
   deepStrictEqual(files(), before);
 
   const fixed = file(`${CLIENT_AUTH}=required`);
@@ -100,4 +112,26 @@ Deno.test("doctor and the first start report the dynamic settings in ZooKeeper t
     match(text, /will delete nothing/);
   }
   doesNotMatch(await scene.startAndStop(fixed), /Adoption/);
+
+  // After a rollback, kq's files are still there. Kafka has stopped cleanly, or not at all.
+  for (const leave of [stopAsKafka, () => Deno.removeSync(shutdownMarker)]) {
+    leave();
+    await expectRejected();
+    const log = await scene.startAndStop(file(`${CLIENT_AUTH}=required`));
+    match(log, /Adoption: .*will delete nothing/);
+  }
+
+  // The setting also stops a restart of kq, and a start on an empty disk.
+  await expectRejected();
+  await expectStartRejected(
+    file("broker.id=7", `log.dirs=${scene.directory}/empty`),
+  );
+
+  // What kq stores itself, or skips as invalid, stops no restart.
+  await store("set", "brokers/7", {
+    "sasl.enabled.mechanisms": "PLAIN",
+    "log.retention.bytes": "many",
+  });
+  strictEqual(await scene.found("adoption", [file()]), "");
+  await scene.startAndStop(file());
 });

@@ -117,6 +117,14 @@ async function swapZookeeperBroker(directory: string): Promise<void> {
     await cluster.startAgain(broker);
     compareDescriptions(ZOOKEEPER_MODE, before, await describe(broker.address));
     expectChangesLogged(broker.logFile);
+    // A restart of kq is no takeover, but a second swap after a rollback is.
+    for (const kind of ["kq", "Apache", "kq"] as const) {
+      await broker.stop();
+      broker.kind = kind;
+      await cluster.startAgain(broker);
+    }
+    const log = Deno.readTextFileSync(broker.logFile);
+    equal(log.match(/Adoption: the first retention check/g)?.length, 2);
   } finally {
     await cluster.end();
   }
