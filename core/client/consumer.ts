@@ -686,12 +686,12 @@ export class Consumer {
       this.cluster,
       open,
       this.#settings,
-      this.saveStarts?.bind(this),
+      this.onResetToEnd?.bind(this),
     );
   }
 
   /** See `findPositions`. */
-  protected saveStarts?(offsets: readonly OffsetToCommit[]): Promise<void>;
+  protected onResetToEnd?(ends: readonly OffsetToCommit[]): Promise<void>;
 
   /** Signals that `poll` may have something, and sends what can be sent without waiting for it. */
   #changed(): void {

@@ -509,36 +509,22 @@ export class GroupConsumer extends Consumer {
     const { commitsItself, commitIntervalMs } = this.#settings;
     if (!commitsItself || this.#nowMs() < this.#commitAtMs) return;
     this.#commitAtMs = this.#nowMs() + commitIntervalMs;
-    void this.#autoCommit(this.positions(), this.cluster.deadline());
-  }
-
-  /**
-   * After an offset was out of range: without this commit, a program that crashes before its
-   * next automatic commit would restart at the new end, and skip the record that it failed on.
-   */
-  protected override async saveStarts(
-    offsets: readonly OffsetToCommit[],
-  ): Promise<void> {
-    const { commitsItself, heartbeatIntervalMs } = this.#settings;
-    if (!commitsItself) return;
-    await this.#autoCommit(offsets, this.cluster.deadline(heartbeatIntervalMs));
-  }
-
-  /** Commits once, since a retry could overwrite a later commit. */
-  async #autoCommit(
-    offsets: readonly OffsetToCommit[],
-    deadlineMs: number,
-  ): Promise<void> {
     if (this.#subscription !== null && this.generationId < 0) return;
-    await this.#commits.commit(offsets, { deadlineMs, retries: false }).catch(
-      () => {
-        // The next automatic commit covers all positions.
-        this.#commitAtMs = Math.min(
-          this.#commitAtMs,
-          this.#nowMs() + this.cluster.settings.retryBackoff.firstMs,
-        );
-      },
-    );
+    // A retry could overwrite a later commit.
+    const options = { deadlineMs: this.cluster.deadline(), retries: false };
+    this.#commits.commit(this.positions(), options).catch(() => {
+      // The next automatic commit covers all positions.
+      this.#commitAtMs = Math.min(
+        this.#commitAtMs,
+        this.#nowMs() + this.cluster.settings.retryBackoff.firstMs,
+      );
+    });
+  }
+
+  protected override async onResetToEnd(
+    ends: readonly OffsetToCommit[],
+  ): Promise<void> {
+    if (this.#settings.commitsStart) await this.#starts.replaceInvalid(ends);
   }
 
   /** Uncommitted records are read again, as at-least-once delivery allows. */

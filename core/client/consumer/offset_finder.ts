@@ -40,14 +40,14 @@ export interface OffsetFinderOptions {
  * Finds the offsets of positions that need one. A permanent failure is stored with its
  * position, for the next poll; others are retried later.
  *
- * @param saveStarts Receives the offsets that `auto.offset.reset=latest` has chosen,
+ * @param onResetToEnd Receives the offsets that `auto.offset.reset=latest` has chosen,
  *   before anything is fetched from them. It must not reject.
  */
 export async function findPositions(
   cluster: Cluster,
   positions: readonly PartitionPosition[],
   options: OffsetFinderOptions,
-  saveStarts?: (offsets: readonly OffsetToCommit[]) => Promise<void>,
+  onResetToEnd?: (ends: readonly OffsetToCommit[]) => Promise<void>,
 ): Promise<void> {
   const asked: (OffsetQuery & { readonly position: PartitionPosition })[] = [];
   for (const position of positions) {
@@ -62,8 +62,8 @@ export async function findPositions(
   }
   const generations = asked.map(({ position }) => position.generation);
   const found = await offsetsOrEnd(cluster, asked, options.isolationLevel);
-  if (saveStarts !== undefined && options.offsetReset === "latest") {
-    await saveStarts(found.flatMap((result, i) => {
+  if (onResetToEnd !== undefined && options.offsetReset === "latest") {
+    await onResetToEnd(found.flatMap((result, i) => {
       const { topic, partition, generation, resetTarget } = asked[i].position;
       const isByPolicy = generation === generations[i] && resetTarget === null;
       return result instanceof Error || !isByPolicy

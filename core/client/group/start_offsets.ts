@@ -1,5 +1,5 @@
 // Where a group with `auto.offset.reset=latest` starts in partitions that have no committed
-// offset.
+// offset, or one that is out of range.
 //
 // Java's consumer starts each at its end, and commits that later. It therefore skips the
 // records that arrive before an early crash, and the first records of a new partition. Here
@@ -14,7 +14,11 @@ import { isCoordinatorFailure } from "../coordinator_calls.ts";
 import { leaderOf } from "../leader_calls.ts";
 import { type IsolationLevel, listOffsets, OffsetAt } from "../list_offsets.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
-import { offsetsByKey, type OffsetToCommit } from "./group_offsets.ts";
+import {
+  type CommittedOffset,
+  offsetsByKey,
+  type OffsetToCommit,
+} from "./group_offsets.ts";
 import type { GroupSubscription } from "./group_subscription.ts";
 import type { OffsetCommits } from "./offset_commits.ts";
 
@@ -61,9 +65,7 @@ export class StartOffsets {
       this.#offsetsAt(online, OffsetAt.earliest),
       this.#offsetsAt(online, OffsetAt.latest),
     ]);
-    const stored = offsetsByKey(
-      await this.#commits.committed(all, this.#cluster.deadline()),
-    );
+    const stored = await this.#stored(all);
     const result = new Map<string, number | Error>();
     const starts: OffsetToCommit[] = [];
     for (const [topic, places] of byTopic(all)) {
@@ -93,8 +95,35 @@ export class StartOffsets {
         }
       }
     }
-    await this.#commit(starts, subscription !== null);
+    await this.#commit(starts).catch((error) => {
+      const isRetriable = subscription === null
+        ? isCoordinatorFailure(error)
+        : this.#commits.mayPass(error);
+      if (isRetriable) throw error;
+      // A consumer that may not commit, such as a non-member of an active group, can still read.
+      this.#warnNotStored(error);
+    });
     return result;
+  }
+
+  /**
+   * Commits the end offsets that positions were reset to, where a restart would reset them again
+   * and skip more. A committed offset that is still in the log is kept. It never rejects.
+   */
+  async replaceInvalid(ends: readonly OffsetToCommit[]): Promise<void> {
+    if (ends.length === 0) return;
+    try {
+      const firsts = await this.#offsetsAt(ends, OffsetAt.earliest);
+      const stored = await this.#stored(ends);
+      await this.#commit(ends.filter((end) => {
+        const first = firsts.get(partitionKey(end))!;
+        if (first instanceof Error) throw first;
+        const { offset } = stored.get(partitionKey(end))!;
+        return offset < first || offset > end.offset;
+      }));
+    } catch (error) {
+      this.#warnNotStored(error);
+    }
   }
 
   /** All partitions of the topics, as far as the metadata and the assignment show them. */
@@ -127,23 +156,24 @@ export class StartOffsets {
     );
   }
 
-  /** A consumer that may not commit, such as a non-member of an active group, can still read. */
-  async #commit(
-    starts: readonly OffsetToCommit[],
-    isMember: boolean,
-  ): Promise<void> {
+  async #stored(
+    places: readonly TopicPartition[],
+  ): Promise<ReadonlyMap<string, CommittedOffset>> {
+    return offsetsByKey(
+      await this.#commits.committed(places, this.#cluster.deadline()),
+    );
+  }
+
+  #commit(starts: readonly OffsetToCommit[]): Promise<void> {
     const deadlineMs = this.#cluster.deadline();
-    try {
-      await this.#commits.commit(starts, { deadlineMs, retries: true });
-    } catch (error) {
-      if (
-        isMember ? this.#commits.mayPass(error) : isCoordinatorFailure(error)
-      ) throw error;
-      this.#cluster.host.warn?.(
-        `The start offsets are not stored, so a restart may skip records: ${
-          asError(error).message
-        }`,
-      );
-    }
+    return this.#commits.commit(starts, { deadlineMs, retries: true });
+  }
+
+  #warnNotStored(error: unknown): void {
+    this.#cluster.host.warn?.(
+      `The start offsets are not stored, so a restart may skip records: ${
+        asError(error).message
+      }`,
+    );
   }
 }

@@ -167,3 +167,22 @@ test("a manual assignment starts each partition at its end, and warns if it cann
   equal(await position(1), 1);
   match(scene.warnings.join(), /^The start offsets are not stored/);
 });
+
+test("a reset replaces a committed offset that is out of range, and keeps a valid one", async (scene) => {
+  const [deleted, valid] = [0, 1].map((partition) => ({
+    topic: "t",
+    partition,
+    offset: 0,
+  }));
+  await scene.admin.alterGroupOffsets("g", [deleted, valid]);
+  await scene.admin.deleteRecords([{ ...deleted, beforeOffset: 1 }]);
+  const consumer = scene.member();
+  consumer.subscribe("t", { onAssigned: () => consumer.seek(valid, 7) });
+  void scene.read(consumer);
+  await scene.settle();
+  await scene.leave();
+  await scene.send("new", 0);
+  scene.join();
+  await scene.settle();
+  deepEqual(scene.values.sort(), ["new", "old"]);
+});
