@@ -31,6 +31,7 @@ import {
   noPartition,
   noRoom,
   sizeErrorOf,
+  withCopiedBytes,
 } from "./producer/pending_record.ts";
 import { ProducerIdentity } from "./producer/producer_identity.ts";
 import {
@@ -109,7 +110,7 @@ export function createProducer(
   return new Producer(new Cluster(host, settings.client), settings);
 }
 
-/** Sends records. Keys, values and headers must not change until they are acknowledged. */
+/** Sends records. It copies their bytes, so a buffer may be reused after each call. */
 export class Producer {
   readonly cluster: Cluster;
   readonly #settings: ProducerSettings;
@@ -429,7 +430,7 @@ export class Producer {
     const cause = this.#waiting.causeFor(draft.topic) ?? this.#append(draft);
     if (cause === null) return null;
     if (cause === "metadata") this.#watch.requestRefresh();
-    return this.#waiting.add(draft, cause);
+    return this.#waiting.add(withCopiedBytes(draft), cause);
   }
 
   /**

@@ -5,6 +5,7 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { decodeUtf8 } from "../platform/base/bytes.ts";
 import { sleep } from "../platform/host/host.ts";
@@ -114,6 +115,27 @@ Deno.test("Producer keeps tombstones, empty values and repeated headers apart", 
     strictEqual(empty.value?.length, 0);
     strictEqual(empty.key?.length, 0);
     deepStrictEqual(empty.headers, headers);
+  });
+});
+
+Deno.test("Producer lets the caller reuse a buffer, also while records wait for metadata", async () => {
+  await scene({}, async ({ fake, producer }) => {
+    const { partitions: [partition] } = fake.state.createTopic("t");
+    const sender = producer();
+    const value = Buffer.alloc(1);
+    const headers = [{ key: "h", value }];
+    for (const text of numbers(4)) {
+      value.write(text);
+      void sender.sendNoWait({ topic: "t", key: value, value, headers });
+      if (text === "1") await sender.flush();
+    }
+    await sender.flush();
+    deepStrictEqual(
+      partition.records.map(({ key, value, headers }) =>
+        [key, value, headers[0].value].map((each) => decodeUtf8(each!)).join("")
+      ),
+      ["000", "111", "222", "333"],
+    );
   });
 });
 

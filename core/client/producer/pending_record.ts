@@ -1,5 +1,6 @@
 // A record between `send` and its append to a batch, and what can prevent that append.
 
+import { concatBytes } from "../../platform/base/bytes.ts";
 import type { RecordHeader } from "../../platform/record/record.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { tooLarge } from "./accumulator.ts";
@@ -19,6 +20,21 @@ export interface Draft {
   readonly headers?: readonly RecordHeader[];
   readonly sizeMax: number;
   readonly callback: DeliveryCallback;
+}
+
+/** Copies a record's bytes, so that the caller may reuse its buffers while the record waits. */
+export function withCopiedBytes(draft: Draft): Draft {
+  // Not `slice`: on a Node Buffer, that returns a view.
+  const copy = (bytes: Uint8Array | null) => bytes && concatBytes([bytes]);
+  return {
+    ...draft,
+    key: copy(draft.key),
+    value: copy(draft.value),
+    headers: draft.headers?.map(({ key, value }) => ({
+      key,
+      value: copy(value),
+    })),
+  };
 }
 
 /** Why a record can never be sent; `null` if it can. */
