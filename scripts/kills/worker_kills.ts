@@ -149,7 +149,9 @@ try {
     "a lag of 0",
     WAIT,
   );
-  const done = doneJobs();
+  // A job with a truncated input must not make up for a lost one.
+  const done = doneJobs().filter((id) => /^\d+$/.test(id));
+  if (done.length < doneJobs().length) problem("a job ran without its input");
   const doneCount = new Set(done).size;
   const discarded = (await offsets()).reduce(
     (sum, { counts }) => sum + counts!.discarded,

@@ -83,11 +83,8 @@ export class JobRunner implements JobStarter {
     env: Readonly<Record<string, string>>,
     input: Uint8Array,
   ): Job {
-    const child = spawnDetached(words, { env });
+    const child = spawnWithInput(words, env, input);
     this.#notify(`+${child.pid}`);
-    const writer = child.stdin.getWriter();
-    // The program need not read its input.
-    writer.write(input).then(() => writer.close()).catch(() => {});
     return {
       ended: child.status.then(({ code }) => {
         this.#notify(`-${child.pid}`);
@@ -117,15 +114,62 @@ export class JobRunner implements JobStarter {
   }
 }
 
+/**
+ * Passes the input as a file if possible. A pipe ends early if this process is killed, and the
+ * program would take the truncated input for a whole one.
+ */
+function spawnWithInput(
+  words: readonly string[],
+  env: Readonly<Record<string, string>>,
+  input: Uint8Array,
+): Deno.ChildProcess {
+  const fd = openUnlinkedFile(input);
+  if (fd === null) {
+    const child = spawnDetached(words, { env });
+    const writer = child.stdin.getWriter();
+    // The program need not read its input.
+    writer.write(input).then(() => writer.close()).catch(() => {});
+    return child;
+  }
+  try {
+    // Deno accepts a file descriptor here, but its types do not have that yet.
+    return spawnDetached(words, { env, stdin: fd as unknown as "inherit" });
+  } finally {
+    process.getBuiltinModule("node:fs").closeSync(fd);
+  }
+}
+
+/** Opens a nameless file with this content; `null` if the temporary directory is read-only or full. */
+function openUnlinkedFile(content: Uint8Array): number | null {
+  const fs = process.getBuiltinModule("node:fs");
+  let fd: number | null = null;
+  try {
+    const path = Deno.makeTempFileSync({ prefix: "kq-job-" });
+    try {
+      fd = fs.openSync(path, "r+");
+    } finally {
+      Deno.removeSync(path);
+    }
+    // Writes at a position leave the file offset at 0, where the program starts to read.
+    for (let at = 0; at < content.length;) {
+      at += fs.writeSync(fd, content, at, content.length - at, at);
+    }
+    return fd;
+  } catch {
+    if (fd !== null) fs.closeSync(fd);
+    return null;
+  }
+}
+
 function spawnDetached(
   [program, ...args]: readonly string[],
   options: Deno.CommandOptions,
 ): Deno.ChildProcess {
   try {
     return new Deno.Command(program, {
+      stdin: "piped",
       ...options,
       args,
-      stdin: "piped",
       detached: true,
     }).spawn();
   } catch (error) {
