@@ -268,6 +268,11 @@ class PackUsage {
     if (keys.length === 0) {
       throw new RetryError(`${repository.url} has become empty`);
     }
+    if (keys.every((key) => ignored.has(key))) {
+      throw new RetryError(
+        `the backups that were to be kept in ${repository.url} are gone`,
+      );
+    }
     await mapConcurrently(
       keys.filter(isNew),
       REQUESTS_AT_ONCE,

@@ -8,6 +8,7 @@ import { PackWriter } from "./create/pack_writer.ts";
 import { backupId, type Blob, numberedName } from "./format/manifest.ts";
 import { Repository } from "./format/repository.ts";
 import { expiredBackups, prune, type RetentionPolicy } from "./prune.ts";
+import { Publisher } from "./create/publisher.ts";
 
 const RUN_ID = "0123abcd".repeat(3);
 
@@ -225,3 +226,35 @@ test("a checkpoint and a lease protect their data for a day", async (location) =
   );
   await location.checkIntact();
 });
+
+test("nothing is pruned if the backups to keep have disappeared", async (location) => {
+  const keys = location.keys();
+  await rejects(
+    location.prune([backupId(2, RUN_ID)]),
+    /to be kept .* are gone/,
+  );
+  deepEqual(location.keys(), keys);
+});
+
+for (const order of ["before", "after"]) {
+  test(`a backup remains if a prune relies on it ${order} its writer fails to confirm it`, async (location) => {
+    const { bucket, sim: { host } } = location, repository = location.open();
+    const [old] = await repository.listBackups();
+    const publisher = new Publisher(host, repository);
+    await publisher.readBase(false, () => {});
+    const manifest = await repository.readManifest(old);
+    bucket.faults.before = (operation) =>
+      ok(
+        operation !== "stat" || location.keys("backups/").length === 1,
+        "outage",
+      );
+    await rejects(publisher.writeManifest(manifest), /outage/);
+    bucket.faults.before = () => {};
+    const [, newest] = await repository.listBackups();
+    if (order === "after") await publisher.discardUnconfirmed();
+    await location.prune([old]);
+    await publisher.discardUnconfirmed();
+    deepEqual(await repository.listBackups(), [newest]);
+    await location.checkIntact();
+  });
+}

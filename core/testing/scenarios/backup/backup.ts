@@ -76,6 +76,8 @@ class BackupStory {
   /** The backups that are confirmed, and not chosen for pruning. */
   readonly #expected = new Set<string>();
   readonly #expired = new Set<string>();
+  /** What a restore of each backup reads, by id. */
+  readonly #records = new Map<string, string>();
   /** The store and the cluster's claims, as they were early on. */
   #early: {
     objects: SimObjectStore["objects"];
@@ -223,7 +225,7 @@ class BackupStory {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** Reads every confirmed backup in a copy of the store as it is now. */
+  /** Verifies every confirmed backup, and reads it as a restore does, in a copy of the store as it is now. */
   async #checkBackups(): Promise<void> {
     const copy = new SimObjectStore(0);
     copy.swap(this.#bucket.objects);
@@ -235,10 +237,20 @@ class BackupStory {
       copy,
     );
     const verifier = new Verifier(job, repository);
-    for (const id of await repository.listBackups()) {
+    const ids = await repository.listBackups();
+    check(ids.length > 0 || confirmed.size === 0, "no backup is left");
+    for (const id of ids) {
       if (!confirmed.has(id)) continue;
       const problems = await verifier.verify(await repository.readManifest(id));
       check(problems.length === 0, `backup ${id}: ${problems}`);
+      const records = `${await readSnapshot(
+        await openSnapshot(job, repository, { id }),
+      )}`;
+      check(
+        records === (this.#records.get(id) ?? records),
+        `backup ${id} has changed`,
+      );
+      this.#records.set(id, records);
     }
     admin.close();
   }

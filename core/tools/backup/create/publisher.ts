@@ -186,12 +186,31 @@ export class Publisher {
     await this.#repository.store.delete(this.#checkpoint.key);
   }
 
-  /** Deletes the documents whose write or check failed. */
+  /** Deletes the documents whose write or check failed, unless they are needed. */
   async discardUnconfirmed(): Promise<void> {
     for (const key of this.#unconfirmed) {
-      await this.#repository.store.delete(key);
+      if (!await this.#mustKeep(key)) await this.#repository.store.delete(key);
       this.#unconfirmed.delete(key);
     }
+  }
+
+  /**
+   * Pruning may delete the previous backup as soon as a manifest is listed. So an intact
+   * manifest stays if its anchor has protected it, or if it has already replaced that backup.
+   */
+  async #mustKeep(key: string): Promise<boolean> {
+    const repository = this.#repository, anchor = this.#anchor;
+    if (!key.startsWith(MANIFESTS)) return false;
+    const manifest = await repository.readDocument(key).catch((error) =>
+      error instanceof CorruptBackupError ? null : Promise.reject(error)
+    );
+    if (manifest === null) return false;
+    if (anchor === null || await repository.store.stat(anchor) !== null) {
+      return true;
+    }
+    const previousId = this.#newest?.id;
+    return previousId !== undefined && (await repository.listBackups())
+      .every((id) => id < previousId || MANIFESTS + id === key);
   }
 
   async #write(key: string, state: object, version: 1 | 2): Promise<void> {
