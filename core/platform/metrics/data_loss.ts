@@ -5,8 +5,14 @@
  * - `missing`: the leader's log ends below a known high watermark, or the only replica was wiped.
  * - `transaction`: a transaction was aborted because its outcome was lost.
  * - `offsets`: a group's committed offset is beyond the log end offset.
+ * - `tiered`: tiered storage has records that are not part of the log.
  */
-export type DataLossKind = "truncated" | "missing" | "transaction" | "offsets";
+export type DataLossKind =
+  | "truncated"
+  | "missing"
+  | "transaction"
+  | "offsets"
+  | "tiered";
 
 export interface DataLoss {
   readonly topic: string;

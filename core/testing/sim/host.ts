@@ -158,7 +158,7 @@ export class SimHost {
   }
 
   /** Returns a function that reverts a stopped process's files. Directories keep their creation times. */
-  snapshotDisk(): () => void {
+  snapshotDisk(root: string = ""): () => void {
     const walk = (folder: string): string[] => {
       const { disk } = this.host;
       return disk.list(folder || "/").map((name) => `${folder}/${name}`)
@@ -167,7 +167,7 @@ export class SimHost {
         ) => [path, ...disk.stat(path)!.isDirectory ? walk(path) : []]);
     };
     const saved = new Map(
-      walk("").map((
+      walk(root).map((
         path,
       ) => [
         path,
@@ -178,7 +178,7 @@ export class SimHost {
     );
     return () => {
       const { disk } = this.host;
-      for (const path of walk("").reverse()) {
+      for (const path of walk(root).reverse()) {
         if (saved.get(path) !== null) disk.remove(path);
       }
       for (const [path, bytes] of saved) {

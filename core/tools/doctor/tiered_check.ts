@@ -60,7 +60,16 @@ function judge(
         "fix the store or its credentials, or restore a lost object; see docs/operate/tiered-storage.md",
     };
   }
-  if (Number(StalledMs) < limitMs) return null;
+  if (Number(StalledMs) < limitMs) {
+    return !Number(attributes.SetAsideOffsets) ? null : {
+      what:
+        `${who}: ${attributes.SetAsideOffsets} offsets in tiered storage are set aside`,
+      why:
+        "consumers do not get these records: the log had lost them, or a clone wrote them",
+      mend:
+        "save or delete the objects that the broker's log names; see docs/operate/tiered-storage.md",
+    };
+  }
   const minutes = Math.floor(Number(StalledMs) / MINUTE_MS);
   return {
     what:

@@ -28,6 +28,7 @@ import {
   readDocument,
   readIndex,
   trimBatches,
+  verifySegment,
 } from "./segment_objects.ts";
 
 const REQUESTS_IN_FLIGHT = 8;
@@ -94,7 +95,8 @@ export async function openPartition(
 ): Promise<BucketPartition> {
   const listing = await listPartition(store, folder);
   const newestFirst = listing.segments
-    .toSorted((a, b) => b.epoch - a.epoch || b.endOffset - a.endOffset);
+    .filter(({ foreignOffset }) => foreignOffset === undefined)
+    .sort((a, b) => b.epoch - a.epoch || b.endOffset - a.endOffset);
   const [newest] = newestFirst;
   const index = newest === undefined ? null : await firstIntact(
     newestFirst.filter(({ epoch, endOffset }) =>
@@ -209,6 +211,21 @@ export class BucketPartition {
       segment === null || segment.maxTimestampMs >= timestampMs
     );
     return Promise.resolve(span?.startOffset ?? this.endOffset);
+  }
+
+  /** Checks, without reading the records, that the store has a range of them. */
+  async verify(startOffset: number, endOffset: number): Promise<void> {
+    for (let at = Math.max(startOffset, this.startOffset); at < endOffset;) {
+      at = await firstIntact(this.#spansAt(at), async (span) => {
+        await verifySegment(this.#store, span.segment);
+        return span.endOffset;
+      });
+    }
+  }
+
+  /** Of the claim under which the newest segment was copied. */
+  get storeId(): SegmentIndex["storeId"] {
+    return this.#newest?.storeId;
   }
 
   /** The leader epochs of the records. */

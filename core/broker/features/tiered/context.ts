@@ -11,6 +11,7 @@ import {
 } from "../../../platform/objects/object_store.ts";
 import type { FrameMemory } from "../../../platform/rpc/frame_memory.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import type { DataLosses } from "../../../platform/metrics/data_loss.ts";
 
 /** Whether the store is this cluster's own. `StoreOwnership` documents each member. */
 export interface Ownership {
@@ -28,6 +29,8 @@ export interface TieredContext {
   readonly memory: FrameMemory;
   readonly config: () => BrokerConfig;
   readonly metrics: TieredMetrics;
+  /** `kq cluster health` reports these. */
+  readonly losses: DataLosses;
   readonly logger: Logger;
 }
 

@@ -20,7 +20,8 @@ export function validEndOf(
   segment: RemoteSegment,
   epochs: readonly LeaderEpoch[],
 ): number {
-  const { epoch, baseOffset, endOffset } = segment;
+  const { epoch, baseOffset, foreignOffset } = segment;
+  const endOffset = foreignOffset ?? segment.endOffset;
   const isKnown = epoch === NO_EPOCH ||
     epochs.some((each) => each.epoch === epoch);
   if (!isKnown) return baseOffset;

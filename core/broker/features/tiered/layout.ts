@@ -6,7 +6,7 @@
 //   tiered/TOPIC/deleted_TOPIC_ID         empty: the topic is in the trash
 //   tiered/TOPIC/PARTITION/index/NAME     the index of a remote segment, written last
 //   tiered/TOPIC/PARTITION/index/start_…  empty: objects before an offset may be deleted
-//   tiered/TOPIC/PARTITION/index/foreign_ID  empty: a clone wrote that segment
+//   tiered/TOPIC/PARTITION/index/foreign_… empty: from an offset on, a segment is not of this log
 //   tiered/TOPIC/PARTITION/data/ID/N      the batches of a remote segment
 //
 // TOPIC is the part of the topic id that an undelete keeps. A remote segment has records of
@@ -68,6 +68,8 @@ export interface RemoteSegment {
   readonly id: string;
   /** When it was copied. */
   readonly copiedMs: number;
+  /** From this offset on, it is set aside: its records differ from the log's. */
+  readonly foreignOffset?: number;
 }
 
 export function indexKey(segment: RemoteSegment): string {
@@ -91,8 +93,11 @@ export function markerKey(folder: string, marker: StartMarker): string {
   return `${folder}index/start_${offsetName(marker.offset)}_${marker.epoch}`;
 }
 
-export function foreignKey({ folder, id }: RemoteSegment): string {
-  return `${folder}index/foreign_${id}`;
+export function foreignKey(
+  { folder, id }: RemoteSegment,
+  offset: number,
+): string {
+  return `${folder}index/foreign_${id}_${offsetName(offset)}`;
 }
 
 /** What the folder `index/` of a partition lists. */
@@ -100,13 +105,11 @@ export interface PartitionListing {
   /** By base offset. */
   readonly segments: readonly RemoteSegment[];
   readonly markers: readonly StartMarker[];
-  /** The segments that a clone wrote. They are not among `segments`. */
-  readonly foreignIds: ReadonlySet<string>;
 }
 
 const SEGMENT_NAME =
   /^(\d{20})_(\d{20})_(-1|\d+)_(\d+)_(-1|\d+)_([\da-f]{16})$/;
-const FOREIGN_NAME = /^foreign_([\da-f]{16})$/;
+const FOREIGN_NAME = /^foreign_([\da-f]{16})_(\d{20})$/;
 const MARKER_NAME = /^start_(\d{20})_(\d+)$/;
 
 /** Objects with other names are ignored. */
@@ -116,7 +119,7 @@ export async function parseListing(
 ): Promise<PartitionListing> {
   const segments: RemoteSegment[] = [];
   const markers: StartMarker[] = [];
-  const foreignIds = new Set<string>();
+  const foreignOffsets = new Map<string, number>();
   for await (const { key, modifiedMs } of objects) {
     const name = key.slice(`${folder}index/`.length);
     const marker = MARKER_NAME.exec(name);
@@ -124,7 +127,10 @@ export async function parseListing(
       markers.push({ offset: Number(marker[1]), epoch: Number(marker[2]) });
     }
     const foreign = FOREIGN_NAME.exec(name);
-    if (foreign !== null) foreignIds.add(foreign[1]);
+    // Keys are listed in order, so the lowest offset wins.
+    if (foreign !== null && !foreignOffsets.has(foreign[1])) {
+      foreignOffsets.set(foreign[1], Number(foreign[2]));
+    }
     const match = SEGMENT_NAME.exec(name);
     if (match === null) continue;
     const [baseOffset, endOffset, epoch, sizeBytes] = match.slice(1).map(
@@ -142,9 +148,11 @@ export async function parseListing(
     });
   }
   return {
-    segments: segments.filter(({ id }) => !foreignIds.has(id)),
+    segments: segments.map((each) => ({
+      ...each,
+      foreignOffset: foreignOffsets.get(each.id),
+    })),
     markers,
-    foreignIds,
   };
 }
 

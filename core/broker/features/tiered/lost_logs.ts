@@ -1,16 +1,18 @@
-// A leader whose log is empty may have lost its disk. It serves nothing until it has looked
-// in the object store, and then continues after the records that are there.
+// A leader's log may have lost records that the object store still has. If it is empty, it
+// serves nothing until it has looked there. If it may have lost only its tail, it waits for a
+// few seconds, so that a store that is down does not stop it.
 
-import { WARN } from "../../../platform/base/logger.ts";
+import { SECOND_MS } from "../../../platform/base/units.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
-import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
+import { isIntactSince } from "../../../replication/metadata/broker_start.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { openPartition } from "./bucket_reader.ts";
-import { partitionFolder } from "./layout.ts";
-import type { PartitionContext } from "./tiered_partition.ts";
-import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
+import type { TieredContext } from "./context.ts";
+import { resumeLog } from "./resume_log.ts";
+import type { TieredCluster } from "./topic_objects.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../../platform/base/backoff.ts";
+
+const TAIL_WAIT_MS = 5 * SECOND_MS;
 
 interface Lookup {
   readonly leadershipId: number;
@@ -19,42 +21,81 @@ interface Lookup {
   retryAtMs: number;
 }
 
+interface Tail {
+  readonly endOffset: number;
+  /** Set when the wait begins. */
+  deadlineMs?: number;
+}
+
 export class LostLogs {
-  readonly #context: PartitionContext;
+  readonly #context: TieredContext;
+  readonly #cluster: TieredCluster;
   /** The error is `null` after a lookup that has succeeded. */
   readonly #onResult: (partition: Partition, error: unknown) => void;
   readonly #lookups = new WeakMap<PartitionLog, Lookup>();
+  /** The logs that had records at the broker's start, until they need not wait any more. */
+  readonly #tails: WeakMap<PartitionLog, Tail>;
   /** By topic id. A sole broker keeps its leader epoch when it comes back empty. */
   readonly #countsAtStart: ReadonlyMap<string, number>;
 
   constructor(
-    context: PartitionContext,
-    { topicsById }: ClusterImage,
+    context: TieredContext,
+    cluster: TieredCluster,
+    logs: readonly PartitionLog[],
     onResult: (partition: Partition, error: unknown) => void,
   ) {
     this.#context = context;
+    this.#cluster = cluster;
+    this.#tails = new WeakMap(
+      logs.map((log) => [log, { endOffset: log.logEndOffset }]),
+    );
     this.#onResult = onResult;
     this.#countsAtStart = new Map(
-      topicsById.entries().map(([id, topic]) => [id, topic.partitions.length]),
+      cluster.image.topicsById.entries().map((
+        [id, topic],
+      ) => [id, topic.partitions.length]),
     );
   }
 
-  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER while an empty log waits for its lookup. */
+  /** @throws {KafkaError} NOT_LEADER_OR_FOLLOWER while a log waits for its lookup. */
   assertReady(partition: Partition, log: PartitionLog): void {
-    const isEmpty = log.logEndOffset === 0 || log.remote.isRestarting;
-    if (!isEmpty || !this.#mustWait(partition, log)) return;
+    if (!log.config["remote.storage.enable"]) return;
+    const mustWait = log.remote.isRestarting ||
+      (log.logEndOffset === 0
+        ? this.#awaitsLookup(partition, log)
+        : this.#awaitsTail(partition, log));
+    if (!mustWait) return;
     throw KafkaError.withoutStack(
       "NOT_LEADER_OR_FOLLOWER",
-      `The empty log of ${log.name} waits for tiered storage.`,
+      `The log of ${log.name} may have lost records, and waits for tiered storage.`,
     );
+  }
+
+  #awaitsTail(partition: Partition, log: PartitionLog): boolean {
+    const tail = this.#tails.get(log);
+    if (tail === undefined) return false;
+    const nowMs = this.#context.host.clock.monotonicMs();
+    tail.deadlineMs ??= nowMs + TAIL_WAIT_MS;
+    const mustWait = log.logEndOffset === tail.endOffset &&
+      nowMs < tail.deadlineMs &&
+      this.#mayLackTail(partition, log) && this.#awaitsLookup(partition, log);
+    if (!mustWait) this.#tails.delete(log);
+    return mustWait;
+  }
+
+  #mayLackTail({ leadership }: Partition, log: PartitionLog): boolean {
+    if (leadership.isr.length > 1) return false;
+    const broker = this.#cluster.image.brokers.get(leadership.leaderId);
+    return log.lostEndOffset !== -1 ||
+      broker === undefined || !isIntactSince(broker, broker.epoch - 1);
   }
 
   /** Starts the lookup if one is due. */
-  #mustWait(partition: Partition, log: PartitionLog): boolean {
+  #awaitsLookup(partition: Partition, log: PartitionLog): boolean {
     const { leadershipId, leadership: { leaderEpoch } } = partition;
     const isNew = leaderEpoch === 0 &&
       partition.partition >= (this.#countsAtStart.get(partition.topicId) ?? 0);
-    if (isNew || !log.config["remote.storage.enable"]) return false;
+    if (isNew) return false;
     const { clock } = this.#context.host;
     const known = this.#lookups.get(log);
     const lookup = known?.leadershipId === leadershipId
@@ -63,60 +104,19 @@ export class LostLogs {
     this.#lookups.set(log, lookup);
     if (!lookup.isDone && clock.monotonicMs() >= lookup.retryAtMs) {
       lookup.retryAtMs = Infinity;
-      this.#resume(partition, log).then(
+      resumeLog(this.#context, partition, log).then(
         (isDone) => {
           lookup.isDone = isDone;
           this.#onResult(partition, null);
         },
-        (error) => this.#onResult(partition, error),
+        (error) => {
+          // For a log with records, the periodic pass reports it.
+          if (log.logEndOffset === 0) this.#onResult(partition, error);
+        },
       ).finally(() =>
         lookup.retryAtMs = clock.monotonicMs() + BACKGROUND_BACKOFF_MS
       );
     }
     return !lookup.isDone;
-  }
-
-  /** Returns false if the leadership has changed meanwhile. */
-  async #resume(partition: Partition, log: PartitionLog): Promise<boolean> {
-    const { store, ownership, logger } = this.#context;
-    const { leadershipId } = partition;
-    await ownership.verify();
-    const { startOffset, endOffset, epochs } = await openPartition(
-      store,
-      partitionFolder(partition.topicId, partition.partition),
-    );
-    if (endOffset === 0) return true;
-    const { leaderEpoch } = partition.leadership;
-    const storedEpoch = epochs.at(-1)?.epoch ?? -1;
-    if (storedEpoch > leaderEpoch) {
-      throw new ObjectStoreError(
-        "misconfigured",
-        `${log.name} is empty in leader epoch ${leaderEpoch}, but ${store.url} ` +
-          `has records of epoch ${storedEpoch}: the metadata is older than ` +
-          "the store; restore the topic with kq backup restore",
-      );
-    }
-    const seed = {
-      startOffset,
-      localStartOffset: endOffset,
-      epochs,
-      producers: [],
-    };
-    const isLeading = () =>
-      partition.log === log && partition.leaderState !== null;
-    await log.remote.restartFrom(
-      seed,
-      () =>
-        isLeading() && partition.leadershipId === leadershipId &&
-        log.logEndOffset === 0,
-    );
-    if (!isLeading() || log.logEndOffset !== endOffset) return false;
-    partition.restartLeadership();
-    logger(
-      `The log of ${log.name} was empty, and continues at offset ${endOffset}, ` +
-        "after its records in tiered storage; records that were not copied are lost",
-      WARN,
-    );
-    return true;
   }
 }

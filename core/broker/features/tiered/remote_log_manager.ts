@@ -46,6 +46,7 @@ interface RemoteLogManagerOptions
   /** `null` without `remote.log.storage.url`. The manager closes it. */
   readonly store: ObjectStore | null;
   readonly partitions: Partitions;
+  readonly logsAtStart: () => PartitionLog[];
   readonly cluster: TieredCluster;
   readonly trash: Tombstones;
 }
@@ -85,6 +86,7 @@ export class RemoteLogManager implements RemoteLogs {
       memory,
       config,
       metrics,
+      losses: options.losses,
       logger,
     };
     const topics = new TopicObjects(shared, cluster, trash);
@@ -100,14 +102,19 @@ export class RemoteLogManager implements RemoteLogs {
       isClosed: () => this.#isClosed,
     };
     this.#parts = { context, topics, ownership, reader };
-    const lost = new LostLogs(context, cluster.image, (partition, error) => {
-      if (this.#isClosed) return;
-      if (error === null) return this.#of(partition).onOffline("");
-      const why = isExpected(error) ? error.message : stackOf(error);
-      this.#of(partition).onOffline(
-        `The empty log of ${partition.topic}-${partition.partition} is offline until tiered storage shows where it continues: ${why}`,
-      );
-    });
+    const lost = new LostLogs(
+      context,
+      cluster,
+      options.logsAtStart(),
+      (partition, error) => {
+        if (this.#isClosed) return;
+        if (error === null) return this.#of(partition).onOffline("");
+        const why = isExpected(error) ? error.message : stackOf(error);
+        this.#of(partition).onOffline(
+          `The empty log of ${partition.topic}-${partition.partition} is offline until tiered storage shows where it continues: ${why}`,
+        );
+      },
+    );
     options.partitions.leaderCheck = (partition, log) =>
       lost.assertReady(partition, log);
   }
@@ -261,6 +268,7 @@ export class RemoteLogManager implements RemoteLogs {
       heldBytes: 0,
       remoteBytes: 0,
       missingOffsets: 0,
+      setAsideOffsets: 0,
       error,
       outage: log.remote.startOffset === null ? "" : error,
       reason: "",

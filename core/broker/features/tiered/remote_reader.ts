@@ -207,6 +207,11 @@ export class RemoteReader {
     return this.#cache.isEmpty;
   }
 
+  /** Stops serving a partition's cached blocks. */
+  forget(target: ReadTarget): void {
+    this.#states.delete(target);
+  }
+
   #stateOf(target: ReadTarget): TargetState {
     if (!this.#states.has(target)) {
       this.#states.set(target, {

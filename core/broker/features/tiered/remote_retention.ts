@@ -20,7 +20,7 @@ import {
   retainedFrom,
   validEndOf,
 } from "./coverage.ts";
-import { dataFolder, indexKey, markerKey } from "./layout.ts";
+import { dataFolder, foreignKey, indexKey, markerKey } from "./layout.ts";
 import { deleteFolder } from "./segment_objects.ts";
 
 /** Data without an index is an abandoned copy once it is this old. */
@@ -100,7 +100,7 @@ export async function deleteSegments(pass: LeaderPass): Promise<void> {
     // Only a later leader has written these.
     if (segment.epoch > leaderEpoch) return false;
     if (isOff || segment.endOffset <= start.offset) return true;
-    // What an unclean election left behind may be a last copy, and stays until it expires.
+    // What is set aside may be a last copy, and stays until it expires.
     return newestMsOf(segment) < expiredMs &&
       validEndOf(segment, log.leaderEpochs.entries) <=
         Math.max(segment.baseOffset, start.offset);
@@ -126,6 +126,9 @@ export async function deleteSegments(pass: LeaderPass): Promise<void> {
     metrics.deleteRequests.count++;
     await store.delete(indexKey(segment));
     await deleteFolder(store, dataFolder(catalog.folder, segment.id));
+    if (segment.foreignOffset !== undefined) {
+      await store.delete(foreignKey(segment, segment.foreignOffset));
+    }
     await catalog.update(({ segments }) => ({
       segments: segments.filter(({ id }) => id !== segment.id),
     }));
@@ -140,7 +143,7 @@ export async function deleteOrphans(pass: LeaderPass): Promise<void> {
   const { host, store, catalog, log, check } = pass;
   const ids = await store.listFolders(`${catalog.folder}data/`);
   if (ids.length === 0) return;
-  const { segments, foreignIds } = await catalog.refresh();
+  const { segments } = await catalog.refresh();
   const spans = cover(segments, log.leaderEpochs.entries, {
     startOffset: log.earliestOffset,
     endOffset: log.logStartOffset,
@@ -148,7 +151,7 @@ export async function deleteOrphans(pass: LeaderPass): Promise<void> {
   if (spans.some(({ segment }) => segment === null)) return;
   const indexed = new Set(segments.map(({ id }) => id));
   for (
-    const id of ids.filter((id) => !indexed.has(id) && !foreignIds.has(id))
+    const id of ids.filter((id) => !indexed.has(id))
   ) {
     const folder = dataFolder(catalog.folder, id);
     const objects = await Array.fromAsync(store.list(folder));

@@ -124,13 +124,15 @@ export async function readBlocks(
  * Checks that the index is intact and that all data objects exist with their sizes. Their
  * content was read back and verified before the index was written.
  *
+ * @param known The index, if it has just been read.
  * @throws {ObjectStoreError | CorruptFileError}
  */
 export async function verifySegment(
   store: ObjectStore,
   segment: RemoteSegment,
+  known?: SegmentIndex,
 ): Promise<SegmentIndex> {
-  const index = await readIndex(store, segment), { blocks } = index;
+  const index = known ?? await readIndex(store, segment), { blocks } = index;
   const folder = dataFolder(segment.folder, segment.id);
   const sizes = new Map<string, number>();
   for await (const { key, sizeBytes } of store.list(folder)) {

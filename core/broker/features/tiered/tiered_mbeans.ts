@@ -39,6 +39,7 @@ export function tieredRows(
       StalledMs: (each) => each.stalledMs,
       RemoteBytes: (each) => each.remoteBytes,
       MissingOffsets: (each) => each.missingOffsets,
+      SetAsideOffsets: (each) => each.setAsideOffsets,
       Failing: (each) => Number(each.error !== ""),
     },
     string: { Error: (each) => each.error, Reason: (each) => each.reason },

@@ -16,8 +16,14 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { Catalog } from "./catalog.ts";
 import { isExpected, type TieredContext } from "./context.ts";
 import { cover, spansAt } from "./coverage.ts";
-import { differsFromLog, setAsideForeignSegments } from "./foreign_segments.ts";
-import { partitionFolder } from "./layout.ts";
+import {
+  differsFromLog,
+  reportSetAside,
+  setAsideForeignSegments,
+  setAsideRanges,
+} from "./foreign_segments.ts";
+import { partitionFolder, type SegmentIndex } from "./layout.ts";
+import { resumeLog } from "./resume_log.ts";
 import type { ReadTarget, RemoteReader } from "./remote_reader.ts";
 import {
   advanceStart,
@@ -54,6 +60,8 @@ export interface TieredStatus {
   readonly remoteBytes: number;
   /** Offsets that neither tier has; 0 on a follower. */
   readonly missingOffsets: number;
+  /** Offsets in the store that are not part of the log; 0 on a follower. */
+  readonly setAsideOffsets: number;
   /** The last error, if it persists; else `""`. */
   readonly error: string;
   /** Why records cannot be read, or the store cannot be used at all; else `""`. */
@@ -71,6 +79,7 @@ export class TieredPartition implements ReadTarget {
   readonly #context: PartitionContext;
   /** On the leader: the verified end of the remote copy, and the leadership it is for. */
   #copied: { leadershipId: number; endOffset: number } | null = null;
+  #reportedLeadershipId = -1;
   #sweptMs = -Infinity;
   #error = "";
   /** Of the last check of the store. */
@@ -203,9 +212,9 @@ export class TieredPartition implements ReadTarget {
       stalledMs: isBehind ? Math.round(nowMs - this.#progressMs) : 0,
       heldBytes: sum(held),
       remoteBytes: sum(listing?.segments ?? []),
-      missingOffsets: gaps.reduce(
-        (total, gap) => total + gap.endOffset - gap.startOffset,
-        0,
+      missingOffsets: countOffsets(gaps),
+      setAsideOffsets: countOffsets(
+        setAsideRanges(listing?.segments ?? [], log),
       ),
       error: this.#error || readError,
       outage: this.#storeError || readError || missing,
@@ -286,17 +295,38 @@ export class TieredPartition implements ReadTarget {
 
   /** Finds out, once per leadership, how far the log is copied. */
   async #lead(pass: LeaderPass): Promise<true> {
-    const { log, check } = pass;
+    const { log, catalog, check } = pass;
     check();
-    const { leadershipId } = this.partition;
-    if (this.copiedEndOffset === null) {
-      await setAsideForeignSegments(pass);
-      const endOffset = await this.#verifiedEnd(log, log.logEndOffset);
-      check();
-      this.#copied = { leadershipId, endOffset };
+    if (this.copiedEndOffset === null) await this.#compareWithStore(pass);
+    else if (setAsideRanges(catalog.listing!.segments, log).length > 0) {
+      // The operator may have deleted them.
+      await catalog.refresh();
     }
     if (isTurnedOff(log)) this.#copied!.endOffset = 0;
     return true;
+  }
+
+  async #compareWithStore(pass: LeaderPass): Promise<void> {
+    const { partition, log, catalog, check } = pass;
+    const { segments } = await catalog.refresh();
+    check();
+    if (
+      log.config["remote.storage.enable"] &&
+      segments.some(({ endOffset }) => endOffset > log.logEndOffset)
+    ) await resumeLog(pass, partition, log);
+    const { leadershipId } = partition;
+    const checked = await setAsideForeignSegments(pass).finally(() => {
+      if (catalog.listing!.segments !== segments) {
+        this.#context.reader.forget(this);
+      }
+    });
+    if (this.#reportedLeadershipId !== leadershipId) {
+      reportSetAside(pass, segments);
+    }
+    this.#reportedLeadershipId = leadershipId;
+    const endOffset = await this.#verifiedEnd(log, log.logEndOffset, checked);
+    check();
+    this.#copied = { leadershipId, endOffset };
   }
 
   async #expire(pass: LeaderPass): Promise<void> {
@@ -383,8 +413,17 @@ export class TieredPartition implements ReadTarget {
     );
   }
 
-  /** How far the local log is in the store without a gap; it looks no further than needed. */
-  async #verifiedEnd(log: PartitionLog, neededEnd: number): Promise<number> {
+  /**
+   * How far the local log is in the store without a gap; it looks no further than needed.
+   *
+   * @param checked The indexes of segments that were just compared with the log.
+   */
+  async #verifiedEnd(
+    log: PartitionLog,
+    neededEnd: number,
+    checked?: ReadonlyMap<string, SegmentIndex>,
+  ): Promise<number> {
+    const { store, ownership } = this.#context;
     const { segments } = await this.catalog.load();
     const epochs = [...log.leaderEpochs.entries];
     let offset = log.logStartOffset;
@@ -392,8 +431,11 @@ export class TieredPartition implements ReadTarget {
       before = offset;
       for (const { segment, endOffset } of spansAt(segments, epochs, offset)) {
         try {
-          const index = await verifySegment(this.#context.store, segment);
-          if (await differsFromLog(this.#context, log, segment, index)) {
+          const known = checked?.get(segment.id);
+          const index = await verifySegment(store, segment, known);
+          const isTrusted = known !== undefined ||
+            index.storeId === ownership.storeId;
+          if (!isTrusted && await differsFromLog(store, log, segment, index)) {
             continue;
           }
           offset = endOffset;
@@ -424,6 +466,15 @@ function blockerOf({ config }: PartitionLog): string | null {
   return config["cleanup.policy"].includes("compact")
     ? "cleanup.policy includes compact"
     : null;
+}
+
+function countOffsets(
+  ranges: readonly { startOffset: number; endOffset: number }[],
+): number {
+  return ranges.reduce(
+    (total, each) => total + each.endOffset - each.startOffset,
+    0,
+  );
 }
 
 function endOf({ segments, logEndOffset }: PartitionLog, segment: Segment) {

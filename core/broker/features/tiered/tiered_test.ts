@@ -7,7 +7,10 @@ import { createAdmin } from "../../../client/admin.ts";
 import { tieredCheck } from "../../../tools/doctor/tiered_check.ts";
 import { ExaminedCluster } from "../../../tools/doctor/examined_cluster.ts";
 import type { NameService } from "../../../platform/host/name_service.ts";
-import { encodeCheckedJson } from "../../../log/remote/checked_json.ts";
+import {
+  decodeCheckedJson,
+  encodeCheckedJson,
+} from "../../../log/remote/checked_json.ts";
 import { REMOTE_CHECKPOINT } from "../../../log/remote/remote_checkpoint.ts";
 import { verifyPartition } from "../../../log/verify/verify.ts";
 import { writeFileUnsynced } from "../../../log/replace_file.ts";
@@ -108,6 +111,12 @@ async function reassign(world: TieredWorld, replicas: number[]): Promise<void> {
   await world.until(() => world.partition(replicas[0]).isLeader);
 }
 
+function untilServing(world: TieredWorld): Promise<void> {
+  return world.until(async () =>
+    (await world.listOffset(1, -1)).errorCode === 0
+  );
+}
+
 function openBucket(world: TieredWorld) {
   return readTieredBucket(world.bucket.connect(world.zk.host.clock));
 }
@@ -128,7 +137,7 @@ test("records and offsets are served from both tiers, also after a power failure
   await world.untilRemote(1);
   world.machines[0].restart();
   await world.start(1);
-  await world.until(() => world.partition(1).isLeader);
+  await untilServing(world);
   assert.deepEqual(await valuesOf(world), values);
   assert.deepEqual(
     await offsets(-1, -2, -3, -4, -5, -6, 0, 1031, 1190, 9002),
@@ -613,6 +622,128 @@ test("a partition that lost its disk continues after its tiered records", async 
   assert.deepEqual([stored.startOffset, stored.endOffset], [0, 26]);
 });
 
+/** Makes the indexes look as those of a release that recorded no claim. */
+function removeStoreIds(world: TieredWorld): void {
+  for (const key of world.keys("/index/0")) {
+    const object = world.bucket.objects.get(key)!;
+    const index = decodeCheckedJson<object>(key, object.bytes);
+    object.bytes = encodeCheckedJson({ ...index, storeId: undefined });
+  }
+}
+
+/**
+ * Tiers 24 batches, and restarts the sole broker with only the first 7 in its log.
+ *
+ * @returns The values of all 24.
+ */
+async function loseTail(
+  world: TieredWorld,
+  copied: "disk" | "folder",
+  whileStopped: () => void,
+): Promise<string[]> {
+  const restart = async (change: () => void) => {
+    await world.broker(1).stop();
+    change();
+    await world.start(1);
+    await world.until(() => world.partition(1).isLeader);
+  };
+  await world.createTiered([1], { "local.retention.ms": "-1" });
+  const values = fill(world, 7), { path } = world.partition(1).log!.place;
+  let revert = () => {};
+  await restart(() => {
+    revert = world.machines[0].snapshotDisk(copied === "disk" ? "" : path);
+  });
+  values.push(...fill(world, 17, "tail"));
+  world.partition(1).log!.roll();
+  await world.sleep(10_000);
+  await restart(() => {
+    revert();
+    whileStopped();
+  });
+  return values;
+}
+
+// The leader epoch changes after an old copy of the disk, but not of the folder.
+for (const copied of ["disk", "folder"] as const) {
+  for (const isLegacy of [false, true]) {
+    const name = `a log that lost its tail to an old copy of its ${copied}`;
+    const suffix = isLegacy ? " (indexes of an earlier release)" : "";
+    const prepare = (world: TieredWorld) => isLegacy && removeStoreIds(world);
+
+    test(`${name} continues after its tiered records${suffix}`, async (world) => {
+      const values = await loseTail(world, copied, () => prepare(world));
+      assert.throws(() => world.append(1, "early"), /waits for tiered storage/);
+      await world.sleep(500);
+      assert.equal(world.append(1, "new"), 48);
+      await configure(world, { "local.retention.ms": "2000" });
+      await world.untilRemote(1);
+      assert.deepEqual(await valuesOf(world), [...values, "new"]);
+      assert.equal(await doctor(world), "");
+    });
+
+    test(`${name} while the store is down keeps its new records, and reports the old ones${suffix}`, async (world) => {
+      const values = await loseTail(world, copied, () => {
+        prepare(world);
+        world.bucket.faults.state = "down";
+      });
+      const dataKeys = world.keys("/data/");
+      await untilServing(world);
+      values.splice(7, Infinity, ...fill(world, 12, "new"));
+      world.bucket.heal();
+      await configure(world, { "local.retention.ms": "2000" });
+      await world.untilRemote(1);
+      assert.deepEqual(await valuesOf(world), values);
+      assert.ok(dataKeys.every((key) => world.bucket.objects.has(key)));
+      assert.match(
+        (await kq(world, "cluster health", 1)).stdout,
+        /tiered storage has offsets 1\d to 47 of t-0 that are not part of its log/,
+      );
+      assert.match(await doctor(world), /t-0: 3\d offsets .* are set aside/);
+      const [stored] = (await openBucket(world))!.topics[0].partitions;
+      assert.deepEqual(
+        (await Array.fromAsync(stored.read(0))).flatMap(readBatches)
+          .map(({ value }) => value),
+        values,
+      );
+      await configure(world, { "retention.ms": "2000" });
+      await world.sleep(5000);
+      assert.equal(await doctor(world), "");
+      assert.deepEqual(world.keys("/foreign_"), []);
+    });
+  }
+}
+
+test("an idle log that lost its tail continues once the store is back", async (world) => {
+  const values = await loseTail(
+    world,
+    "folder",
+    () => world.bucket.faults.state = "down",
+  );
+  await untilServing(world);
+  assert.deepEqual(await valuesOf(world), values.slice(0, 7));
+  world.bucket.heal();
+  await world.sleep(10_000);
+  assert.deepEqual(await valuesOf(world), values);
+});
+
+test("a new leadership reads each index once", async (world) => {
+  await world.createTiered([1], { "local.retention.ms": "-1" });
+  fill(world, 21);
+  await world.sleep(5000);
+  await world.broker(1).stop();
+  const keys: string[] = [];
+  world.bucket.faults.before = (operation, key) => {
+    if (operation === "get") keys.push(key);
+  };
+  await world.start(1);
+  await world.sleep(10_000);
+  assert.deepEqual(
+    keys.filter((key) => key.includes("/index/")).sort(),
+    world.keys("/index/0"),
+  );
+  assert.equal(keys.filter((key) => key.includes("/data/")).length, 1);
+});
+
 async function restartAsCopy(
   world: TieredWorld,
   ids: readonly number[],
@@ -691,7 +822,11 @@ for (const ids of [[1], [1, 2]]) {
         dataKeys.filter((key) => !world.bucket.objects.has(key)),
         [],
       );
-      await kq(world, "cluster health");
+      assert.match(
+        (await kq(world, "cluster health", 1)).stdout,
+        /offsets 24 to 63 of t-0 that are not part of its log/,
+      );
+      assert.match(await doctor(world), /40 offsets .* are set aside/);
     },
     { brokers: ids.length },
   );
