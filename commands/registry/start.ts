@@ -10,6 +10,7 @@ import {
 } from "../../core/platform/config/ports.ts";
 import {
   type RegistryUser,
+  respondFrom,
   serveRegistry,
 } from "../../core/processing/schemas/registry/registry_server.ts";
 import { TopicRegistry } from "../../core/processing/sql/registry/topic_registry.ts";
@@ -84,7 +85,7 @@ export default command({
         address,
         tls,
         hostNames: () => flags["host-name"],
-        registry: () => registry,
+        respond: (exchange, user) => respondFrom(registry, exchange, user),
         authenticate: logins &&
           ((exchange, serve) =>
             logins.as(

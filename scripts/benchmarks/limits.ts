@@ -2,7 +2,8 @@
 //
 // A tenant sends each input while a light client sends ApiVersions every millisecond. The table has the most CPU time
 // that the broker's main thread used between two of them. It exits with 1 if one exceeds 100 ms. Linux only; the memory
-// limit needs the permission to create a cgroup. ONLY=REGEX selects inputs by their titles.
+// limit needs the permission to create a cgroup. ONLY=REGEX selects inputs by their titles. Apply files and manifests are
+// read by commands: a second table has their whole CPU time under the same limit.
 //
 // short: ONLY=schema scripts/bench limits
 
@@ -10,13 +11,20 @@ import { FrameStream } from "../../core/platform/rpc/frame_stream.ts";
 import { MIB } from "../../core/platform/base/units.ts";
 import { encodeBatch } from "../../core/platform/record/record_batch.ts";
 import { framed } from "../../core/processing/schemas/framing.ts";
-import { produceOne } from "../../core/testing/fixtures/broker_fixture.ts";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import type { TestClient } from "../../core/testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";
 import { memoryLimit } from "../harness/environment/memory_limit.ts";
 import { memoryMb } from "../harness/probe.ts";
-import { LARGE_SCHEMAS, largeVersion } from "./loads/large_schemas.ts";
+import { HEAVY_REQUESTS, produceBatches } from "./loads/heavy_requests.ts";
+import { APPLY_FILES, MANIFESTS, packedManifest } from "./loads/large_files.ts";
+import {
+  LARGE_SCHEMAS,
+  largeVersion,
+  protoMessage,
+} from "./loads/large_schemas.ts";
 import { connectTo, longestWait } from "./loads/stall_probe.ts";
 import { wideRequests } from "./loads/wide_requests.ts";
 
@@ -31,8 +39,9 @@ const [adminPort, registryPort] = [port + 1, port + 2];
 const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
 using limit = memoryLimit(LIMIT_MB);
 const command = Deno.args[0] ?? "dist/kq";
+const limited = limit?.wrap(command, `${work}/limited`) ?? command;
 const broker = await startKq({
-  command: limit?.wrap(command, `${work}/limited`) ?? command,
+  command: limited,
   port,
   work,
   settings: {
@@ -44,6 +53,7 @@ const broker = await startKq({
     "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
     "super.users": "User:admin",
     "audit.topic.enable": "true",
+    "group.initial.rebalance.delay.ms": "0",
     "auto.create.topics.enable": "false",
     "schema.registry.listeners": `127.0.0.1:${registryPort}`,
     "offsets.topic.replication.factor": "1",
@@ -97,55 +107,163 @@ async function measure(
 
 const print = (row: Row) => console.log(`| ${row.join(" | ")} |`);
 
+async function report(title: string, job: () => Promise<string>) {
+  if (only.test(title)) print(await measure(title, job));
+}
+
 /** @returns The HTTP status, and the id of the schema. */
-async function register(
-  topic: string,
-  body: object,
+async function callRegistry(
+  path: string,
+  body?: object,
 ): Promise<{ status: string; id: number }> {
-  const response = await fetch(
-    `http://127.0.0.1:${registryPort}/subjects/${topic}-value/versions`,
-    {
-      method: "POST",
-      headers: { authorization: `Basic ${btoa("admin:admin")}` },
-      body: JSON.stringify(body),
-    },
-  );
+  const response = await fetch(`http://127.0.0.1:${registryPort}${path}`, {
+    method: body ? "POST" : "GET",
+    headers: { authorization: `Basic ${btoa("admin:admin")}` },
+    body: JSON.stringify(body),
+  });
   return { status: `${response.status}`, id: (await response.json()).id };
 }
 
-/** The first record of a schema compiles its validator. */
-async function produce(topic: string, id: number): Promise<string> {
-  const value = framed(id, Uint8Array.of(0));
+async function asTenant(
+  send: (client: TestClient) => Promise<number>,
+): Promise<string> {
   const client = await connectTo(port);
-  const { errorCode } = await produceOne(
-    client,
-    topic,
-    encodeBatch({ records: [{ timestampMs: Date.now(), key: null, value }] }),
+  return `error code ${await send(client).finally(() => client.io.close())}`;
+}
+
+function produce(
+  topic: string,
+  records: readonly { key?: Uint8Array; value: Uint8Array }[],
+  batchCount = 1,
+): Promise<string> {
+  const timestampMs = Date.now();
+  const batch = encodeBatch({
+    compression: "zstd",
+    records: records.map((each) => ({ timestampMs, key: null, ...each })),
+  });
+  return asTenant((client) => produceBatches(client, topic, batch, batchCount));
+}
+
+async function validatedTopic(topic: string): Promise<string> {
+  await admin(
+    `topic create ${topic} --config confluent.value.schema.validation=true`,
   );
-  client.io.close();
-  return `error code ${errorCode}`;
+  return `/subjects/${topic}-value/versions`;
 }
 
 async function measureSchemas(): Promise<void> {
   for (const [index, large] of LARGE_SCHEMAS.entries()) {
     const [title, topic] = [`schema, ${large.title}`, `a-s${index}`];
     if (!only.test(title)) continue;
-    await admin(
-      `topic create ${topic} --config confluent.value.schema.validation=true`,
-    );
+    const path = await validatedTopic(topic);
     let id = 0;
-    for (const version of [1, 2, 3500]) {
-      const body = largeVersion(large, version);
-      const name = version > 2 ? "above the limit" : `version ${version}`;
-      print(
-        await measure(`${title}, ${name}`, async () => {
-          const result = await register(topic, body);
-          id = result.id ?? id;
-          return result.status;
-        }),
-      );
-    }
-    print(await measure(`${title}, first record`, () => produce(topic, id)));
+    await report(`${title}, two versions`, async () => {
+      ({ id } = await callRegistry(path, largeVersion(large, 1)));
+      return (await callRegistry(path, largeVersion(large, 2))).status;
+    });
+    // It compiles the validator.
+    const value = framed(id, Uint8Array.of(large.kind === "JSON" ? 49 : 0));
+    await report(`${title}, first record`, () => produce(topic, [{ value }]));
+  }
+  await report(
+    "schema, all of them listed",
+    async () => (await callRegistry("/schemas")).status,
+  );
+}
+
+/** Two texts with one id, above every limit of the REST API: the replay must compare them. */
+async function measureReplay(): Promise<void> {
+  const title = "schema, written to _schemas";
+  if (!only.test(title)) return;
+  await callRegistry(await validatedTopic("a-stored"), { schema: '"int"' });
+  await admin("acl add ANONYMOUS write --topic _schemas");
+  const id = 1000;
+  const records = [2, 3].map((version) => {
+    const key = { keytype: "SCHEMA", subject: "a-stored-value", version };
+    const schema = protoMessage("M", [...Array(4000 + version).keys()]);
+    const value = { ...key, id, schemaType: "PROTOBUF", schema };
+    return {
+      key: encodeUtf8(JSON.stringify(key)),
+      value: encodeUtf8(JSON.stringify(value)),
+    };
+  });
+  await report(`${title}, replay and first record`, async () => {
+    await produce("_schemas", records);
+    return await produce("a-stored", [{ value: framed(id, Uint8Array.of(0)) }]);
+  });
+}
+
+/** Each item of a value fails 90 alternatives, which nearly reaches the limit on steps. */
+async function measureValues(): Promise<void> {
+  const title = "schema validation";
+  if (!only.test(title)) return;
+  const anyOf = Array.from({ length: 90 }, (_, i) => ({ const: 89 - i }));
+  const { id } = await callRegistry(await validatedTopic("a-values"), {
+    schemaType: "JSON",
+    schema: JSON.stringify({ items: { anyOf } }),
+  });
+  const cases: [string, items: number, records: number, batches: number][] = [
+    ["100 batches of an 8 KiB value", 4000, 1, 100],
+    ["a value of 200 KB", 100_000, 1, 1],
+    ["a batch of 60,000 values", 0, 60_000, 1],
+    ["a batch of 300,000 values", 0, 300_000, 1],
+  ];
+  for (const [name, itemCount, recordCount, batchCount] of cases) {
+    const value = framed(id, encodeUtf8(`[${Array(itemCount).fill(0)}]`));
+    await report(
+      `${title}, ${name}`,
+      () => produce("a-values", Array(recordCount).fill({ value }), batchCount),
+    );
+  }
+}
+
+/** Runs a command that must reject its input. Bash's `times` prints the CPU time of its children last. */
+async function measureCommand(title: string, args: string[]): Promise<void> {
+  const { code, stdout, stderr } = await new Deno.Command("bash", {
+    args: ["-c", '"$@"; code=$?; times; exit $code', "bash", limited, ...args],
+  }).output();
+  const [output, error] = [stdout, stderr].map((bytes) =>
+    new TextDecoder().decode(bytes).trim()
+  );
+  const cpuMs = [...output.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2)
+    .reduce(
+      (sum, [, minutes, seconds]) => sum + 60_000 * +minutes + 1000 * +seconds,
+      0,
+    );
+  // It was killed, as at the memory limit.
+  if (code > 128) Deno.exitCode = 1;
+  print([
+    title,
+    `exit code ${code}: ${
+      error.replaceAll(work, "").replaceAll("\n", " ").slice(0, 120)
+    }`,
+    Math.round(cpuMs),
+  ]);
+}
+
+async function measureFiles(location: string): Promise<void> {
+  console.log("\n| input | result | CPU ms |\n| --- | --- | ---: |");
+  for (const [name, text] of Object.entries(APPLY_FILES)) {
+    const [title, path] = [`apply file, ${name}`, `${work}/apply.yaml`];
+    if (!only.test(title)) continue;
+    await Deno.writeTextFile(path, text());
+    await measureCommand(title, [
+      "apply",
+      path,
+      "--dry-run",
+      "-b",
+      `127.0.0.1:${port}`,
+    ]);
+  }
+  const [{ name: backupId }] = Deno.readDirSync(`${location}/backups`);
+  for (const [name, json] of Object.entries(MANIFESTS)) {
+    const title = `manifest, ${name}`;
+    if (!only.test(title)) continue;
+    await Deno.writeFile(
+      `${location}/backups/${backupId}`,
+      packedManifest(json()),
+    );
+    await measureCommand(title, ["backup", "verify", "--from", location]);
   }
 }
 
@@ -160,7 +278,14 @@ try {
   console.log(
     "| input | result | longest hold, CPU ms |\n| --- | --- | ---: |",
   );
+  await admin(`backup create --to ${work}/backup --topic a-t --new-location`);
+  await admin("config set group a-share share.auto.offset.reset=earliest");
   await measureSchemas();
+  await measureReplay();
+  await measureValues();
+  for (const [title, send] of Object.entries(HEAVY_REQUESTS)) {
+    await report(title, () => asTenant((client) => send(client, topicId)));
+  }
   const wide: Row[] = [];
   for (const { title, frame } of wideRequests(topicId)) {
     if (only.test(title)) wide.push(await measure(title, () => send(frame)));
@@ -175,6 +300,8 @@ try {
       limit === null ? "without a memory limit" : `limited to ${LIMIT_MB} MB`
     }.`,
   );
+  await broker.process.end("SIGKILL");
+  await measureFiles(`${work}/backup`);
 } finally {
   await broker.process.end("SIGKILL");
   await Deno.remove(work, { recursive: true });

@@ -88,7 +88,7 @@ export class Call implements Completion {
       apiKey,
       frame,
       connection.authorizer,
-      broker.cluster.image,
+      broker,
     );
     const apiVersion = readInt16(frame, 2);
     const isKnown = apiVersion >= 0 && apiVersion <= api.request.versions[1];

@@ -6,77 +6,125 @@ import { MIB } from "../../platform/base/units.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { apiByKey, apiKeys } from "../../platform/wire/kafka/api_keys.ts";
-import { Reader } from "../../platform/wire/reader.ts";
-import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import { type AllowMore, Reader } from "../../platform/wire/reader.ts";
+import type { BrokerView } from "../api/broker.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 
-/** The list elements that a tenant's request may have beyond the cluster's topics and partitions. */
-export const TENANT_ELEMENTS = 4000;
-/** The size of a tenant's request without records, for each element that it may have. */
-export const BYTES_PER_ELEMENT = 500;
+type Broker = BrokerView<"groups" | "transactions">;
 
-/** Share requests are small in every legitimate use, but costly per element. */
-const SHARE_LIMITS = { sizeBytes: MIB, elementCountMax: 6000 };
+/** The list elements that a tenant's request may have, besides those of `ownCount`. */
+export const TENANT_ELEMENTS = 4000;
+/** The size of a tenant's request, for each element that it may have. */
+export const BYTES_PER_ELEMENT = 500;
+/** A mirror sets all settings of all its topics in one request. */
+const SETTINGS_PER_TOPIC = 40;
 
 interface Limits {
-  readonly sizeBytes: number;
-  readonly elementCountMax?: number;
-  readonly numberCountMax?: number;
+  readonly elementCountMax: number;
+  /** For records and other bytes that are not decoded. */
+  readonly opaqueBytes?: number;
 }
 
-const imageSizes = new WeakMap<ClusterImage, number>();
+/** The APIs whose limits differ. */
+export const API_LIMITS: ReadonlyMap<number, Limits> = new Map([
+  [apiKeys.Produce, {
+    elementCountMax: TENANT_ELEMENTS,
+    opaqueBytes: Infinity,
+  }],
+  [apiKeys.MirrorPartitions, {
+    elementCountMax: TENANT_ELEMENTS,
+    opaqueBytes: Infinity,
+  }],
+  // Kafka Streams and Connect repeat much of the group's assignment for each member.
+  [apiKeys.SyncGroup, {
+    elementCountMax: TENANT_ELEMENTS,
+    opaqueBytes: 32 * MIB,
+  }],
+  // Kafka's controller has the same limit.
+  [apiKeys.CreateTopics, { elementCountMax: 10_000 }],
+  // The broker that gets it may coordinate none of the groups.
+  [apiKeys.FindCoordinator, { elementCountMax: 20_000 }],
+]);
+
+/** Share requests are small in every legitimate use, so these apply to all principals. */
+export const SHARE_LIMITS = { sizeBytes: MIB, elementCountMax: 6000 };
+
+const SETTINGS_APIS: ReadonlySet<number> = new Set([
+  apiKeys.DescribeConfigs,
+  apiKeys.AlterConfigs,
+  apiKeys.IncrementalAlterConfigs,
+]);
 
 /** @throws {FrameError} If the request is too large. */
 export function requestReader(
   apiKey: number,
   frame: Uint8Array,
   authorizer: Authorizer,
-  image: ClusterImage,
+  broker: Broker,
 ): Reader {
   // Every element takes at least one byte.
   if (frame.length <= TENANT_ELEMENTS) return new Reader(frame);
-  const limits = limitsOf(apiKey, authorizer, image);
-  if (frame.length <= limits.sizeBytes) return new Reader(frame, limits);
-  const { name } = apiByKey(apiKey)!;
-  throw new FrameError(
-    `a ${name} request of ${frame.length} bytes exceeds the limit of ${limits.sizeBytes}`,
-  );
-}
-
-const UNLIMITED: Limits = { sizeBytes: Infinity };
-
-function limitsOf(
-  apiKey: number,
-  authorizer: Authorizer,
-  image: ClusterImage,
-): Limits {
+  // Counting takes time, so only a request that needs it does.
+  let counted: number | undefined;
+  const own = () => counted ??= ownCount(apiKey, authorizer, broker);
+  const notRaised = new Set(["elements", "numbers"]);
+  const allowMore: AllowMore = (count) => notRaised.delete(count) ? own() : 0;
   if (apiKey === apiKeys.ShareFetch || apiKey === apiKeys.ShareAcknowledge) {
-    return SHARE_LIMITS;
+    const { sizeBytes, elementCountMax } = SHARE_LIMITS;
+    checkSize(apiKey, frame, sizeBytes);
+    return new Reader(frame, { elementCountMax, allowMore });
   }
   // Brokers and administrators have only the limits of the listener and of the decoder.
   if (
     authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME) ||
     authorizer.sees("Alter", "Cluster", CLUSTER_NAME)
-  ) return UNLIMITED;
-  const count = TENANT_ELEMENTS + sizeOf(image);
-  const hasRecords = apiKey === apiKeys.Produce ||
-    apiKey === apiKeys.MirrorPartitions;
-  return {
-    sizeBytes: hasRecords ? Infinity : count * BYTES_PER_ELEMENT,
-    elementCountMax: count,
-    numberCountMax: count,
-  };
+  ) return new Reader(frame);
+  const { elementCountMax = TENANT_ELEMENTS, opaqueBytes = 0 } =
+    API_LIMITS.get(apiKey) ?? {};
+  const sizeBytes = opaqueBytes + elementCountMax * BYTES_PER_ELEMENT;
+  if (frame.length > sizeBytes) {
+    checkSize(apiKey, frame, sizeBytes + own() * BYTES_PER_ELEMENT);
+  }
+  const numberCountMax = elementCountMax;
+  return new Reader(frame, { elementCountMax, numberCountMax, allowMore });
 }
 
-/** The count of topics and partitions. */
-function sizeOf(image: ClusterImage): number {
-  let size = imageSizes.get(image);
-  if (size === undefined) {
-    size = image.topics.values().reduce(
-      (sum, { partitions }) => sum + 1 + partitions.length,
-      0,
-    );
-    imageSizes.set(image, size);
+function checkSize(apiKey: number, frame: Uint8Array, sizeBytes: number): void {
+  if (frame.length <= sizeBytes) return;
+  const { name } = apiByKey(apiKey)!;
+  throw new FrameError(
+    `a ${name} request of ${frame.length} bytes exceeds the limit of ${sizeBytes}`,
+  );
+}
+
+/**
+ * The elements that name all that a principal may describe: topics with their partitions or
+ * settings, and the groups and transactional ids. Those of other tenants give it nothing.
+ */
+function ownCount(
+  apiKey: number,
+  authorizer: Authorizer,
+  { cluster: { image }, groups, transactions }: Broker,
+): number {
+  let count = 0;
+  for (const [name, { partitions }] of image.topics) {
+    if (!authorizer.sees("Describe", "Topic", name)) continue;
+    count += 1 +
+      (SETTINGS_APIS.has(apiKey) ? SETTINGS_PER_TOPIC : partitions.length);
   }
-  return size;
+  // The broker knows only those that it coordinates.
+  const weight = apiKey === apiKeys.FindCoordinator
+    ? 2 * image.brokers.size
+    : 1;
+  for (const shard of groups.shards()) {
+    for (const groupId of shard.isActive ? shard.state.groups.keys() : []) {
+      if (authorizer.sees("Describe", "Group", groupId)) count += weight;
+    }
+  }
+  for (const { transactionalId } of transactions.list()) {
+    if (authorizer.sees("Describe", "TransactionalId", transactionalId)) {
+      count += weight;
+    }
+  }
+  return count;
 }

@@ -8,7 +8,36 @@ import {
   offsetFetchRequest,
   offsetFetchResponse,
 } from "../../platform/wire/kafka/messages/offset_fetch.ts";
-import { TenantWorld } from "../../testing/fixtures/tenant_world.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { MIB } from "../../platform/base/units.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../platform/wire/kafka/messages/create_topics.ts";
+import {
+  describeGroupsRequest,
+  describeGroupsResponse,
+} from "../../platform/wire/kafka/messages/describe_groups.ts";
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from "../../platform/wire/kafka/messages/find_coordinator.ts";
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from "../../platform/wire/kafka/messages/incremental_alter_configs.ts";
+import {
+  offsetCommitRequest,
+  offsetCommitResponse,
+} from "../../platform/wire/kafka/messages/offset_commit.ts";
+import {
+  syncGroupRequest,
+  syncGroupResponse,
+} from "../../platform/wire/kafka/messages/sync_group.ts";
+import {
+  tenantGrants,
+  TenantWorld,
+} from "../../testing/fixtures/tenant_world.ts";
 import { TENANT_ELEMENTS } from "./request_limits.ts";
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 
@@ -39,11 +68,11 @@ Deno.test("a share request with too many elements or bytes is rejected before it
       )).errorCode;
     };
     equal(await send(100, 2000), ErrorCode.SHARE_SESSION_NOT_FOUND);
-    equal(await send(6000, 1), ErrorCode.INVALID_REQUEST);
+    equal(await send(6001, 1), ErrorCode.INVALID_REQUEST);
     await rejects(send(1, 1_100_000));
   }));
 
-Deno.test("a tenant's request may name all partitions of the cluster and a fixed number more", () =>
+Deno.test("a tenant's request may name all its partitions and a fixed number more", () =>
   withBrokers(1, async (cluster) => {
     const node = cluster.broker(1);
     const send = async (count: number, name = "t") => {
@@ -67,13 +96,105 @@ Deno.test("a tenant's request may name all partitions of the cluster and a fixed
     match(node.lines.join("\n"), /too many array elements.*split the request/);
     await rejects(send(1, "t".repeat(30_000)));
     await node.createTopic("t");
-    equal(await send(TENANT_ELEMENTS + 1), SERVED);
-    await new TenantWorld(cluster).setGrants("ANONYMOUS", [[
+    await rejects(send(TENANT_ELEMENTS + 1));
+    const world = new TenantWorld(cluster);
+    await world.setGrants("ANONYMOUS", [["Describe", "Topic", "t"]]);
+    equal(await send(TENANT_ELEMENTS + 2), SERVED);
+    await rejects(send(TENANT_ELEMENTS + 3));
+    await world.setGrants("ANONYMOUS", [[
       "Alter",
       "Cluster",
       "kafka-cluster",
     ]]);
     equal(await send(10 * TENANT_ELEMENTS), SERVED);
+  }, {
+    overridesOf: () => ({
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+    }),
+  }));
+
+Deno.test("a tenant may send the widest requests of mirrors, monitors and stream applications", () =>
+  withBrokers(1, async (cluster) => {
+    await new TenantWorld(cluster).setGrants("ANONYMOUS", tenantGrants("a-"));
+    const client = await cluster.broker(1).connect();
+    const names = (length: number) =>
+      Array.from({ length }, (_, i) => `a-${i}`);
+    const settings = (length: number) =>
+      Array(length).fill({
+        name: "retention.ms",
+        value: "1",
+        configOperation: 0,
+      });
+    const create = (count: number, validateOnly: boolean) =>
+      client.call([createTopicsRequest, createTopicsResponse], 4, {
+        topics: names(count).map((name) => ({
+          name,
+          numPartitions: 1,
+          replicationFactor: 1,
+          assignments: [],
+          configs: settings(1),
+        })),
+        timeoutMs: 30_000,
+        validateOnly,
+      });
+    equal((await create(5000, true)).topics.length, 5000);
+    await create(110, false);
+    const altered = await client.call(
+      [incrementalAlterConfigsRequest, incrementalAlterConfigsResponse],
+      0,
+      {
+        resources: names(110).map((resourceName) => ({
+          resourceType: 2,
+          resourceName,
+          configs: settings(40),
+        })),
+        validateOnly: true,
+      },
+    );
+    equal(altered.responses.length, 110);
+
+    await cluster.broker(1).broker.offsetsTopic.ensure();
+    await sleep(cluster.zk.host.clock, 1000);
+    const groups = names(TENANT_ELEMENTS + 50);
+    const found = await client.call(
+      [findCoordinatorRequest, findCoordinatorResponse],
+      4,
+      { coordinatorKeys: names(20_000) },
+    );
+    equal(found.coordinators.length, 20_000);
+    for (const groupId of groups.slice(0, 50)) {
+      await client.call([offsetCommitRequest, offsetCommitResponse], 2, {
+        groupId,
+        topics: [{
+          name: "a-0",
+          partitions: [{
+            partitionIndex: 0,
+            committedOffset: 0,
+            committedMetadata: "",
+          }],
+        }],
+      });
+    }
+    const describe = (groups: string[]) =>
+      client.call([describeGroupsRequest, describeGroupsResponse], 2, {
+        groups,
+      });
+    // The topics count too.
+    equal(
+      (await describe([...groups, ...names(220)])).groups.length,
+      groups.length + 220,
+    );
+    const { errorCode } = await client.call(
+      [syncGroupRequest, syncGroupResponse],
+      2,
+      {
+        groupId: "a-0",
+        generationId: 1,
+        memberId: "m",
+        assignments: [{ memberId: "m", assignment: new Uint8Array(20 * MIB) }],
+      },
+    );
+    equal(errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   }, {
     overridesOf: () => ({
       "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",

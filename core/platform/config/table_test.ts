@@ -65,7 +65,6 @@ const NOT_SHOWN_THERE = [
   "confluent.value.schema.validation",
   "confluent.value.subject.name.strategy",
   "schema.registry.listeners",
-  "schema.registry.max.schema.tokens",
   "schema.registry.writers",
   "audit.topic.enable",
   "http.console",

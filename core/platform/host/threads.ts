@@ -1,4 +1,4 @@
-// Worker threads that compute and keep no state: each message gets one reply.
+// Worker threads. Most compute and keep no state: each message gets one reply.
 
 /** The path of a thread's entry module from the project's root. */
 export type ThreadEntry = `core/${string}_thread.ts`;
@@ -44,4 +44,13 @@ export interface Threads {
     program: ThreadProgram<Request, Reply>,
     handlers: WorkerHandlers<Reply>,
   ): WorkerThread<Request>;
+  /**
+   * Starts a thread that keeps state and sends messages of its own. Missing in the simulator.
+   *
+   * @throws {HostError} If the thread cannot be started.
+   */
+  startService?<Message>(
+    entry: ThreadEntry,
+    handlers: WorkerHandlers<Message>,
+  ): WorkerThread<Message>;
 }

@@ -35,6 +35,9 @@ const NUMBER_COUNT_MAX = 2 ** 30 - 1;
 
 const TOO_MANY = "too many array elements in all; split the request";
 
+/** Called when a count is used up; returns by how much to raise it. */
+export type AllowMore = (count: "elements" | "numbers") => number;
+
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
@@ -53,6 +56,7 @@ export class Reader {
   readonly end: number;
   #elementsLeft: number;
   #numbersLeft: number;
+  readonly #allowMore: AllowMore | undefined;
 
   /** @param options What `countElements` and `countNumbers` allow in all. */
   constructor(
@@ -62,6 +66,7 @@ export class Reader {
       end?: number;
       elementCountMax?: number;
       numberCountMax?: number;
+      allowMore?: AllowMore;
     } = {},
   ) {
     this.bytes = bytes;
@@ -69,6 +74,7 @@ export class Reader {
     this.end = options.end ?? bytes.length;
     this.#elementsLeft = options.elementCountMax ?? ELEMENT_COUNT_MAX;
     this.#numbersLeft = options.numberCountMax ?? NUMBER_COUNT_MAX;
+    this.#allowMore = options.allowMore;
   }
 
   get remaining(): number {
@@ -173,18 +179,18 @@ export class Reader {
       );
     }
     this.#elementsLeft -= count;
-    if (this.#elementsLeft < 0) {
-      throw new DecodeError(TOO_MANY, this.position);
-    }
+    if (this.#elementsLeft >= 0) return;
+    this.#elementsLeft += this.#allowMore?.("elements") ?? 0;
+    if (this.#elementsLeft < 0) throw new DecodeError(TOO_MANY, this.position);
   }
 
   /** Accounts for the elements of an array of numbers, of `size` bytes each. */
   countNumbers(count: number, size: number): void {
     this.expectRoom(count * size);
     this.#numbersLeft -= count;
-    if (this.#numbersLeft < 0) {
-      throw new DecodeError(TOO_MANY, this.position);
-    }
+    if (this.#numbersLeft >= 0) return;
+    this.#numbersLeft += this.#allowMore?.("numbers") ?? 0;
+    if (this.#numbersLeft < 0) throw new DecodeError(TOO_MANY, this.position);
   }
 
   /** @throws {DecodeError} If less than `size` bytes are left. */

@@ -3,6 +3,15 @@
 /** The text of one schema. Kafka's default limit for a record batch is just above 1 MiB. */
 export const SCHEMA_LENGTH_MAX = 900_000;
 
+/** A schema together with its references, when a registry or a broker parses it. Stored ones too. */
+export const SOURCE_LENGTH_MAX = 2_000_000;
+
+/** The paths of all values in a JSON Schema and its references. Its validator's code repeats them. */
+export const PATHS_LENGTH_MAX = 10_000_000;
+
+/** The states of all patterns of a JSON Schema that a broker validates with. */
+export const PATTERN_STATES_MAX = 500_000;
+
 /** The JSON objects of an Avro schema or a JSON Schema, or the fields of a Protobuf file. */
 export const SCHEMA_PARTS_MAX = 10_000;
 

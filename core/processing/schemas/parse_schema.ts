@@ -10,6 +10,7 @@ import type {
   Schema,
   SchemaKind,
   SchemaSource,
+  ValidatorOptions,
 } from "./schema.ts";
 import { checkSchemaSize } from "./schema_size.ts";
 
@@ -26,11 +27,15 @@ const FORMATS = {
 const loadedKinds = new Set<SchemaKind>();
 
 /** Loads a format's libraries in a turn of their own, which takes as long as a large schema. */
-export function loadFormat(kind: SchemaKind, clock: Clock): Promise<void> {
+export function loadFormat(
+  kind: SchemaKind,
+  options: ValidatorOptions,
+  clock: Clock,
+): Promise<void> {
   if (Object.hasOwn(FORMATS, kind) && !loadedKinds.has(kind)) {
     loadedKinds.add(kind);
     const source = { kind, text: FORMATS[kind].sample, references: new Map() };
-    parseSchema(source, { isStrict: true }).normalForm();
+    parseSchema(source).validator(options);
   }
   return giveWay(clock);
 }

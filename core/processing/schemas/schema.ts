@@ -50,6 +50,7 @@ export interface CodecOptions {
 
 /** A regular expression that matches in linear time, and reports its work to `onSteps`. */
 export interface LinearPattern {
+  readonly stateCount: number;
   matches(text: string, onSteps: (count: number) => void): boolean;
 }
 

@@ -18,7 +18,10 @@ import { Engine } from "../../processing/sql/server/engine.ts";
 import { Routes } from "../../processing/sql/server/routes.ts";
 import { serveHttp } from "../../platform/host/node/http.ts";
 import { freePorts } from "../../testing/free_ports.ts";
-import { serveRegistry } from "../../processing/schemas/registry/registry_server.ts";
+import {
+  respondFrom,
+  serveRegistry,
+} from "../../processing/schemas/registry/registry_server.ts";
 
 /** The type requires an example of every kind, except those of test files. */
 const STATEMENTS: Record<
@@ -111,7 +114,8 @@ Deno.test("every registry route is rejected without valid credentials", async ()
     address: { host: "127.0.0.1", port },
     tls: null,
     hostNames: () => [],
-    registry: () => new TopicRegistry(cluster, systemHost.clock),
+    respond: (exchange, user) =>
+      respondFrom(new TopicRegistry(cluster, systemHost.clock), exchange, user),
     authenticate: (exchange, serve) =>
       logins.as(exchange.header("authorization"), serve),
   });

@@ -1,7 +1,10 @@
 // The schema registry of a test cluster. It runs in the cluster's process, and ends with it.
 
 import type { Host, Process } from "../../platform/host/host.ts";
-import { serveRegistry } from "../../processing/schemas/registry/registry_server.ts";
+import {
+  respondFrom,
+  serveRegistry,
+} from "../../processing/schemas/registry/registry_server.ts";
 import { TopicRegistry } from "../../processing/sql/registry/topic_registry.ts";
 import { SqlTopics } from "../sql_shell/topics.ts";
 import { LOOPBACK, reservePort } from "./ports.ts";
@@ -29,7 +32,7 @@ export async function startRegistry(
     address,
     tls: null,
     hostNames: () => [],
-    registry: () => registry,
+    respond: (exchange, user) => respondFrom(registry, exchange, user),
     authenticate: null,
   });
   return `http://${LOOPBACK}:${port}`;

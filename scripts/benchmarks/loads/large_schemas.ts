@@ -1,27 +1,42 @@
-// The largest schemas that a broker's registry accepts by default, in the slowest known shapes.
+// The largest schemas that a registry accepts, in the slowest known shapes.
 
-import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
-import { LENGTH_PER_TOKEN } from "../../../core/processing/schemas/registry/token_limit.ts";
+import {
+  PATHS_LENGTH_MAX,
+  PROTO_FIELDS_MAX,
+  SCHEMA_PARTS_MAX,
+} from "../../../core/processing/schemas/limits.ts";
 import type { SchemaKind } from "../../../core/processing/schemas/schema.ts";
 
-const { config } = loadBrokerConfig({ overrides: [] });
-/** Leaves room for the outer tokens, and for the part that each version adds. */
-const TOKENS = config["schema.registry.max.schema.tokens"] - 30;
 /** With one in every field, a schema nearly reaches the limit on its length. */
-const NAME = "f".repeat(3 * LENGTH_PER_TOKEN);
+const NAME = "f".repeat(35);
+const DEPTH = 50;
+const LONG_NAME = "n".repeat(500);
 
 interface LargeSchema {
   readonly title: string;
   readonly kind: SchemaKind;
-  readonly partTokens: number;
+  readonly partCount: number;
   /** A schema with more parts is compatible with one with fewer. */
   readonly text: (indexes: readonly number[]) => string;
+}
+
+function objectOf(names: readonly string[], value: object): object {
+  return {
+    type: "object",
+    additionalProperties: false,
+    properties: Object.fromEntries(names.map((name) => [name, value])),
+  };
+}
+
+export function protoMessage(name: string, indexes: readonly number[]): string {
+  const fields = indexes.map((i) => `optional string ${NAME}${i} = ${i + 1};`);
+  return `message ${name} { ${fields.join("\n")} }`;
 }
 
 export const LARGE_SCHEMAS: readonly LargeSchema[] = [{
   title: "Avro record",
   kind: "AVRO",
-  partTokens: 7,
+  partCount: SCHEMA_PARTS_MAX,
   text: (indexes) =>
     JSON.stringify({
       type: "record",
@@ -29,46 +44,40 @@ export const LARGE_SCHEMAS: readonly LargeSchema[] = [{
       fields: indexes.map((i) => ({ name: NAME + i, type: "int", default: 0 })),
     }),
 }, {
-  title: "Avro union",
-  kind: "AVRO",
-  partTokens: 8,
+  title: "JSON Schema of 10,000 properties",
+  kind: "JSON",
+  partCount: SCHEMA_PARTS_MAX,
+  text: (indexes) =>
+    JSON.stringify(objectOf(indexes.map((i) => NAME + i), { type: "string" })),
+}, {
+  title: "JSON Schema of deeply nested long names",
+  kind: "JSON",
+  // A level has two paths of half the longest on average, and a part has two of the longest.
+  partCount: Math.floor(
+    (PATHS_LENGTH_MAX / DEPTH / LONG_NAME.length - DEPTH) / 2,
+  ),
   text: (indexes) =>
     JSON.stringify(
-      indexes.map((i) => ({ type: "record", name: NAME + i, fields: [] })),
+      Array(DEPTH).fill(LONG_NAME).reduce(
+        (inner, name) => ({ properties: { [name]: inner } }),
+        { anyOf: indexes.map((i) => ({ minimum: i })) },
+      ),
     ),
 }, {
-  title: "JSON Schema object",
-  kind: "JSON",
-  partTokens: 4,
-  text: (indexes) =>
-    JSON.stringify({
-      type: "object",
-      additionalProperties: false,
-      properties: Object.fromEntries(
-        indexes.map((i) => [NAME + i, { type: "string" }]),
-      ),
-    }),
-}, {
-  title: "JSON Schema anyOf",
-  kind: "JSON",
-  partTokens: 3,
-  text: (indexes) =>
-    JSON.stringify({ anyOf: indexes.map((i) => ({ minimum: i })) }),
-}, {
-  title: "Protobuf message",
+  title: "Protobuf file",
   kind: "PROTOBUF",
-  partTokens: 4,
+  partCount: PROTO_FIELDS_MAX,
   text: (indexes) =>
-    `syntax = "proto3"; message M { ${
-      indexes.map((i) => `optional string ${NAME}${i} = ${i + 1};`).join("\n")
-    } }`,
+    `syntax = "proto3"; ${
+      [..."ABCDE"].map((name) => protoMessage(name, indexes)).join("\n")
+    }`,
 }];
 
 /** The body of a request that registers a version. */
 export function largeVersion(
-  { kind, partTokens, text }: LargeSchema,
+  { kind, partCount, text }: LargeSchema,
   version: number,
 ): object {
-  const count = Math.floor(TOKENS / partTokens) + version;
+  const count = partCount - 10 + version;
   return { schemaType: kind, schema: text([...Array(count).keys()]) };
 }

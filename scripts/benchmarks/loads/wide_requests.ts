@@ -1,6 +1,7 @@
 // The widest Kafka requests that a tenant may send: each list of each API, filled to the limit.
 
 import {
+  API_LIMITS,
   BYTES_PER_ELEMENT,
   TENANT_ELEMENTS,
 } from "../../../core/broker/dispatch/request_limits.ts";
@@ -10,8 +11,8 @@ import { encodeRequestFrame } from "../../../core/platform/wire/kafka/frames.ts"
 import { API_ROWS } from "../../permissions/api_rows.ts";
 import { sampleRequest } from "../../permissions/sample_request.ts";
 
-/** Leaves room for the other lists of a request. */
-const WIDTH = TENANT_ELEMENTS - 20;
+/** For the other lists of a request. */
+const SPARE_ELEMENTS = 20;
 
 export interface WideRequest {
   readonly title: string;
@@ -27,6 +28,7 @@ export function* wideRequests(topicId: string): Iterable<WideRequest> {
   for (const api of servedApis) {
     const { name } = apiByKey(api.key)!;
     const { version = api.maxVersion, fields } = API_ROWS[name] ?? {};
+    const { elementCountMax = TENANT_ELEMENTS } = API_LIMITS.get(api.key) ?? {};
     const paths = new Set<string>();
     const onArray = (path: string) => paths.add(path);
     sampleRequest(api.request, { version, topicId, prefix: "", onArray });
@@ -34,7 +36,7 @@ export function* wideRequests(topicId: string): Iterable<WideRequest> {
       for (const [names, prefix] of Object.entries(prefixes)) {
         // Only the outer lists have names.
         if (prefix !== "a-" && path.lastIndexOf(".") > 0) continue;
-        const wide = { path, count: WIDTH };
+        const wide = { path, count: elementCountMax - SPARE_ELEMENTS };
         const body = sampleRequest(api.request, {
           version,
           topicId,

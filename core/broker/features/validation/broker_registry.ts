@@ -1,10 +1,9 @@
 // The schema registry inside a broker: its REST API with the broker's users and ACLs, and
-// the registry that record validation queries.
+// record validation. This part runs on the main thread; registry_service.ts has the rest.
 
 import type { HttpListener } from "../../../platform/config/broker/http_listeners.ts";
 import { addressOf, type HttpUsers } from "../../auth/http_users.ts";
 import { wayInOf } from "../console/way_in.ts";
-import { parseTopicPattern } from "../../../coordinators/groups/consumer/topic_pattern.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import type {
   AskHttp,
@@ -16,9 +15,7 @@ import type { TlsServer } from "../../../platform/host/tls/tls.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { HttpStatusError } from "../../../platform/http/http_reply.ts";
 import { httpClient } from "../../../platform/http/http_client.ts";
-import { SchemaError, shortened } from "../../../processing/schemas/errors.ts";
 import { HttpRegistry } from "../../../processing/schemas/registry/http_registry.ts";
-import { LogRegistry } from "../../../processing/schemas/registry/log_registry.ts";
 import {
   type Registry,
   SCHEMAS_TOPIC,
@@ -28,46 +25,93 @@ import {
   type RegistryUser,
   serveRegistry,
 } from "../../../processing/schemas/registry/registry_server.ts";
-import { SubjectValidators } from "../../../processing/schemas/registry/subject_validators.ts";
-import type { LinearPattern } from "../../../processing/schemas/schema.ts";
 import { tlsClientOf } from "../../../platform/security/tls/client_tls.ts";
 import { advertised, httpUsersOf } from "../../monitor/guarded_routes.ts";
 import { SchemasTopic } from "./schemas_topic.ts";
-import { validateRecords } from "./validate_records.ts";
+import {
+  exceedsLimits,
+  MAIN_THREAD_LIMITS,
+  RecordValidator,
+  rejectionOf,
+  validationSettings,
+} from "./validate_records.ts";
+import {
+  type BrokerMethods,
+  remoteRegistry,
+  type SchemaOrigin,
+  servedRegistry,
+} from "./registry_calls.ts";
+import { ServiceLink } from "./service_link.ts";
 import type { Served } from "../../api/feature.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { waysIn } from "../console/broker_listeners.ts";
 import { parseHttpUrls } from "../../../platform/base/http_urls.ts";
 import { registryUser } from "./registry_access.ts";
 
+interface OpenRequest {
+  readonly exchange: HttpExchange;
+  readonly user: RegistryUser;
+  body?: AsyncIterator<Uint8Array>;
+}
+
 export class BrokerRegistry {
   readonly #users: HttpUsers;
   readonly #topic: SchemasTopic;
-  readonly registry: LogRegistry;
-  /** The parsed schemas of one incarnation of `_schemas`. */
-  #cache:
-    | { readonly topicId: string; readonly validators: SubjectValidators }
-    | null = null;
+  readonly #service: ServiceLink;
+  readonly registry: Registry;
+  /** The REST requests that the registry's thread is serving, by id. */
+  readonly #requests = new Map<number, OpenRequest>();
+  #lastRequestId = 0;
+  #cache: {
+    readonly origin: SchemaOrigin;
+    readonly external: Registry | null;
+    readonly validator: RecordValidator;
+  } | null = null;
 
   constructor(
     private readonly served: Served,
   ) {
-    const { broker } = served;
+    const { host, logger } = served.broker;
     this.#topic = new SchemasTopic(served);
-    this.registry = new LogRegistry(
-      this.#topic,
-      broker.host.clock,
-      "BACKWARD",
-      (line) => broker.logger(line),
-      () => broker.config["schema.registry.max.schema.tokens"],
+    this.#service = new ServiceLink(host, this.#methods(), logger);
+    this.registry = remoteRegistry((...args) =>
+      this.#service.call("registry", ...args)
     );
     this.#users = httpUsersOf(served);
   }
 
   /** @returns The error to reject the records with, or `null` if they are valid. */
-  validate(records: RecordsToReview): Promise<unknown> {
-    const { clock } = this.served.broker.host;
-    return validateRecords(records, this.#validators(), clock);
+  async validate(records: RecordsToReview): Promise<unknown> {
+    const { origin, validator } = this.#currentCache();
+    const { topic, config, bytes } = records;
+    const error = await validator.validate(records);
+    if (!exceedsLimits(error)) return error;
+    try {
+      await this.#service.call("validate", origin, {
+        topic,
+        config: validationSettings(config),
+        bytes: new Uint8Array(bytes),
+      });
+      return null;
+    } catch (error) {
+      return rejectionOf(error);
+    }
+  }
+
+  /** Serves a request of the REST API. */
+  async respond(exchange: HttpExchange, user: RegistryUser): Promise<void> {
+    const { method, path, query } = exchange;
+    const accept = exchange.header("accept");
+    const id = ++this.#lastRequestId;
+    const request: OpenRequest = { exchange, user };
+    this.#requests.set(id, request);
+    try {
+      await this.#service.call("respond", id, { method, path, query, accept });
+    } finally {
+      this.#requests.delete(id);
+      void request.body?.return?.();
+    }
+    exchange.end();
   }
 
   /** @throws {RegistryError} If the request has no valid credentials, and needs them. */
@@ -102,22 +146,50 @@ export class BrokerRegistry {
   }
 
   close(): void {
+    this.#service.close();
     this.#topic.close();
   }
 
-  /** Starts from an empty cache if `_schemas` was recreated, because its ids are assigned again. */
-  #validators(): SubjectValidators {
+  #methods(): BrokerMethods {
+    const topic = this.#topic;
+    const request = (id: number) => this.#requests.get(id)!;
+    return {
+      topicId: () => topic.topicId(),
+      clusterId: () => topic.clusterId(),
+      startOffset: () => topic.startOffset(),
+      fetch: (offset) => topic.fetch(offset),
+      append: (key, value) => topic.append(key, value),
+      external: servedRegistry(() => this.#currentCache().external!),
+      warn: (line) => this.served.broker.logger(line),
+      async readBody(id) {
+        const open = request(id);
+        open.body ??= open.exchange.body[Symbol.asyncIterator]();
+        const { done, value } = await open.body.next();
+        return done ? null : new Uint8Array(value);
+      },
+      requireWrite: (id, name) => request(id).user.require("WRITE", name),
+      throttle: (id, sizeBytes) => request(id).user.throttle?.(sizeBytes),
+      audit: (id, change) => request(id).user.audit?.(change),
+      begin: (id, ...args) => request(id).exchange.begin(...args),
+      write: (id, text) => request(id).exchange.write(text),
+    };
+  }
+
+  /** Starts from an empty cache if `_schemas` was recreated. */
+  #currentCache() {
     const { cluster, host } = this.served.broker;
     const topicId = String(cluster.image.topics.get(SCHEMAS_TOPIC)?.topicId);
-    if (this.#cache?.topicId !== topicId) {
-      const validators = new SubjectValidators(
-        this.#external() ?? this.registry,
+    if (this.#cache?.origin.topicId !== topicId) {
+      const external = this.#external();
+      const origin = { topicId, isExternal: external !== null };
+      const validator = new RecordValidator(
+        (id) => this.#service.call("lookUp", origin, id),
         host.clock,
-        { compilePattern },
+        MAIN_THREAD_LIMITS,
       );
-      this.#cache = { topicId, validators };
+      this.#cache = { origin, external, validator };
     }
-    return this.#cache.validators;
+    return this.#cache;
   }
 
   #external(): Registry | null {
@@ -134,20 +206,6 @@ export class BrokerRegistry {
       await httpClient(host.net, await tlsClientOf(config, host))(request);
     return new HttpRegistry(urls, ask, host.clock);
   }
-}
-
-/** JavaScript's own engine backtracks, so one record could block the broker for hours. */
-function compilePattern(text: string): LinearPattern {
-  // RE2 spells JavaScript's \u0041 as \x{0041}.
-  const re2 = text.replace(
-    /\\(?:u([\da-fA-F]{4})|.)/g,
-    (escape, hex) => hex ? `\\x{${hex}}` : escape,
-  );
-  const parsed = parseTopicPattern(`(?s:.*)(?:${re2})(?s:.*)`);
-  if (parsed.kind === "pattern") return parsed.pattern;
-  throw new SchemaError(
-    `the pattern ${shortened(text)} is not in RE2 syntax: ${parsed.reason}`,
-  );
 }
 
 /** @throws {HostError} If the address cannot be bound. */
@@ -176,7 +234,8 @@ export async function listenAsRegistry(
         ...served.broker.config["http.host.names"],
       ];
     },
-    registry: async () => (await broker.registry()).registry,
+    respond: async (exchange, user) =>
+      await (await broker.registry()).respond(exchange, user),
     authenticate: async (exchange, serve) => {
       if (broker.served() === null) {
         throw new RegistryError(50300, "the broker is starting; retry later");

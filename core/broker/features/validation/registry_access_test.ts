@@ -1,10 +1,13 @@
-// The REST API of a broker's registry: its limit on schemas, and its audit events.
+// The REST API of a broker's registry: its limits on schemas, its thread, and its audit events.
 
-import { equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import type { HttpExchange } from "../../../platform/host/http.ts";
-import { findRoute } from "../../../processing/schemas/registry/api_routes.ts";
-import { callRoute } from "../../../processing/schemas/registry/registry_server.ts";
+import type { ChannelMessage } from "../../../platform/host/call_channel.ts";
+import type {
+  Threads,
+  WorkerHandlers,
+} from "../../../platform/host/threads.ts";
+import { simHost } from "../../../testing/sim/host.ts";
 import {
   tenantGrants,
   type TenantWorld,
@@ -13,12 +16,13 @@ import {
 import { loadLazyModules } from "../../../testing/lazy_modules.ts";
 import { BrokerSchemas } from "./broker_schemas.ts";
 import { registryUser } from "./registry_access.ts";
+import type { BrokerMethods } from "./registry_calls.ts";
+import { ServiceLink } from "./service_link.ts";
 
 await loadLazyModules();
 
-async function registryOf({ cluster }: TenantWorld) {
-  const { features } = cluster.broker(1).broker;
-  return (await features.get(BrokerSchemas).registry()).registry;
+function registryOf({ cluster }: TenantWorld) {
+  return cluster.broker(1).broker.features.get(BrokerSchemas).registry();
 }
 
 async function call(
@@ -26,66 +30,87 @@ async function call(
   user: string,
   line: string,
   body: object = {},
-): Promise<unknown> {
+): Promise<{ readonly id: number; readonly schema: string }> {
   const [method, path] = line.split(" ");
-  const exchange = {
+  let text = "";
+  await (await registryOf(world)).respond({
     method,
     path,
     query: "",
+    header: () => null,
+    gone: new AbortController().signal,
     body: (async function* () {
       yield encodeUtf8(JSON.stringify(body));
     })(),
-  } as unknown as HttpExchange;
-  return await callRoute(
-    findRoute(method, path)!,
-    await registryOf(world),
-    exchange,
-    registryUser(world.cluster.broker(1).broker, `User:${user}`, "10.0.0.1"),
+    begin() {},
+    write(piece) {
+      ok(piece.isWellFormed());
+      return Promise.resolve(void (text += piece));
+    },
+    end() {},
+  }, registryUser(world.cluster.broker(1).broker, `User:${user}`, "10.0.0.1"));
+  return JSON.parse(text);
+}
+
+Deno.test("a broker's registry accepts a schema of thousands of fields, and serves it whole", () =>
+  withTenants(1, {}, async (world) => {
+    const schema = JSON.stringify({
+      type: "record",
+      name: "R",
+      doc: "😀x".repeat(150_000),
+      fields: Array.from(
+        { length: 2000 },
+        (_, i) => ({ name: `f${i}`, type: "int" }),
+      ),
+    });
+    const { id } = await call(world, "admin", "POST /subjects/s/versions", {
+      schema,
+    });
+    equal((await call(world, "bob", `GET /schemas/ids/${id}`)).schema, schema);
+  }));
+
+Deno.test("a JSON Schema with long names above many values is rejected by every route that compiles", () =>
+  withTenants(1, {}, async (world) => {
+    const schema = JSON.stringify({
+      properties: { ["n".repeat(20_000)]: { anyOf: Array(600).fill({}) } },
+    });
+    for (const path of ["", "/compatibility"]) {
+      await rejects(
+        call(world, "admin", `POST ${path}/subjects/s/versions`, {
+          schemaType: "JSON",
+          schema,
+        }),
+        { code: 42201, message: /paths of its values are longer/ },
+      );
+    }
+  }));
+
+Deno.test("requests fail when the registry's thread dies, and the next one starts another", async () => {
+  const { clock } = simHost(1).host;
+  const started: WorkerHandlers<ChannelMessage>[] = [];
+  const startService = (
+    _: string,
+    handlers: WorkerHandlers<ChannelMessage>,
+  ) => {
+    started.push(handlers);
+    return { post() {}, terminate() {} };
+  };
+  const lines: string[] = [];
+  const link = new ServiceLink(
+    { clock, threads: { startService } as unknown as Threads },
+    {} as BrokerMethods,
+    (line) => void lines.push(line),
   );
-}
-
-/** A schema of 7 tokens, and one for each symbol. */
-function enumOf(symbolCount: number, name = "E"): { schema: string } {
-  const symbols = Array.from({ length: symbolCount }, (_, i) => `S${i}`);
-  return { schema: JSON.stringify({ type: "enum", name, symbols }) };
-}
-
-const LIMIT = { "schema.registry.max.schema.tokens": 50 };
-const TOO_LARGE = { code: 42209, message: /max\.schema\.tokens/ };
-
-Deno.test("the token limit applies to every route that parses, and counts references", () =>
-  withTenants(1, LIMIT, async (world) => {
-    const post = (path: string, body: object) =>
-      call(world, "admin", `POST ${path}`, body);
-    await post("/subjects/s/versions", enumOf(43));
-    for (
-      const path of [
-        "/subjects/s/versions",
-        "/subjects/s",
-        "/compatibility/subjects/s/versions",
-      ]
-    ) await rejects(post(path, enumOf(44)), TOO_LARGE);
-    for (
-      const body of [
-        enumOf(1, "E".repeat(50 * 64)),
-        {
-          schema: '"E"',
-          references: [{ name: "E", subject: "s", version: 1 }],
-        },
-        { schemaType: "PROTOBUF", schema: "message M {}".repeat(17) },
-      ]
-    ) await rejects(post("/subjects/other/versions", body), TOO_LARGE);
-  }));
-
-Deno.test("a subject that exceeds the token limit keeps working, and can evolve", () =>
-  withTenants(1, LIMIT, async (world) => {
-    const id = await (await registryOf(world)).register("s", enumOf(100));
-    const post = async (path: string, body: object) =>
-      (await call(world, "admin", `POST ${path}`, body) as { id: number }).id;
-    equal(await post("/subjects/s", enumOf(100)), id);
-    equal(await post("/subjects/s/versions", enumOf(100)), id);
-    equal(await post("/subjects/s/versions", enumOf(101)), id + 1);
-  }));
+  const first = link.call("registry", "ids", ["s"]);
+  started[0].onDeath("out of memory");
+  await rejects(first, { code: 50001, message: /out of memory/ });
+  match(lines.join(), /out of memory/);
+  const second = link.call("registry", "ids", ["s"]);
+  started[1].onMessage({ id: 1, result: [7] });
+  deepEqual(await second, [7]);
+  link.close();
+  await rejects(link.call("registry", "ids", ["s"]), { code: 50300 });
+});
 
 Deno.test("a denied schema change is audited with its action and subject", () =>
   withTenants(1, { "schema.registry.writers": "User:alice" }, async (world) => {

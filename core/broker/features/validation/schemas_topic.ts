@@ -3,21 +3,9 @@
 
 import { MIB } from "../../../platform/base/units.ts";
 import { HostError, sleep } from "../../../platform/host/host.ts";
-import {
-  batchIsControl,
-  batchLastOffset,
-} from "../../../platform/record/batch_header.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
-import {
-  batchesIn,
-  recordsOfBatch,
-} from "../../../platform/record/record_stream.ts";
 import { endpointBetweenBrokers } from "../../../replication/replicas/peer_brokers.ts";
 import { KafkaConnection } from "../../../platform/rpc/client.ts";
-import type {
-  LogRecord,
-  SchemaLog,
-} from "../../../processing/schemas/registry/log_registry.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -62,7 +50,7 @@ const BY_NAME = { versionMax: 12 };
 const EARLIEST = -2;
 const TIMEOUT_MS = 5000;
 
-export class SchemasTopic implements SchemaLog {
+export class SchemasTopic {
   readonly #topic: InternalTopic;
   #leader: { id: number; connection: KafkaConnection } | null = null;
 
@@ -84,30 +72,6 @@ export class SchemasTopic implements SchemaLog {
 
   clusterId(): Promise<string | null> {
     return Promise.resolve(this.served.broker.clusterId);
-  }
-
-  async *read(from: readonly number[]): AsyncIterable<readonly LogRecord[]> {
-    let next = from[0] ?? await this.#startOffset();
-    for (let end = Infinity; next < end;) {
-      const { records, highWatermark } = await this.#fetch(next);
-      end = Math.min(end, highWatermark);
-      const spans = records === null ? [] : [...batchesIn(records)];
-      // Compaction has removed everything up to the high watermark.
-      if (spans.length === 0) return;
-      for (const span of spans) {
-        const isBatch = span.magic === 2;
-        const all = recordsOfBatch(records!, span);
-        if (!(isBatch && batchIsControl(records!, span.position))) {
-          yield all.flatMap(({ offset, key, value }) =>
-            offset >= next ? [{ partition: 0, offset, key, value }] : []
-          );
-        }
-        next = 1 +
-          (isBatch
-            ? batchLastOffset(records!, span.position)
-            : all.at(-1)!.offset);
-      }
-    }
   }
 
   /** A retry may append the record twice, which leaves the registry's state the same. */
@@ -138,7 +102,7 @@ export class SchemasTopic implements SchemaLog {
     this.#leader?.connection.close();
   }
 
-  async #startOffset(): Promise<number> {
+  async startOffset(): Promise<number> {
     const { offset } = await this.#ask(async (leader) => {
       const { topics } = await leader.send(LIST, {
         replicaId: -1,
@@ -152,8 +116,10 @@ export class SchemasTopic implements SchemaLog {
     return offset;
   }
 
-  #fetch(fetchOffset: number) {
-    return this.#ask(async (leader) => {
+  async fetch(
+    fetchOffset: number,
+  ): Promise<{ records: Uint8Array; highWatermark: number }> {
+    const { records, highWatermark } = await this.#ask(async (leader) => {
       const { responses } = await leader.send(FETCH, {
         maxWaitMs: 0,
         minBytes: 0,
@@ -166,6 +132,8 @@ export class SchemasTopic implements SchemaLog {
       if (responses.length === 0) throw new KafkaError("REQUEST_TIMED_OUT");
       return responses[0].partitions[0];
     });
+    // A message to the registry's thread would copy the whole buffer behind a view.
+    return { records: new Uint8Array(records ?? []), highWatermark };
   }
 
   /** Sends a request to the current leader, with retries until the timeout. */

@@ -1,6 +1,8 @@
 // Validates the records that a producer sends to one partition against their schemas.
 
-import { type Clock, HostError, sleep } from "../../../platform/host/host.ts";
+import { parseTopicPattern } from "../../../coordinators/groups/consumer/topic_pattern.ts";
+import { type Clock, HostError } from "../../../platform/host/host.ts";
+import { Turn } from "../../../platform/host/turns.ts";
 import {
   batchesIn,
   recordsOfBatch,
@@ -12,101 +14,185 @@ import {
 import {
   SchemaError,
   SchemaMismatchError,
+  shortened,
 } from "../../../processing/schemas/errors.ts";
 import { schemaIdOf } from "../../../processing/schemas/framing.ts";
-import type {
-  SubjectOf,
+import type { LinearPattern } from "../../../processing/schemas/schema.ts";
+import {
+  CostlySchemaError,
+  type FoundSchema,
+  type SubjectOf,
   SubjectValidators,
 } from "../../../processing/schemas/registry/subject_validators.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { MIB } from "../../../platform/base/units.ts";
+import { KIB, MIB } from "../../../platform/base/units.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 
-/** Validation yields to other requests after this time. */
-const SLICE_MS = 5;
-const TOTAL_MS_MAX = 30_000;
-const DECOMPRESSED_BYTES_MAX = 32 * MIB;
+interface Limits {
+  /** Of a batch, decompressed. */
+  readonly batchBytes: number;
+  /** Of a key or value, which is validated in one step. */
+  readonly valueBytes: number;
+  readonly totalMs: number;
+}
 
-/** @returns The error for the first invalid record, or `null` if all are valid. */
-export async function validateRecords(
-  { topic, config, bytes }: RecordsToReview,
-  validators: SubjectValidators,
-  clock: Clock,
-): Promise<unknown> {
-  const parts = ([
-    [
-      "key",
-      config["confluent.key.schema.validation"],
-      config["confluent.key.subject.name.strategy"],
-    ],
-    [
-      "value",
-      config["confluent.value.schema.validation"],
-      config["confluent.value.subject.name.strategy"],
-    ],
-  ] as const).filter(([, isOn]) => isOn).map(([part, , strategy]) => ({
-    part,
-    subjectOf: subjectNaming(strategy, topic, part),
-  }));
-  const startMs = clock.monotonicMs();
-  let sliceMs = startMs;
-  let [batchIndex, currentPart] = [0, ""];
-  try {
-    for (const span of batchesIn(bytes)) {
-      checkBatchSize(bytes.subarray(0, span.sizeBytes), {
-        maxMessageBytes: config["max.message.bytes"],
-      });
-      const records = recordsOfBatch(bytes, span, {
-        maxDecompressedBytes: DECOMPRESSED_BYTES_MAX,
-      });
-      for (const record of records) {
-        for (const { part, subjectOf } of parts) {
-          const framed = record[part];
-          if (framed === null) continue;
-          currentPart = part;
-          const id = schemaIdOf(framed);
-          if (id === null) {
-            throw new SchemaMismatchError("it does not begin with a schema id");
+/** What exceeds these is validated again on the registry's thread. */
+export const MAIN_THREAD_LIMITS: Limits = {
+  batchBytes: MIB,
+  valueBytes: 8 * KIB,
+  totalMs: 5000,
+};
+
+export const THREAD_LIMITS: Limits = {
+  batchBytes: 32 * MIB,
+  valueBytes: Infinity,
+  totalMs: 30_000,
+};
+
+const SETTINGS = [
+  "max.message.bytes",
+  "confluent.key.schema.validation",
+  "confluent.key.subject.name.strategy",
+  "confluent.value.schema.validation",
+  "confluent.value.subject.name.strategy",
+] as const;
+
+type Settings = Pick<RecordsToReview["config"], typeof SETTINGS[number]>;
+
+export type RecordsToValidate = Omit<RecordsToReview, "config"> & {
+  readonly config: Settings;
+};
+
+/** The settings of a topic that validation reads. */
+export function validationSettings(config: Settings): Settings {
+  return Object.fromEntries(
+    SETTINGS.map((name) => [name, config[name]]),
+  ) as Settings;
+}
+
+export class RecordValidator {
+  readonly schemas: SubjectValidators;
+  /** One for all batches, because a request may have thousands of them. */
+  readonly #turn: Turn;
+
+  constructor(
+    find: (id: number) => Promise<FoundSchema | null>,
+    private readonly clock: Clock,
+    private readonly limits: Limits,
+  ) {
+    this.schemas = new SubjectValidators(find, clock, { compilePattern });
+    this.#turn = new Turn(clock);
+  }
+
+  /** @returns The error for the first invalid record, or `null` if all are valid. */
+  async validate(
+    { topic, config, bytes }: RecordsToValidate,
+  ): Promise<unknown> {
+    const { clock, limits } = this;
+    const parts = (["key", "value"] as const)
+      .filter((part) => config[`confluent.${part}.schema.validation`])
+      .map((part) => ({
+        part,
+        subjectOf: subjectNaming(
+          config[`confluent.${part}.subject.name.strategy`],
+          topic,
+          part,
+        ),
+      }));
+    const startMs = clock.monotonicMs();
+    let lastMs = startMs;
+    let [batchIndex, currentPart] = [0, ""];
+    try {
+      for (const span of batchesIn(bytes)) {
+        checkBatchSize(bytes.subarray(0, span.sizeBytes), {
+          maxMessageBytes: Math.min(
+            config["max.message.bytes"],
+            limits.batchBytes,
+          ),
+        });
+        const records = recordsOfBatch(bytes, span, {
+          maxDecompressedBytes: limits.batchBytes,
+        });
+        for (const record of records) {
+          for (const { part, subjectOf } of parts) {
+            const framed = record[part];
+            if (framed === null) continue;
+            if (framed.length > limits.valueBytes) {
+              return KafkaError.withoutStack("MESSAGE_TOO_LARGE");
+            }
+            currentPart = part;
+            const id = schemaIdOf(framed);
+            if (id === null) {
+              throw new SchemaMismatchError(
+                "it does not begin with a schema id",
+              );
+            }
+            const fetching = this.schemas.validate(id, framed, subjectOf);
+            if (fetching !== undefined) await fetching;
           }
-          const fetching = validators.validate(id, framed, subjectOf);
-          if (fetching !== undefined) await fetching;
-        }
-        batchIndex++;
-        if (clock.monotonicMs() - sliceMs < SLICE_MS) continue;
-        await sleep(clock, 0);
-        sliceMs = clock.monotonicMs();
-        if (sliceMs - startMs > TOTAL_MS_MAX) {
-          return new KafkaError(
-            "MESSAGE_TOO_LARGE",
-            `Schema validation of the batch took more than ${TOTAL_MS_MAX} ms; send smaller batches.`,
-          );
+          batchIndex++;
+          const usedMs = clock.monotonicMs() - lastMs;
+          lastMs += usedMs;
+          if (!this.#turn.use(usedMs)) continue;
+          await this.#turn.next();
+          lastMs = clock.monotonicMs();
+          if (lastMs - startMs > limits.totalMs) {
+            return new KafkaError(
+              "MESSAGE_TOO_LARGE",
+              `Schema validation of the batch took more than ${limits.totalMs} ms; send smaller batches.`,
+            );
+          }
         }
       }
+      return null;
+    } catch (error) {
+      if (
+        error instanceof SchemaMismatchError || error instanceof SchemaError
+      ) {
+        const message =
+          `Schema validation failed for the ${currentPart} of record ${batchIndex} in the batch: ${error.message}.`;
+        return new RejectedRecordsError("INVALID_RECORD", message, [
+          { batchIndex, message },
+        ]);
+      }
+      return rejectionOf(error);
+    } finally {
+      // A rejected batch has taken time too.
+      if (this.#turn.use(clock.monotonicMs() - lastMs)) await this.#turn.next();
     }
-    return null;
-  } catch (error) {
-    if (error instanceof KafkaError) return error;
-    const { message: reason } = error as Error;
-    if (error instanceof SchemaMismatchError || error instanceof SchemaError) {
-      const message =
-        `Schema validation failed for the ${currentPart} of record ${batchIndex} in the batch: ${reason}.`;
-      return new RejectedRecordsError("INVALID_RECORD", message, [
-        { batchIndex, message },
-      ]);
-    }
-    const isUnavailable = error instanceof HostError ||
-      error instanceof RegistryError;
-    // Anything else is a bug: the response is UNKNOWN_SERVER_ERROR, and the broker logs it.
-    return isUnavailable ? cannotValidate(reason) : error;
   }
 }
 
-function cannotValidate(reason: string): KafkaError {
+/** Whether a result of `validate` might differ under higher limits. */
+export function exceedsLimits(error: unknown): boolean {
+  return error instanceof CostlySchemaError ||
+    error instanceof KafkaError && error.errorName === "MESSAGE_TOO_LARGE";
+}
+
+/** What is not a `KafkaError` afterwards is a bug: the broker logs it, and responds with UNKNOWN_SERVER_ERROR. */
+export function rejectionOf(error: unknown): unknown {
+  if (!(error instanceof HostError || error instanceof RegistryError)) {
+    return error;
+  }
   // Producers of all versions retry this error.
   return new KafkaError(
     "NOT_ENOUGH_REPLICAS",
-    `The records cannot be validated, because the schema registry is unavailable: ${reason}.`,
+    `The records cannot be validated, because the schema registry is unavailable: ${error.message}.`,
+  );
+}
+
+/** JavaScript's own engine backtracks, so one record could block the broker for hours. */
+function compilePattern(text: string): LinearPattern {
+  // RE2 spells JavaScript's \u0041 as \x{0041}.
+  const re2 = text.replace(
+    /\\(?:u([\da-fA-F]{4})|.)/g,
+    (escape, hex) => hex ? `\\x{${hex}}` : escape,
+  );
+  const parsed = parseTopicPattern(`(?s:.*)(?:${re2})(?s:.*)`);
+  if (parsed.kind === "pattern") return parsed.pattern;
+  throw new SchemaError(
+    `the pattern ${shortened(text)} is not in RE2 syntax: ${parsed.reason}`,
   );
 }
 

@@ -5,7 +5,8 @@ import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { framed } from "../../../processing/schemas/framing.ts";
-import type { LogRegistry } from "../../../processing/schemas/registry/log_registry.ts";
+import { LogRegistry } from "../../../processing/schemas/registry/log_registry.ts";
+import type { Registry } from "../../../processing/schemas/registry/registry.ts";
 import {
   produceOne,
   TestBroker,
@@ -23,7 +24,7 @@ const VALUES = { "confluent.value.schema.validation": "true" };
 
 interface Scene {
   readonly broker: TestBroker;
-  readonly registry: LogRegistry;
+  readonly registry: Registry;
   /** Produces one batch to `t`, and returns "ok" or the error's code and message. */
   produce(...values: (Uint8Array | null)[]): Promise<string>;
 }
@@ -69,6 +70,61 @@ Deno.test("a stored JSON Schema that is too wide to compile rejects records with
     const schema = JSON.stringify({ oneOf: Array(6000).fill({}) });
     await registry.register("t-value", { schemaType: "JSON", schema });
     match(await produce(bytes(1, 49)), invalid("too many properties or alt"));
+  }));
+
+Deno.test("stored schemas above the limits are served, and validation rejects their records with the reason", () =>
+  withTopic(VALUES, async ({ broker, registry, produce }) => {
+    await registry.register("first", { schema: '"int"' });
+    const client = await broker.connect();
+    let id = 1;
+    const store = async (json: object) => {
+      const key = { keytype: "SCHEMA", subject: "t-value", version: ++id };
+      const schema = JSON.stringify(json);
+      const value = { ...key, id, schemaType: "JSON", schema };
+      const records = encodeBatch({
+        compression: "gzip",
+        records: [{
+          timestampMs: 1,
+          key: encodeUtf8(JSON.stringify(key)),
+          value: encodeUtf8(JSON.stringify(value)),
+        }],
+      });
+      equal((await produceOne(client, "_schemas", records)).errorCode, 0);
+      equal((await registry.byId(id))?.schema, schema);
+      return await produce(bytes(id, 49));
+    };
+    const anyOf = (count: number, each: (index: number) => object) => ({
+      anyOf: Array.from({ length: count }, (_, index) => each(index)),
+    });
+    match(
+      await store({ title: "x".repeat(2_000_000) }),
+      invalid("cannot be used for validation: .*longer than 2000000"),
+    );
+    match(
+      await store({
+        properties: { ["n".repeat(20_000)]: anyOf(600, () => ({})) },
+      }),
+      invalid("cannot be used for validation: the paths"),
+    );
+    const pattern = "a{1000}".repeat(9);
+    match(
+      await store(anyOf(60, (index) => ({ pattern: pattern + index }))),
+      invalid("cannot be used for validation: its patterns"),
+    );
+    equal(await store(anyOf(60, () => ({ pattern }))), "ok");
+  }));
+
+Deno.test("values and batches that are too large for the main thread get the same verdicts", () =>
+  withTopic(VALUES, async ({ registry, produce }) => {
+    const schema = '{"items": {"type": "string"}}';
+    await registry.register("t-value", { schemaType: "JSON", schema });
+    const value = (length: number, last: unknown) =>
+      framed(1, encodeUtf8(JSON.stringify(["x".repeat(length), last])));
+    equal(await produce(value(9000, "")), "ok");
+    match(await produce(null, value(9000, 1)), invalid("record 1 .*field 1"));
+    const many = Array(200).fill(value(6000, ""));
+    equal(await produce(...many), "ok");
+    match(await produce(...many, value(1, 1)), invalid("record 200 .*field 1"));
   }));
 
 Deno.test("a batch with an invalid Avro value is rejected with the field's name", () =>
@@ -213,9 +269,12 @@ Deno.test("a topic without the settings accepts any bytes", () =>
   withTopic({}, async ({ produce }) => equal(await produce(bytes(9)), "ok")));
 
 Deno.test("an unexpected exception in validation is logged, and is not retriable", () =>
-  withTopic(VALUES, async ({ broker, registry, produce }) => {
-    registry.subjects = () => Promise.reject(new TypeError("planted bug"));
-    const result = await produce(Uint8Array.of(0, 0, 0, 0, 1, 2));
+  withTopic(VALUES, async ({ broker, produce }) => {
+    const { prototype } = LogRegistry;
+    const { subjects } = prototype;
+    prototype.subjects = () => Promise.reject(new TypeError("planted bug"));
+    const result = await produce(Uint8Array.of(0, 0, 0, 0, 1, 2))
+      .finally(() => prototype.subjects = subjects);
     equal(parseInt(result), ErrorCode.UNKNOWN_SERVER_ERROR);
     match(broker.lines.join("\n"), /planted bug/);
   }));

@@ -16,6 +16,7 @@ import { type Node, parsePattern, PatternError } from "./_pattern_parser.ts";
 
 /** A pattern that is ready to match. */
 export interface TopicPattern {
+  readonly stateCount: number;
   /** @param onSteps Called for each character with the number of states that it visited. */
   matches(name: string, onSteps?: (count: number) => void): boolean;
 }
@@ -45,7 +46,10 @@ export function parseTopicPattern(text: string): ParsedPattern {
     program.push({ kind: "match" });
     return {
       kind: "pattern",
-      pattern: { matches: (name, onSteps) => run(program, name, onSteps) },
+      pattern: {
+        stateCount: program.length,
+        matches: (name, onSteps) => run(program, name, onSteps),
+      },
     };
   } catch (error) {
     if (!(error instanceof PatternError)) throw error;

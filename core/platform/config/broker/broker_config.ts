@@ -237,14 +237,6 @@ export const brokerRowsUsed = {
     doc: "Addresses for the schema registry's REST API, as comma-separated " +
       "HOST:PORT or https://HOST:PORT. Specific to kq.",
   },
-  "schema.registry.max.schema.tokens": {
-    type: "int",
-    default: 2000,
-    min: 1,
-    doc:
-      "The most strings, names, numbers and blocks in a new schema and its references at " +
-      "the broker's registry. Larger schemas delay other requests. Specific to kq.",
-  },
   "schema.registry.writers": {
     type: "string",
     default: "",

@@ -35,6 +35,7 @@ export function denoThreads(): Threads | undefined {
     preemptedMs,
     bytesOf: (memory) => sharedBytes(memory, 0),
     start: ({ entry }, handlers) => startWorker(entry, handlers),
+    startService: startWorker,
   };
 }
 

@@ -2,11 +2,15 @@
 // `$ref` can branch exponentially, and `uniqueItems` compares all pairs.
 
 import type { Ajv, CodeKeywordDefinition, CodeOptions } from "ajv";
-import { SchemaMismatchError } from "../errors.ts";
+import { SchemaError, SchemaMismatchError } from "../errors.ts";
 import { exactJsonText } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
-import { JSON_STEPS_MIN, JSON_STEPS_PER_BYTE } from "../limits.ts";
-import type { ValidatorOptions } from "../schema.ts";
+import {
+  JSON_STEPS_MIN,
+  JSON_STEPS_PER_BYTE,
+  PATTERN_STATES_MAX,
+} from "../limits.ts";
+import type { LinearPattern, ValidatorOptions } from "../schema.ts";
 
 /** Each use costs one step for each item or member of the keyword's value. */
 const COUNTED_KEYWORDS = [
@@ -34,8 +38,17 @@ export class BoundedWork {
   #stepsLeft = Infinity;
 
   constructor({ compilePattern }: ValidatorOptions) {
+    const patterns = new Map<string, LinearPattern>();
+    let stateCount = 0;
     const regExp = (text: string) => {
-      const pattern = compilePattern(text);
+      const pattern = patterns.get(text) ?? compilePattern(text);
+      if (!patterns.has(text)) stateCount += pattern.stateCount;
+      if (stateCount > PATTERN_STATES_MAX) {
+        throw new SchemaError(
+          `its patterns have more than ${PATTERN_STATES_MAX} states; use maxLength in place of long repetitions`,
+        );
+      }
+      patterns.set(text, pattern);
       return {
         test: (value: string) => pattern.matches(value, this.spend),
         // ajv shares patterns by this text.

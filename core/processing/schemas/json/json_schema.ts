@@ -14,6 +14,7 @@ import {
   type ValidatorOptions,
 } from "../schema.ts";
 import { VALUE_DEPTH_MAX } from "../limits.ts";
+import { checkPathsLength } from "../schema_size.ts";
 import { BoundedWork, useHashedUniqueItems } from "./bounded_work.ts";
 import { jsonIncompatibilities } from "./json_compatibility.ts";
 import {
@@ -37,7 +38,9 @@ export class JsonSchema implements Schema {
         [name, other],
       ) => [name, parseSchemaJson(other, Number)]),
     );
-    if (isStrict) this.#compile();
+    if (!isStrict) return;
+    checkPathsLength([this.json, ...this.references.values()]);
+    this.#compile();
   }
 
   #compile(work?: BoundedWork): ValidateFunction {
@@ -89,6 +92,7 @@ export class JsonSchema implements Schema {
   }
 
   validator(options: ValidatorOptions): (payload: Uint8Array) => void {
+    checkPathsLength([this.json, ...this.references.values()]);
     const work = new BoundedWork(options);
     const validate = this.#compile(work);
     return (payload) => {

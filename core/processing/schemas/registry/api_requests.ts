@@ -17,7 +17,6 @@ import {
   unqualified,
   withoutContext,
 } from "./contexts.ts";
-import { checkTokenLimit } from "./token_limit.ts";
 import { isTooDeep } from "./schema_records.ts";
 import { SCHEMA_DEPTH_MAX } from "../limits.ts";
 
@@ -125,7 +124,7 @@ function schemaMembers(
 }
 
 export function givenSchema(
-  { body, state, registry }: ApiRequest,
+  { body, state }: ApiRequest,
   parent: string,
 ): SchemaJson {
   const given = body as unknown as SchemaJson;
@@ -162,12 +161,9 @@ export function givenSchema(
   }));
   const json = schemaMembers({ ...given, references });
   try {
-    checkTokenLimit(state, parent, json, registry.tokensMax());
     checkSchemaSize(json.schemaType ?? "AVRO", json.schema);
   } catch (error) {
-    throw error instanceof RegistryError
-      ? error
-      : invalid(`invalid schema: ${(error as Error).message}`);
+    throw invalid(`invalid schema: ${(error as Error).message}`);
   }
   return json;
 }

@@ -67,14 +67,12 @@ export class LogRegistry implements Registry {
   /**
    * @param defaultLevel The compatibility level until one is set.
    * @param warn Gets a line for each record that cannot be applied.
-   * @param tokensMax The limit on the schemas in requests to the REST API.
    */
   constructor(
     readonly log: SchemaLog,
     readonly clock: Clock,
     private readonly defaultLevel: string,
     private readonly warn: (line: string) => void = () => {},
-    readonly tokensMax: () => number = () => Infinity,
   ) {}
 
   /** Runs `use` on the current state, with no other operation of this instance in between. */

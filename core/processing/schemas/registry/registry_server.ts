@@ -8,8 +8,6 @@ import { TooLongError } from "../../../platform/http/body_text.ts";
 import { siteViolation } from "../../../platform/http/site_guard.ts";
 import { SchemaError } from "../errors.ts";
 import { type JsonMap, jsonObject } from "../exact_json.ts";
-import { loadFormat } from "../parse_schema.ts";
-import type { SchemaKind } from "../schema.ts";
 import { contextOfPath, inContext, unqualified } from "./contexts.ts";
 import {
   API_ROUTES,
@@ -41,7 +39,11 @@ export interface RegistryServerOptions {
   readonly tls: Pick<TlsServer, "identity" | "versions"> | null;
   /** DNS names that clients may use in the Host header. */
   readonly hostNames: () => readonly string[];
-  readonly registry: () => LogRegistry | Promise<LogRegistry>;
+  /** Serves an authenticated request, as `respondFrom` does. */
+  readonly respond: (
+    exchange: HttpExchange,
+    user: RegistryUser,
+  ) => Promise<void>;
   /** Runs `serve` as the request's user. `null` allows every request. */
   readonly authenticate:
     | ((
@@ -51,30 +53,17 @@ export interface RegistryServerOptions {
     | null;
 }
 
+/** What the routes use of a request and its response. */
+type RegistryExchange = Omit<HttpExchange, "gone" | "peer">;
+
 const ANYONE: RegistryUser = { require: () => {} };
 
 /** @throws {HostError} If the address cannot be bound. */
 export function serveRegistry(
-  { address, tls, hostNames, registry, authenticate }: RegistryServerOptions,
+  { address, tls, hostNames, respond, authenticate }: RegistryServerOptions,
 ): Promise<HttpServer> {
-  const respond = async (exchange: HttpExchange) => {
-    const serve = async (user: RegistryUser) => {
-      const { method, path } = exchange;
-      // Health checks and management tools probe the root.
-      if (method === "GET" && path === "/") {
-        return await send(exchange, 200, "{}");
-      }
-      const found = findRoute(method, path);
-      if (found === null) {
-        const isPathKnown = API_ROUTES.some((route) => route[1].test(path));
-        throw new RegistryError(
-          isPathKnown ? 40500 : 40400,
-          `there is no ${method} ${path}`,
-        );
-      }
-      const json = await callRoute(found, await registry(), exchange, user);
-      if (json !== undefined) await send(exchange, 200, JSON.stringify(json));
-    };
+  const guard = async (exchange: HttpExchange) => {
+    const serve = (user: RegistryUser) => respond(exchange, user);
     try {
       const violation = siteViolation(exchange, {
         host: address.host,
@@ -94,7 +83,28 @@ export function serveRegistry(
       await send(exchange, status, JSON.stringify(body));
     }
   };
-  return serveHttp(address, respond, tls);
+  return serveHttp(address, guard, tls);
+}
+
+/** Routes a request, and sends the response unless it fails. */
+export async function respondFrom(
+  registry: LogRegistry,
+  exchange: RegistryExchange,
+  user: RegistryUser,
+): Promise<void> {
+  const { method, path } = exchange;
+  // Health checks and management tools probe the root.
+  if (method === "GET" && path === "/") return await send(exchange, 200, "{}");
+  const found = findRoute(method, path);
+  if (found === null) {
+    const isPathKnown = API_ROUTES.some((route) => route[1].test(path));
+    throw new RegistryError(
+      isPathKnown ? 40500 : 40400,
+      `there is no ${method} ${path}`,
+    );
+  }
+  const json = await callRoute(found, registry, exchange, user);
+  if (json !== undefined) await send(exchange, 200, JSON.stringify(json));
 }
 
 /**
@@ -109,7 +119,7 @@ export async function callRoute(
     readonly parts: readonly string[];
   },
   registry: LogRegistry,
-  exchange: HttpExchange,
+  exchange: RegistryExchange,
   user: RegistryUser,
 ): Promise<unknown> {
   // A topic's writers may change its subjects. All other changes require Write on `_schemas`.
@@ -132,9 +142,6 @@ export async function callRoute(
     : {};
   if (body === null) {
     throw new RegistryError(40000, "the request body is not a JSON object");
-  }
-  if (typeof body.schemaType === "string") {
-    await loadFormat(body.schemaType as SchemaKind, registry.clock);
   }
   const query = new URLSearchParams(exchange.query);
   const result = await registry.withState((state) => {
@@ -168,7 +175,7 @@ export async function callRoute(
 }
 
 async function readBody(
-  exchange: HttpExchange,
+  exchange: RegistryExchange,
   user: RegistryUser,
 ): Promise<JsonMap | null> {
   const text = await jsonBodyText(exchange.body);
@@ -176,7 +183,7 @@ async function readBody(
   return jsonObject(text);
 }
 
-function errorCodeOf(error: unknown): number {
+export function errorCodeOf(error: unknown): number {
   const { code, errorName = "" } = error as {
     code?: unknown;
     errorName?: string;
@@ -189,7 +196,7 @@ function errorCodeOf(error: unknown): number {
 }
 
 async function send(
-  exchange: HttpExchange,
+  exchange: RegistryExchange,
   status: number,
   text: string,
   type = exchange.header("accept")?.includes(REGISTRY_TYPE)

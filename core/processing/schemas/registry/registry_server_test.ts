@@ -7,7 +7,7 @@ import { TopicRegistry } from "../../sql/registry/topic_registry.ts";
 import { MemoryCluster } from "../../../testing/fixtures/sql_world.ts";
 import { freePorts } from "../../../testing/free_ports.ts";
 import { HttpRegistry } from "./http_registry.ts";
-import { serveRegistry } from "./registry_server.ts";
+import { respondFrom, serveRegistry } from "./registry_server.ts";
 
 const { clock, net } = denoHost();
 const NO_TLS = {
@@ -29,7 +29,7 @@ async function withServer(
     address: { host: "127.0.0.1", port: freePorts() },
     tls: null,
     hostNames: () => [],
-    registry: () => registry,
+    respond: (exchange, user) => respondFrom(registry, exchange, user),
     authenticate: (_, serve) =>
       serve({ require: (_, topic) => void written.push(topic) }),
   });

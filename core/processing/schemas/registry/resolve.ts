@@ -5,6 +5,7 @@ import { REFERENCES_MAX } from "../limits.ts";
 import type { RegisteredSchema } from "../store.ts";
 import { type Registry, RegistryError, type SchemaJson } from "./registry.ts";
 import { parseSchema } from "../parse_schema.ts";
+import { checkSourceLength } from "../schema_size.ts";
 import type { Schema } from "../schema.ts";
 
 /** @throws {SchemaError} If there are too many references. */
@@ -59,7 +60,7 @@ export interface Versions {
  *
  * @throws {SchemaError} If one does not exist, or there are too many.
  */
-export function referencedTexts(
+function referencedTexts(
   versions: Versions,
   json: SchemaJson,
 ): Map<string, string> {
@@ -90,11 +91,13 @@ export function parseWithReferences(
   isStrict: boolean,
 ): Schema {
   try {
-    return parseSchema({
+    const source = {
       kind: json.schemaType ?? "AVRO",
       text: json.schema,
       references: referencedTexts(versions, json),
-    }, { isStrict });
+    };
+    checkSourceLength(source);
+    return parseSchema(source, { isStrict });
   } catch (error) {
     throw error instanceof SchemaError
       ? new RegistryError(42201, error.message)

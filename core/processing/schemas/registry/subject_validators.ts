@@ -4,31 +4,55 @@ import type { Clock } from "../../../platform/host/host.ts";
 import { SchemaError, SchemaMismatchError } from "../errors.ts";
 import { FRAME_BYTES } from "../framing.ts";
 import { loadFormat, parseSchema } from "../parse_schema.ts";
-import type { Schema, ValidatorOptions } from "../schema.ts";
+import { checkSourceLength, sourceLength } from "../schema_size.ts";
+import type { ValidatorOptions } from "../schema.ts";
 import type { Registry } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
 import { isSameSource, type RegisteredSchema } from "../store.ts";
 
 /** After this time, a schema's subjects are fetched again in the background. */
 const REFRESH_MS = 30_000;
-const CACHED_MAX = 1000;
+const CACHED_MAX = { count: 1000, length: 8_000_000 };
 
 /** The subject of a key or value; `recordName` gives the full name of its type. */
 export type SubjectOf = (recordName: () => string) => string;
 
-interface Entry {
-  readonly source: RegisteredSchema;
-  readonly schema: Schema;
-  readonly validate: (payload: Uint8Array) => void;
+export interface FoundSchema {
   readonly subjects: ReadonlySet<string>;
-  fetchedMs: number;
+  /** `null` for a schema that this thread must not compile. */
+  readonly source: RegisteredSchema | null;
+}
+
+/** Validation needs a schema whose source is `null`. */
+export class CostlySchemaError extends Error {}
+
+interface Compiled {
+  /** `Infinity` if it was not compiled. */
+  readonly compileMs: number;
+  recordName(payload: Uint8Array): string;
+  validate(payload: Uint8Array): void;
+}
+
+type Entry = FoundSchema & Compiled & { fetchedMs: number };
+
+/** `null` if no subject has the schema. */
+export async function findSchema(
+  registry: Registry,
+  id: number,
+): Promise<FoundSchema | null> {
+  const subjects = new Set(await registry.subjects(id));
+  const source = subjects.size === 0 ? null : await schemaById(registry, id);
+  return source && { subjects, source };
 }
 
 export class SubjectValidators {
+  /** Least recently fetched first. */
   readonly #entries = new Map<number, Entry>();
+  /** The length of their sources. */
+  #length = 0;
 
   constructor(
-    private readonly registry: Registry,
+    private readonly find: (id: number) => Promise<FoundSchema | null>,
     private readonly clock: Clock,
     private readonly options: ValidatorOptions,
   ) {}
@@ -38,8 +62,8 @@ export class SubjectValidators {
    * accepted as soon as it is registered.
    *
    * @returns A promise only if the registry must be asked first.
-   * @throws {SchemaMismatchError | SchemaError} If the bytes are invalid. Any other error means
-   * that the registry is unavailable.
+   * @throws {SchemaMismatchError | SchemaError} If the bytes are invalid. Any other error
+   * except `CostlySchemaError` means that the registry is unavailable.
    */
   validate(
     id: number,
@@ -47,19 +71,19 @@ export class SubjectValidators {
     subjectOf: SubjectOf,
   ): Promise<void> | void {
     const payload = bytes.subarray(FRAME_BYTES);
-    const subjectBy = ({ schema }: Entry) =>
-      subjectOf(() => schema.recordName(payload));
+    const subjectBy = (entry: Entry) =>
+      subjectOf(() => entry.recordName(payload));
     const cached = this.#entries.get(id);
     if (cached?.subjects.has(subjectBy(cached))) {
       const nowMs = this.clock.monotonicMs();
       if (nowMs - cached.fetchedMs > REFRESH_MS) {
         cached.fetchedMs = nowMs;
         // If the registry is down, the cached schema stays in use.
-        this.#fetch(id).catch(() => {});
+        this.fetch(id).catch(() => {});
       }
       return cached.validate(payload);
     }
-    return this.#fetch(id).then((entry) => {
+    return this.fetch(id).then((entry) => {
       if (entry === null) {
         throw new SchemaMismatchError(`the registry has no schema ${id}`);
       }
@@ -71,42 +95,78 @@ export class SubjectValidators {
     });
   }
 
-  async #fetch(id: number): Promise<Entry | null> {
-    const subjects = new Set(await this.registry.subjects(id));
-    const parsed = subjects.size === 0 ? null : await this.#parse(id);
-    this.#entries.delete(id);
-    if (parsed === null) return null;
-    const [oldest] = this.#entries.keys();
-    if (this.#entries.size >= CACHED_MAX) this.#entries.delete(oldest);
-    const entry = { ...parsed, subjects, fetchedMs: this.clock.monotonicMs() };
+  /** Looks a schema up again, and compiles it if it is new. */
+  async fetch(id: number): Promise<Entry | null> {
+    const found = await this.find(id);
+    if (found === null) {
+      this.#remove(id);
+      return null;
+    }
+    const { source } = found;
+    if (source) await loadFormat(source.kind, this.options, this.clock);
+    // An external registry that was restored may give the id to another schema.
+    const known = this.#entries.get(id);
+    const isKnown = source && known?.source &&
+      isSameSource(known.source, source);
+    const entry = {
+      ...isKnown ? known : this.#compile(source),
+      ...found,
+      fetchedMs: this.clock.monotonicMs(),
+    };
+    this.#remove(id);
+    for (const oldest of this.#entries.keys()) {
+      if (
+        this.#entries.size < CACHED_MAX.count &&
+        this.#length < CACHED_MAX.length
+      ) break;
+      this.#remove(oldest);
+    }
     this.#entries.set(id, entry);
+    this.#length += lengthOf(entry);
     return entry;
   }
 
-  async #parse(
-    id: number,
-  ): Promise<Pick<Entry, "source" | "schema" | "validate"> | null> {
-    const source = await schemaById(this.registry, id);
-    if (source === null) return null;
-    // An external registry that was restored may give the id to another schema.
-    const known = this.#entries.get(id);
-    if (known && isSameSource(known.source, source)) return known;
-    await loadFormat(source.kind, this.clock);
-    const schema = parseSchema(source);
+  #remove(id: number): void {
+    this.#length -= lengthOf(this.#entries.get(id));
+    this.#entries.delete(id);
+  }
+
+  /** A failure is cached too, so that each retry does not compile the schema again. */
+  #compile(source: RegisteredSchema | null): Compiled {
+    if (source === null) return failing(new CostlySchemaError());
+    const startMs = this.clock.monotonicMs();
     try {
-      return { source, schema, validate: schema.validator(this.options) };
+      checkSourceLength(source);
+      const schema = parseSchema(source);
+      const validate = schema.validator(this.options);
+      return {
+        compileMs: this.clock.monotonicMs() - startMs,
+        recordName: (payload) => schema.recordName(payload),
+        validate,
+      };
     } catch (cause) {
       const reason = cause instanceof RangeError
         ? "it has too many properties or alternatives in one place; split it with $ref"
         : (cause as Error).message;
-      // The failure is cached, so that each retry does not compile the schema again.
-      const validate = () => {
-        throw new SchemaError(
-          `schema ${id} cannot be used for validation: ${reason}`,
-          { cause },
-        );
-      };
-      return { source, schema, validate };
+      return failing(
+        new SchemaError(
+          `schema ${source.id} cannot be used for validation: ${reason}`,
+        ),
+      );
     }
   }
+}
+
+/** A schema that failed to compile holds no code, and must not evict those that do. */
+function lengthOf(entry: Entry | undefined): number {
+  return entry?.source && entry.compileMs < Infinity
+    ? sourceLength(entry.source)
+    : 0;
+}
+
+function failing(error: Error): Compiled {
+  const fail = () => {
+    throw error;
+  };
+  return { compileMs: Infinity, recordName: fail, validate: fail };
 }
