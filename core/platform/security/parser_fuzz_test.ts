@@ -18,6 +18,10 @@ import {
   testAuthority,
   tlsClient,
 } from "../../testing/fixtures/certificates.ts";
+import { RegistryState } from "../../processing/schemas/registry/registry_state.ts";
+import { parseDefinition } from "../../tools/apply/definition.ts";
+import { checkManifest, parseJson } from "../../tools/backup/format/limits.ts";
+import type { Manifest } from "../../tools/backup/format/manifest.ts";
 import { Reader } from "../wire/reader.ts";
 import { CLIENT_PLACE, DigestClient, DigestServer } from "./sasl/digest_md5.ts";
 import { parseJaasFile } from "./sasl/jaas.ts";
@@ -178,6 +182,31 @@ const PARSERS: Record<
     (text) => {
       const stream = new JavaReader(new Reader(encodeLatin1(text)));
       return JMX_VALUES.map(() => stream.next());
+    },
+  ],
+  "apply file": [
+    "x-a: &a {retention.ms: 1}\ntopics:\n- {name: t, partitions: 2, config: {<<: [*a]}}\n" +
+    "users: [{name: u}]\nquotas:\n  - user: u\n    produce: 1MB/s\n",
+    ["ConfigError", "UsageError"],
+    (text) => parseDefinition(text, "file"),
+  ],
+  "backup manifest": [
+    '{"topics":[{"name":"t","configs":{},"defaults":{},"partitions":[{"startOffset":0,"endOffset":1,"rolledBack":[],' +
+    '"index":[{"level":1,"baseOffset":0,"endOffset":1,"blob":{"pack":"p","position":0,"sizeBytes":1}}]}]}],' +
+    '"offsets":[],"acls":[],"quotas":[],"users":[],"warnings":[],"timeMs":1}',
+    ["TypeError", "SyntaxError"],
+    (text) => checkManifest(parseJson(encodeLatin1(text)) as Manifest),
+  ],
+  "record of _schemas": [
+    String
+      .raw`{"subject":"s","version":1,"id":1,"schema":"{\"type\":\"int\"}","references":[{"name":"n","subject":"s","version":1}],"metadata":{"a":[1]}}`,
+    [],
+    (text) => {
+      const state = new RegistryState();
+      const key = encodeLatin1('{"keytype":"SCHEMA","subject":"s"}');
+      for (const value of [text, PARSERS["record of _schemas"][0], text]) {
+        state.apply(key, encodeLatin1(value));
+      }
     },
   ],
   "HTTP request": [

@@ -124,4 +124,8 @@ Deno.test("a file's size, depth and aliases are limited", async () => {
     parseDefinition(" ".repeat(9 * 2 ** 20), "f"),
     /is larger than/,
   );
+  await rejects(
+    parseDefinition(`[${",".repeat(1_000_001)}]`, "f"),
+    /more than 1000000 values: split/,
+  );
 });

@@ -67,6 +67,17 @@ function checkSize(yaml: Source["yaml"], text: string, source: string): void {
       { position: { source } },
     );
   }
+  if (text.length > VALUES_MAX) {
+    // Unlike the parser, the lexer keeps nothing. Each of these tokens stands for a value.
+    let count = 0;
+    for (const token of new yaml.Lexer().lex(text)) {
+      if (!/^[-,:?]$/.test(token) || ++count <= VALUES_MAX) continue;
+      throw new ConfigError(
+        `has more than ${VALUES_MAX} values: split it into several files`,
+        { position: { source } },
+      );
+    }
+  }
   const parser = new yaml.Parser();
   for (const token of new yaml.Lexer().lex(text)) {
     Array.from(parser.next(token));

@@ -1,6 +1,7 @@
 // The largest files that kq apply and kq backup read, and the most costly small ones.
 
-import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { concatBytes, encodeUtf8 } from "../../../core/platform/base/bytes.ts";
+import { crc32c } from "../../../core/platform/base/crc32c.ts";
 import { MIB } from "../../../core/platform/base/units.ts";
 import { compress } from "../../../core/platform/compress/codecs.ts";
 
@@ -12,6 +13,7 @@ export const APPLY_FILES: Readonly<Record<string, () => string>> = {
       (_, i) =>
         `  - name: topic-${i}\n    partitions: 3\n    config:\n      retention.ms: 60000\n`,
     ).join("") + "  - name: topic-0\n",
+  "a million values": () => `topics: [${"a,".repeat(999_990)}]`,
   "8 MiB of values": () => `topics: [${"a,".repeat(4 * MIB - 10)}]`,
   "nested merges": () =>
     "topics:\n  - { name: t0, config: &c0 { retention.ms: 1 } }\n" + Array.from(
@@ -26,9 +28,12 @@ export const APPLY_FILES: Readonly<Record<string, () => string>> = {
 /** The JSON of a manifest, before compression. */
 export const MANIFESTS: Readonly<Record<string, () => string>> = {
   "most values": () => `{"topics":[${"{},".repeat(990_000)}{}]}`,
-  "longest text": () => `{"topics":"${"x".repeat(32 * MIB)}"}`,
+  "longest text": () => `{"topics":"${"x".repeat(32 * MIB - 20)}"}`,
 };
 
+/** A manifest as a repository stores it. */
 export function packedManifest(json: string): Uint8Array {
-  return compress("gzip", encodeUtf8(json), { level: 1 });
+  const body = compress("gzip", encodeUtf8(json), { level: 1 });
+  const checksum = (crc32c(body) >>> 0).toString(16).padStart(8, "0");
+  return concatBytes([encodeUtf8(`kq-backup 1 plain ${checksum}\n`), body]);
 }
