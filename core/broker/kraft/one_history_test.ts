@@ -3,7 +3,7 @@ import { createAdmin } from "../../client/admin.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { roleOf } from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
-import { until } from "../../testing/fixtures/broker_fixture.ts";
+import { batchOf, produceOne, until } from "../../testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../testing/fixtures/command_world.ts";
 import {
   type KraftWorld,
@@ -331,6 +331,50 @@ Deno.test("a running broker notices that a restored voter lacks an election that
       match(logOf(world), /^2: .*older than this broker's copy/m);
     },
   ));
+
+Deno.test("a restored voter's old registrations do not keep the newer replicas out of the election", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => ({
+      ...DYNAMIC,
+      "unclean.leader.election.enable": "true",
+      "broker.session.timeout.ms": 20_000,
+    });
+    await startWithTopic(world);
+    for (const id of [2, 3]) await world.removeVoter(1, id);
+    await world.stop(1);
+    const volume = world.snapshot(1);
+    await world.start([1]);
+    // A broker replaces its latest registration by itself, but not an earlier one.
+    for (const id of [2, 3]) {
+      await world.stop(id);
+      await world.start([id]);
+    }
+    await sleep(world.host.clock, 1500);
+    const { leader } =
+      world.broker(1).cluster.image.topics.get("t")!.partitions[0];
+    await produceOne(await world.connect(leader), "t", batchOf(["a"]));
+    await sleep(world.host.clock, 1500);
+    for (const id of world.ids) world.kill(id);
+    world.restore(1, volume);
+    await world.start();
+    await sleep(world.host.clock, 10_000);
+    for (const id of world.ids) {
+      equal(world.broker(id).logDirs.log("t", 0)!.logEndOffset, 1);
+    }
+  }));
+
+Deno.test("a node that was restored from a snapshot starts after a power cut", () =>
+  withKraftWorld(THREE, async (world) => {
+    await startWithTopic(world);
+    const volume = world.snapshot(1);
+    world.kill(1);
+    world.restore(1, volume);
+    world.machine(1).disk.crash("lost");
+    world.machine(1).restart();
+    deepEqual(world.snapshot(1), volume);
+    await world.start([1]);
+    ok(hasTopic(world, 1));
+  }));
 
 Deno.test("the only voter loses its disk, and the running brokers rebuild the metadata", () =>
   withKraftWorld(THREE, async (world) => {
