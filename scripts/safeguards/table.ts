@@ -171,6 +171,13 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     without: "false",
     caughtBy: { testFile: ONE_HISTORY_TEST, test: "has not counted yet" },
   },
+  "restored-registration": {
+    file: "replication/controller/metadata_recovery/metadata_recovery.ts",
+    expression:
+      "await deleteTreeOperations(znodes, brokerPath(broker.brokerId))",
+    without: "[]",
+    caughtBy: { testFile: ONE_HISTORY_TEST, test: "old registrations" },
+  },
   "registration-watch": {
     file: "replication/metadata/registration.ts",
     expression: 'state === "connected"',
@@ -224,6 +231,15 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     caughtBy: {
       testFile: "log/directories/log_directory_test.ts",
       test: "never reuses a folder",
+    },
+  },
+  "stream-state-case": {
+    file: "processing/streams/state/instance_state.ts",
+    expression: "isOfNamesake(own, applicationId)",
+    without: "false",
+    caughtBy: {
+      testFile: "processing/streams/state/instance_state_test.ts",
+      test: "differ only in case",
     },
   },
   // Progress and health
