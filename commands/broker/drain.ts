@@ -201,7 +201,13 @@ async function remainingDuties(
         "undelete those topics and drain again, or let them expire (kq topic list --deleted)",
     );
   }
-  for (const { id } of (await quorumHealth(admin)).voters) {
+  const { voters, isQuorumDown } = await quorumHealth(admin);
+  if (isQuorumDown) {
+    duties.push(
+      "the metadata quorum does not respond: check with kq kraft status that no drained node is a voter before you stop it",
+    );
+  }
+  for (const { id } of voters) {
     if (!ids.includes(id)) continue;
     duties.push(
       `node ${id} is still a voter of the metadata quorum: run kq kraft remove-voter ${id} before you stop it`,

@@ -54,7 +54,9 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const hidden = await hiddenByAcls(admin, "topics");
   const data = await dataHealth(admin, liveBrokers);
   // Last, because a request that waits for a quorum delays all others on its connection.
-  const { voters, problems: quorumProblems } = await quorumHealth(admin);
+  const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
+    admin,
+  );
   const missing = new Set(
     partitions.flatMap(({ replicas }) => replicas)
       .filter((id) => !liveBrokers.has(id)),
@@ -79,6 +81,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     tolerance: faultTolerance({
       brokers,
       voters,
+      isQuorumDown,
       partitions,
       minInSync: facts.minInSync,
     }),

@@ -85,10 +85,12 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
       equal(order.exitCode, 3);
       match(order.stdout, /no majority of voters/);
       world.kill(3);
-      match(
-        (await clusterHealth(admin)).problems.join("\n"),
-        /the metadata quorum does not respond/,
-      );
+      const down = await clusterHealth(admin);
+      match(down.problems.join("\n"), /the metadata quorum does not respond/);
+      deepEqual(down.tolerance.nodes, {
+        failureCount: 0,
+        limitedBy: "the metadata quorum",
+      });
       await world.start([3]);
       admin.close();
     },

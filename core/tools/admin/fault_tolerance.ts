@@ -37,12 +37,14 @@ interface Group {
 }
 
 export function faultTolerance(
-  { brokers, voters, partitions, minInSync }: {
+  { brokers, voters, isQuorumDown = false, partitions, minInSync }: {
     readonly brokers: readonly Pick<
       ClusterNode,
       "id" | "host" | "port" | "rack"
     >[];
     readonly voters: readonly Voter[];
+    /** Its voters are unknown then, and it survives nothing. */
+    readonly isQuorumDown?: boolean;
     readonly partitions: readonly DescribedPartition[];
     readonly minInSync: ReadonlyMap<string, number>;
   },
@@ -74,7 +76,7 @@ export function faultTolerance(
     members: isr.filter((id) => of.has(id)),
     neededCount: Math.min(minInSync.get(topic) ?? 1, replicas.length),
   }));
-  if (voters.length > 0) {
+  if (voters.length > 0 || isQuorumDown) {
     const members = voters.filter(({ isOnline }) => isOnline).map(({ id }) =>
       id
     );

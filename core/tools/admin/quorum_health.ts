@@ -29,6 +29,8 @@ export interface Voter {
 export interface QuorumHealth {
   /** Empty if there is no such quorum, it does not respond, or this user may not describe it. */
   readonly voters: readonly Voter[];
+  /** Whether there is a quorum that does not respond. */
+  readonly isQuorumDown: boolean;
   /** One line each. */
   readonly problems: readonly string[];
 }
@@ -42,12 +44,14 @@ export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
       `the metadata quorum does not respond, so topics, leaders and ISRs cannot change: ${
         asError(error).message
       }`;
-    return { voters: [], problems: [problem] };
+    return { voters: [], isQuorumDown: true, problems: [problem] };
   }
   const offline = voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
     id
   );
-  if (offline.length === 0) return { voters, problems: [] };
+  if (offline.length === 0) {
+    return { voters, isQuorumDown: false, problems: [] };
+  }
   const subject = offline.length === 1
     ? `voter ${offline[0]} is`
     : `voters ${offline.join(", ")} are`;
@@ -56,7 +60,7 @@ export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
       voters.length - offline.length
     } of its ${voters.length} voters, ` +
     `and needs ${majorityOf(voters.length)} (${offlineVoterAdvice(offline)})`;
-  return { voters, problems: [problem] };
+  return { voters, isQuorumDown: false, problems: [problem] };
 }
 
 /** The voters by id, as the quorum's leader reports them. */
