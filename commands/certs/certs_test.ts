@@ -2,6 +2,8 @@
 // certificates.
 
 import { equal, match } from "node:assert/strict";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
+import type { Disk } from "../../core/platform/host/host.ts";
 import {
   runCommand,
   startTestBroker,
@@ -71,6 +73,23 @@ Deno.test("certificates from kq certs create identify principals for authorizati
     } finally {
       await broker.stop();
     }
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("a client's certificate replaces no other on a file system that ignores case", async () => {
+  const folder = await Deno.makeTempDir();
+  const host = denoHost();
+  const disk: Disk = Object.create(host.disk);
+  disk.stat = (path) => host.disk.stat(path.replace("Server", "server"));
+  try {
+    const { exitCode, stderr } = await runCommand(
+      ["certs", "create", folder, "--host", "localhost", "--client", "Server"],
+      { host: { ...host, disk } },
+    );
+    equal(exitCode, 3);
+    match(stderr, /Server.pem would replace another certificate/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

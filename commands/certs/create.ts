@@ -134,6 +134,7 @@ export default command({
       write("server.properties", serverLines(directory, hosts[0]));
     }
     for (const name of clients) {
+      rejectNamesake(host.disk, directory, `${name}.pem`);
       sign(`${name}.pem`, { name });
       for (const file of clientFiles(directory, name)) {
         write(file.name, file.text);
@@ -241,6 +242,17 @@ function checkClient(name: string): void {
   throw new UsageError(
     "--client: expected a name of letters, digits and .@_-, other than ca and " +
       `server, got ${JSON.stringify(name)}`,
+  );
+}
+
+/** On a file system that ignores case, `Alice.pem` would replace the private key in `alice.pem`. */
+function rejectNamesake(disk: Disk, directory: string, name: string): void {
+  const path = `${directory}/${name}`;
+  if (disk.stat(path) === null || disk.list(directory).includes(name)) return;
+  throw new ExitError(
+    ExitCode.REFUSED,
+    `${path} would replace another certificate, because this file system ` +
+      "ignores case: use another --client name",
   );
 }
 
