@@ -3,7 +3,11 @@ import { createAdmin } from "../../client/admin.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { roleOf } from "../../ensemble/server/server_view.ts";
 import { sleep } from "../../platform/host/host.ts";
-import { batchOf, produceOne, until } from "../../testing/fixtures/broker_fixture.ts";
+import {
+  batchOf,
+  produceOne,
+  until,
+} from "../../testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../testing/fixtures/command_world.ts";
 import {
   type KraftWorld,

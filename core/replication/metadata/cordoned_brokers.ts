@@ -2,7 +2,7 @@
 // drained, and those whose disk is full.
 
 import type { BrokerImage, ClusterImage } from "./cluster_image.ts";
-import { placesOf } from "./failure_domains.ts";
+import { placesOf, spreadOf } from "./failure_domains.ts";
 
 const KEY = "new.replicas.enable";
 
@@ -26,17 +26,19 @@ export function openBrokers(
   const open = all.filter(({ id }) => !isCordoned({ brokerConfigs }, id));
   const candidates = open.length < replicationFactor ? all : open;
   const { of, nodeOf } = placesOf(candidates);
-  const spreadOf = (chosen: readonly BrokerImage[]): number =>
-    [
-      chosen.length,
-      new Set(chosen.map(({ id }) => of.get(id))).size,
-      new Set(chosen.map(({ id }) => nodeOf.get(id))).size,
-    ].reduce((sum, count) => sum + Math.min(count, replicationFactor), 0);
+  const placeOf = ({ id }: BrokerImage) => ({
+    id,
+    domain: of.get(id)!,
+    node: nodeOf.get(id),
+  });
+  const scoreOf = (chosen: readonly BrokerImage[]): number =>
+    [chosen.length, ...spreadOf(chosen.map(placeOf))]
+      .reduce((sum, count) => sum + Math.min(count, replicationFactor), 0);
   // A replica on a full disk cannot stay in the ISR, so a partition gets as few as possible.
   let chosen = candidates;
   for (const full of candidates.filter(({ id }) => isDiskFull(id))) {
     const others = chosen.filter((broker) => broker !== full);
-    if (spreadOf(others) === spreadOf(chosen)) chosen = others;
+    if (scoreOf(others) === scoreOf(chosen)) chosen = others;
   }
   return chosen;
 }

@@ -42,6 +42,20 @@ export function placesOf(brokers: readonly PlacedBroker[]): BrokerPlaces {
   return { kind: "rack", of: byId(({ rack }) => rack!), nodeOf };
 }
 
+/** Over how many failure domains and nodes brokers are spread. One without a node counts by itself. */
+export function spreadOf(
+  brokers: readonly {
+    readonly id: number;
+    readonly domain: string;
+    readonly node?: string;
+  }[],
+): [domainCount: number, nodeCount: number] {
+  return [
+    new Set(brokers.map(({ domain }) => domain)).size,
+    new Set(brokers.map(({ id, node }) => node ?? id)).size,
+  ];
+}
+
 /** The brokers that start and stop together, because they run from one file; each group sorted by id. */
 export function nodesOf<T extends PlacedBroker>(brokers: readonly T[]): T[][] {
   return [

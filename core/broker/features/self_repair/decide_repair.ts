@@ -8,6 +8,7 @@
 // others would, so only a new controller helps, and an operator has to provide that.
 
 import { MIB } from "../../../platform/base/units.ts";
+import { spreadOf } from "../../../replication/metadata/failure_domains.ts";
 import { offlineVoterAdvice } from "../../../replication/metadata/quorum_voters.ts";
 import { brokerList } from "../../../replication/metadata/replica_logs.ts";
 import {
@@ -189,10 +190,9 @@ function replaceDead(input: RepairInput): RepairDecision {
 
 function spreadDomains(input: RepairInput): RepairDecision | null {
   const { live, partitions } = input;
-  const open = live.filter(({ isCordoned }) => !isCordoned).map(({ id }) => id);
-  const possible = spreadOf(live, open);
+  const possible = spreadOf(live.filter(({ isCordoned }) => !isCordoned));
   const crowded = partitions.filter(({ replicas }) =>
-    spreadOf(live, replicas).some((count, level) =>
+    spreadOf(liveOf(live, replicas)).some((count, level) =>
       count < Math.min(replicas.length, possible[level])
     )
   );
@@ -313,15 +313,11 @@ function roomOf({ freeBytes, totalBytes }: LiveBroker, share: number): number {
   return freeBytes - totalBytes * (1 - share);
 }
 
-function spreadOf(
+function liveOf(
   live: readonly LiveBroker[],
   ids: readonly number[],
-): [domainCount: number, nodeCount: number] {
-  const brokers = live.filter(({ id }) => ids.includes(id));
-  return [
-    new Set(brokers.map(({ domain }) => domain)).size,
-    new Set(brokers.map(({ id, node }) => node ?? id)).size,
-  ];
+): LiveBroker[] {
+  return live.filter(({ id }) => ids.includes(id));
 }
 
 /** Positive if the replicas will be in more failure domains, or in as many but on more nodes. */
@@ -329,7 +325,7 @@ function spreadGain(
   live: readonly LiveBroker[],
   { from, to }: PlannedMove,
 ): number {
-  const [before, after] = [spreadOf(live, from), spreadOf(live, to)];
+  const [before, after] = [from, to].map((ids) => spreadOf(liveOf(live, ids)));
   return after[0] - before[0] || after[1] - before[1];
 }
 
