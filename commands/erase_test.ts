@@ -118,12 +118,10 @@ Deno.test("the manual's erase procedure leaves no byte of a value", async () => 
     await scene.kq("topic undelete users --as old");
     await scene.kq("topic delete old --purge --yes");
     // 4: logs that are set aside.
-    for (const { disk, host } of scene.machines) {
-      const folders = disk.paths().flatMap((path) =>
-        /^.*\/users-\d+\.\w+-stray/.exec(path) ?? []
-      );
-      for (const folder of new Set(folders)) host.disk.removeTree(folder);
-    }
+    await scene.kq("log purge users orders --dry-run");
+    await scene.kq("log purge orders --yes");
+    equal(scene.places().includes("b2 users-stray"), true);
+    await scene.kq("log purge users --yes");
     // 6: backups.
     await scene.kq(`backup create --to ${BACKUPS} --full`);
     await scene.kq(

@@ -14,6 +14,7 @@ import {
 } from "../core/testing/scenarios/commands/cases.ts";
 import {
   type CommandFault,
+  DENIED,
   FAULTS,
   QUORUM_FAULTS,
 } from "../core/testing/scenarios/commands/faults.ts";
@@ -25,7 +26,9 @@ import {
 } from "../core/testing/scenarios/commands/terminal.ts";
 import {
   attemptCase,
+  consoleCases,
   effectOf,
+  labelOf,
   onBrokers,
   type Outcome,
   prepareCases,
@@ -34,6 +37,7 @@ import {
   violation,
 } from "../core/testing/scenarios/commands/trial.ts";
 import { ExitCode } from "../core/tools/cli/exit_code.ts";
+import { type CommandResult } from "../core/testing/fixtures/command_world.ts";
 
 const SELECTED = new RegExp(Deno.env.get("KQ_CASES") ?? "");
 const HOW_TO_ADD =
@@ -70,11 +74,14 @@ const derived = loaded.filter(({ name }) =>
   ].join(" "),
 }));
 
-await defineTests("client command", onBrokers, [...CASES, ...derived], FAULTS);
-await defineTests<QuorumCluster>(
+const inConsole = await consoleCases(CASES);
+const clientCases = await selected([...CASES, ...derived, ...inConsole]);
+
+defineTests("client command", onBrokers, clientCases, FAULTS);
+defineTests<QuorumCluster>(
   "quorum command",
   (_cases, test) => QuorumCluster.run(test),
-  QUORUM_CASES,
+  await selected(QUORUM_CASES),
   QUORUM_FAULTS,
 );
 
@@ -86,26 +93,33 @@ function expectNone(found: readonly string[], advice = ""): void {
   equal(found.length, 0, [...found, advice].join("\n"));
 }
 
-async function defineTests<C extends Terminal>(
+async function selected(rows: readonly CommandCase[]): Promise<CommandCase[]> {
+  return (await prepareCases(rows)).filter((each) =>
+    SELECTED.test(labelOf(each))
+  );
+}
+
+function asDryRun(line: string): string {
+  return `${line.replace(/ --(execute|yes|dry-run)/, "")} --dry-run`;
+}
+
+function defineTests<C extends Terminal>(
   noun: string,
   stage: Stage<C>,
-  rows: readonly CommandCase[],
+  cases: readonly CommandCase[],
   faults: readonly CommandFault<C>[],
-): Promise<void> {
-  const cases = (await prepareCases(rows)).filter(({ line }) =>
-    SELECTED.test(line)
-  );
+): void {
   if (cases.length === 0) return;
   let healthyRun: Promise<Map<CommandCase, Outcome>> | undefined;
   const healthyOutcomes = () =>
     healthyRun ??= runCases(stage, cases).then((outcomes) => new Map(outcomes));
 
   Deno.test(`every ${noun} succeeds on a healthy cluster`, async () => {
-    const failed = [...await healthyOutcomes()].filter(([, { exitCode }]) =>
-      exitCode !== 0
-    )
-      .map(([{ line }, { stderr, stdout }]) =>
-        `kq ${line}: ${stderr || stdout}`.slice(0, 300)
+    const failed = [...await healthyOutcomes()].filter((
+      [{ mayFind }, { exitCode, stdout }],
+    ) => exitCode !== 0 && !(mayFind && stdout.includes('"found"')))
+      .map(([each, { stderr, stdout }]) =>
+        `${labelOf(each)}: ${stderr || stdout}`.slice(0, 300)
       );
     expectNone(failed, `For a new command, ${HOW_TO_ADD}.`);
   });
@@ -116,9 +130,9 @@ async function defineTests<C extends Terminal>(
       const outcomes = await runCases(stage, cases, fault, healthy);
       expectNone(outcomes.flatMap(([each, outcome]) => {
         const expected = healthy.get(each)!;
-        const text = expected.exitCode === 0 &&
+        const text = (expected.exitCode === 0 || each.mayFind) &&
           violation(each, fault, outcome, expected);
-        return text ? [`kq ${each.line}: ${text.trim()}`] : [];
+        return text ? [`${labelOf(each)}: ${text.trim()}`] : [];
       }));
     });
   }
@@ -128,7 +142,9 @@ async function defineTests<C extends Terminal>(
     const found: string[] = [];
     await stage(cases, async (cluster) => {
       for (
-        const each of cases.filter(({ line }) => !line.startsWith("kafka-"))
+        const each of cases.filter(({ line, call }) =>
+          !line.startsWith("kafka-") && !call
+        )
       ) {
         for await (
           const text of previewMistakes(cluster, each, healthy.get(each)!)
@@ -148,9 +164,7 @@ async function* previewMistakes(
 ): AsyncGenerator<string> {
   const { flags, args } = (await commandOf(each.line).load()).default;
   const before = await effectOf(cluster, each);
-  const line = "dry-run" in flags
-    ? `${each.line.replace(/ --(execute|yes|dry-run)/, "")} --dry-run`
-    : each.line;
+  const line = "dry-run" in flags ? asDryRun(each.line) : each.line;
   if ("regex" in flags && args[0].many && !line.includes("--share")) {
     const { stderr } = await cluster.attempt(`${line} --regex no-such-name`);
     if (!stderr.includes("no-such-name")) {
@@ -175,8 +189,50 @@ async function* previewMistakes(
   }
 }
 
+// A viewer may only describe. A reader may also consume, and produce to its own topics.
+Deno.test("a dry run is denied exactly if the change is, and a restricted user changes all or nothing", async () => {
+  const withDryRun = loaded.filter(({ flags }) => "dry-run" in flags);
+  const cases = clientCases.filter(({ line, call }) =>
+    !call && !line.startsWith("kafka-") &&
+    withDryRun.some(({ name }) => name === commandOf(line).name)
+  );
+  const found: string[] = [];
+  await onBrokers(cases, async (cluster) => {
+    for (const each of cases) {
+      const before = await effectOf(cluster, each);
+      const isDenied = ({ exitCode, stderr }: CommandResult) =>
+        exitCode !== 0 && DENIED.test(stderr);
+      const dryRuns = [];
+      for (const user of ["viewer", "reader", "tenant"] as const) {
+        const line = asDryRun(each.line);
+        const result = await attemptCase(cluster, { ...each, line }, { user });
+        dryRuns.push({ user, result });
+      }
+      // The first user who succeeds changes the cluster, and so comes last.
+      dryRuns.sort((a, b) => +isDenied(b.result) - +isDenied(a.result));
+      for (const { user, result } of dryRuns) {
+        const real = await attemptCase(cluster, each, { user });
+        const report = (text: string) =>
+          found.push(`kq ${each.line} as ${user}: ${text}`.trim());
+        if (isDenied(result) !== isDenied(real)) {
+          report(
+            isDenied(real) ? real.stderr : `the dry run: ${result.stderr}`,
+          );
+        }
+        if (!isDenied(real)) break;
+        // A backup is a result: it has what the user could read.
+        if (each.line.startsWith("backup create")) continue;
+        if (await effectOf(cluster, each) !== before) report("changed a part");
+      }
+    }
+  });
+  expectNone(found);
+});
+
 Deno.test("every likely mistake fails or warns", () =>
   onBrokers([], async (cluster) => {
+    await cluster.fill("hanging");
+    await cluster.leaveHanging("hanging");
     const found: string[] = [];
     for (const slip of SLIPS.filter(({ line }) => SELECTED.test(line))) {
       for (const line of slip.setup ?? []) await cluster.kq(line);
@@ -224,7 +280,11 @@ Deno.test("a tenant's command succeeds within its own names, or with --allow-hid
   }));
 
 Deno.test("every command that the console runs has a case", () =>
-  expectNone([...ALLOWED_CALLS.keys()].filter(isExempt)));
+  expectNone(
+    [...ALLOWED_CALLS.keys()].filter((name) =>
+      !inConsole.some(({ call }) => call?.command === name)
+    ),
+  ));
 
 Deno.test("every changing command has --dry-run, and every listing has -o", () => {
   const found = loaded.flatMap(({ name, flags }) => [

@@ -345,6 +345,11 @@ export const commands: CommandTable = [
     load: () => import("./log/dump.ts"),
   },
   {
+    name: "log purge",
+    summary: "Delete the logs of a topic that brokers have set aside",
+    load: () => import("./log/purge.ts"),
+  },
+  {
     name: "log verify",
     summary: "Check segments and indexes of partitions on disk",
     load: () => import("./log/verify.ts"),

@@ -6,6 +6,7 @@ import { CommandCluster } from "../core/testing/scenarios/commands/world.ts";
 import { DoctorScene } from "../core/testing/fixtures/doctor_scene.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
+import { keepTail } from "../core/log/log_recovery/keep_tail.ts";
 
 /** Runs a command line, and checks its exit code and standard error. */
 type Expect = (
@@ -337,3 +338,48 @@ test("consume --group fails if the log is truncated below its end", async (clust
   deepEqual([exitCode, stdout], [1, "a\n"], stderr);
   match(stderr, /t:0 offset 1 .*truncated/);
 });
+
+test("a drain that is stuck says why", async (cluster) => {
+  await cluster.kq("topic create t --replica-assignment 3");
+  await cluster.kill([3]);
+  const stop = cluster.startInBackground("broker drain 3");
+  await cluster.sleep(15_000);
+  match((await stop()).stderr, /partitions moved; \S+:0: it has no leader/);
+});
+
+test(
+  "log purge deletes nothing while a broker is offline, and no replica",
+  async (cluster, expect) => {
+    await cluster.fill("t");
+    const { log } = cluster.brokers.broker(1).broker.partitions.get("t", 0);
+    await keepTail(cluster.brokers.host(1), log!, { offset: 0, note: "" });
+    const folders = () =>
+      cluster.kq("log purge t --dry-run --allow-partial -o name");
+    await cluster.kill([5]);
+    await expect(
+      "log purge t --yes",
+      1,
+      /broker 5 is offline[^]*nothing was changed/,
+    );
+    match(await folders(), /^t-0\.\w{32}-stray\n$/);
+    await cluster.kq("log purge t --yes --allow-partial");
+    equal(await folders(), "");
+    equal(await cluster.kq("consume t:0 --until-end"), "a\nb\nc\n");
+  },
+);
+
+test(
+  "log purge fails for a folder whose name lacks the end of its topic",
+  async (cluster, expect) => {
+    const topic = "t".repeat(220);
+    await cluster.fill(topic);
+    const { log } = cluster.brokers.broker(1).broker.partitions.get(topic, 0);
+    await keepTail(cluster.brokers.host(1), log!, { offset: 0, note: "" });
+    await expect(
+      `log purge ${topic} --yes`,
+      1,
+      /-stray does not show its whole/,
+    );
+    await expect("log purge t --yes", 0, /^warning: no broker/);
+  },
+);

@@ -90,6 +90,7 @@ function offlineKinds(directory: string): { readonly [column: string]: Kind } {
     note: () => {},
     fail: () => {},
     incomplete: () => {},
+    stopIfIncomplete: () => {},
     confirm: () => Promise.resolve(false),
   };
   const fileAt = (path: string) => ({

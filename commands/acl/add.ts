@@ -32,6 +32,7 @@ import {
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { aclMistake, aclName, readAcls } from "../../core/tools/admin/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Adds ACLs that allow an operation, or deny it with --deny: one " +
@@ -90,6 +91,7 @@ export default command({
         ? entries.map(() => null)
         : await admin.createAcls(entries);
       if (flags["dry-run"]) {
+        await requireAlterCluster(admin);
         const existing = new Set((await readAcls(admin)).map(aclName));
         for (const entry of entries) {
           const verb = existing.has(aclName(entry))

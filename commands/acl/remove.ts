@@ -30,6 +30,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { checkStaysClosed } from "../shared/access_settings.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details:
@@ -99,6 +100,7 @@ export default command({
       else if (!flags.force) await checkStaysClosed(context, admin, found);
       const removed: { entry: AclEntry; error: Error | null }[] = [];
       if (flags["dry-run"]) {
+        await requireAlterCluster(admin);
         removed.push(...found.map((entry) => ({ entry, error: null })));
         noteDryRun(context, "remove these ACLs");
       } else if (found.length > 0) {

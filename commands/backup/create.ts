@@ -46,6 +46,7 @@ import {
   incompleteIfHidden,
   warnIfHidden,
 } from "../../core/tools/admin/visibility.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 const WROTE = "wrote backup";
 const INTERVAL_MS = 5000;
@@ -150,6 +151,7 @@ export default command({
       });
       if (flags["dry-run"]) {
         const names = (await run.preview()).map(({ name }) => name);
+        await requireOnTopics(admin, "Read", names);
         return noteDryRun(
           context,
           `back up to ${repository.url}: ${names.join(", ") || "no topics"}`,

@@ -40,6 +40,10 @@ import type { Job } from "../../core/tools/backup/errors.ts";
 import type { Repository } from "../../core/tools/backup/format/repository.ts";
 import { withLease } from "../../core/tools/backup/leases.ts";
 import { paceOf } from "../shared/rate_flag.ts";
+import {
+  requireOnGroups,
+  requireOnTopics,
+} from "../../core/tools/admin/permissions.ts";
 
 const FLAGS = {
   ...fromFlags,
@@ -167,8 +171,13 @@ export default command({
           )
             .map(({ name }) => name);
           let isComplete = true;
-          if (flags["dry-run"]) context.note("dry run: nothing is changed");
-          else {
+          if (flags["dry-run"]) {
+            await requireOnTopics(admin, "Delete", doomed);
+            await requireOnTopics(admin, "Write", [...names.values()]);
+            const groups = restore.offsets.map(({ group }) => group);
+            await requireOnGroups(admin, "Read", groups);
+            context.note("dry run: nothing is changed");
+          } else {
             const question = `Delete and replace ${doomed.join(", ")}?`;
             if (
               doomed.length > 0

@@ -9,6 +9,7 @@ import type { MovePlan } from "../../core/replication/planner/plan_types.ts";
 import { targetOf } from "../../core/tools/reassignment/checks.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import { runMoves } from "../../core/tools/reassignment/execute.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export const dryRunFlag = {
   "dry-run": {
@@ -26,8 +27,10 @@ interface PlanFlags {
   readonly again: string;
 }
 
-export async function printPlan(
+/** Prints a plan, and checks that the user may execute it. */
+export async function previewPlan(
   context: CommandContext,
+  admin: Admin,
   plan: MovePlan,
   { rate, output }: Pick<PlanFlags, "rate" | "output">,
 ): Promise<void> {
@@ -38,6 +41,7 @@ export async function printPlan(
     rows: plan.moves.map((move) => ({ ...move })),
   });
   context.note(summaryOf(plan, rate));
+  await requireAlterCluster(admin);
 }
 
 /**

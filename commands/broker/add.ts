@@ -11,7 +11,7 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
+import { dryRunFlag, previewPlan, runPlan } from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
@@ -74,8 +74,9 @@ export default command({
         )
       );
       if (flags["dry-run"]) {
-        return await printPlan(context, plan, { rate, output: flags.output });
+        return await previewPlan(context, admin, plan, { ...flags, rate });
       }
+      context.stopIfIncomplete();
       await openBrokers(admin, ids, true);
       const begun = moving.filter(({ addingReplicas }) =>
         addingReplicas.some((id) => ids.includes(id))

@@ -19,7 +19,7 @@ import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { figureOf, mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
 import { quorumHealth } from "../../core/tools/admin/quorum_health.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { dryRunFlag, printPlan, runPlan } from "./_plan.ts";
+import { dryRunFlag, previewPlan, runPlan } from "./_plan.ts";
 import { targetOf } from "../../core/tools/reassignment/checks.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
@@ -67,7 +67,7 @@ export default command({
       let plan = planDrain(placement, ids);
       noteCrowding(context, placement, plan);
       if (flags["dry-run"]) {
-        return await printPlan(context, plan, { rate, output: flags.output });
+        return await previewPlan(context, admin, plan, { ...flags, rate });
       }
       const isExcluded = await openBrokers(admin, ids, false);
       for (let round = 0; round < ROUNDS_MAX; round++) {

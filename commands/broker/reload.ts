@@ -87,10 +87,11 @@ async function reload(admin: Admin, id: number, isDryRun: boolean) {
     operation: ConfigChange["operation"],
     some: typeof stores,
   ) => {
-    if (some.length === 0 || isDryRun) return null;
+    if (some.length === 0) return null;
     const changes = some.map(({ name, value }) => ({ name, value, operation }));
-    return (await admin.incrementalAlterConfigs([{ resource, changes }]))[0]
-      .error;
+    return (await admin.incrementalAlterConfigs([{ resource, changes }], {
+      validateOnly: isDryRun,
+    }))[0].error;
   };
   return {
     files: [...new Set(stores.map(({ value }) => value))],

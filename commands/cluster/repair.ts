@@ -45,17 +45,19 @@ export default command({
           nameField: "mode",
           rows: [row],
         });
-      } else if (flags["dry-run"]) {
-        noteDryRun(context, `change ${SETTING} from ${row.mode} to ${mode}`);
       } else {
         const [{ error }] = await admin.incrementalAlterConfigs([{
           resource: { type: ConfigResourceType.broker, name: "" },
           changes: [{ name: SETTING, operation: "set", value: mode }],
-        }]);
+        }], { validateOnly: flags["dry-run"] });
         if (error !== null) throw error;
-        context.note(
-          `${SETTING} is ${mode}; kq cluster repair shows the next step within 10 s`,
-        );
+        if (flags["dry-run"]) {
+          noteDryRun(context, `change ${SETTING} from ${row.mode} to ${mode}`);
+        } else {
+          context.note(
+            `${SETTING} is ${mode}; kq cluster repair shows the next step within 10 s`,
+          );
+        }
       }
       return ExitCode.DONE;
     });

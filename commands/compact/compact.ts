@@ -27,6 +27,7 @@ import {
 } from "./_replica_jobs.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details:
@@ -58,6 +59,7 @@ export default command({
       const partitions = await partitionsOf(admin, specs);
       const jobs = await planJobs(admin, partitions);
       if (flags["dry-run"]) {
+        await requireOnTopics(admin, "Alter", specs.map(({ topic }) => topic));
         await failUncompacted(admin, jobs);
         noteDryRun(
           context,

@@ -58,6 +58,11 @@ export interface GroupReading {
   readonly allowsPartial: boolean;
   /** Also matches topics created later; `null` if topics are named. */
   readonly pattern: RegExp | null;
+  /** Returns the offsets that open transactions still hold back. */
+  readonly awaitTransactions: (
+    admin: Admin,
+    partitions: readonly TopicPartition[],
+  ) => Promise<MissingRange[]>;
   readonly choose: (admin: Admin) => Promise<TopicPartition[]>;
 }
 
@@ -112,6 +117,7 @@ class GroupLoop {
   /** Partitions that had no leader at the start of a read with an end. */
   #skipped: ReadonlySet<string> = new Set();
   #offline: readonly TopicPartition[] = [];
+  #held: readonly MissingRange[] = [];
   /** The ids of the topics that `#ends` belong to. */
   readonly #topicIds = new Map<string, string>();
   /** Partitions of which this run has printed records. */
@@ -174,10 +180,11 @@ class GroupLoop {
     }
     await printer.end();
     await this.#context.out.flush();
-    const offline = this.#leftCount > 0 ? this.#offline : [];
     return exitCodeOfRead(
       this.#context,
-      incompleteRead(this.#missing, offline),
+      this.#leftCount > 0
+        ? incompleteRead([...this.#missing, ...this.#held], this.#offline)
+        : incompleteRead(this.#missing),
       this.#request.allowsPartial,
     );
   }
@@ -243,6 +250,11 @@ class GroupLoop {
     this.#offline = skippedPartitions(all, partitions);
     this.#skipped = new Set(this.#offline.map(partitionKey));
     for (const key of this.#skipped) this.#ends.set(key, -1);
+    this.#held = await lookingUp(
+      this.#context,
+      this.#admin.cluster,
+      () => this.#request.awaitTransactions(this.#admin, partitions),
+    );
     for (const limit of [to, now]) {
       if (limit === null) continue;
       const ends = await this.#resolve(partitions, limit);

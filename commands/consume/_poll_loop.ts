@@ -15,7 +15,10 @@ import type { RecordPrinter } from "./_record_printer.ts";
 import type { RecordDecoder } from "./_record_decoder.ts";
 import type { RecordSearch } from "./_record_search.ts";
 import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
-import { RangeReader } from "../../core/client/range_reader.ts";
+import {
+  type MissingRange,
+  RangeReader,
+} from "../../core/client/range_reader.ts";
 import {
   incompleteRead,
   readerOptions,
@@ -29,6 +32,8 @@ interface ReadingLoop {
   readonly readings: readonly Reading[];
   /** The partitions that were skipped because they had no leader. */
   readonly offline: readonly TopicPartition[];
+  /** The offsets behind transactions that were open at the start. */
+  readonly held: readonly MissingRange[];
   readonly allowsPartial: boolean;
   readonly printer: RecordPrinter;
   /** Selects the records to print; without it, all are printed. */
@@ -95,8 +100,9 @@ export async function readAll(
     }
   }
   // Any partitions may supply the records that --max-messages asks for.
-  const offline = leftCount > 0 ? loop.offline : [];
-  const incomplete = incompleteRead(reader.missing, offline);
+  const incomplete = leftCount > 0
+    ? incompleteRead([...reader.missing, ...loop.held], loop.offline)
+    : incompleteRead(reader.missing);
   // Ctrl-C is the normal end of a read that has no end offsets.
   const hasFailed = incomplete !== null && !loop.allowsPartial &&
     loop.readings.every(({ to }) => to < Infinity);

@@ -22,10 +22,8 @@ import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
 import {
   noteEarlyEnds,
-  noteHeldBack,
   noteStartsOutside,
   planReading,
-  uncommittedEnds,
 } from "../../core/tools/admin/read_plan.ts";
 import {
   onlinePartitions,
@@ -43,6 +41,7 @@ import {
   checkParquetFlags,
   parquetFlags,
 } from "../../core/tools/cli/args/parquet_flags.ts";
+import { awaitOpenTransactions } from "../../core/tools/admin/open_transactions.ts";
 
 const FLAGS = {
   "from-offset": {
@@ -128,8 +127,9 @@ const FLAGS = {
   "isolation-level": {
     kind: "choice",
     of: ["read_uncommitted", "read_committed"],
-    doc: "Whether to read open and aborted transactions; if not, the end is " +
-      "the last stable offset",
+    doc:
+      "Whether to read open and aborted transactions; if not, a read with an end " +
+      "waits for open ones for --timeout, and then exits with 5",
   },
   format: {
     kind: "text",
@@ -236,6 +236,16 @@ export default withBackupSource(command({
     const countMax = flags["max-messages"] ?? Infinity;
     const hasEnd = flags["until-end"] || expressions.to !== null;
     const limits = waitLimits(flags.timeout, hasEnd || countMax < Infinity);
+    const awaitTransactions = (
+      admin: Admin,
+      partitions: readonly TopicPartition[],
+    ) =>
+      hasEnd && isolationLevel === "read_committed"
+        ? awaitOpenTransactions(admin, partitions, {
+          to: expressions.to,
+          waitMs: flags["allow-partial"] ? 0 : limits.clusterMs,
+        })
+        : Promise.resolve([]);
     const isByHand = flags.partition.length > 0 ||
       args.some((text) => text.includes(":"));
     const group = flags.group ?? config.get("group.id");
@@ -290,6 +300,7 @@ export default withBackupSource(command({
         isByHand,
         allowsPartial: flags["allow-partial"],
         pattern: flags.regex ? anyOf(args) : null,
+        awaitTransactions,
         choose: (admin) => chosen(context, admin, args, flags),
       }).finally(() => decoder?.noteSkipped());
     }
@@ -314,11 +325,7 @@ export default withBackupSource(command({
       // already.
       const areLast = from.kind === "beforeEnd" &&
         countMax <= from.count * partitions.length;
-      const mayEndEarly = flags["until-end"] && expressions.to === null &&
-        isolationLevel === "read_committed";
-      const ends = mayEndEarly
-        ? await uncommittedEnds(admin, partitions)
-        : null;
+      const held = await saying(() => awaitTransactions(admin, partitions));
       const readings = await saying(() =>
         planReading(admin, {
           partitions,
@@ -337,7 +344,6 @@ export default withBackupSource(command({
             }),
         })
       );
-      if (ends !== null) noteHeldBack(context, readings, ends);
       noteStartsOutside(context, readings);
       noteEarlyEnds(
         context,
@@ -348,6 +354,7 @@ export default withBackupSource(command({
         consumer,
         readings,
         offline: skippedPartitions(all, partitions),
+        held,
         allowsPartial: flags["allow-partial"],
         printer: parquet ?? printer,
         search,

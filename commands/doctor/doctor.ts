@@ -6,6 +6,7 @@ import {
   connectionFlags,
   type FlagValues,
   outputFlags,
+  partialFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -50,8 +51,8 @@ export default command({
     "cluster. With FILE, checks that configuration and this machine, and " +
     "checks a cluster\n" +
     "only if a flag specifies one. Changes nothing.\n\n" +
-    "Exits with 1 if there are findings or a check fails, and with 7 if no " +
-    "broker responds.",
+    "Exits with 1 if there are findings, or a check fails or sees only a part of the cluster,\n" +
+    "and with 7 if no broker responds.",
   args: [{
     name: "FILE",
     doc: "A server.properties, or a zoo.cfg",
@@ -68,6 +69,7 @@ export default command({
     },
     ...keyFileFlags,
     ...brokerConfigFlags,
+    ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -107,7 +109,7 @@ export default command({
         async (
           admin,
         ) => [
-          ...await both(context, checks, files, admin),
+          ...await both(context, checks, files, admin, flags.only.length > 0),
           ...await ofBackups(admin),
         ],
       )
@@ -159,12 +161,17 @@ function rejectionOf({ message }: ConfigError): Outcome[] {
   }]);
 }
 
-/** If no broker is at its advertised address, the other checks would hang or describe another cluster. */
+/**
+ * If no broker is at its advertised address, the other checks would hang or describe another cluster.
+ *
+ * @param isSelection A full report says in `health` and `visibility` what its checks cannot see.
+ */
 async function both(
-  { host }: CommandContext,
+  { host, incomplete }: CommandContext,
   checks: readonly Check[],
   files: Examined,
   admin: Admin,
+  isSelection: boolean,
 ): Promise<Outcome[]> {
   const cluster = await ExaminedCluster.open(host, names, admin);
   const first = checks.filter((check) => networkChecks.includes(check));
@@ -175,9 +182,13 @@ async function both(
   const nobody = () =>
     Promise.reject(new NotAvailableError("no broker is reachable"));
   const rest = checks.filter((check) => !first.includes(check)).map((check) =>
-    lost.length < cluster.brokers.length
+    lost.length < cluster.metadata.nodes.size
       ? check
       : { ...check, ofCluster: check.ofCluster && nobody }
   );
-  return [...outcomes, ...await examine(rest, { ...files, cluster })];
+  outcomes.push(...await examine(rest, { ...files, cluster }));
+  if (isSelection && !outcomes.some(isUnwell)) {
+    for (const gap of await cluster.gaps()) incomplete(gap);
+  }
+  return outcomes;
 }

@@ -19,6 +19,7 @@ import {
   type TopicPartition,
 } from "../../core/client/metadata.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Makes the preferred (first) replica of each partition the " +
@@ -46,6 +47,7 @@ async function preview(
   admin: Admin,
   chosen: readonly TopicPartition[] | null,
 ): Promise<void> {
+  await requireAlterCluster(admin);
   const wanted = chosen && new Set(chosen.map(partitionKey));
   const topics = await admin.listTopics({ includeInternal: true });
   const described = await admin.describeTopics(topics.map(({ name }) => name));

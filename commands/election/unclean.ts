@@ -24,6 +24,7 @@ import {
   describeLoss,
 } from "../../core/replication/metadata/replica_logs.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Elects an out-of-sync replica as leader if no in-sync replica is " +
@@ -69,7 +70,7 @@ export default command({
       }
       const rest = await noteComparisons(context, admin, { leaderless, live });
       await noteLosses(context, admin, { leaderless: rest, live });
-      if (flags["dry-run"]) return;
+      if (flags["dry-run"]) return await requireAlterCluster(admin);
       const count = leaderless.length;
       const question =
         `Elect leaders for ${count} partition${count === 1 ? "" : "s"} and ` +

@@ -19,6 +19,9 @@ import {
   isActive,
   memberLabel,
 } from "../../core/tools/admin/groups.ts";
+import { deniedGroups } from "../../core/tools/admin/permissions.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { type Admin } from "../../core/client/admin.ts";
 
 export default command({
   details: "Deletes consumer groups and their offsets. A group with members " +
@@ -66,7 +69,7 @@ export default command({
         await requireConfirmation(context, flags.yes, question);
       }
       const results = names.length === 0 || flags["dry-run"]
-        ? described
+        ? await preview(admin, described)
         : await admin.deleteGroups(names);
       const items = results
         .map(({ group, error }) => ({ name: group, error }))
@@ -87,6 +90,20 @@ export default command({
       return reportItems(context, items);
     }),
 });
+
+/** The results that a deletion would have. */
+async function preview(
+  admin: Admin,
+  described: Awaited<ReturnType<Admin["describeGroups"]>>,
+): Promise<{ group: string; error: Error | null }[]> {
+  const names = described.map(({ group }) => group);
+  const denied = await deniedGroups(admin, "Delete", names);
+  return described.map(({ group, error, value }) => ({
+    group,
+    error: denied.get(group) ?? error ??
+      (isActive(value!) ? new KafkaError("NON_EMPTY_GROUP") : null),
+  }));
+}
 
 function isMissing(error: Error | null): boolean {
   return error !== null && "errorName" in error &&

@@ -145,6 +145,7 @@ export function runGroupScript<F extends GroupFlags>(
         throw new UsageError(`Group '${other}' is not a share group.`);
       }
     }
+    context.stopIfIncomplete();
     return await deleteGroups(context, admin, kind, names);
   });
 }

@@ -21,6 +21,8 @@ import {
 } from "./_quota_configs.ts";
 import { actionOf, expectAll, on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
+import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
+import { type ConfigChange } from "../../core/client/admin/types.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
 const RESOURCES: Readonly<
@@ -201,7 +203,7 @@ function changesOf(
 }
 
 async function alter(
-  { out }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   entities: readonly Entity[],
   changes: ReadonlyMap<string, string | null>,
@@ -215,18 +217,18 @@ async function alter(
   if (Object.hasOwn(QUOTA_TYPES, type)) {
     await alterQuotas(admin, entities, changes);
   } else {
+    const resource = { type: RESOURCES[type][0], name: name ?? "" };
+    const list = [...changes].map(([name, value]): ConfigChange => ({
+      name,
+      value,
+      operation: value === null ? "delete" : "set",
+    }));
+    await checkDeletedConfigs(context, admin, [resource], list);
     expectAll(
-      await admin.incrementalAlterConfigs([{
-        resource: { type: RESOURCES[type][0], name: name ?? "" },
-        changes: [...changes].map(([name, value]) => ({
-          name,
-          value,
-          operation: value === null ? "delete" : "set",
-        })),
-      }]),
+      await admin.incrementalAlterConfigs([{ resource, changes: list }]),
     );
   }
-  await out.line(completion(entities[0]));
+  await context.out.line(completion(entities[0]));
 }
 
 function completion({ type, name }: Entity): string {

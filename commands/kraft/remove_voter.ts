@@ -21,6 +21,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 
@@ -36,7 +37,10 @@ export default command({
       throw new UsageError(`ID: expected a node id, got ${JSON.stringify(id)}`);
     }
     if (flags["dry-run"]) {
-      checkRemoval(await withAdmin(context, flags, readVoters), Number(id));
+      await withAdmin(context, flags, async (admin) => {
+        await requireAlterCluster(admin);
+        checkRemoval(await readVoters(admin), Number(id));
+      });
       return noteDryRun(context, `remove voter ${id}`);
     }
     const { errorCode, errorMessage } = await withAdmin(

@@ -24,6 +24,7 @@ import {
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
 import { requireConfirmation } from "../../core/tools/admin/connect.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 const promoteFlags = { ...askingFlags, ...lookFlags, ...outputFlags };
 
@@ -79,7 +80,11 @@ async function promote(
   }
   context.note(warningOf(promotion, link.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
-  if (flags["dry-run"]) return;
+  if (flags["dry-run"]) {
+    const names = costs.map(({ mirrored }) => mirrored.copyName);
+    await requireOnTopics(link.target, "Alter", names);
+    return await requireOnTopics(link.target, "Write", names);
+  }
   await requireConfirmation(context, flags.yes, question);
   for (const group of await promotion.run()) {
     context.note(

@@ -32,6 +32,7 @@ import {
 } from "./_mirror.ts";
 import { requireConfirmation } from "../../core/tools/admin/connect.ts";
 import { paceOf } from "../shared/rate_flag.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 const returnFlags = {
   ...askingFlags,
@@ -87,6 +88,11 @@ export default command({
             pace,
             say: (line) => context.note(line),
           }, promoted);
+          if (flags["dry-run"]) {
+            const names = plan.ways.map(({ mirrored }) => mirrored.topic);
+            await requireOnTopics(link.source, "Alter", names);
+            await requireOnTopics(link.source, "Write", names);
+          }
           await comeBack(context, plan, link.flow, flags);
         } catch (error) {
           if (!(error instanceof InUse)) throw error;

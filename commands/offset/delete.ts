@@ -26,6 +26,10 @@ import {
   unmatchedItems,
 } from "./_committed.ts";
 import type { GroupOffset } from "../shared/offset_csv.ts";
+import {
+  requireOnGroups,
+  requireOnTopics,
+} from "../../core/tools/admin/permissions.ts";
 
 interface Deletion extends GroupOffset {
   readonly error: Error | null;
@@ -81,8 +85,10 @@ export default command({
           `${partial.group} is a share group, whose offsets are deleted per topic: use --topic ${partial.topic}`,
         );
       }
+      const groups = [...new Set(chosen.map(({ group }) => group))];
+      await requireOnGroups(admin, "Delete", groups);
+      await requireOnTopics(admin, "Read", chosen.map(({ topic }) => topic));
       if (chosen.length > 0 && !flags["dry-run"]) {
-        const groups = [...new Set(chosen.map(({ group }) => group))];
         const question = `Delete ${chosen.length} offsets of ${
           groups.length > 5 ? `${groups.length} groups` : groups.join(", ")
         }?`;

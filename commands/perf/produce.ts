@@ -18,6 +18,7 @@ import {
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { withAdminOf } from "../../core/tools/admin/connect.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Prints results in the format of kafka-producer-perf-test.",
@@ -72,7 +73,10 @@ export default command({
       const { length } = await withAdminOf(
         context,
         config,
-        (admin) => partitionsOf(admin, [{ topic, partitions: null }]),
+        async (admin) => {
+          await requireOnTopics(admin, "Write", [topic]);
+          return await partitionsOf(admin, [{ topic, partitions: null }]);
+        },
       );
       return noteDryRun(
         context,

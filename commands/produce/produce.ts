@@ -25,6 +25,10 @@ import {
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import {
+  requireOnTopics,
+  requireTransactionalId,
+} from "../../core/tools/admin/permissions.ts";
 
 const FLAGS = {
   key: {
@@ -243,7 +247,7 @@ export default command({
   },
 });
 
-/** Parses the input and looks the topic up, without creating it. */
+/** Parses the input and checks the topic and the permissions, without creating the topic. */
 async function preview(
   context: CommandContext,
   config: Map<string, string>,
@@ -255,7 +259,12 @@ async function preview(
     withAdminOf(
       context,
       config,
-      (admin) => partitionsOf(admin, [{ topic, partitions: null }]),
+      async (admin) => {
+        await partitionsOf(admin, [{ topic, partitions: null }]);
+        await requireOnTopics(admin, "Write", [topic]);
+        const id = config.get("transactional.id");
+        if (id !== undefined) await requireTransactionalId(admin, id);
+      },
     ),
   );
   let count = 0;

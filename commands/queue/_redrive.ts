@@ -30,6 +30,10 @@ import { type NamedSources, SourceCheck } from "./_sources.ts";
 import { errorText } from "../../core/tools/admin/connect.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
+import {
+  deniedGroups,
+  requireOnTopics,
+} from "../../core/tools/admin/permissions.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
 
@@ -85,6 +89,10 @@ export class Redrive {
         partitions,
       }]);
       if (error !== null) throw progressError(progressGroup, error);
+      const [denied] = this.#options.producer === null
+        ? (await deniedGroups(admin, "Read", [progressGroup])).values()
+        : [];
+      if (denied !== undefined) throw progressError(progressGroup, denied);
       for (const each of value!) {
         if (each.error !== null) throw each.error;
         stored.set(partitionKey(each), progressOf(progressGroup, each));
@@ -219,6 +227,10 @@ export class Redrive {
   ): Promise<void> {
     if (chosen.length === 0) return;
     const { producer, target } = this.#options;
+    if (producer === null) {
+      const topics = chosen.map(({ source }) => target ?? source.topic);
+      await requireOnTopics(this.#admin, "Write", topics);
+    }
     // What cannot be recorded would be sent again by every run.
     await this.#commit(place, progress);
     const results = await Promise.all(

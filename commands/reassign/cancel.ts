@@ -24,6 +24,7 @@ import {
 } from "../../core/tools/reassignment/reassignment_file.ts";
 import { directoriesOf } from "../../core/tools/reassignment/replica_directories.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Cancels reassignments: partitions return to their original " +
@@ -61,6 +62,7 @@ export default command({
         wanted === null || wanted.has(partitionKey(move))
       );
       if (flags["dry-run"]) {
+        if (moves.length > 0) await requireAlterCluster(admin);
         return noteDryRun(
           context,
           `cancel the reassignment of ${

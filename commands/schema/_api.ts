@@ -28,6 +28,7 @@ import {
   type Row,
 } from "../../core/tools/cli/formats/rows.ts";
 import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 export const apiFlags = { ...registryFlags, ...connectionFlags } as const;
 
@@ -100,19 +101,19 @@ export function callApi<T>(
 
 export async function withApi<T>(
   context: CommandContext,
-  flags: FlagValues<typeof apiFlags>,
+  flags: FlagValues<typeof apiFlags> & { readonly "dry-run"?: boolean },
   use: (call: CallApi) => Promise<T>,
 ): Promise<T> {
   const config = await clientConfig(context, flags);
   return await withRegistry(context, config, flags, async (registry) => {
     // A registry whose topic is hidden would look empty, and find every schema compatible.
     if (!(registry instanceof HttpRegistry)) {
-      const [{ error }] = await withAdminOf(
+      const operation = flags["dry-run"] ? "Write" : "Read";
+      await withAdminOf(
         context,
         config,
-        (admin) => admin.describeTopics([SCHEMAS_TOPIC]),
+        (admin) => requireOnTopics(admin, operation, [SCHEMAS_TOPIC]),
       );
-      if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") throw error;
     }
     return await use(apiOf(registry));
   }).catch((error) => {

@@ -19,6 +19,10 @@ import { isActive, memberLabel } from "../../core/tools/admin/groups.ts";
 import { liveOffsets } from "./live_offsets.ts";
 import { offsetCsv } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";
+import {
+  deniedGroups,
+  deniedTopics,
+} from "../../core/tools/admin/permissions.ts";
 
 /** Prints the time for which offsets are looked up, in case it was mistyped. */
 export function noteMoment(
@@ -74,8 +78,8 @@ export async function changeOffsets(
   if (flags.execute && flags["dry-run"]) {
     throw new UsageError("--execute and --dry-run are mutually exclusive");
   }
+  const planned = changes.filter(({ error }) => error === null);
   if (flags.export) {
-    const planned = changes.filter(({ error }) => error === null);
     await offsetCsv(
       context.out,
       planned.map((change) => ({ ...change, offset: change.new! })),
@@ -102,7 +106,14 @@ export async function changeOffsets(
       }: ${change.wanted} is ${side} record, clamped to ${change.new}`,
     );
   }
-  const results = flags.execute
+  if (flags.execute) context.stopIfIncomplete();
+  const [groupErrors, topicErrors] = await Promise.all([
+    deniedGroups(admin, "Read", planned.map(({ group }) => group)),
+    deniedTopics(admin, "Read", planned.map(({ topic }) => topic)),
+  ]);
+  const isAllowed = groupErrors.size + topicErrors.size === 0;
+  const executes = flags.execute && isAllowed;
+  const results = executes
     ? await execute(admin, changes, {
       rejections,
       shareGroups,
@@ -110,12 +121,16 @@ export async function changeOffsets(
     })
     : changes.map((change) => ({
       ...change,
-      error: change.error ?? rejections.get(change.group) ?? null,
+      error: change.error ?? groupErrors.get(change.group) ??
+        topicErrors.get(change.topic) ?? rejections.get(change.group) ?? null,
     }));
-  await print(context, results, flags);
+  await print(context, results, { ...flags, execute: executes });
   if (changes.length === 0) context.note("no offsets to change");
-  else if (!flags.execute) {
-    context.note("nothing was changed: add --execute to apply");
+  else if (!executes) {
+    const needsFlag = isAllowed && !flags["dry-run"];
+    context.note(
+      `nothing was changed${needsFlag ? ": add --execute to apply" : ""}`,
+    );
   }
   return reportChanges(context, results);
 }

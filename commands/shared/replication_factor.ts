@@ -10,6 +10,7 @@ import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import { checkedPlan } from "../../core/tools/reassignment/execute.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 /** @throws {ExitError} If that many replicas cannot be placed. */
 export async function planFactor(
@@ -65,7 +66,11 @@ export async function changeFactor(
     { isAdditional: false, isForced: false },
   );
   context.note(summaryOf(plan, null));
-  if (validateOnly || wanted.length === 0) return new Map();
+  if (wanted.length === 0) return new Map();
+  if (validateOnly) {
+    await requireAlterCluster(admin);
+    return new Map();
+  }
   const errors = await new ReassignmentStart(context, admin, null).begin(
     wanted,
   );

@@ -34,6 +34,7 @@ import {
   checkParquetFlags,
   parquetFlags,
 } from "../../core/tools/cli/args/parquet_flags.ts";
+import { CommittedTopics } from "./_committed_topics.ts";
 
 const FLAGS = {
   "until-end": {
@@ -278,7 +279,9 @@ function localCluster(context: CommandContext, flags: Flags): LocalCluster {
     connected ??= clientConfig(context, flags).then((config) => {
       if (isolation !== undefined) config.set("isolation.level", isolation);
       speedUpCrc32c(processorCrc32c());
-      return new SqlTopics(context, config, flags.timeout, skipped);
+      const isCommitted = config.get("isolation.level") === "read_committed";
+      const Topics = isCommitted ? CommittedTopics : SqlTopics;
+      return new Topics(context, config, flags.timeout, skipped);
     });
   return {
     topics,

@@ -22,6 +22,8 @@ import {
   targetOf,
 } from "../shared/offset_scenarios.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
   details: "Resets an application: its group's offsets go to the start of " +
@@ -119,12 +121,13 @@ export default command({
         ),
         ...skipped,
       ];
+      await requireOnTopics(admin, "Delete", own);
       const code = await changeOffsets(context, admin, changes, flags);
       if (code !== 0 || own.length === 0) {
         return code;
       }
       if (flags.execute) return await deleteAll(context, admin, own);
-      context.note(`--execute also deletes ${own.join(", ")}`);
+      noteDryRun(context, `also delete ${own.join(", ")}`);
       return ExitCode.DONE;
     });
   },

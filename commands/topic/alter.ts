@@ -114,6 +114,7 @@ export default command({
       flags,
       async (admin) => {
         const names = await chosenTopics(context, admin, args, flags);
+        if (!flags["dry-run"]) context.stopIfIncomplete();
         await checkDeletedConfigs(
           context,
           admin,

@@ -16,6 +16,7 @@ import {
 import type { Admin, ItemResult } from "../../core/client/admin.ts";
 import { purgeFromTrash } from "./_trash.ts";
 import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import { deniedTopics } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Asks for confirmation on a terminal; otherwise needs --yes.\n" +
@@ -67,7 +68,7 @@ export default command({
       const results = names.length === 0
         ? []
         : flags["dry-run"]
-        ? await admin.describeTopics(names)
+        ? await preview(admin, names)
         : await admin.deleteTopics(names);
       const purged = flags.purge
         ? await purge(admin, results, flags["dry-run"])
@@ -89,6 +90,18 @@ export default command({
       return reportItems(context, items);
     }),
 });
+
+/** The results that a deletion would have. */
+async function preview(
+  admin: Admin,
+  names: readonly string[],
+): Promise<ItemResult[]> {
+  const denied = await deniedTopics(admin, "Delete", names);
+  return (await admin.describeTopics(names)).map(({ name, error }) => ({
+    name,
+    error: denied.get(name) ?? error,
+  }));
+}
 
 /** Purges the deleted topics from the trash; returns those that were in it. */
 async function purge(

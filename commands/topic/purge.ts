@@ -25,6 +25,7 @@ import { Admin } from "../../core/client/admin.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { boundsOf } from "../../core/tools/admin/groups.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details: "Deletes the records before an offset; the topic is kept. Prints " +
@@ -96,6 +97,7 @@ export default command({
         }));
       }
       await checkOffsets(admin, targets);
+      await requireOnTopics(admin, "Delete", targets.map(({ topic }) => topic));
       await warnOfOfflineReplicas(context, admin, targets);
       const question = `Delete the records of ${targets.length} partitions?`;
       if (

@@ -12,6 +12,7 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 
 export default command({
   details:
@@ -92,9 +93,19 @@ async function preview(
       `topic ${name} is not in the trash`,
     );
   }
-  const [{ error }] = await admin.describeTopics([as]);
-  if (error === null) {
+  const [{ error }] = await admin.createTopics([{
+    name: as,
+    partitionCount: 1,
+    replicationFactor: 1,
+  }], { validateOnly: true });
+  if (error?.errorName === "TOPIC_ALREADY_EXISTS") {
     throw new ExitError(ExitCode.REFUSED, `topic ${as} exists: use --as`);
+  }
+  if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") throw error;
+  await requireOnTopics(admin, "Delete", [name]);
+  if (as !== name) {
+    await requireOnTopics(admin, "Read", [name]);
+    await requireOnTopics(admin, "Write", [as]);
   }
   const missing = found.missingPartitions.join(", ");
   noteDryRun(

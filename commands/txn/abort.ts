@@ -24,6 +24,7 @@ import {
   openTransactions,
   producersOf,
 } from "../../core/tools/admin/transactions.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 const FLAGS = {
   "start-offset": {
@@ -110,7 +111,8 @@ export default command({
         );
       }
       let error: Error | null = null;
-      if (!flags["dry-run"]) {
+      if (flags["dry-run"]) await requireAlterCluster(admin);
+      else {
         const question = `Abort the transaction of producer ` +
           `${plan.producerId} in ${name}?`;
         await requireConfirmation(context, flags.yes, question);

@@ -11,6 +11,7 @@ import {
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { leaveHanging } from "../../core/testing/hanging_transaction.ts";
 import { commands } from "../mod.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 
 interface Scene {
   readonly broker: TestBroker;
@@ -167,7 +168,7 @@ Deno.test("Ctrl-C aborts the transaction that produce has open", () =>
     });
     const words = "produce t --transactional-id a --commit-every 2".split(" ");
     const running = run(words, { host: denoHost(), process, table: commands });
-    while (!(await kq(COMMITTED)).includes("b")) {
+    while (!(await kq(`${COMMITTED} --allow-partial`)).includes("b")) {
       await new Promise((done) => setTimeout(done, 20));
     }
     process.signal("SIGINT");
@@ -220,7 +221,7 @@ Deno.test("produce reports it if the broker goes down before the commit response
     );
   }));
 
-Deno.test("consume read_committed --until-end stops before an open transaction", () =>
+Deno.test("consume read_committed --until-end fails behind a transaction that stays open", () =>
   withBroker(async (scene) => {
     const { kq, broker } = scene;
     await kq("produce t", "a\nb\n");
@@ -230,22 +231,22 @@ Deno.test("consume read_committed --until-end stops before an open transaction",
       await kq("produce t", "e\n");
       const committed = await broker.kq(COMMITTED.split(" "));
       equal(committed.stdout, "a\nb\n");
+      equal(committed.exitCode, 5);
+      match(committed.stderr, /t:0 offsets 2 to 4 \(an open transaction/);
+      const partly = `${COMMITTED} --allow-partial`;
+      equal(await kq(`${partly} -s -1`), "b\n", "one before that end");
+      equal(await kq(`${partly} -s 3`), "");
+      equal(await kq(`${COMMITTED} --to-offset 2`), "a\nb\n");
       equal(
-        committed.stderr,
-        "t:0 is read up to 2: an open transaction holds back 3 offsets " +
-          "(kq txn list --state Ongoing)\n",
-      );
-      equal(await kq(`${COMMITTED} -s -1`), "b\n", "one before that end");
-      equal(await kq(`${COMMITTED} -s 3`), "");
-      equal(
-        await kq(`${COMMITTED} --group g -s earliest`),
+        await kq(`${partly} --group g -s earliest`),
         "a\nb\n",
         "in a group, too",
       );
       equal(await kq("consume t --until-end"), "a\nb\nc\nd\ne\n");
+      const waiting = kq(COMMITTED);
+      await sleep(producer.cluster.host.clock, 2000);
       await producer.abortTransaction();
-      equal((await broker.kq(COMMITTED.split(" "))).stderr, "");
-      equal(await kq(COMMITTED), "a\nb\ne\n");
+      equal(await waiting, "a\nb\ne\n");
       equal(
         await kq(`${COMMITTED} -X isolation.level=read_committed`),
         "a\nb\ne\n",
@@ -346,7 +347,7 @@ Deno.test("txn find-hanging finds what no coordinator will end, and txn abort en
     for (const value of "xy") await kq("produce other", value);
     await leaveHanging(scene, { producerId: producerId + 1, ageMs: 3_600_000 });
     await kq("produce t", "c\n");
-    equal(await kq(COMMITTED), "a\nb\n");
+    equal(await kq(`${COMMITTED} --allow-partial`), "a\nb\n");
 
     const [hanging, ...none] = await rows("txn find-hanging");
     deepEqual(none, []);
@@ -441,7 +442,7 @@ Deno.test("txn abort skips a transaction that its coordinator will end, unless f
         await fails("txn abort t:0 --start-offset 1 --yes", 3),
         /the transaction belongs to mine, which is Ongoing; .*--force to abort it here/,
       );
-      equal(await kq(COMMITTED), "a\n");
+      equal(await kq(`${COMMITTED} --allow-partial`), "a\n");
       const [row] = await rows("txn abort t:0 --start-offset 1 --yes --force");
       deepEqual([row.aborted, row.transactionalId], [true, "mine"]);
       equal(await kq(COMMITTED), "a\nc\n");

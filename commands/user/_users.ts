@@ -27,6 +27,7 @@ import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { nodeUserOf } from "../../core/tools/admin/voters.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
 /** Selects the cluster whose users are accessed. */
 export const userFlags = {
@@ -81,6 +82,8 @@ interface Users {
   delete(users: readonly ScramUser[]): Promise<ItemResult[]>;
   /** The user with which the nodes of a running KRaft-style cluster authenticate to each other. */
   nodeUser?(): Promise<string | null>;
+  /** For a dry run on a running cluster. @throws {KafkaError} If the caller may not change users. */
+  requirePermission?(): Promise<void>;
 }
 
 /** For the commands that can lock the nodes out. */
@@ -133,6 +136,7 @@ export async function withUsers<T>(
       setPasswords: (passwords) => admin.setPasswords(passwords),
       delete: (users) => admin.deleteUsers(users),
       nodeUser: () => nodeUserOf(admin),
+      requirePermission: () => requireAlterCluster(admin),
     }));
 }
 

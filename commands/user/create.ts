@@ -55,6 +55,7 @@ export default command({
         );
       }
       if (flags["dry-run"]) {
+        await users.requirePermission?.();
         return noteDryRun(
           context,
           `create user ${name} with ${

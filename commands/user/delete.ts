@@ -42,6 +42,7 @@ export default command({
           found.map(({ name }) => name),
         );
       }
+      if (flags["dry-run"]) await users.requirePermission?.();
       const question = `Delete ${names.join(", ")}?`;
       const deletes = found.length > 0 && !flags["dry-run"];
       if (deletes) await requireConfirmation(context, flags.yes, question);

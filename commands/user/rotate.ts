@@ -44,6 +44,7 @@ export default command({
       if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
       if (flags["dry-run"]) {
+        await users.requirePermission?.();
         return noteDryRun(
           context,
           `set a new password for ${name} with ${

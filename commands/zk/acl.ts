@@ -12,6 +12,7 @@ import {
 } from "../shared/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
+import { validateAcl } from "./_dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -47,6 +48,7 @@ export default command({
     const wanted = parseAcl("--set", flags.set);
     return withZooKeeper(context, flags, async (client) => {
       if (wanted.length > 0 && flags["dry-run"]) {
+        await validateAcl(client, path, wanted);
         const { stat } = await client.getAcl(path);
         if (
           ![ANY_VERSION, stat.aversion].includes(flags.version ?? ANY_VERSION)

@@ -6,7 +6,10 @@ import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { ClientCreateMode } from "../../core/client/zookeeper/operations.ts";
-import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
+import {
+  OPEN_ACL,
+  type ZooKeeperClient,
+} from "../../core/client/zookeeper/zookeeper_client.ts";
 import {
   isZkError,
   ZkError,
@@ -20,6 +23,7 @@ import {
   zkFlags,
 } from "../shared/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { validateWrite } from "./_dry_run.ts";
 
 const FLAGS = {
   stdin: { kind: "switch", doc: "Read the data from standard input" },
@@ -131,7 +135,7 @@ function modeOf(
   return flags.sequential ? "persistentSequential" : "persistent";
 }
 
-/** @throws {ZkError} If the znode exists, or its parent does not. */
+/** @throws {ZkError} If the znode exists, its parent does not, or an ACL denies it. */
 async function preview(
   context: CommandContext,
   client: ZooKeeperClient,
@@ -152,9 +156,20 @@ async function preview(
     }
     throw new ZkError("NODE_EXISTS", path);
   }
+  const missing: string[] = [];
   for (const parent of parentsOf(path)) {
     if (await client.exists(parent) !== null) continue;
     if (!flags.parents) throw new ZkError("NO_NODE", parent);
+    missing.push(parent);
+  }
+  await validateWrite(client, {
+    kind: "create",
+    path: missing[0] ?? path,
+    data,
+    acl: OPEN_ACL,
+    mode: flags.sequential ? "persistentSequential" : "persistent",
+  });
+  for (const parent of missing) {
     noteDryRun(context, `create the parent ${parent}`);
   }
   noteDryRun(

@@ -22,6 +22,7 @@ import {
   zkFlags,
 } from "../shared/zk.ts";
 import { walk } from "./_znode_walk.ts";
+import { validateWrite } from "./_dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -64,10 +65,20 @@ export default command({
     return withZooKeeper(context, flags, async (client) => {
       const items = await plan(client, paths, flags);
       const found = items.filter(({ error }) => error === null);
+      const parents = new Set(
+        found.map(({ name }) => name.slice(0, name.lastIndexOf("/"))),
+      );
       if (!flags["dry-run"] && found.length > 0) {
         await confirmDeletion(context, flags.yes, found);
-        await deleteAll(client, found, flags.version ?? ANY_VERSION);
       }
+      const version = flags.version ?? ANY_VERSION;
+      await deleteAll(
+        found,
+        (path) =>
+          flags["dry-run"]
+            ? validateDelete(client, { path, version }, parents.has(path))
+            : client.delete(path, version),
+      );
       const shown = items.filter(({ error }) =>
         !(flags["if-exists"] && isZkError(error, "NO_NODE"))
       );
@@ -129,15 +140,25 @@ function confirmDeletion(
   return requireConfirmation(context, yes, `Delete ${list}?`);
 }
 
+/** @param losesChildren Whether the command would delete children of the znode first. */
+async function validateDelete(
+  client: ZooKeeperClient,
+  znode: { readonly path: string; readonly version: number },
+  losesChildren: boolean,
+): Promise<void> {
+  await validateWrite(client, { kind: "delete", ...znode }).catch((error) => {
+    if (!losesChildren || !isZkError(error, "NOT_EMPTY")) throw error;
+  });
+}
+
 /** Pipelines the requests, which are executed in order. */
 async function deleteAll(
-  client: ZooKeeperClient,
   items: readonly Item[],
-  version: number,
+  remove: (path: string) => Promise<void>,
 ): Promise<void> {
   await mapConcurrently(items, IN_FLIGHT_MAX, async (item) => {
     try {
-      await client.delete(item.name, version);
+      await remove(item.name);
     } catch (error) {
       const isRejection = isZkError(
         error,

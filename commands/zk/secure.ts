@@ -14,6 +14,7 @@ import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { withZooKeeper, zkFlags } from "../shared/zk.ts";
 import { walk } from "./_znode_walk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { validateAcl } from "./_dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -45,13 +46,9 @@ export default command({
         for await (const { path } of walk(client, `/${root}`)) {
           try {
             if (isOpen(path, (await client.getAcl(path)).acl)) openCount++;
-            if (!flags["dry-run"]) {
-              await client.setAcl(
-                path,
-                (flags.undo ? openAcl : securedAcl)(path),
-                ANY_VERSION,
-              );
-            }
+            const acl = (flags.undo ? openAcl : securedAcl)(path);
+            if (flags["dry-run"]) await validateAcl(client, path, acl);
+            else await client.setAcl(path, acl, ANY_VERSION);
             znodeCount++;
           } catch (error) {
             if (isZkError(error, "INVALID_ACL")) {

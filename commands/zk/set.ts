@@ -10,8 +10,8 @@ import {
   withZooKeeper,
   zkFlags,
 } from "../shared/zk.ts";
-import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { validateWrite } from "./_dry_run.ts";
 
 const ANY_VERSION = -1;
 
@@ -47,13 +47,11 @@ export default command({
     await withZooKeeper(context, flags, async (client) => {
       const version = flags.version ?? ANY_VERSION;
       if (flags["dry-run"]) {
-        const { stat } = await client.getAcl(path);
-        if (version !== ANY_VERSION && version !== stat.version) {
-          throw new ZkError("BAD_VERSION", path);
-        }
+        await validateWrite(client, { kind: "set", path, data, version });
+        const stat = await client.exists(path);
         return noteDryRun(
           context,
-          `replace version ${stat.version} of ${path} with ${
+          `replace version ${stat?.version} of ${path} with ${
             data?.length ?? 0
           } bytes`,
         );

@@ -8,6 +8,7 @@
 import { LOG_SUFFIX } from "./segment/segment.ts";
 
 const FOLDER = /^([A-Za-z0-9._-]{1,249})-(0|[1-9]\d{0,9})$/;
+const STRAY_FOLDER = /^(.+)\.[0-9a-f]{32}-stray$/;
 const NAME_MAX = 255;
 
 export const DELETE_SUFFIX = "-delete";
@@ -46,7 +47,7 @@ export function futureName(partition: TopicPartition, unique: string): string {
   return suffixedName(partition, unique, FUTURE_SUFFIX);
 }
 
-/** The name of a folder that no broker reads, and none removes. @param unique 32 hex digits. */
+/** The name of a folder that no broker reads, and only an operator removes. @param unique 32 hex digits. */
 export function strayName(partition: TopicPartition, unique: string): string {
   return suffixedName(partition, unique, STRAY_SUFFIX);
 }
@@ -65,6 +66,19 @@ function suffixedName(
 export function parseFutureName(name: string): TopicPartition | null {
   const match = /^(.+)\.[0-9a-f]{32}-future$/.exec(name);
   return match === null ? null : parsePartitionName(match[1]);
+}
+
+/** The partition of a folder that is set aside; `null` for any other name, or a shortened one. */
+export function parseStrayName(name: string): TopicPartition | null {
+  const match = name.length < NAME_MAX ? STRAY_FOLDER.exec(name) : null;
+  return match === null ? null : parsePartitionName(match[1]);
+}
+
+/** Whether a folder that is set aside may be a topic's, with a name that was shortened to fit. */
+export function mayBeShortenedStray(name: string, topic: string): boolean {
+  const stem = name.length < NAME_MAX ? null : STRAY_FOLDER.exec(name)?.[1];
+  return typeof stem === "string" &&
+    stem.startsWith(`${topic}-`.slice(0, stem.length));
 }
 
 /** The base offset in a segment file's name; `null` for any other name. */

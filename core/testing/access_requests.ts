@@ -396,6 +396,7 @@ export const newerRequests: readonly AccessRequest[] = [
     allowPartial: false,
   }),
   request("PurgeDeletedTopics", 0, { names: ["secret"] }),
+  request("PurgeSetAsideLogs", 0, { topics: ["secret"], validateOnly: true }),
   request("PauseCommits", 0, { durationMs: 0 }),
   request("DescribeBackupClaims", 0, {}),
   request("AlterBackupClaims", 0, { version: 0, records: [] }),

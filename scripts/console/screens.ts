@@ -84,6 +84,11 @@ async function search(tab: Tab) {
   await tab.sees("Records", "Found 10 in 10 records", `Headers${timeOf(100)}`);
 }
 
+async function incompleteSearch(tab: Tab) {
+  await tab.follow("Topics", "sessions", "Browse messages");
+  await tab.sees("Records", /incomplete.*sessions:1 \(no leader\)/);
+}
+
 async function exporting(tab: Tab, shop: Shop) {
   await tab.follow("Messages", "attachments");
   await tab.sees(
@@ -324,6 +329,7 @@ export const STEPS = [
   overview,
   topics,
   search,
+  incompleteSearch,
   exporting,
   live,
   groups,

@@ -155,6 +155,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
     fields: { acks: 1 },
   },
   PurgeDeletedTopics: { needs: "Delete Topic" },
+  PurgeSetAsideLogs: { needs: "Delete Topic" },
   ReadBatchChecksums: { needs: "Read Topic", note: "or ClusterAction" },
   ReportBadReplica: {
     needs: "ClusterAction Cluster",

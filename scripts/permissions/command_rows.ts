@@ -205,6 +205,7 @@ export const COMMAND_ROWS: Readonly<
   "kraft status": { needs: "Describe Cluster", failsWith: /no KRaft-style/ },
   "log dirs": { needs: "Describe Cluster" },
   "log dump": null,
+  "log purge": { needs: "Delete Topic", args: "@t --yes" },
   "log verify": null,
   "mirror check": "see [mirroring](../operate/mirror.md)",
   "mirror promote": "see [mirroring](../operate/mirror.md)",

@@ -153,6 +153,11 @@ export class DeletedTopics {
       .map(({ place: { path }, sizeBytes }) => ({ path, sizeBytes }));
   }
 
+  /** Whether a `-stray` log is on its way to the trash, or back into service. */
+  isRestorable(log: RetiredLog): boolean {
+    return this.#proofOf(log.topicId) !== null || this.#isAwaited(log);
+  }
+
   /** Whether a topic is known to be deleted. */
   hasTombstone(topicId: string): boolean {
     return this.#options.keeper.cache.nodes.has(tombstonePath(topicId));

@@ -116,7 +116,7 @@ export class LogRemovals {
   }
 
   /**
-   * Permanently deletes a log in the trash.
+   * Permanently deletes a retired log.
    *
    * @param isUrgent Does not wait for `file.delete.delay.ms`.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.

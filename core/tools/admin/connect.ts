@@ -106,13 +106,14 @@ export function topicPattern(text: string): RegExp {
 /**
  * Asks for confirmation on a terminal; elsewhere `--yes` is required.
  *
- * @throws {ExitError} If the user declines.
+ * @throws {ExitError} If the user declines, or if what the question names is incomplete.
  */
 export async function requireConfirmation(
   context: CommandContext,
   yes: boolean,
   question: string,
 ): Promise<void> {
+  context.stopIfIncomplete();
   if (yes) return;
   if (!context.process.stdinIsTerminal) {
     throw new UsageError(`${question} Confirm with --yes`);

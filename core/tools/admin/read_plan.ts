@@ -5,7 +5,7 @@ import type { OffsetExpression } from "../cli/expressions/offset_expression.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import type { Admin } from "../../client/admin.ts";
 import type { IsolationLevel } from "../../client/list_offsets.ts";
-import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
 import { resolveOffsets } from "./offsets.ts";
 import { storedOffsets } from "./stored_offsets.ts";
 import type { OffsetRange } from "../../client/range_reader.ts";
@@ -65,43 +65,6 @@ export async function planReading(
       : starts[index],
     to: hasEnd ? Math.min(stops[index], latest[index]) : Infinity,
   }));
-}
-
-/** The end offsets of partitions, including records of open transactions, by `partitionKey`. */
-export async function uncommittedEnds(
-  admin: Admin,
-  partitions: readonly TopicPartition[],
-): Promise<ReadonlyMap<string, number>> {
-  const ends = await resolveOffsets(admin, partitions, { kind: "latest" }, {
-    isolationLevel: "read_uncommitted",
-    stored: () => Promise.resolve([]),
-  });
-  return new Map(
-    partitions.map((place, index) => [partitionKey(place), ends[index]]),
-  );
-}
-
-/**
- * Reports ranges that end early because open transactions hold records back.
- *
- * @param ends The end offsets from before `readings` were planned, so that records
- * committed since then do not count as held back.
- */
-export function noteHeldBack(
-  context: CommandContext,
-  readings: readonly Reading[],
-  ends: ReadonlyMap<string, number>,
-): void {
-  for (const reading of readings) {
-    const heldCount = ends.get(partitionKey(reading))! - reading.to;
-    if (heldCount <= 0) continue;
-    context.note(
-      `${reading.topic}:${reading.partition} is read up to ${reading.to}: an ` +
-        `open transaction holds back ${heldCount} offset${
-          heldCount === 1 ? "" : "s"
-        } (kq txn list --state Ongoing)`,
-    );
-  }
 }
 
 /** Reports if all partitions end before the requested end offset. */

@@ -124,6 +124,21 @@ export async function checkListing(
   if (reason !== null) context.incomplete(reason);
 }
 
+/** Names the brokers that have replicas and are not running; `null` if there are none. */
+export async function offlineBrokers(
+  { cluster }: Admin,
+): Promise<string | null> {
+  const { topics } = await cluster.fetchMetadata(null, {
+    deadlineMs: cluster.deadline(),
+  });
+  const ids = new Set(
+    topics.flatMap(({ partitions }) => partitions)
+      .flatMap(({ replicaNodes }) => replicaNodes)
+      .filter((id) => !cluster.metadata.nodes.has(id)),
+  );
+  return ids.size === 0 ? null : `broker ${[...ids].join(", ")} is offline`;
+}
+
 /** Why no broker lists some of these; `null` if all their coordinators are online. */
 export async function offlineCoordinators(
   admin: Admin,

@@ -22,6 +22,7 @@ import { type Change, plan, type PlanOptions, type Step } from "./plan.ts";
 import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
 import { permissions } from "../../platform/security/acl/rule.ts";
 import { readAcls } from "../admin/acls.ts";
+import { deniedTopics, requireAlterCluster } from "../admin/permissions.ts";
 
 type Environment = Pick<CommandContext, "host" | "process">;
 
@@ -33,6 +34,13 @@ export type ChangeFactor = (
 /** Brokers learn of a change a moment after the controller has accepted it. */
 const VISIBLE_TIMEOUT_MS = 5000;
 const POLL_MS = 50;
+/** They need Alter on the cluster, and their requests cannot be only validated. */
+const ACCESS_STEPS: readonly Step["type"][] = [
+  "setUser",
+  "deleteUser",
+  "createAcl",
+  "deleteAcl",
+];
 
 export function describeChange({ action, kind, name, detail }: Change): string {
   return printable(`${action} ${kind} ${name}${detail && ` (${detail})`}`);
@@ -81,7 +89,7 @@ export class Execution {
     private readonly changeFactor?: ChangeFactor,
   ) {}
 
-  /** Reads the passwords, and asks the cluster whether it would accept the topic and group changes. */
+  /** Reads the passwords, and asks the cluster whether it would accept the changes. */
   async validate(): Promise<void> {
     for (const { step: { user } } of this.#of("setUser")) {
       this.#passwords.set(user.name, readPassword(this.environment, user));
@@ -93,6 +101,18 @@ export class Execution {
   async askCluster(): Promise<void> {
     await this.#changeTopics(true);
     await this.#changeGroups(true);
+    const { admin } = this;
+    await this.#batch(
+      this.changes.filter(({ step }) => ACCESS_STEPS.includes(step.type)),
+      true,
+      (all) => requireAlterCluster(admin).then(() => all.map(() => null)),
+    );
+    await this.#changeQuotas(true);
+    await this.#batch(this.#of("deleteTopic"), true, async (all) => {
+      const names = all.map(({ name }) => name);
+      const denied = await deniedTopics(admin, "Delete", names);
+      return names.map((name) => denied.get(name) ?? null);
+    });
   }
 
   /** Stops at the first rejection. Deletions come last, ACLs the very last: they may be the caller's own. */
@@ -118,11 +138,7 @@ export class Execution {
         (all) => admin.createAcls(all.map(({ step }) => step.entry)),
       );
     }
-    await this.#each(
-      this.#of("setQuota"),
-      ({ step }) =>
-        admin.alterQuotas(step.entity, step.values).then(() => null),
-    );
+    await this.#changeQuotas(false);
     await this.#batch(
       this.#of("deleteTopic"),
       false,
@@ -147,6 +163,16 @@ export class Execution {
       });
       return result?.error ?? null;
     });
+  }
+
+  async #changeQuotas(validateOnly: boolean): Promise<void> {
+    for (const change of this.#of("setQuota")) {
+      const { entity, values } = change.step;
+      await this.#batch([change], validateOnly, async () => {
+        await this.admin.alterQuotas(entity, values, { validateOnly });
+        return [null];
+      });
+    }
   }
 
   #changeGroups(validateOnly: boolean): Promise<void> {

@@ -25,6 +25,12 @@ export interface CommandContext {
    * have `isPartial: true`.
    */
   incomplete(missing: string): void;
+  /**
+   * Call it before a change, so that a partial selection changes nothing.
+   *
+   * @throws {ExitError} After `incomplete`, unless the command was given `--allow-partial`.
+   */
+  stopIfIncomplete(): void;
   /** True if the user accepts a result without what ACLs hide. */
   readonly allowsHidden?: boolean;
   /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */

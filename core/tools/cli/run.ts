@@ -11,7 +11,7 @@ import type {
 } from "./command.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { Output } from "./output.ts";
-import { UsageError } from "./usage_error.ts";
+import { ExitError, UsageError } from "./usage_error.ts";
 import { allFlags } from "./args/flags.ts";
 
 export interface World {
@@ -166,6 +166,10 @@ async function runCommand(
     incomplete: (missing) => {
       isIncomplete = out.isPartial = true;
       context.fail(`the result is incomplete: ${missing}`);
+    },
+    stopIfIncomplete: () => {
+      if (!isIncomplete || flags["allow-partial"]) return;
+      throw new ExitError(ExitCode.FAILED, "nothing was changed");
     },
     // Kafka's scripts exit with 0 for a restricted user, and scripts depend on that.
     allowsHidden: flags["allow-hidden"] === true ||

@@ -37,7 +37,7 @@ export const diskCheck: Check = {
     ),
   ofCluster: async (cluster) => {
     const sinceMs = cluster.host.clock.wallMs() - DAY_MS;
-    return ofEach(await cluster.admin.describeLogDirs(), (broker) => {
+    return ofEach(await cluster.logDirs(), (broker) => {
       if (broker.error !== null) throw broker.error;
       return ofEach(broker.directories, async (directory) => {
         const { path, error, totalBytes, usableBytes, replicas } = directory;

@@ -5,6 +5,7 @@ import {
   type Admin,
   type ConfigEntry,
   ConfigResourceType,
+  type GroupListing,
 } from "../../client/admin.ts";
 import type { MbeanValues } from "../../client/admin/mbeans.ts";
 import { isUnsupported } from "../../client/client_error.ts";
@@ -25,6 +26,11 @@ import {
   groupLags,
   isActive,
 } from "../admin/groups.ts";
+import {
+  hiddenByAcls,
+  offlineBrokers,
+  offlineCoordinators,
+} from "../admin/visibility.ts";
 
 /** Information that this cluster does not provide, which is not a problem. */
 export class NotAvailableError extends Error {}
@@ -32,13 +38,15 @@ export class NotAvailableError extends Error {}
 /** Values by key, without those that are secret or not set. */
 export type Texts = ReadonlyMap<string, string>;
 
+type Listed = "brokers" | "topics" | "partitions" | "groups";
+
 export class ExaminedCluster {
   /** As fetched at the start. */
   readonly metadata: ClusterMetadata;
-  readonly brokers: readonly ClusterNode[];
-  readonly topics: readonly TopicMetadata[];
-  /** Only partitions with a leader; requests for the others would wait until the timeout. */
-  readonly partitions: readonly PartitionMetadata[];
+  readonly #brokers: readonly ClusterNode[];
+  readonly #topics: readonly TopicMetadata[];
+  /** The lists that the checks have read. */
+  readonly #listed = new Set<Listed>();
   readonly #asked = new Map<string, Promise<unknown>>();
 
   /** @throws {ClusterUnreachableError} */
@@ -54,12 +62,55 @@ export class ExaminedCluster {
     readonly admin: Admin,
   ) {
     const { nodes, topics } = this.metadata = admin.cluster.metadata;
-    this.brokers = [...nodes.values()].sort((a, b) => a.id - b.id);
-    this.topics = [...topics.values()]
+    this.#brokers = [...nodes.values()].sort((a, b) => a.id - b.id);
+    this.#topics = [...topics.values()]
       .filter(({ partitions }) => partitions.length > 0)
       .sort((a, b) => a.name < b.name ? -1 : 1);
-    this.partitions = this.topics.flatMap(({ partitions }) => partitions)
-      .filter(({ leader }) => nodes.has(leader));
+  }
+
+  /** Only those that are running. */
+  get brokers(): readonly ClusterNode[] {
+    this.#listed.add("brokers");
+    return this.#brokers;
+  }
+
+  get topics(): readonly TopicMetadata[] {
+    this.#listed.add("topics");
+    return this.#topics;
+  }
+
+  /** Only partitions with a leader; requests for the others would wait until the timeout. */
+  get partitions(): readonly PartitionMetadata[] {
+    this.#listed.add("partitions");
+    return this.topics.flatMap(({ partitions }) => partitions)
+      .filter(({ leader }) => this.metadata.nodes.has(leader));
+  }
+
+  groups(): Promise<GroupListing[]> {
+    this.#listed.add("groups").add("partitions").add("topics");
+    return this.#once("group names", () => this.admin.listGroups());
+  }
+
+  logDirs(): ReturnType<Admin["describeLogDirs"]> {
+    this.#listed.add("brokers");
+    return this.admin.describeLogDirs();
+  }
+
+  /** What is missing from the lists that the checks have read so far. */
+  async gaps(): Promise<string[]> {
+    const { admin } = this;
+    const has = (list: Listed) => this.#listed.has(list);
+    const offlineCount = this.#topics.flatMap(({ partitions }) => partitions)
+      .filter(({ leader }) => !this.metadata.nodes.has(leader)).length;
+    const reasons = await Promise.all([
+      has("brokers") && offlineBrokers(admin),
+      has("topics") && hiddenByAcls(admin, "topics"),
+      has("partitions") && offlineCount > 0 &&
+      `partitions without a leader: ${offlineCount}`,
+      has("groups") && hiddenByAcls(admin, "groups"),
+      has("groups") && offlineCoordinators(admin, "groups"),
+    ]);
+    return reasons.flatMap((reason) => reason || []);
   }
 
   brokerEntries(id: number): Promise<readonly ConfigEntry[]> {
@@ -127,13 +178,14 @@ export class ExaminedCluster {
   }
 
   health(): Promise<ClusterHealth> {
+    this.#listed.add("topics");
     return this.#once("health", () => clusterHealth(this.admin));
   }
 
   /** Groups without members. */
   idleGroups(): Promise<(GroupLag | FailedGroup)[]> {
     return this.#once("groups", async () => {
-      const names = (await this.admin.listGroups())
+      const names = (await this.groups())
         .filter(({ state, group }) =>
           state !== "Stable" && group !== REDRIVE_GROUP
         )

@@ -10,9 +10,10 @@ import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 const RECENT_MS = 7 * DAY_MS;
 
 export async function queueFindings(
-  { admin, host }: ExaminedCluster,
+  cluster: ExaminedCluster,
 ): Promise<Findings> {
-  const names = (await admin.listGroups()).filter(({ type }) => type === SHARE)
+  const { admin, host } = cluster;
+  const names = (await cluster.groups()).filter(({ type }) => type === SHARE)
     .map(({ group }) => group);
   return await ofEach(await groupLags(admin, names, "skip"), (group) => {
     if (group.error !== null) throw group.error;

@@ -15,7 +15,7 @@ import { ReassignmentStart, throttledOf, type WantedMove } from "./start.ts";
 import { notArrived } from "./arrival.ts";
 import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
 import { lookAtMoves } from "./poll.ts";
-import { MoveTotals, progressOf } from "./progress.ts";
+import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
 import { clearThrottles, throttleFlag } from "./throttle.ts";
 import { ProgressLine } from "./progress_line.ts";
 import type { Reassignment } from "./reassignment_file.ts";
@@ -23,6 +23,7 @@ import { directoriesOf, misplacedPartitions } from "./replica_directories.ts";
 import { replicaFacts } from "../admin/replica_status.ts";
 import { tooSlowThrottle } from "./write_rates.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
+import { requireAlterCluster } from "../admin/permissions.ts";
 
 export const moveFlags = {
   ...throttleFlag(
@@ -81,6 +82,7 @@ export async function runMoves(
     if (warning !== null) context.note(warning);
   }
   if (options.isDryRun) {
+    await requireAlterCluster(admin);
     for (const { topic, partition, before, replicas } of wanted) {
       noteDryRun(
         context,
@@ -198,6 +200,7 @@ async function follow(
   interrupted.addEventListener("abort", end);
   let heardMs = clock.monotonicMs();
   let movingCount = 0;
+  let earlier: MoveLook | null = null;
   try {
     while (!interrupted.aborted) {
       const beganMs = clock.monotonicMs();
@@ -220,7 +223,9 @@ async function follow(
         );
         const openCount = waiting.length +
           Math.max(movingCount, misplaced.size);
-        line.show(totals.add(look, progressOf(look, null), openCount));
+        const moves = progressOf(look, earlier);
+        earlier = look;
+        line.show(totals.add(look, moves, openCount), moves);
         if (openCount === 0 && unplaced === 0) return;
       } catch (error) {
         const isLasting = clock.monotonicMs() - heardMs > SILENCE_MAX_MS;

@@ -4,7 +4,11 @@
 import type { CommandContext } from "../cli/command.ts";
 import { formatBytes } from "../cli/expressions/rate_expression.ts";
 import { StatusLine } from "../cli/status_line.ts";
-import { secondsLeft, type TotalProgress } from "./progress.ts";
+import {
+  type MoveProgress,
+  secondsLeft,
+  type TotalProgress,
+} from "./progress.ts";
 import { formatClock } from "./summary.ts";
 
 const BAR_WIDTH = 24;
@@ -16,8 +20,11 @@ export class ProgressLine {
     this.#line = new StatusLine(context);
   }
 
-  show(progress: TotalProgress): void {
-    const text = progressText(progress);
+  /** @param moves The first one that is stuck is shown with its reason. */
+  show(progress: TotalProgress, moves: readonly MoveProgress[]): void {
+    const stuck = moves.find(({ whyStuck }) => whyStuck !== null);
+    const text = progressText(progress) +
+      (stuck ? `; ${stuck.topic}:${stuck.partition}: ${stuck.whyStuck}` : "");
     this.#line.show(text, `${barOf(progress)} ${text}`);
   }
 

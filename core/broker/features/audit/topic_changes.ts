@@ -31,6 +31,8 @@ import {
 import {
   purgeDeletedTopicsRequest,
   purgeDeletedTopicsResponse,
+  purgeSetAsideLogsRequest,
+  purgeSetAsideLogsResponse,
   undeleteTopicRequest,
   undeleteTopicResponse,
 } from "../../../platform/wire/kafka/messages/trash.ts";
@@ -186,6 +188,19 @@ export const TOPIC_ROWS: readonly AuditRow[] = [
     ], () => ({ purged }) => purged.map((resource) => ({ resource }))),
     attempted: ({ names }: { names: string[] }) =>
       names.map((resource) => ({ resource })),
+  },
+  {
+    ...auditRow(
+      "log.purge",
+      [purgeSetAsideLogsRequest, purgeSetAsideLogsResponse],
+      () => ({ logs }) =>
+        logs.map(({ topic, folder }) => ({
+          resource: topic,
+          before: { folder },
+        })),
+    ),
+    attempted: ({ topics }: { topics: string[] }) =>
+      topics.map((resource) => ({ resource })),
   },
   auditRow(
     "config.alter",

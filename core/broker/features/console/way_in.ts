@@ -57,7 +57,7 @@ export function jobOf(call: Call, way: WayIn, user: HttpUser | null): Job {
   };
 }
 
-const USES_SCHEMAS = ["consume", "produce", "schema list"];
+const USES_SCHEMAS = ["consume", "produce", "schema list", "schema register"];
 
 /**
  * @param settings The client's configuration, as `KEY=VALUE` each.

@@ -1,5 +1,5 @@
-// ListDeletedTopics, UndeleteTopic and PurgeDeletedTopics (keys 15010 to 15012, specific
-// to kq): the trash of deleted topics.
+// ListDeletedTopics, UndeleteTopic, PurgeDeletedTopics and PurgeSetAsideLogs (keys 15010 to
+// 15013, specific to kq): the trash of deleted topics, and logs that are set aside.
 
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
@@ -7,6 +7,8 @@ import {
   listDeletedTopicsResponse,
   purgeDeletedTopicsRequest,
   purgeDeletedTopicsResponse,
+  purgeSetAsideLogsRequest,
+  purgeSetAsideLogsResponse,
   undeleteTopicRequest,
   undeleteTopicResponse,
 } from "../../../platform/wire/kafka/messages/trash.ts";
@@ -139,5 +141,25 @@ export const purgeDeletedTopics = serve(
       };
     },
     failure: (failure) => ({ ...OK, ...failure, purged: [] }),
+  },
+);
+
+export const purgeSetAsideLogs = serve(
+  purgeSetAsideLogsRequest,
+  purgeSetAsideLogsResponse,
+  {
+    versions: [0, 0],
+    requires: "each",
+    handle: async (
+      { topics, validateOnly },
+      { broker, authorizer }: HandlerContext<Uses>,
+    ) => {
+      for (const name of topics) authorizer.need("Delete", "Topic", name);
+      const logs = await broker.features.get(TrashAdmin)
+        .setAsideLogs(new Set(topics));
+      for (const log of validateOnly ? [] : logs) await log.remove();
+      return { ...OK, logs };
+    },
+    failure: (failure) => ({ ...OK, ...failure, logs: [] }),
   },
 );

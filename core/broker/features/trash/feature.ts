@@ -12,12 +12,18 @@ import type { BrokerFeature, Served } from "../../api/feature.ts";
 import {
   listDeletedTopics,
   purgeDeletedTopics,
+  purgeSetAsideLogs,
   undeleteTopic,
 } from "./apis.ts";
 import { TrashAdmin } from "./trash_admin.ts";
 
 export const trashFeature: BrokerFeature = {
-  apis: [listDeletedTopics, undeleteTopic, purgeDeletedTopics],
+  apis: [
+    listDeletedTopics,
+    undeleteTopic,
+    purgeDeletedTopics,
+    purgeSetAsideLogs,
+  ],
   start: (served) => {
     const { host, cluster, logDirs, partitions } = served.broker;
     const { session: znodes, keeper, peers, deleted: trash } = served;

@@ -34,6 +34,7 @@ import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
 import type { MetadataKeeper } from "../../metadata_copy/metadata_keeper.ts";
 import type { DeletedTopics } from "../../deleted_topics/deleted_topics.ts";
 import { beginUndelete, completeUndelete } from "./undelete_writes.ts";
+import { findSetAsideLogs, type SetAsideLog } from "./set_aside_logs.ts";
 
 const LIST = exchange(listDeletedTopicsRequest, listDeletedTopicsResponse);
 /** How long an undelete waits for the topic and its offsets to be back: less than a command's default timeout. */
@@ -93,6 +94,11 @@ export class TrashAdmin {
       ({ topicId, partition, sizeBytes }) =>
         topicId === null ? [] : [{ topicId, partition, sizeBytes }],
     );
+  }
+
+  /** This broker's logs of these topics that are neither served nor in the trash. */
+  setAsideLogs(topics: ReadonlySet<string>): Promise<SetAsideLog[]> {
+    return findSetAsideLogs(this.#options, topics);
   }
 
   /** Ids of the undeleted topics whose logs and committed offsets are back on this broker. */

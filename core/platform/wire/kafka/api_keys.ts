@@ -610,6 +610,12 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  PurgeSetAsideLogs: {
+    key: 15013,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   DescribeReplicaLogs: {
     key: 15020,
     flexibleSince: 0,

@@ -384,6 +384,8 @@ import {
   listDeletedTopicsResponse,
   purgeDeletedTopicsRequest,
   purgeDeletedTopicsResponse,
+  purgeSetAsideLogsRequest,
+  purgeSetAsideLogsResponse,
   undeleteTopicRequest,
   undeleteTopicResponse,
 } from "./messages/trash.ts";
@@ -938,6 +940,11 @@ const messages: readonly {
     name: "PurgeDeletedTopics",
     request: purgeDeletedTopicsRequest,
     response: purgeDeletedTopicsResponse,
+  },
+  {
+    name: "PurgeSetAsideLogs",
+    request: purgeSetAsideLogsRequest,
+    response: purgeSetAsideLogsResponse,
   },
   {
     name: "DescribeReplicaLogs",

@@ -5,6 +5,8 @@
 // `$T` is a topic of its own with records, and `$G` a group of its own with offsets in `$T`.
 
 import { LAYOUT } from "./world.ts";
+import { type Call } from "../../../broker/features/console/call.ts";
+import { CHECKS } from "../../../tools/doctor/checks.ts";
 
 export interface CommandCase {
   /** Without connection flags. `-o json` is added if the command has it. */
@@ -26,6 +28,10 @@ export interface CommandCase {
   readonly later?: string;
   /** A group whose committed offsets must not pass the lines that were printed. */
   readonly commitsTo?: string;
+  /** It exits with 1 for what it finds, also on this healthy cluster. */
+  readonly mayFind?: true;
+  /** Runs in place of `line`, through the console. */
+  readonly call?: Call;
 }
 
 /** Files that the cases read. `$T` is replaced in their text too. */
@@ -49,6 +55,12 @@ const STATE = ["*"];
 export const CASES: readonly CommandCase[] = [
   { line: "topic list" },
   { line: "topic list orders payroll" },
+  // Sizes are those on online brokers; the other fields show what is offline.
+  { line: "topic list --deleted", varies: ["sizeBytes", "missingPartitions"] },
+  {
+    line: "topic list orders --usage",
+    varies: ["sizeBytes", "underReplicatedCount", "unavailableCount"],
+  },
   { line: "topic list -r pay.*" },
   {
     line: "topic describe orders",
@@ -64,7 +76,12 @@ export const CASES: readonly CommandCase[] = [
   { line: "topic describe -r .*", varies: ["partitions"] },
   { line: "topic create $T-new -p 2 -r 2", effect: "topic list $T-new" },
   { line: "topic alter $T -c retention.ms=86400000", effect: SETTINGS },
+  {
+    line: "topic alter -r $T|other.* -c retention.ms=86400000",
+    effect: SETTINGS,
+  },
   { line: "topic delete $T --yes", effect: "topic list $T" },
+  { line: "topic delete -r $T|other.* --yes", effect: "topic list $T" },
   {
     line: "topic undelete $T",
     setup: ["topic delete $T --yes"],
@@ -86,7 +103,17 @@ export const CASES: readonly CommandCase[] = [
     effect:
       "consume $T --until-end --isolation-level read_committed -f %p:%v\\n",
   },
+  {
+    line: "produce $T -i ndjson",
+    stdin: '{"partition": 2, "value": "x"}',
+    effect: RECORDS,
+  },
   { line: "consume orders --until-end -f %p:%o:%v\\n" },
+  {
+    line:
+      "consume orders --until-end --isolation-level read_committed -o ndjson",
+    varies: ["timestamp"],
+  },
   { line: "consume orders -s -2 --until-end -f %p:%o:%v\\n" },
   {
     line: "consume -r orders|payroll --until-end -f %t:%p:%o:%v\\n",
@@ -103,6 +130,10 @@ export const CASES: readonly CommandCase[] = [
   { line: "offset list -r billing|payroll --topic orders" },
   { line: "offset export billing" },
   { line: "offset reset $G --topic $T --to-latest --execute", effect: OFFSETS },
+  {
+    line: "offset reset $G --all-topics --to-latest --execute",
+    effect: OFFSETS,
+  },
   { line: "offset seek $G $T 2 --execute", effect: OFFSETS },
   {
     line: "offset copy --from $G --to $G-new --execute",
@@ -110,6 +141,7 @@ export const CASES: readonly CommandCase[] = [
   },
   { line: "offset import offsets.csv $G --execute", effect: OFFSETS },
   { line: "offset delete $G --topic $T --yes", effect: OFFSETS },
+  { line: "offset delete $G --all-topics --yes", effect: OFFSETS },
   { line: "txn list -r pay.*" },
   {
     line: "txn abort $T:2 --start-offset 3 --yes",
@@ -132,6 +164,7 @@ export const CASES: readonly CommandCase[] = [
     setup: ["user create $G"],
     effect: "user list",
   },
+  { line: "user rotate $G", setup: ["user create $G"], varies: ["password"] },
   { line: "user list" },
   { line: "config get topic orders --all" },
   { line: "config set topic $T retention.ms=86400000", effect: SETTINGS },
@@ -139,11 +172,19 @@ export const CASES: readonly CommandCase[] = [
   { line: "compact $T", effect: "log dirs $T", varies: ["replicas", "broker"] },
   { line: "compact status orders" },
   { line: "log dirs orders" },
+  { line: "log purge orders --yes" },
   { line: "cluster info", varies: ["brokers"] },
   { line: "cluster health", varies: ["topicCount", "partitionCount"] },
   { line: "cluster restart-order --yes", varies: ["hurts"] },
-  { line: "doctor --only acls --only visibility" },
-  { line: "doctor --only health" },
+  // The check `dns` uses the resolver of the real machine.
+  ...CHECKS.filter(({ name, ofCluster }) => ofCluster && name !== "dns").map((
+    { name },
+  ): CommandCase => ({
+    line: `doctor --only ${name}`,
+    mayFind: true,
+    // An ensemble that is unreachable is not open.
+    varies: name === "open-coordinators" ? STATE : [],
+  })),
   {
     line: "top --once --interval 100ms --view groups --filter billing",
     varies: ["time", "partitionCount", "underReplicatedCount"],
@@ -182,12 +223,17 @@ export const CASES: readonly CommandCase[] = [
     setup: ["quota set --user $G produce=1MB/s"],
     effect: "quota list --user $G",
   },
-  { line: "quota list --user tenant" },
+  { line: "quota list" },
   { line: "schema list orders-value" },
   { line: "schema get orders-value" },
   { line: "schema check orders-value order.avsc" },
   {
     line: "schema register $T-value order.avsc",
+    effect: "schema list $T-value",
+  },
+  {
+    line: "schema register $T-value - --type AVRO",
+    stdin: FILES["order.avsc"],
     effect: "schema list $T-value",
   },
   {
@@ -200,6 +246,11 @@ export const CASES: readonly CommandCase[] = [
     effect: "schema list $T-value",
   },
   { line: "apply cluster.yaml", effect: SETTINGS },
+  {
+    line: "apply -",
+    stdin: "acls: [{principal: 'User:$G', operations: read, topic: any}]",
+    effect: "acl list $G",
+  },
   { line: "export --only topics", isUnmarked: true },
   {
     line: "sql --until-end",
@@ -469,7 +520,53 @@ export const SLIPS: readonly Slip[] = [
     exitCode: 0,
     stderr: /moves no partition/,
   },
+  ...["", " --group fresh", " --to-offset 5"].map((flags) => ({
+    line:
+      `consume hanging:2 --until-end --isolation-level read_committed${flags}`,
+    exitCode: 5,
+    stderr: /incomplete: .* offsets 3 to 4 \(an open transaction/,
+  })),
+  {
+    line: "sql --until-end --isolation-level read_committed",
+    stdin:
+      "CREATE STREAM s (v VARCHAR) WITH (KAFKA_TOPIC='hanging', VALUE_FORMAT='KAFKA'); SELECT COUNT(*) FROM s;",
+    exitCode: 5,
+    stderr: /an open transaction/,
+  },
+  {
+    line:
+      "kafka-configs.sh --alter --topic orders --delete-config retension.ms",
+    exitCode: 4,
+    stderr: /no config "retension.ms"/,
+  },
+  {
+    line: "kafka-configs.sh --alter --user eve --delete-config producer_rate",
+    exitCode: 1,
+    stderr: /producer_rate/,
+  },
+  { line: "log purge typo --yes", exitCode: 0, stderr: /^warning: .*typo/ },
+  {
+    line: "offset seek billing orders 2 --dry-run",
+    exitCode: 0,
+    stderr: /^nothing was changed\n$/,
+  },
   // A dry run fails where the change would.
+  ...[
+    "set /locked b",
+    "create /locked/c",
+    "delete /locked/a",
+    "acl /locked --set world:anyone:a",
+  ]
+    .map((line, index) => ({
+      line: `zk ${line} --dry-run`,
+      setup: index > 0 ? [] : [
+        "zk create /locked/a --parents",
+        "zk acl /locked --set world:anyone:r",
+      ],
+      exitCode: 1,
+      stderr: /NO_AUTH/,
+    })),
+  { line: "zk delete /cluster --dry-run", exitCode: 3, stderr: /NOT_EMPTY/ },
   {
     line: "quota set --user eve connections=1 --dry-run",
     exitCode: 1,

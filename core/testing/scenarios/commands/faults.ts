@@ -23,11 +23,13 @@ export interface CommandFault<C = Terminal> {
   readonly undo?: (cluster: C) => Promise<void>;
   /** Every write to standard output fails in this way. */
   readonly stdoutError?: "closed" | "noSpace";
+  /** It strikes the command's own process, which a call of the console does not have. */
+  readonly needsProcess?: true;
 }
 
 const UNAVAILABLE =
   /leader|offline|coordinator|not available|not running|timed? ?out|in time|initTransactions|replica|broker \d|unreachable|connect|quorum|voter/i;
-const DENIED = /authoriz|permission/i;
+export const DENIED = /authoriz|permission/i;
 
 function down(
   name: string,
@@ -65,16 +67,19 @@ const COMMON_FAULTS: readonly CommandFault[] = [
     name: "a closed standard output",
     cause: /standard output/,
     stdoutError: "closed",
+    needsProcess: true,
   },
   {
     name: "a full standard output",
     cause: /standard output/,
     stdoutError: "noSpace",
+    needsProcess: true,
   },
   {
     name: "an interrupt",
     // The exit code 130 names it.
     cause: /^130 /,
+    needsProcess: true,
     meanwhile: (_cluster, _topic, process) =>
       Promise.resolve(process.signal("SIGINT")),
   },

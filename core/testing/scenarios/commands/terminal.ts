@@ -16,6 +16,8 @@ import type { CommandResult } from "../../fixtures/command_world.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
 import type { CommandEntry } from "../../../tools/cli/command.ts";
 import { altered } from "../../altered.ts";
+import { type Call } from "../../../broker/features/console/call.ts";
+import { runInConsole } from "./console.ts";
 
 export const ALL_COMMANDS = [...commands, ...kafkaScripts];
 export const USERS = [
@@ -24,12 +26,16 @@ export const USERS = [
   "tenant",
   "operator",
   "auditor",
+  "viewer",
+  "reader",
 ] as const;
 
 export interface RunOptions {
   readonly user?: typeof USERS[number];
   readonly process?: FakeProcess;
   readonly stdin?: string;
+  /** Runs this call in the console, in place of the command line. */
+  readonly call?: Call;
   /** Runs before each write to the network, which waits for it. */
   readonly beforeWrite?: () => Promise<void>;
 }
@@ -75,6 +81,16 @@ export abstract class Terminal {
       `sasl.username=${user}`,
       "sasl.password=pw",
     ];
+    const host = beforeWrite
+      ? watchingWrites(this.terminal.host, beforeWrite)
+      : this.terminal.host;
+    if (options.call !== undefined) {
+      return await runInConsole(
+        { host, table: ALL_COMMANDS },
+        options.call,
+        settings,
+      );
+    }
     if ("command-config" in flags) {
       const path = `/${user}.properties`;
       if (this.terminal.host.disk.stat(path) === null) {
@@ -94,9 +110,6 @@ export abstract class Terminal {
     if ("X" in flags && !line.includes("--timeout=")) {
       words.push("--timeout=3s");
     }
-    const host = beforeWrite
-      ? watchingWrites(this.terminal.host, beforeWrite)
-      : this.terminal.host;
     const exitCode = await run(words, {
       host,
       process: withFakeJobs(process),

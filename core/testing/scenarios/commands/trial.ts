@@ -7,6 +7,8 @@ import { type CommandCase, FILES } from "./cases.ts";
 import { commandOf, type RunOptions, type Terminal } from "./terminal.ts";
 import { CommandCluster } from "./world.ts";
 import { type CommandFault, fillOrders } from "./faults.ts";
+import { ALLOWED_CALLS } from "../../../broker/features/console/allowed_calls.ts";
+import { consoleCall } from "./console.ts";
 
 export interface Outcome extends CommandResult {
   /** The output, without what may differ between runs. */
@@ -32,6 +34,28 @@ const VOLATILE =
 /** How long a command in the background needs to catch up. */
 const SETTLE_MS = 3000;
 const STUCK_MS = 400_000;
+
+/** The cases that the console can run, with their calls; only one for each kind of change. */
+export async function consoleCases(
+  cases: readonly CommandCase[],
+): Promise<CommandCase[]> {
+  const found: CommandCase[] = [];
+  for (const each of cases) {
+    const entry = commandOf(each.line);
+    if (!ALLOWED_CALLS.has(entry.name)) continue;
+    const call = await consoleCall(entry, each.line, each.stdin);
+    const isRepeat = found.some((other) =>
+      other.effect !== undefined && other.call!.command === entry.name
+    );
+    if (call !== null && !isRepeat) found.push({ ...each, call });
+  }
+  return found;
+}
+
+/** How messages show a case. */
+export function labelOf({ line, call }: CommandCase): string {
+  return `${call === undefined ? "kq" : "the console's"} ${line}`;
+}
 
 /** The cases with their own names filled in, and `-o json` where a command has it. */
 export async function prepareCases(
@@ -101,6 +125,12 @@ async function setUp(
       ]),
       "acl add auditor all --cluster --topic * --group * --transactional-id *",
       "acl add auditor all --topic payroll --transactional-id payroll --deny",
+      ...["viewer", "reader"].flatMap((user) => [
+        `acl add ${user} describe describe-configs --cluster --topic * --group *`,
+        `acl add ${user} describe --transactional-id *`,
+      ]),
+      "acl add reader read --topic * --group *",
+      "acl add reader write --topic own- --prefix",
       "quota set --user tenant produce=1GB/s",
       "user create someone",
     ]
@@ -157,6 +187,7 @@ export function runCases<C extends Terminal>(
     await fault?.begin?.(cluster);
     const outcomes: [CommandCase, Outcome][] = [];
     for (const each of cases) {
+      if (each.call && fault?.needsProcess) continue;
       const writeCount = healthy?.get(each)?.writeCount ?? 0;
       // A command that changes nothing can be struck at several of its requests.
       const strikes = fault?.meanwhile && !isChanging(each)
@@ -222,7 +253,7 @@ async function runCase<C extends Terminal>(
   };
   if (undo === undefined || striking === undefined) return outcome;
   const resultAfter = comparable(
-    (await cluster.attempt(line, { stdin })).stdout,
+    (await cluster.attempt(line, { stdin, call: each.call })).stdout,
     varies,
   );
   await undo(cluster);
@@ -232,7 +263,7 @@ async function runCase<C extends Terminal>(
 /** Runs a case's command line, and what the case runs beside it. */
 export async function attemptCase(
   cluster: Terminal,
-  { line, stdin, alongside, later }: CommandCase,
+  { line, stdin, call, alongside, later }: CommandCase,
   options: RunOptions = {},
 ): Promise<CommandResult> {
   const stop = alongside === undefined
@@ -245,7 +276,10 @@ export async function attemptCase(
     () => stuck.reject(new Error(`kq ${line} does not end`)),
   );
   const [result] = await Promise.all([
-    Promise.race([cluster.attempt(line, { stdin, ...options }), stuck.promise]),
+    Promise.race([
+      cluster.attempt(line, { stdin, call, ...options }),
+      stuck.promise,
+    ]),
     later && cluster.sleep(SETTLE_MS).then(() => cluster.attempt(later)),
   ]);
   cancel();
@@ -282,7 +316,11 @@ function comparable(stdout: string, varies: readonly string[] = []): string {
     );
   } catch {
     // Partitions are read in any order.
-    return stdout.split("\n").sort().join("\n");
+    const lines = stdout.trimEnd().split("\n");
+    return (lines.length > 1
+      ? lines.map((line) => comparable(line, varies))
+      : lines)
+      .sort().join("\n");
   }
 }
 
@@ -304,6 +342,9 @@ export function violation(
   ) {
     return "printed JSON without the mark of an incomplete result";
   }
+  // A finding is the cause of the exit code.
+  const report = fault.stdoutError === undefined ? stdout : healthy.stdout;
+  if (each.mayFind && exitCode === 1 && report.includes('"found"')) return null;
   if (exitCode !== 0) {
     return fault.cause.test(`${exitCode} ${stderr}${stdout}`)
       ? null
@@ -324,9 +365,10 @@ export function violation(
       : "exited with 0, but its output was lost";
   }
   if (result === healthy.result || result === outcome.resultAfter) return null;
-  // Like Kafka's own, these scripts exit with 0 for a restricted user.
+  // Kafka's scripts exit with 0 for a restricted user, and a page shows the warning.
   if (
-    each.line.startsWith("kafka-") && /warning: .*the brokers hide/.test(stderr)
+    (each.line.startsWith("kafka-") || each.call) &&
+    /warning: .*the brokers hide/.test(stderr)
   ) return null;
   return `exited with 0, but printed ${difference(result, healthy.result)}`;
 }

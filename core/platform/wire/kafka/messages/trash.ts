@@ -1,5 +1,5 @@
 // The trash of deleted topics: ListDeletedTopics (key 15010), UndeleteTopic (15011) and
-// PurgeDeletedTopics (15012). These APIs are specific to kq.
+// PurgeDeletedTopics (15012); and PurgeSetAsideLogs (15013). These APIs are specific to kq.
 
 import { message } from "../schema.ts";
 
@@ -93,5 +93,30 @@ export const purgeDeletedTopicsResponse = message({
     errorMessage: { type: "string", nullableSince: 0, default: null },
     /** The names that had a topic in the trash. */
     purged: { array: "string" },
+  },
+});
+
+/** Each broker responds for its own disks. */
+export const purgeSetAsideLogsRequest = message({
+  key: 15013,
+  name: "PurgeSetAsideLogsRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    topics: { array: "string" },
+    validateOnly: "bool",
+  },
+});
+
+export const purgeSetAsideLogsResponse = message({
+  key: 15013,
+  name: "PurgeSetAsideLogsResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    throttleTimeMs: "int32",
+    errorCode: "int16",
+    errorMessage: { type: "string", nullableSince: 0, default: null },
+    logs: { array: { topic: "string", partition: "int32", folder: "string" } },
   },
 });

@@ -1,0 +1,87 @@
+// kq log purge
+
+import type { Admin } from "../../core/client/admin.ts";
+import { asError } from "../../core/client/client_error.ts";
+import { offlineBrokers } from "../../core/tools/admin/visibility.ts";
+import {
+  reportItems,
+  requireConfirmation,
+  topicNames,
+  withAdmin,
+} from "../../core/tools/admin/connect.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+  outputFlags,
+  partialFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { purgeSetAsideLogs } from "./_set_aside_logs.ts";
+
+export default command({
+  details:
+    "Deletes the logs of a topic that brokers have set aside, such as *-stray folders. They may\n" +
+    "hold the last copy of records: kq log dump reads them, and kq cluster recover restores a\n" +
+    "missing topic. The topic's replicas and the trash stay. Asks for confirmation on a\n" +
+    "terminal; otherwise needs --yes. Requires kq brokers.",
+  args: [{
+    name: "TOPIC",
+    flag: "topic",
+    doc: "A topic, which need not exist",
+    many: true,
+  }],
+  flags: {
+    yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
+    ...dryRunFlags,
+    ...partialFlags,
+    ...outputFlags,
+    ...connectionFlags,
+  },
+  examples: ["kq log purge orders --dry-run"],
+  run: (context, { flags, args }) => {
+    const topics = topicNames(args);
+    return withAdmin(context, flags, async (admin) => {
+      const offline = await offlineBrokers(admin);
+      if (offline !== null) context.incomplete(offline);
+      let results = await onAllBrokers(admin, topics, true);
+      const found = results.flatMap(({ logs }) => logs);
+      const isChecked = results.every(({ error }) => error === null);
+      const deletes = isChecked && found.length > 0 && !flags["dry-run"];
+      if (deletes) {
+        const question = `Delete ${found.length} logs that are set aside?`;
+        await requireConfirmation(context, flags.yes, question);
+        results = await onAllBrokers(admin, topics, false);
+      }
+      await printRows(context.out, flags.output, {
+        columns: ["broker", "topic", "partition", "folder", "deleted"]
+          .map((field) => ({ field })),
+        nameField: "folder",
+        rows: results.flatMap(({ broker, logs }) =>
+          logs.map((log) => ({ broker, ...log, deleted: deletes }))
+        ),
+      });
+      for (const name of isChecked ? topics : []) {
+        if (found.some(({ topic }) => topic === name)) continue;
+        context.note(`warning: no broker has set aside a log of ${name}`);
+      }
+      return reportItems(context, results);
+    });
+  },
+});
+
+async function onAllBrokers(
+  admin: Admin,
+  topics: string[],
+  validateOnly: boolean,
+) {
+  const { nodes } = await admin.describeCluster();
+  return await Promise.all(nodes.map(async ({ id }) => ({
+    broker: id,
+    name: `broker ${id}`,
+    ...await purgeSetAsideLogs(admin, id, { topics, validateOnly }).then(
+      (logs) => ({ logs, error: null }),
+      (error) => ({ logs: [], error: asError(error) }),
+    ),
+  })));
+}
