@@ -13,7 +13,12 @@ import {
   type ContainerSetup,
   containerSetup,
 } from "../../platform/config/images/container_setup.ts";
+import { mountedFile } from "../../platform/config/images/default_files.ts";
 import { checkIgnoredVariables } from "../../platform/config/images/ignored_variables.ts";
+import {
+  type ContainerFiles,
+  Variables,
+} from "../../platform/config/images/variables.ts";
 import { agentWarnings } from "../../platform/config/broker/java_plugins.ts";
 import {
   brokerOverrides,
@@ -94,15 +99,17 @@ function machineConfig(
 ): NamedBrokerConfig {
   const { host, process } = context;
   const { override: overrides, "from-env": isFromEnv, strict } = flags;
+  const environment = !isFromEnv ? [] : process.envNames()
+    .map((name) => [name, process.env(name) ?? ""] as const);
+  const files: ContainerFiles = {
+    exists: (path) => exists(host, path),
+    readText: (path) => textOf(readWholeFile(host, path), path),
+  };
+  path ??= mountedFile(new Variables(environment, files));
   const file = path === undefined ? undefined : readFile(host, path);
-  const container = !isFromEnv ? null : containerSetup(
-    process.envNames().map((name) => [name, process.env(name) ?? ""]),
-    {
-      exists: (path) => exists(host, path),
-      readText: (path) => textOf(readWholeFile(host, path), path),
-    },
-    file !== undefined,
-  );
+  const container = isFromEnv
+    ? containerSetup(environment, files, file !== undefined)
+    : null;
   const variables = container?.settings ?? [];
   const fallbacks = new Map([["log.dirs", DEFAULT_DATA]]);
   // As with Kafka, a broker with an explicit configuration is meant to be reachable.

@@ -68,3 +68,15 @@ ended
 start KAFKA_NUM_PARTITIONS=many
 ended
 expect "a wrong variable is named" "2 KAFKA_NUM_PARTITIONS" "$status $(cut -d ' ' -f 1 broker.log)"
+
+# Like docker run IMAGE doctor --from-env, with a file and a command of Bitnami's image.
+mkdir bundle/rootfs/mounted
+echo log.retention.hours=many >bundle/rootfs/mounted/server.properties
+doctor() {
+  $apart sh -c "$enter" bundle/rootfs env -i "$@" ${contained#env -i} /entrypoint.sh doctor --from-env --only keys </dev/null 2>&1 || :
+}
+expect "doctor runs the variables' commands" 1 "$(doctor KAFKA_NODE_ID_COMMAND='echo first' | grep -c 'got "first"')"
+expect "doctor reads a mounted file" 1 "$(doctor KAFKA_MOUNTED_CONF_DIR=/mounted | grep -c 'mounted/server.properties.*got "many"')"
+start KAFKA_MOUNTED_CONF_DIR=/mounted
+ended
+expect "the start reads it too" "2 1" "$status $(grep -c 'mounted/server.properties.*got "many"' broker.log)"

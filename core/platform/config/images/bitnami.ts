@@ -17,7 +17,7 @@ const CERTIFICATE_FOLDERS = [
 ];
 
 const MARKERS =
-  /^(ALLOW_PLAINTEXT_LISTENER$|KAFKA_(CFG_|TLS_|KRAFT_|ENABLE_KRAFT$|CERTIFICATE_PASSWORD|CLIENT_(USERS|PASSWORDS)|(INTER_BROKER|CONTROLLER|BROKER|ZOOKEEPER)_(USER|PASSWORD)|ZOOKEEPER_(PROTOCOL|TLS_)))/;
+  /^(ALLOW_PLAINTEXT_LISTENER$|KAFKA_(CFG_|TLS_|KRAFT_|MOUNTED_CONF_DIR$|ENABLE_KRAFT$|CERTIFICATE_PASSWORD|CLIENT_(USERS|PASSWORDS)|(INTER_BROKER|CONTROLLER|BROKER|ZOOKEEPER)_(USER|PASSWORD)|ZOOKEEPER_(PROTOCOL|TLS_)))/;
 
 /** Variables whose value may be in the file that `NAME_FILE` names. */
 const FROM_FILE =
@@ -72,6 +72,7 @@ export const FORMER_NAMES: Readonly<Record<string, string>> = {
 /** They steer the image's scripts or its client files, not the broker. */
 const WITHOUT_EFFECT = [
   "KAFKA_ENABLE_KRAFT",
+  "KAFKA_MOUNTED_CONF_DIR",
   "KAFKA_SKIP_KRAFT_STORAGE_INIT",
   "KAFKA_CLIENT_LISTENER",
   "KAFKA_CLIENT_LISTENER_NAME",
@@ -91,8 +92,15 @@ export function isBitnamiVariable(name: string): boolean {
 }
 
 /** Whether a server.properties is mounted. The image then ignores the variables for settings. */
-export function hasBitnamiFile({ files }: Variables): boolean {
-  return files.exists("/bitnami/kafka/config/server.properties");
+export function hasBitnamiFile(variables: Variables): boolean {
+  return variables.files.exists(bitnamiFile(variables));
+}
+
+/** Where the image expects a mounted server.properties. */
+export function bitnamiFile(variables: Variables): string {
+  const folder = variables.get("KAFKA_MOUNTED_CONF_DIR") ??
+    "/bitnami/kafka/config";
+  return `${folder}/server.properties`;
 }
 
 /** @param isClusterIdOnly For a mounted server.properties, next to which the image derives nothing else. */

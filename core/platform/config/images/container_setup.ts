@@ -22,9 +22,11 @@ import { isDebezium, readDebezium } from "./debezium.ts";
 import {
   deriveApacheDefaults,
   deriveSampleFile,
+  EDITED_FILES,
+  FORMER_BITNAMI_FILE,
   hasApacheDefaultData,
   hasSampleFile,
-  rejectUnreadFile,
+  rejectUnreadFiles,
 } from "./default_files.ts";
 import { dropEmptyVariables } from "./empty_variables.ts";
 import { readListenerMechanisms } from "./listener_mechanisms.ts";
@@ -102,8 +104,9 @@ export function containerSetup(
   );
   // A file for wurstmeister's image may have no variable that tells it from Confluent's.
   if (isImage && !hasFile && follows("wurstmeister", "debezium", "confluent")) {
-    rejectUnreadFile(variables);
+    rejectUnreadFiles(variables, EDITED_FILES);
   }
+  if (isImage && !hasFile) rejectUnreadFiles(variables, [FORMER_BITNAMI_FILE]);
   if (follows("bitnami")) warnOfListenerVariables(variables);
   if (!hasFile) warnOfRivalPort(variables, image);
   if (!hasFile && candidatesOf(image).every(hasSampleFile)) {

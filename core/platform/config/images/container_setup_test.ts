@@ -7,7 +7,9 @@ import {
 import { loadBrokerConfig } from "../broker/broker_config_load.ts";
 import { parseProperties, propertyLines } from "../properties.ts";
 import { containerSetup } from "./container_setup.ts";
+import { mountedFile } from "./default_files.ts";
 import { checkIgnoredVariables } from "./ignored_variables.ts";
+import { Variables } from "./variables.ts";
 
 type Texts = Record<string, string>;
 
@@ -525,6 +527,34 @@ Deno.test("a file that is mounted for Bitnami's image wins over the variables", 
   throws(
     () => setup({ KAFKA_LOG_RETENTION_HOURS: "1" }, files, ""),
     /ignores it/,
+  );
+});
+
+Deno.test("kq's image finds a mounted file, or rejects it", () => {
+  const IMAGE = { KQ_IMAGE: "1" };
+  const found = (env: Texts, path: string) =>
+    mountedFile(
+      new Variables(Object.entries(env), {
+        exists: (each) => each === path,
+        readText: () => "",
+      }),
+    );
+  for (
+    const folder of ["/mnt/shared", "/bitnami/kafka", "/opt/bitnami/kafka"]
+  ) {
+    const path = `${folder}/config/server.properties`;
+    deepStrictEqual([found(IMAGE, path), found({}, path)], [path, undefined]);
+  }
+
+  const moved = { ...IMAGE, KAFKA_MOUNTED_CONF_DIR: "/own" };
+  const path = "/own/server.properties";
+  strictEqual(found(moved, path), path);
+  const { image, settings } = setup(moved, { [path]: "" }, "");
+  deepStrictEqual([image.name, settings], ["bitnami", []]);
+
+  throws(
+    () => setup(IMAGE, { "/opt/bitnami/kafka/conf/server.properties": "" }),
+    /Mount it at .mnt.shared/,
   );
 });
 

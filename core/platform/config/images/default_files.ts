@@ -3,6 +3,7 @@
 //
 // Source: config/server.properties and docker/server.properties of Apache Kafka.
 
+import { bitnamiFile } from "./bitnami.ts";
 import type { ImageName } from "./replaced_image.ts";
 import { variableError, type Variables } from "./variables.ts";
 
@@ -59,8 +60,21 @@ export function deriveApacheDefaults(variables: Variables): void {
   deriveSampleFile(variables, true);
 }
 
+/** The server.properties that is mounted in kq's image, where another image would read it. */
+export function mountedFile(variables: Variables): string | undefined {
+  if (variables.get("KQ_IMAGE") === undefined) return undefined;
+  return [
+    "/mnt/shared/config/server.properties",
+    bitnamiFile(variables),
+    "/opt/bitnami/kafka/config/server.properties",
+  ].find((path) => variables.files.exists(path));
+}
+
+/** The file that early images of Bitnami start with. */
+export const FORMER_BITNAMI_FILE = "/opt/bitnami/kafka/conf/server.properties";
+
 /** The files that wurstmeister's image and Debezium's start with. Users mount their own there. */
-const EDITED_FILES = [
+export const EDITED_FILES: readonly string[] = [
   "/opt/kafka/config/server.properties",
   "/kafka/config/server.properties",
 ];
@@ -69,8 +83,11 @@ const EDITED_FILES = [
 const OWN_SAMPLE = "The image's own start does not read this file.";
 
 /** @throws {ConfigError} If a mounted file has settings that kq would not read. */
-export function rejectUnreadFile(variables: Variables): void {
-  for (const path of EDITED_FILES) {
+export function rejectUnreadFiles(
+  variables: Variables,
+  paths: readonly string[],
+): void {
+  for (const path of paths) {
     if (!variables.files.exists(path)) continue;
     if (variables.readFile(path, path).includes(OWN_SAMPLE)) continue;
     throw variableError(
