@@ -141,11 +141,12 @@ async function print(
       leaderEpoch,
       timestampType: record.timestampMs < 0 ? "NoTimestampType" : timestampType,
     };
+    const encoded = printed;
     if (decoder) {
       const decoded = decoder.decode(printed);
       printed = decoded instanceof Promise ? await decoded : decoded;
     }
-    if (search?.finds(printed) === false) continue;
+    if (search?.finds(printed, decoder?.omittedIn(encoded)) === false) continue;
     await printer.print(printed);
     count++;
   }

@@ -4,6 +4,7 @@ import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { PrintedRecord } from "../../core/tools/cli/formats/printed_record.ts";
+import type { OmittedValue } from "../../core/tools/cli/formats/record_fields.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import {
@@ -12,6 +13,7 @@ import {
 } from "../../core/processing/schemas/framing.ts";
 import { parseSchema } from "../../core/processing/schemas/parse_schema.ts";
 import { schemaById } from "../../core/processing/schemas/registry/resolve.ts";
+import type { Schema } from "../../core/processing/schemas/schema.ts";
 import { NO_REFERENCES } from "../../core/processing/schemas/store.ts";
 import {
   kindOfFile,
@@ -21,7 +23,11 @@ import {
 } from "../shared/registry_access.ts";
 
 type Side = "key" | "value";
-type Decode = (payload: Uint8Array) => string;
+
+interface Codec {
+  readonly schema: Schema;
+  readonly decode: (payload: Uint8Array) => string;
+}
 
 interface DecodeFlags extends RegistryFlags {
   readonly decode?: string;
@@ -41,7 +47,7 @@ export class RecordDecoder {
   /** By subject and schema id; a string is the reason why there is no decoder. */
   readonly #decoders = new Map<
     string,
-    { decode: Decode | string; untilMs: number }
+    { codec: Codec | string; untilMs: number }
   >();
   readonly #unknownCounts = { key: 0, value: 0 };
   #skipped: { count: number; readonly first: string } | null = null;
@@ -50,7 +56,7 @@ export class RecordDecoder {
     private readonly context: CommandContext,
     private readonly config: ReadonlyMap<string, string>,
     private readonly flags: DecodeFlags,
-    private readonly local: Decode | undefined,
+    private readonly local: Codec | undefined,
   ) {
     const { decode = "value" } = flags;
     this.#isAuto = decode === "auto";
@@ -62,11 +68,11 @@ export class RecordDecoder {
     config: ReadonlyMap<string, string>,
     flags: DecodeFlags,
   ): Promise<RecordDecoder> {
-    const local = flags.schema === undefined ? undefined : parseSchema({
+    const local = flags.schema === undefined ? undefined : codecOf(parseSchema({
       kind: kindOfFile(flags.schema),
       text: await readText(context, flags.schema),
       references: NO_REFERENCES,
-    }).decoder(OPTIONS);
+    }));
     return new RecordDecoder(context, new Map(config), flags, local);
   }
 
@@ -89,18 +95,18 @@ export class RecordDecoder {
           this.decode(record)
         );
       }
-      const decode = id === null
+      const codec = id === null
         ? "it does not begin with a schema id"
-        : this.local ?? known?.decode ??
+        : this.local ?? known?.codec ??
           (this.#unknownCounts[side] < UNKNOWN_IDS_MAX
             ? null
             : `schema ${id} was not looked up`);
-      if (decode === null) {
+      if (codec === null) {
         return this.#fetch(id!, side, record).then(() => this.decode(record));
       }
       try {
-        if (typeof decode === "string") throw new Error(decode);
-        const json = encodeUtf8(decode(bytes.subarray(FRAME_BYTES)));
+        if (typeof codec === "string") throw new Error(codec);
+        const json = encodeUtf8(codec.decode(bytes.subarray(FRAME_BYTES)));
         if (side === "key") key = json;
         else value = json;
       } catch (error) {
@@ -110,6 +116,28 @@ export class RecordDecoder {
       }
     }
     return { ...record, key, value };
+  }
+
+  /** The values that `decode` has left out of this record's JSON. */
+  omittedIn(record: PrintedRecord): OmittedValue {
+    return (side, path) => {
+      const bytes = record[side], id = bytes && schemaIdOf(bytes);
+      if (id === null || !this.#sides.includes(side)) return undefined;
+      const codec = this.local ??
+        this.#decoders.get(`${id} ${record.topic}-${side}`)?.codec;
+      if (typeof codec !== "object") return undefined;
+      const payload = bytes!.subarray(FRAME_BYTES);
+      try {
+        const value = codec.schema.omittedValue?.(payload, path);
+        // Throws for a payload that `auto` has left undecoded.
+        if (value !== undefined && this.#skipped !== null) {
+          codec.decode(payload);
+        }
+        return value;
+      } catch {
+        return undefined;
+      }
+    };
   }
 
   /** Reports what `auto` has left undecoded. */
@@ -137,14 +165,18 @@ export class RecordDecoder {
     try {
       if (schema === null) throw new Error(`the registry has no schema ${id}`);
       this.#decoders.set(key, {
-        decode: parseSchema(schema).decoder(OPTIONS),
+        codec: codecOf(parseSchema(schema)),
         untilMs,
       });
     } catch (error) {
       if (!this.#decoders.has(key)) this.#unknownCounts[side]++;
-      this.#decoders.set(key, { decode: (error as Error).message, untilMs });
+      this.#decoders.set(key, { codec: (error as Error).message, untilMs });
     }
   }
+}
+
+function codecOf(schema: Schema): Codec {
+  return { schema, decode: schema.decoder(OPTIONS) };
 }
 
 function failureOf(

@@ -7,7 +7,10 @@ import {
   type Condition,
   parseCondition,
 } from "../../core/tools/cli/expressions/record_condition.ts";
-import { RecordFields } from "../../core/tools/cli/formats/record_fields.ts";
+import {
+  type OmittedValue,
+  RecordFields,
+} from "../../core/tools/cli/formats/record_fields.ts";
 
 export interface SearchFlags {
   readonly grep: readonly string[];
@@ -38,11 +41,11 @@ export class RecordSearch {
   }
 
   /** Tests one more record. */
-  finds(record: PrintedRecord): boolean {
+  finds(record: PrintedRecord, omitted?: OmittedValue): boolean {
     this.#scannedCount++;
     this.#scannedBytes += (record.key?.length ?? 0) +
       (record.value?.length ?? 0);
-    const fields = new RecordFields(record);
+    const fields = new RecordFields(record, omitted);
     const isFound = this.#conditions.every((condition) => condition(fields));
     if (isFound) this.#foundCount++;
     return isFound;

@@ -231,3 +231,20 @@ Deno.test("a script with two queries is rejected before a file is written", () =
       deepEqual([exitCode, [...Deno.readDirSync(folder)].length], [2, 1]);
     }
   }));
+
+Deno.test("a number is not rounded because another file has fractions", () =>
+  inFolder(async (folder) => {
+    const query = (n: string) => `select ${n} as n, struct(n := ${n}) as s`;
+    await write(query("1.5e0"), `${folder}/a.parquet`);
+    await write(query("9007199254740992"), `${folder}/b.parquet`);
+    equal(await rows(`select n from '${folder}'`), "1.5 9.007199254740992E15");
+    await write(query("9007199254740993"), `${folder}/c.parquet`);
+    for (const column of ["n", "s"]) {
+      const { exitCode, stderr } = await runCommand([
+        "sql",
+        `select ${column} from '${folder}'`,
+      ]);
+      match(stderr, /c\.parquet.* would round .*9007199254740993/);
+      equal(exitCode, 1);
+    }
+  }));

@@ -41,6 +41,15 @@ export function itemColumn(column: Column | undefined): Column | undefined {
   return itemColumns.get(column);
 }
 
+/** @throws {UnresolvedError} If the column is an inferred DOUBLE that would round the integer. */
+export function exactInteger(text: string, column: Column | undefined): string {
+  if (
+    column?.isExact && column.type.kind === "DOUBLE" &&
+    BigInt(Number(text)) !== BigInt(text)
+  ) throw unresolved(text, column);
+  return text;
+}
+
 export function unresolved(value: string, { type }: Column): UnresolvedError {
   return new UnresolvedError(
     `${value} cannot be read as ${typeText(type)} without changing it`,

@@ -79,6 +79,8 @@ export interface Schema {
   validator(options: ValidatorOptions): (payload: Uint8Array) => void;
   /** The full name of a framed payload's type, as in Confluent's RecordNameStrategy. */
   recordName(payload: Uint8Array): string;
+  /** The value that `plain` JSON leaves out at a path of a framed payload; `undefined` if there is none. */
+  omittedValue?(payload: Uint8Array, path: readonly string[]): unknown;
   /** Why this schema cannot read all data of `writer`, which has the same format. */
   incompatibilities(writer: Schema): Incompatibility[];
   /** Equal for schemas that differ only in spelling: order of attributes, qualified names. */

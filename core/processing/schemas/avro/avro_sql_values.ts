@@ -3,7 +3,7 @@
 
 import { decimalText, powerOfTen } from "../../values/decimal.ts";
 import { preciseText } from "../../values/iso_time.ts";
-import { unresolved } from "../column_parts.ts";
+import { exactInteger, unresolved } from "../column_parts.ts";
 import { UnresolvedError } from "../errors.ts";
 import { doubleJson, fromTwosComplement } from "../scalars.ts";
 import type { Column } from "../schema.ts";
@@ -35,7 +35,11 @@ export function columnReader(
 ): Read | null {
   const kind = kindOf(writer);
   if (kind === "int" || kind === "long") {
-    return timeReader(writer, reader, column);
+    // Avro's promotion to a fraction may round. A fraction in another event type may not.
+    const isChecked = column.type.kind === "DOUBLE" &&
+      kindOf(reader) === "long";
+    return timeReader(writer, reader, column) ??
+      (isChecked ? (input) => exactInteger(`${input[kind]()}`, column) : null);
   }
   const { type, isExact } = column;
   const isInteger = type.kind === "INT" || type.kind === "BIGINT";

@@ -26,7 +26,7 @@ import {
   toText,
   toTwosComplement,
 } from "../scalars.ts";
-import { fieldColumn, itemColumn } from "../column_parts.ts";
+import { exactInteger, fieldColumn, itemColumn } from "../column_parts.ts";
 import type { Column } from "../schema.ts";
 
 type Message = Record<string, unknown>;
@@ -300,6 +300,8 @@ function valueJson(
   }
   return type === "float" || type === "double"
     ? doubleJson(value as number, "sql")
+    : type.endsWith("64")
+    ? exactInteger(String(value), column)
     : String(value);
 }
 

@@ -6,7 +6,7 @@ import { SchemaMismatchError, shortened } from "../errors.ts";
 import { ExactNumber, isJsonMap } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
 import { addWellKnownFile } from "./built_in_files.ts";
-import { isFreeForm } from "./proto_json.ts";
+import { isFreeForm, isMessage } from "./proto_json.ts";
 
 let structFile: Type["root"] | undefined;
 
@@ -67,6 +67,26 @@ export function toProtoJson(type: Type, message: object): string {
   } catch (error) {
     throw asMismatch(error);
   }
+}
+
+/** The value of a scalar field without presence when ProtoJSON omits it; `undefined` for other paths. */
+export function implicitValue(
+  type: Type,
+  [name, ...rest]: readonly string[],
+): unknown {
+  const field = type.fieldsArray.find(({ jsonName }) => jsonName === name);
+  // Well-known types have JSON forms of their own.
+  if (field === undefined || type.fullName.startsWith(".google.protobuf.")) {
+    return undefined;
+  }
+  const { resolvedType } = field, isCollection = field.repeated || field.map;
+  if (isMessage(resolvedType)) {
+    return implicitValue(resolvedType, isCollection ? rest.slice(1) : rest);
+  }
+  if (isCollection || field.hasPresence || rest.length > 0) return undefined;
+  if (resolvedType !== null) return resolvedType.valuesById[0];
+  if (field.type === "string" || field.type === "bytes") return "";
+  return field.type === "bool" ? false : 0;
 }
 
 /** @throws {SchemaMismatchError} */

@@ -32,6 +32,7 @@ import {
   asMismatch,
   codecType,
   fromProtoJson,
+  implicitValue,
   toProtoJson,
 } from "./proto_values.ts";
 
@@ -190,6 +191,11 @@ export class ProtobufSchema implements Schema {
 
   recordName(payload: Uint8Array): string {
     return this.messageNameOf(payload);
+  }
+
+  omittedValue(payload: Uint8Array, path: readonly string[]): unknown {
+    const reader = libraries.protobufjs().Reader.create(payload);
+    return implicitValue(this.#typeOf(reader), path);
   }
 
   incompatibilities(writer: Schema): Incompatibility[] {

@@ -55,14 +55,10 @@ export function inferSource(
   const present = (side: "key" | "value") =>
     samples.flatMap((sample) => sample[side] === null ? [] : [sample[side]]);
   const value = inferValue(present("value"));
-  const taken = new Set(value.columns.map((column) => column.name));
-  const keyName = ["KEY", "ROWKEY", "RECORD_KEY"].find((free) =>
-    !taken.has(free)
-  )!;
   const keys = present("key");
   const keyColumns = keys.length === 0
     ? []
-    : [{ name: keyName, type: keyType(keys) }];
+    : [{ name: keyName(value.columns), type: keyType(keys) }];
   const side = (format: Format, isBare: boolean): SideFormat => ({
     format,
     isBare,
@@ -84,6 +80,14 @@ export function inferSource(
     isQueried: false,
     newTopic: NEW_TOPIC,
   };
+}
+
+/** A name for the key that no value column has. */
+export function keyName(values: readonly Field[]): string {
+  const taken = new Set(values.map(({ name }) => name));
+  let name = ["KEY", "ROWKEY"].find((free) => !taken.has(free)) ?? "RECORD_KEY";
+  while (taken.has(name)) name += "_";
+  return name;
 }
 
 function isText(bytes: Uint8Array): boolean {

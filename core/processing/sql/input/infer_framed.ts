@@ -26,7 +26,12 @@ import { formatOfKind, schemaIdOf } from "../formats/registry.ts";
 import type { SideFormat, Source } from "../plan/source.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import { SqlError } from "../sql_error.ts";
-import { inferSource, isJsonObject, type Sample } from "./infer_columns.ts";
+import {
+  inferSource,
+  isJsonObject,
+  keyName,
+  type Sample,
+} from "./infer_columns.ts";
 
 /** A schema that some records have. A .proto file counts once for each message that they hold. */
 interface Version {
@@ -57,9 +62,12 @@ export async function inferFramed(
     await inferSide("key", topic, samples, schemas, isExact),
     await inferSide("value", topic, samples, schemas, isExact),
   ];
-  const source = {
-    ...inferSource(name, topic, samples),
-    ...value && { values: value.columns, value: value.form },
+  const plain = inferSource(name, topic, samples);
+  const source = value === null ? plain : {
+    ...plain,
+    keys: plain.keys.map((key) => ({ ...key, name: keyName(value.columns) })),
+    values: value.columns,
+    value: value.form,
   };
   const isFree = key?.columns.every((column) =>
     !source.values.some((other) => other.name === column.name)
@@ -165,7 +173,8 @@ async function inferSide(
         subject,
         fullName: messageName,
         writeId: null,
-        nullable: "NONE",
+        // A query that copies these columns to a Protobuf topic must not turn NULL into zero.
+        nullable: isExact && side === "value" ? "OPTIONAL" : "NONE",
         ...isExact && { readers },
       },
     },

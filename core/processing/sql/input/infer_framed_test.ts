@@ -182,3 +182,21 @@ Deno.test("the next query uses the new schema of an id that a restored registry 
   topic.registry = restored.registry;
   deepEqual(await topic.rows(), ['{"W":1}']);
 });
+
+Deno.test("an integer is not rounded because another event type has a fraction", async () => {
+  const avro = new FramedTopic("AVRO"), protobuf = new FramedTopic("PROTOBUF");
+  const messages = proto(
+    "message A { int64 v = 1; } message B { double v = 1; }",
+  );
+  const writes = [
+    [avro, record("long", "A"), record("double", "B")],
+    [protobuf, messages, messages],
+  ] as const;
+  for (const [topic, whole, fraction] of writes) {
+    await topic.write(fraction, { v: 1.5 }, "B");
+    await topic.write(whole, { v: 7 }, "A");
+    deepEqual(await topic.rows(), ['{"V":1.5}', '{"V":7.0}']);
+    await topic.write(whole, { v: 2n ** 53n + 1n }, "A");
+    await rejects(topic.rows(), /9007199254740993 cannot be read as DOUBLE/);
+  }
+});

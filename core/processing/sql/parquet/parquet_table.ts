@@ -6,6 +6,7 @@ import {
   parquetSchema,
 } from "hyparquet";
 import { castTo } from "../../values/cast.ts";
+import { jsonWriter } from "../../values/json_text.ts";
 import {
   inUpperCase,
   mergeFields,
@@ -14,7 +15,9 @@ import {
 import {
   BIGINT,
   type Field,
+  hasType,
   type Row,
+  sameType,
   type SqlType,
   STRING,
   typeText,
@@ -160,10 +163,15 @@ async function* fileBatches(
 ): AsyncGenerator<RowBatch, number> {
   const { groups, assemblers, fields } = await openFile(source);
   const leaves = assemblers.flatMap((each) => each.leaves);
-  const stored = columns.map(({ name, type }) => {
-    const own = assemblers[fields.findIndex((field) => field.name === name)];
-    return own &&
-      { ...own, cast: castTo(fields[assemblers.indexOf(own)].type, type)! };
+  const stored = columns.map((column) => {
+    const index = fields.findIndex(({ name }) => name === column.name);
+    if (index < 0) return undefined;
+    const { type } = fields[index];
+    return {
+      ...assemblers[index],
+      cast: castTo(type, column.type)!,
+      convert: exactCast(type, column),
+    };
   });
   const constants: Row = columns.map(({ name, type }, index) =>
     stored[index]
@@ -191,14 +199,38 @@ async function* fileBatches(
       const count = Math.min(BATCH_ROW_COUNT, end - offset);
       await Promise.all(neededLeaves.map((leaf) => leaf.load(count)));
       const rows = Array.from({ length: count }, () => constants.slice());
-      for (const { index, read, cast } of needed) {
-        for (const row of rows) row[index] = cast(read());
+      for (const { index, read, convert } of needed) {
+        for (const row of rows) row[index] = convert(read());
       }
       yield { offset, rows };
       offset += count;
     }
   }
   return offset;
+}
+
+/** Casts to the type of a column in all files, and throws for a number that a DOUBLE would round. */
+function exactCast(
+  from: SqlType,
+  { name, type }: Field,
+): (value: Value) => Value {
+  const cast = castTo(from, type)!, back = castTo(type, from);
+  const mayRound = !sameType(from, type) &&
+    hasType(type, ({ kind }) => kind === "DOUBLE") &&
+    hasType(from, ({ kind }) => kind === "BIGINT" || kind === "DECIMAL");
+  if (!mayRound || back === null) return cast;
+  const text = jsonWriter(from);
+  return (value) => {
+    const result = cast(value);
+    if (value === null || text(back(result)) === text(value)) return result;
+    throw new Error(
+      `column ${name} is ${
+        typeText(type)
+      } because of other files, which would round ${
+        text(value).slice(0, 100)
+      }; query the files separately`,
+    );
+  };
 }
 
 function statisticsRange(

@@ -114,7 +114,8 @@ class Parser {
     const fits = COMPARISONS[operator] ?? COMPARISONS["=="];
     const wanted = operator !== "!=";
     return (record) =>
-      record.at(field, path).some((found) => fits(found, literal)) === wanted;
+      record.atOrOmitted(field, path).some((found) => fits(found, literal)) ===
+        wanted;
   }
 
   #field() {

@@ -15,10 +15,19 @@ export const FIELDS = [
 /** The prefix that schema registry serializers write: a zero byte and the schema id. */
 const SCHEMA_ID_BYTES = 5;
 
+/** The value of a field that decoding leaves out, such as a zero in Protobuf; `undefined` if there is none. */
+export type OmittedValue = (
+  side: "key" | "value",
+  path: readonly string[],
+) => unknown;
+
 export class RecordFields {
   #documents: Map<Uint8Array, unknown> | null = null;
 
-  constructor(private readonly record: PrintedRecord) {}
+  constructor(
+    private readonly record: PrintedRecord,
+    private readonly omitted?: OmittedValue,
+  ) {}
 
   /**
    * The values at a path: none, one, or one for each header of that name. Bytes are read
@@ -38,6 +47,19 @@ export class RecordFields {
       default:
         return follow(record[field], path);
     }
+  }
+
+  /** As `at`, with the value of a field that decoding has left out of an object. */
+  atOrOmitted(
+    field: typeof FIELDS[number],
+    path: readonly string[],
+  ): unknown[] {
+    const found = this.at(field, path);
+    if (found.length > 0 || field !== "key" && field !== "value") return found;
+    const value = this.omitted?.(field, path);
+    return value !== undefined && this.at(field, path.slice(0, -1)).length > 0
+      ? [value]
+      : found;
   }
 
   /** Whether the key, the value or a header contains a string, ignoring case. */
