@@ -155,6 +155,14 @@ Deno.test("a topic goes to S3 as Parquet, and precise timestamps stay whole", ()
     }
     equal(
       await rows(
+        `select at + interval '1 month 2 seconds' - interval 1 day, timestampsub(seconds, 1, at) from '${
+          url("t")
+        }' where at + interval 0 day = at order by 1`,
+      ),
+      "1970-01-31T00:00:02.000100,1969-12-31T23:59:59.000100 1970-01-31T00:00:02.000900,1969-12-31T23:59:59.000900",
+    );
+    equal(
+      await rows(
         `select min(at), max(year(at)), max(at::time), max(city) from '${
           url("t")
         }'`,

@@ -6,11 +6,13 @@ import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { castTo } from "../../values/cast.ts";
+import { timestampText } from "../../values/iso_time.ts";
 import {
   isTime,
   preciseDigits,
   sameType,
   type SqlType,
+  TIMESTAMP,
   typeText,
   type Value,
 } from "../../values/sql_type.ts";
@@ -29,6 +31,8 @@ import { coerceArguments } from "./coerce.ts";
 const UNITS = new Set(
   "MILLISECONDS SECONDS MINUTES HOURS DAYS WEEKS MONTHS YEARS".split(" "),
 );
+/** These add whole milliseconds to their last argument. */
+const SHIFTS = new Set(["DATE_ADD", "TIMESTAMPADD", "TIMESTAMPSUB"]);
 type Compile = (expression: Expression, scope: Scope) => Compiled;
 
 interface Found extends Match {
@@ -58,6 +62,10 @@ export function callFunction(
   let compiled = args.map((arg) =>
     arg.kind === "lambda" ? null : compile(arg, scope)
   );
+  const precise = scope.isStandard && SHIFTS.has(name)
+    ? splitPrecise(compiled.at(-1))
+    : null;
+  if (precise !== null) compiled[compiled.length - 1] = precise.ms;
   const typesNow = () =>
     compiled.map((arg, index): Argument =>
       arg === null
@@ -73,8 +81,8 @@ export function callFunction(
   ) {
     const coerced = coerceArguments(name, args, rows, types);
     if (coerced !== null) {
-      compiled = coerced.map((arg) =>
-        arg.kind === "lambda" ? null : compile(arg, scope)
+      compiled = coerced.map((arg, index) =>
+        arg === args[index] ? compiled[index] : compile(arg, scope)
       );
       types = typesNow();
       found = bestOf(rows, types);
@@ -110,10 +118,31 @@ export function callFunction(
     );
   }
   const body = row.f ?? row.make!(plainTypes, result, scope.world);
+  const f = guarded(call, body, values, row.takesNull === true, scope);
+  return precise?.restore(f) ?? { type: result, f, isConstant: false };
+}
+
+/** Passes a precise timestamp's milliseconds to a function, and appends its other digits to the result. */
+function splitPrecise(arg: Compiled | null | undefined): {
+  readonly ms: Compiled;
+  restore(f: Evaluate): Compiled;
+} | null {
+  if (!arg || preciseDigits(arg.type) === null) return null;
+  const toMs = castTo(arg.type!, TIMESTAMP)!;
+  /** That of the row being evaluated. */
+  let text: Value = null;
   return {
-    type: result,
-    f: guarded(call, body, values, row.takesNull === true, scope),
-    isConstant: false,
+    ms: { ...arg, type: TIMESTAMP, f: (row) => toMs(text = arg.f(row)) },
+    restore: (f) => ({
+      type: arg.type,
+      isConstant: false,
+      f(row) {
+        const ms = f(row) as number | null;
+        if (ms === null) return null;
+        return timestampText(ms) +
+          (/\.\d{3}(\d+)/.exec(text as string)?.[1] ?? "");
+      },
+    }),
   };
 }
 
