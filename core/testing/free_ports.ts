@@ -13,12 +13,16 @@ const given = new Set<number>();
  *
  * @param count The number of ports; Apache Kafka's controller uses the port after the
  * broker's.
+ * @param offsets The same number of ports is reserved at each of these distances.
  */
-export function freePorts(count = 1): number {
+export function freePorts(count = 1, offsets: readonly number[] = [0]): number {
+  const span = Math.max(...offsets) + count;
   for (let tries = 0; tries < 1000; tries++) {
     const first = FIRST +
-      Math.floor(Math.random() * (LAST - FIRST + 2 - count));
-    const ports = Array.from({ length: count }, (_, i) => first + i);
+      Math.floor(Math.random() * (LAST - FIRST + 2 - span));
+    const ports = offsets.flatMap((offset) =>
+      Array.from({ length: count }, (_, i) => first + offset + i)
+    );
     if (!ports.every((port) => !given.has(port) && isFree(port))) continue;
     for (const port of ports) given.add(port);
     return first;

@@ -6,10 +6,12 @@
 //
 //   KQ_BENCH_ROWS=all          also the other rows, one core against all, and replication: 15 minutes with five turns;
 //                              any other value is a pattern for the titles
-//   KQ_BENCH_KAFKA=off         kq only, without a warm-up, with CPU time per unit; several executables take turns
+//   KQ_BENCH_KAFKA=off         kq only, without a warm-up, with CPU time per unit
+//   KQ_BENCH_BROKERS=N         also a machine with N brokers of the first executable, which share the connections
 //   KQ_BENCH_SETTINGS="A=1 …"  more settings for kq's brokers
 //   KQ_BENCH_WARM_SECONDS=N    the limit of a warm-up (90)
 //
+// usage: scripts/bench saturation [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_WARM_SECONDS=6 scripts/bench saturation
 // before and after a change: KQ_BENCH_KAFKA=off KQ_BENCH_ROWS='100 connections' scripts/bench saturation OLD_KQ NEW_KQ
 
@@ -19,6 +21,7 @@ import {
   cpuBoundLoads,
   manyConnections,
   replicatedLoads,
+  runLoad,
   type SaturationLoad,
   singleBrokerLoads,
 } from "./loads/saturation_loads.ts";
@@ -32,9 +35,7 @@ import { SaturationTables } from "./report/saturation_tables.ts";
 
 const hasKafka = Deno.env.get("KQ_BENCH_KAFKA") !== "off";
 const builds = Deno.args.length > 0 ? Deno.args : ["dist/kq"];
-if (hasKafka && builds.length > 1) {
-  throw new Error("several executables need KQ_BENCH_KAFKA=off");
-}
+const machineBrokerCount = Number(Deno.env.get("KQ_BENCH_BROKERS") ?? 1);
 const selection = Deno.env.get("KQ_BENCH_ROWS");
 
 function isSelected(
@@ -51,9 +52,11 @@ async function warmBrokers(
 ): Promise<void> {
   if (!hasKafka) return;
   for (const target of brokers) {
-    console.log(
-      await warmUp(target, (seconds) => load.run(generator, target, seconds)),
-    );
+    const sentence = await warmUp(target, async (seconds) => {
+      const result = await runLoad(load, generator, target, seconds);
+      return result.requests / result.seconds;
+    });
+    console.log(sentence);
   }
   await generator.deleteRowTopics();
 }
@@ -66,18 +69,18 @@ try {
   const printThroughput = (targets: Target[], loads: SaturationLoad[]) =>
     hasKafka
       ? tables.printBesideKafka(targets, loads)
-      : tables.printAlone(targets, loads, builds);
+      : tables.printAlone(targets, loads);
 
   const loads = singleBrokerLoads.filter(isSelected);
   const badNeighbors = neighbors.filter(isSelected);
   if (loads.length + badNeighbors.length > 0) {
     await using stack = new AsyncDisposableStack();
-    const targets = await startSingleBrokers({ ...options, stack });
+    const targets = await startSingleBrokers({ ...options, stack }, machineBrokerCount);
     const brokers = targets.filter(({ name }) => name !== "floor");
     await warmBrokers(generator, brokers, manyConnections);
     await printThroughput(targets, loads);
     await tables.printNeighbors(
-      brokers,
+      hasKafka ? [brokers[0], brokers.at(-1)!] : brokers.slice(0, builds.length),
       badNeighbors,
       hasKafka ? null : builds,
     );

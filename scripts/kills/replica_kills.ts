@@ -5,6 +5,8 @@
 //
 //   deno run -A scripts/kills/replica_kills.ts --seed 7 --seconds 300 [--kafka 1 | --kraft 1]
 //
+// With `--perMachine 2`, each broker is a machine with two brokers, and every fault hits both at once.
+//
 // Link and disk faults need network namespaces, and failing disks a C compiler; faults
 // that the machine does not support are skipped. Exits with 1 if a check fails, and keeps
 // the files.
@@ -36,6 +38,8 @@ const flags = numberFlags(Deno.args, {
   ends: 0,
   partitions: 6,
   brokers: 3,
+  /** `brokers.per.machine`; not with --kafka. */
+  perMachine: 1,
   /** How many of them are Apache Kafka's. */
   kafka: 0,
   /** 1 for combined KRaft-style nodes in place of a coordinator; not with --kafka or --secure. */
@@ -70,6 +74,10 @@ if (flags.kraft === 1 && flags.kafka + flags.secure > 0) {
   console.error("--kraft cannot be combined with --kafka or --secure");
   Deno.exit(2);
 }
+if (flags.perMachine > 1 && flags.kafka > 0) {
+  console.error("--perMachine cannot be combined with --kafka");
+  Deno.exit(2);
+}
 // Downloaded before the script enters its own network.
 const classPath = flags.kafka === 0 ? "" : await kafkaClassPath();
 if (classPath === null) {
@@ -99,6 +107,7 @@ console.log(
 const cluster = await ReplicaCluster.start({
   directory: work,
   brokerCount: flags.brokers,
+  brokersPerMachine: flags.perMachine,
   apache: { count: flags.kafka, classPath },
   isSecure: flags.secure === 1,
   isKraft: flags.kraft === 1,
@@ -164,7 +173,7 @@ async function strike(): Promise<void> {
     longestMs: flags.longest * 1000,
     endsOnly: flags.ends === 1,
   });
-  const ids = victims.map(({ id }) => id);
+  const ids = victims.flatMap(({ brokerIds }) => brokerIds);
   const states = await cluster.statesOf(KEPT, flags.partitions);
   const led = new Set(
     states.keys().filter((index) => ids.includes(states[index].leader)),

@@ -13,17 +13,25 @@ const CHANNELS = ["mobile", "desktop", "partner"];
 /** A server under load. */
 export interface Target {
   readonly name: "kq" | "kafka" | "floor";
+  /** What the tables call it. */
+  readonly label: string;
   /** TLS is on the next port. */
   readonly port: number;
   /** The processes whose CPU time counts. */
   readonly pids: readonly number[];
   readonly dataDirectory: string;
+  /** For a machine with several brokers: each of them. */
+  readonly brokers?: readonly Target[];
+  /** For one of those: it leads the topics created through it, and gets its share of a load's connections. */
+  readonly share?: { readonly brokerId: number; readonly brokerCount: number };
 }
 
 /** The options documented at the top of programs/load/main.c. */
 export type LoadOptions = Readonly<Record<string, string | number>>;
 
 export interface LoadResult {
+  /** On the system's monotonic clock. */
+  readonly startSeconds: number;
   readonly seconds: number;
   readonly requests: number;
   /** On the wire. */
@@ -82,7 +90,13 @@ export class LoadGenerator {
     options: LoadOptions = {},
   ): Promise<LoadResult> {
     const port = target.port + (options.tls ? 1 : 0);
-    const words = Object.entries({ ...options, pids: target.pids.join(",") })
+    const share = target.share && {
+      leader: target.share.brokerId,
+      connections: Math.ceil(
+        Number(options.connections ?? 1) / target.share.brokerCount,
+      ),
+    };
+    const words = Object.entries({ ...options, ...share, pids: target.pids })
       .map(([name, value]) => `${name}=${value}`);
     const { stdout } = await timed(this.program, [
       mode,

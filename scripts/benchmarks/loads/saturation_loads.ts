@@ -22,6 +22,32 @@ export interface SaturationLoad {
   ): Promise<LoadResult>;
 }
 
+/** Runs a load. The brokers of a machine each get their share of it, at the same time. */
+export async function runLoad(
+  load: SaturationLoad,
+  generator: LoadGenerator,
+  target: Target,
+  seconds: number,
+): Promise<LoadResult> {
+  const parts = await Promise.all(
+    (target.brokers ?? [target]).map((each) =>
+      load.run(generator, each, seconds)
+    ),
+  );
+  const sum = (key: "requests" | "bytes" | "cpuSeconds" | "ownCpuSeconds") =>
+    parts.reduce((total, part) => total + part[key], 0);
+  const starts = parts.map((part) => part.startSeconds);
+  const ends = parts.map((part) => part.startSeconds + part.seconds);
+  return {
+    ...parts[0],
+    seconds: Math.max(...ends) - Math.min(...starts),
+    requests: sum("requests"),
+    bytes: sum("bytes"),
+    cpuSeconds: sum("cpuSeconds"),
+    ownCpuSeconds: sum("ownCpuSeconds"),
+  };
+}
+
 export const SMALL: BatchShape = { records: 1, valueBytes: 100 };
 export const LARGE: BatchShape = { records: 128, valueBytes: 1000 };
 const BULK = { connections: 4, inFlight: 4, partitions: 4, maxBytes: 8e8 };
@@ -79,6 +105,17 @@ const fanOut: SaturationLoad["run"] = (generator, target, seconds) =>
     ]);
     return fetched;
   });
+
+/** 1,000 records/s to one partition, and a consumer with a fetch session for all partitions. */
+function oneActivePartition(partitions: number): SaturationLoad["run"] {
+  return async (generator, target, seconds) =>
+    await generator.run(
+      target,
+      "latency",
+      await generator.rowTopic(target, { partitions }),
+      { batch: generator.batch(SMALL), partitions, rate: 1000, seconds },
+    );
+}
 
 export const manyConnections: SaturationLoad = {
   title: "100 B, 100 connections",
@@ -170,6 +207,18 @@ export const singleBrokerLoads: readonly SaturationLoad[] = [
     unit: "requests",
     isExtra: true,
     run: fanOut,
+  },
+  {
+    title: "1,000 records/s to a consumer of 1 partition",
+    unit: "requests",
+    isExtra: true,
+    run: oneActivePartition(1),
+  },
+  {
+    title: "1,000 records/s to a consumer of 1,000 partitions, one active",
+    unit: "requests",
+    isExtra: true,
+    run: oneActivePartition(1000),
   },
 ];
 

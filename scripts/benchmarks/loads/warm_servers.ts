@@ -1,15 +1,19 @@
-// Starts kq, Apache Kafka 4.4 and the floor for the load generator, and warms them up.
+// Starts kq, Apache Kafka 4.4 and the floor for the benchmarks, and warms them up.
 
+import { BROKER_ID_STEP, portOf } from "../../../core/platform/config/broker/machine_brokers.ts";
 import {
   identity,
   testAuthority,
 } from "../../../core/testing/fixtures/certificates.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
 import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
-import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
+import { KraftCluster, type KraftNode } from "../../harness/brokers/kraft_cluster.ts";
+import { machinePids, signalMachine } from "../../harness/brokers/machine.ts";
 import { startKq } from "../../harness/brokers/single_broker.ts";
+import { cpuSeconds, memoryMb, respondsToMetadata } from "../../harness/probe.ts";
 import { ManagedProcess } from "../../harness/process.ts";
-import type { LoadGenerator, LoadResult, Target } from "./load_generator.ts";
+import type { LoadGenerator, Target } from "./load_generator.ts";
 
 /** As in Kafka's start script. */
 const JVM_FLAGS = [
@@ -37,6 +41,23 @@ const KQ_SETTINGS = {
 const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 90);
 /** A rate has stopped rising when this many windows in a row gained less than 3 %. */
 const FLAT_WINDOWS = 4;
+/** A server is quiet when it has used less than a quarter of a core for this long. */
+const QUIET_MS = 200;
+const QUIET_WINDOWS_MAX = 8;
+
+/** Combined nodes, for a client that finds the leaders itself. */
+export interface NodesTarget extends Target {
+  readonly bootstrap: string;
+}
+
+/** How kq's nodes differ from the default. */
+export interface NodeSetup {
+  readonly env?: Record<string, string>;
+  /** Log directories of each broker. */
+  readonly directoryCount?: number;
+  /** `brokers.per.machine`. */
+  readonly brokerCount?: number;
+}
 
 interface ServerOptions {
   /** kq's executables. Each gets its own brokers. */
@@ -49,9 +70,14 @@ interface ServerOptions {
   readonly stack: AsyncDisposableStack;
 }
 
-/** One broker of each kind, with a TLS listener, and the floor. */
+/**
+ * One broker of each kind, with a TLS listener, and the floor.
+ *
+ * @param machineBrokerCount Above 1, adds a machine with that many brokers of the first executable.
+ */
 export async function startSingleBrokers(
   { builds, hasKafka, directory, generator, stack }: ServerOptions,
+  machineBrokerCount = 1,
 ): Promise<Target[]> {
   const keys = identity(testAuthority(), "server", { hosts: ["127.0.0.1"] });
   await Deno.writeTextFile(
@@ -83,20 +109,40 @@ export async function startSingleBrokers(
       settings: { ...KQ_SETTINGS, ...listening(port) },
     });
     stack.defer(async () => void await process.end("SIGKILL"));
-    targets.push({ name: "kq", port, pids: [process.pid], dataDirectory });
+    const pids = [process.pid];
+    targets.push({ name: "kq", label: command, port, pids, dataDirectory });
+  }
+  const withTls = ({ port, controllerPort }: KraftNode) =>
+    listening(port, `CONTROLLER://127.0.0.1:${controllerPort}`);
+  if (machineBrokerCount > 1) {
+    const machine = stack.use(
+      new KraftCluster({
+        directory: `${directory}/machine`,
+        kq: builds[0],
+        brokersPerMachine: machineBrokerCount,
+        settings: (node) => ({ ...KQ_SETTINGS, ...withTls(node) }),
+      }),
+    );
+    await startMachines(machine, machineBrokerCount, stack);
+    const label = `${builds[0]}, ${machineBrokerCount} per machine`;
+    const target = nodesTarget(machine, "kq", label);
+    const brokers = target.pids.map((pid, index): Target => ({
+      ...target,
+      port: portOf(target.port, index),
+      pids: [pid],
+      share: {
+        brokerId: 1 + index * BROKER_ID_STEP,
+        brokerCount: machineBrokerCount,
+      },
+    }));
+    targets.push({ ...target, brokers });
   }
   if (!hasKafka) return targets;
   const kafka = stack.use(
     await KraftCluster.start({
       directory: `${directory}/kafka`,
       jvmFlags: JVM_FLAGS,
-      settings: (node) => ({
-        ...SETTINGS,
-        ...listening(
-          node.port,
-          `CONTROLLER://127.0.0.1:${node.controllerPort}`,
-        ),
-      }),
+      settings: (node) => ({ ...SETTINGS, ...withTls(node) }),
     }),
   );
   const port = freePorts();
@@ -108,8 +154,9 @@ export async function startSingleBrokers(
     `file=${directory}/floor.log`,
   ], null);
   stack.defer(async () => void await floor.end("SIGKILL"));
-  return [...targets, kafkaTarget(kafka), {
+  return [...targets, nodesTarget(kafka, "kafka", "Kafka 4.4"), {
     name: "floor",
+    label: "floor",
     port,
     pids: [floor.pid],
     dataDirectory: directory,
@@ -149,37 +196,117 @@ export async function startClusters(
     const { brokers } = cluster;
     targets.push({
       name: "kq",
+      label: kq,
       port: brokers[0].port,
       pids: brokers.map(({ pid }) => pid),
       dataDirectory,
     });
   }
   if (!hasKafka) return targets;
-  const kafka = stack.use(
+  return [...targets, await startKafkaNodes({ directory, stack })];
+}
+
+/** Three combined nodes of Apache Kafka, with two log directories each, as in the published deployments. */
+export async function startKafkaNodes(
+  { directory, stack }: Pick<ServerOptions, "directory" | "stack">,
+): Promise<NodesTarget> {
+  const cluster = stack.use(
     await KraftCluster.start({
       directory: `${directory}/kafka-cluster`,
       nodes: 3,
       jvmFlags: JVM_FLAGS,
-      settings: SETTINGS,
+      settings: (node) => ({ ...SETTINGS, ...nodeSettings(node, 2) }),
     }),
   );
-  return [...targets, kafkaTarget(kafka)];
+  return nodesTarget(cluster, "kafka", "Kafka 4.4");
 }
 
-function kafkaTarget(cluster: KraftCluster): Target {
-  const [{ port, dataDirectory }] = cluster.nodes;
+/** Three combined nodes of kq. */
+export async function startKqNodes(
+  { build, directory, stack }:
+    & Pick<ServerOptions, "directory" | "stack">
+    & { readonly build: string },
+  { env, directoryCount = 1, brokerCount }: NodeSetup = {},
+): Promise<NodesTarget> {
+  const cluster = stack.use(
+    new KraftCluster({
+      directory: await Deno.makeTempDir({ dir: directory }),
+      nodes: 3,
+      kq: build,
+      kqEnv: env,
+      brokersPerMachine: brokerCount,
+      settings: (node) => ({
+        ...KQ_SETTINGS,
+        ...nodeSettings(node, directoryCount),
+      }),
+    }),
+  );
+  await startMachines(cluster, brokerCount ?? 1, stack);
+  return nodesTarget(cluster, "kq", build);
+}
+
+function nodeSettings(
+  { dataDirectory }: KraftNode,
+  directoryCount: number,
+): Record<string, string> {
   return {
-    name: "kafka",
-    port,
-    dataDirectory,
-    pids: cluster.nodes.map(({ id }) => cluster.process(id).pid),
+    "log.dirs": Array.from(
+      { length: directoryCount },
+      (_, index) => `${dataDirectory}/${index}`,
+    ).join(),
+    "min.insync.replicas": "2",
+    "offsets.topic.num.partitions": "3",
   };
+}
+
+/** Starts kq's nodes, and waits for all their brokers. */
+async function startMachines(
+  cluster: KraftCluster,
+  brokerCount: number,
+  stack: AsyncDisposableStack,
+): Promise<void> {
+  await cluster.startKq();
+  stack.defer(() => {
+    for (const { id } of cluster.nodes) signalMachine(cluster.process(id), "SIGKILL");
+  });
+  for (const node of cluster.nodes) {
+    for (let index = 0; index < brokerCount; index++) {
+      const port = portOf(node.port, index);
+      await waitUntil(() => respondsToMetadata(port), `a broker on ${port}`);
+    }
+  }
+}
+
+function nodesTarget(
+  cluster: KraftCluster,
+  name: Target["name"],
+  label: string,
+): NodesTarget {
+  const { nodes, bootstrap } = cluster;
+  const [{ port, dataDirectory }] = nodes;
+  const pids = nodes.flatMap(({ id }) => machinePids(cluster.process(id).pid));
+  return { name, label, port, dataDirectory, bootstrap, pids };
+}
+
+/** The peak memory of the process that has used most. */
+export function peakMb({ pids }: Target): number {
+  return Math.max(...pids.map((pid) => memoryMb(pid, "VmHWM")));
+}
+
+/** Waits a short time for background work, such as deleting a topic, that would disturb the next turn. */
+export async function untilQuiet({ pids }: Target): Promise<void> {
+  const cpuMs = () => 1000 * pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  for (let window = 0; window < QUIET_WINDOWS_MAX; window++) {
+    const beforeMs = cpuMs();
+    await pause(QUIET_MS);
+    if (cpuMs() - beforeMs < QUIET_MS / 4) return;
+  }
 }
 
 /** Repeats a load until its rate stops rising. @returns A sentence for the report. */
 export async function warmUp(
   target: Target,
-  load: (seconds: number) => Promise<LoadResult>,
+  measureRate: (seconds: number) => Promise<number>,
 ): Promise<string> {
   const windowSeconds = target.name === "kafka" ? 6 : 1;
   const rates: number[] = [];
@@ -187,15 +314,14 @@ export async function warmUp(
   while (
     flatCount < FLAT_WINDOWS && rates.length * windowSeconds < WARM_SECONDS_MAX
   ) {
-    const { requests, seconds } = await load(windowSeconds);
-    const rate = Math.round(requests / seconds);
+    const rate = Math.round(await measureRate(windowSeconds));
     flatCount = rate > 1.03 * Math.max(0, ...rates) ? 0 : flatCount + 1;
     rates.push(rate);
   }
   const verdict = flatCount < FLAT_WINDOWS
     ? " **The rate was still rising.**"
     : "";
-  return `Warm-up of ${target.name}: ${rates.length * windowSeconds} s, from ${
+  return `Warm-up of ${target.label}: ${rates.length * windowSeconds} s, from ${
     rates[0]
-  } to ${rates.at(-1)} requests/s.${verdict}`;
+  } to ${rates.at(-1)} per second.${verdict}`;
 }

@@ -1,14 +1,14 @@
 // Runs the turns of the saturation benchmark, and prints each row when it is finished.
 
-import { memoryMb } from "../../harness/probe.ts";
 import type {
   LoadGenerator,
   LoadResult,
   Target,
 } from "../loads/load_generator.ts";
 import type { Neighbor } from "../loads/neighbor_loads.ts";
-import { type SaturationLoad, SMALL } from "../loads/saturation_loads.ts";
-import { middle, ROUNDS } from "./table.ts";
+import { runLoad, type SaturationLoad, SMALL } from "../loads/saturation_loads.ts";
+import { peakMb } from "../loads/warm_servers.ts";
+import { format, mediansOf, printHead, printRow, ratio, ROUNDS } from "./table.ts";
 
 const TURN_SECONDS = { kq: 1, kafka: 1, floor: 0.5 };
 const LATENCY_SECONDS = 1.5;
@@ -36,37 +36,45 @@ export class SaturationTables {
     this.#generator = generator;
   }
 
-  /** @param targets kq, Kafka, and optionally the floor. */
+  /** Prints a row for each target of kq. The others are Kafka, and optionally the floor. */
   printBesideKafka(
     targets: readonly Target[],
     loads: readonly SaturationLoad[],
   ): Promise<void> {
     const head = [
       "load",
+      "executable",
       "kq",
       "Kafka 4.4",
       "floor",
       "kq / Kafka",
+      "kq's CPU µs per unit",
       "CPU time per unit, kq / Kafka",
     ];
+    const builds = targets.filter(({ name }) => name === "kq");
     return this.#printTable(head, targets, loads, async (load) => {
-      const [kq, kafka, floor] = await this.#throughput(
+      const all = await this.#throughput(
         targets.filter(({ name }) => name !== "floor" || load.hasFloor),
         load,
       );
-      printRow(
-        titleOf(load),
-        ...[kq.rate, kafka.rate, floor?.rate ?? NaN].map(format),
-        ratio(kq.rate, kafka.rate),
-        ratio(kq.cpuUs, kafka.cpuUs),
-      );
+      const [kafka, floor] = all.slice(builds.length);
+      for (const [index, { label }] of builds.entries()) {
+        const kq = all[index];
+        printRow(
+          titleOf(load),
+          label,
+          ...[kq.rate, kafka.rate, floor?.rate ?? NaN].map(format),
+          ratio(kq.rate, kafka.rate),
+          format(kq.cpuUs),
+          ratio(kq.cpuUs, kafka.cpuUs),
+        );
+      }
     });
   }
 
   printAlone(
     targets: readonly Target[],
     loads: readonly SaturationLoad[],
-    builds: readonly string[],
   ): Promise<void> {
     const head = [
       "load",
@@ -89,7 +97,7 @@ export class SaturationTables {
           cores,
           peakMb(targets[index]),
         ];
-        printRow(titleOf(load), builds[index], ...figures.map(format));
+        printRow(titleOf(load), targets[index].label, ...figures.map(format));
       }
     });
   }
@@ -179,8 +187,7 @@ export class SaturationTables {
   ): Promise<void> {
     if (rows.length === 0) return;
     console.log();
-    printRow(...head);
-    printRow(...head.map((_, index) => index === 0 ? "---" : "---:"));
+    printHead(...head);
     for (const row of rows) {
       try {
         await print(row).finally(() => this.#generator.deleteRowTopics());
@@ -190,7 +197,7 @@ export class SaturationTables {
       }
     }
     const peaks = targets.filter(({ name }) => name !== "floor")
-      .map((target) => `${target.name} ${format(peakMb(target))} MB`);
+      .map((target) => `${target.label} ${format(peakMb(target))} MB`);
     console.log(
       `\nPeak memory of a broker since its start: ${peaks.join(", ")}.\n`,
     );
@@ -203,7 +210,7 @@ export class SaturationTables {
     return await medians(targets, async (target, isFirst) => {
       const seconds =
         (isFirst ? FIRST_TURN_SECONDS : TURN_SECONDS)[target.name];
-      const result = await load.run(this.#generator, target, seconds);
+      const result = await runLoad(load, this.#generator, target, seconds);
       const units = load.unit === "MB" ? result.bytes / 1e6 : result.requests;
       return {
         rate: units / result.seconds,
@@ -261,34 +268,9 @@ async function medians<Key extends string>(
       results[index].push(await turn(target, false));
     }
   }
-  return results.map((turns) => {
-    const figures = { ...turns[0] };
-    for (const key in figures) {
-      figures[key] = middle(turns.map((each) => each[key]));
-    }
-    return figures;
-  });
-}
-
-function peakMb({ pids }: Target): number {
-  return Math.max(...pids.map((pid) => memoryMb(pid, "VmHWM")));
+  return results.map(mediansOf);
 }
 
 function titleOf({ title, unit }: SaturationLoad): string {
   return `${title}, ${unit}/s`;
-}
-
-function printRow(...cells: string[]): void {
-  console.log(`| ${cells.join(" | ")} |`);
-}
-
-function ratio(value: number, base: number): string {
-  return Number.isNaN(value / base) ? "" : (value / base).toFixed(2);
-}
-
-function format(value: number): string {
-  if (Number.isNaN(value)) return "";
-  return value >= 100
-    ? Math.round(value).toLocaleString("en-US")
-    : value.toPrecision(2 + Number(value >= 10));
 }

@@ -53,3 +53,34 @@ export function printTable(
     console.log(`| ${[figure, ...cells, wanted(row)].join(" | ")} |`);
   }
 }
+
+/** Each figure's median over the turns. */
+export function mediansOf<Key extends string>(
+  turns: readonly Record<Key, number>[],
+): Record<Key, number> {
+  const figures = { ...turns[0] };
+  for (const key in figures) {
+    figures[key] = middle(turns.map((each) => each[key]));
+  }
+  return figures;
+}
+
+export function printHead(...cells: string[]): void {
+  printRow(...cells);
+  printRow(...cells.map((_, index) => index === 0 ? "---" : "---:"));
+}
+
+export function printRow(...cells: string[]): void {
+  console.log(`| ${cells.join(" | ")} |`);
+}
+
+export function ratio(value: number, base: number): string {
+  return Number.isNaN(value / base) ? "" : (value / base).toFixed(2);
+}
+
+export function format(value: number): string {
+  if (Number.isNaN(value)) return "";
+  return value >= 100
+    ? Math.round(value).toLocaleString("en-US")
+    : value.toPrecision(2 + Number(value >= 10));
+}

@@ -1,8 +1,8 @@
 // A broker that can be killed and restarted on the same port and data.
 
-import { freePorts } from "../../../core/testing/free_ports.ts";
 import { kqCommand } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
+import { freeMachinePorts, signalMachine } from "./machine.ts";
 
 /** A listener's address, and the address that it advertises. */
 export interface Listening {
@@ -20,11 +20,13 @@ export class BrokerProcess {
   readonly #overrides: readonly string[];
   readonly #listeners: Listening[];
   readonly #within: readonly string[];
+  readonly #brokerCount: number;
   #process: ManagedProcess | null = null;
 
   /**
    * @param overrides `key=value` settings besides the port and the data directory.
    * @param place A different host, and the command prefix that runs commands there.
+   * @param brokerCount `brokers.per.machine`. All of them are killed and paused together.
    */
   constructor(
     directory: string,
@@ -34,11 +36,15 @@ export class BrokerProcess {
       within: [],
     },
     protocol = "PLAINTEXT",
+    brokerCount = 1,
   ) {
     this.#directory = directory;
-    this.#overrides = overrides;
+    this.#overrides = brokerCount === 1
+      ? overrides
+      : [...overrides, `brokers.per.machine=${brokerCount}`];
+    this.#brokerCount = brokerCount;
     this.#within = place.within;
-    this.address = `${place.host}:${freePorts()}`;
+    this.address = `${place.host}:${freeMachinePorts(1, brokerCount)}`;
     this.#listeners = [{
       name: protocol,
       address: this.address,
@@ -104,11 +110,14 @@ export class BrokerProcess {
     return text.trimEnd().split("\n").at(-1)!;
   }
 
-  signal(signal: "SIGSTOP" | "SIGCONT"): void {
-    this.#process?.signal(signal);
+  signal(signal: "SIGSTOP" | "SIGCONT" | "SIGKILL"): void {
+    if (this.#process === null) return;
+    if (this.#brokerCount > 1) signalMachine(this.#process, signal);
+    else this.#process.signal(signal);
   }
 
   async end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
+    if (signal === "SIGKILL") this.signal(signal);
     await this.#process?.end(signal);
     this.#process = null;
   }

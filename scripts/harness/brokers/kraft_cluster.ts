@@ -1,16 +1,16 @@
 // A KRaft cluster on loopback. Each node has an ordinary `server.properties`, on which
 // either Apache Kafka or kq is started.
 
-import { freePorts } from "../../../core/testing/free_ports.ts";
 import {
   KAFKA_4,
   requireKafkaClassPath,
   runKafkaTool,
   SMALL_JVM,
 } from "../java/apache_kafka.ts";
-import { KqProcess } from "../kq_process.ts";
+import { denoCommand, KqProcess } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 import { type Properties, writeProperties } from "../properties.ts";
+import { freeMachinePorts } from "./machine.ts";
 
 /** The cluster id that `format()` writes. */
 export const KRAFT_CLUSTER_ID = "a3Eta3JhZnQtaGFybmVzcw";
@@ -52,6 +52,12 @@ export interface KraftClusterOptions {
   readonly isFormattedByKq?: boolean;
   /** Replaces `SMALL_JVM`, for measurements. */
   readonly jvmFlags?: readonly string[];
+  /** kq's executable; by default it runs from source. */
+  readonly kq?: string;
+  /** More environment variables of kq's nodes. */
+  readonly kqEnv?: Record<string, string>;
+  /** kq's `brokers.per.machine`. */
+  readonly brokersPerMachine?: number;
 }
 
 /** The nodes and their processes. `await using` kills what still runs. */
@@ -63,7 +69,7 @@ export class KraftCluster {
 
   /** Chooses ports and writes each `server.properties`. Starts nothing. */
   constructor(options: KraftClusterOptions) {
-    const { directory, nodes = 1, settings } = options;
+    const { directory, nodes = 1, settings, brokersPerMachine } = options;
     this.#options = options;
     this.version = options.version ?? KAFKA_4;
     const roles = typeof nodes === "number"
@@ -71,7 +77,7 @@ export class KraftCluster {
       : nodes;
     this.nodes = roles.map((roles, index) => {
       const id = index + 1;
-      const port = freePorts(3);
+      const port = freeMachinePorts(3, brokersPerMachine ?? 1);
       return {
         id,
         roles,
@@ -87,6 +93,9 @@ export class KraftCluster {
       writeProperties(node.file, {
         ...defaultSettings(node, this.nodes),
         ...quorumSettings(this.nodes, options.isDynamicQuorum ?? false),
+        ...brokersPerMachine === undefined
+          ? {}
+          : { "brokers.per.machine": String(brokersPerMachine) },
         ...typeof settings === "function" ? settings(node) : settings,
       });
     }
@@ -165,14 +174,16 @@ export class KraftCluster {
 
   /** Runs `kq broker start FILE` on these nodes and waits until each is ready. */
   startKq(nodes = this.nodes): Promise<void> {
+    const { kq, kqEnv } = this.#options;
+    const command = kq === undefined ? denoCommand("main.ts") : [kq];
     return this.#start(
       nodes,
       /ready on/,
       ({ file, logFile }) =>
-        new KqProcess(["broker", "start", file], {
+        new ManagedProcess([...command, "broker", "start", file], {
           out: logFile,
           err: logFile,
-        }),
+        }, kqEnv),
     );
   }
 

@@ -1,6 +1,7 @@
 // Brokers that replicate, with a coordinator or as combined KRaft-style nodes, as processes
 // to be killed; and the partition leaders, as the metadata has them.
 
+import { BROKER_ID_STEP } from "../../../core/platform/config/broker/machine_brokers.ts";
 import {
   BROKER_IDS,
   CONTROLLER,
@@ -23,6 +24,8 @@ import { QuorumSession } from "./quorum_session.ts";
 interface ReplicaClusterOptions {
   readonly directory: string;
   readonly brokerCount: number;
+  /** `brokers.per.machine`. Each `ClusterBroker` is then a machine, with the id of its first broker. */
+  readonly brokersPerMachine?: number;
   /** How many of the last brokers are Apache Kafka, and its class path. */
   readonly apache?: { readonly count: number; readonly classPath: string };
   /** `key=value`, for each broker. */
@@ -56,6 +59,8 @@ const START_MAX_MS = 60_000;
 
 /** One of its brokers. */
 export class ClusterBroker extends BrokerProcess {
+  /** Its own id, and those of its machine's further brokers. */
+  readonly brokerIds: readonly number[];
   /** `null` for a kq broker. */
   apache: {
     readonly classPath: string;
@@ -69,6 +74,7 @@ export class ClusterBroker extends BrokerProcess {
     /** `null` if it has no disk of its own. */
     readonly disk: SmallDisk | null,
     readonly site: SecureSite | null,
+    brokersPerMachine: number,
     place?: { readonly host: string; readonly within: readonly string[] },
   ) {
     super(
@@ -76,6 +82,11 @@ export class ClusterBroker extends BrokerProcess {
       [`broker.id=${id}`, ...overrides],
       place,
       site === null ? "PLAINTEXT" : "SASL_SSL",
+      brokersPerMachine,
+    );
+    this.brokerIds = Array.from(
+      { length: brokersPerMachine },
+      (_, index) => id + index * BROKER_ID_STEP,
     );
   }
 
@@ -83,15 +94,15 @@ export class ClusterBroker extends BrokerProcess {
     id: number,
     directory: string,
     overrides: readonly string[],
-    network: OwnNetwork | null,
+    { network, brokersPerMachine = 1 }: ReplicaClusterOptions,
     site: SecureSite | null,
   ): Promise<ClusterBroker> {
     await Deno.mkdir(directory, { recursive: true });
     if (network === null) {
-      return new ClusterBroker(id, directory, overrides, null, site);
+      return new ClusterBroker(id, directory, overrides, null, site, brokersPerMachine);
     }
     const disk = await SmallDisk.make(directory);
-    return new ClusterBroker(id, directory, overrides, disk, site, {
+    return new ClusterBroker(id, directory, overrides, disk, site, brokersPerMachine, {
       host: network.hostOf(id),
       within: [...network.within(id), ...disk.within],
     });
@@ -185,7 +196,7 @@ export class ReplicaCluster {
     for (let id = 1; id <= brokerCount; id++) {
       const all = [`zookeeper.connect=${connect}`, ...overrides];
       const own = `${directory}/broker-${id}`;
-      brokers.push(await ClusterBroker.make(id, own, all, network, site));
+      brokers.push(await ClusterBroker.make(id, own, all, options, site));
     }
     const cluster = new ReplicaCluster(
       options,
@@ -233,7 +244,7 @@ export class ReplicaCluster {
         index + 1,
         own,
         overrides,
-        network,
+        options,
         null,
       );
       broker.addListener({ name: "CONTROLLER", address, advertised: address });
@@ -263,8 +274,9 @@ export class ReplicaCluster {
     return this.brokers[0].site?.clientConfig ?? {};
   }
 
+  /** A broker, or the machine that it runs on. */
   broker(id: number): ClusterBroker {
-    return this.brokers[id - 1];
+    return this.brokers[id % BROKER_ID_STEP - 1];
   }
 
   /** The state of each partition of a topic. */
@@ -302,7 +314,7 @@ export class ReplicaCluster {
   }
 
   /**
-   * Waits until all brokers are in sync in all partitions. A broker that has exited is
+   * Waits until each machine has an in-sync replica of every partition. A broker that has exited is
    * restarted, as a supervisor would do.
    *
    * @returns Whether they got in sync in time.
@@ -322,7 +334,8 @@ export class ReplicaCluster {
       }
       const states = await this.statesOf(topic, partitionCount);
       return states.every(({ leader, isr }) =>
-        leader >= 0 && isr.length === this.brokers.length
+        leader >= 0 &&
+ new Set(isr.map((id) => this.broker(id))).size === this.brokers.length
       );
     }, { timeoutMs: limitMs });
   }
@@ -353,16 +366,15 @@ export class ReplicaCluster {
   }
 
   async #untilRegistered(): Promise<void> {
+    const all = this.brokers.flatMap(({ brokerIds }) => brokerIds);
     let ids: readonly number[] = [];
     await waitUntil(
       async () => {
         const found = await Promise.all(
-          this.brokers.map(({ id }) => this.read(`${BROKER_IDS}/${id}`)),
+          all.map((id) => this.read(`${BROKER_IDS}/${id}`)),
         );
-        ids = this.brokers.map(({ id }) => id).filter((id) =>
-          found[id - 1] !== null
-        );
-        return ids.length === this.brokers.length;
+        ids = all.filter((_, index) => found[index] !== null);
+        return ids.length === all.length;
       },
       () => `only the brokers ${ids} have registered`,
       { timeoutMs: START_MAX_MS, intervalMs: 50 },

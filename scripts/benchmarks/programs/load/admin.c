@@ -56,7 +56,7 @@ static void put_configs(Buffer *request) {
 
 void create_topic(void) {
   int partitions = option("partitions", 1), replicas = option("replicas", 1);
-  int assigned = replicas > 1 ? partitions : 0;
+  int leader = option("leader", replicas > 1), assigned = leader ? partitions : 0;
   Buffer request = {0};
   begin_request(&request, CREATE_TOPICS, 2);
   put_int(&request, 4, 1);
@@ -67,7 +67,7 @@ void create_topic(void) {
   for (int i = 0; i < assigned; i++) {
     put_int(&request, 4, i);
     put_int(&request, 4, replicas);
-    for (int broker = 1; broker <= replicas; broker++) put_int(&request, 4, broker);
+    for (int broker = leader; broker < leader + replicas; broker++) put_int(&request, 4, broker);
   }
   put_configs(&request);
   put_int(&request, 4, TIMEOUT_MS);

@@ -2,7 +2,7 @@
 // and fetched bytes are discarded in the kernel. It connects to 127.0.0.1 only, and every load has a time limit. Linux only.
 //
 // usage: load MODE PORT TOPIC [NAME=VALUE…]
-//   create   partitions= replicas= (brokers 1, 2, …; broker 1 leads), and topic configs; wait=0 does not wait for leaders
+//   create   partitions= leader= (a broker id) replicas= (it and the next ids), and topic configs; wait=0 does not wait for leaders
 //   delete
 //   produce  batch=FILE connections= inFlight= partitions= perRequest= acks= rate= (requests/s) maxBytes=
 //   fetch    connections= partitions= partitionBytes= once=1 (else it restarts at the end) tail=1 (starts at the end) oldFormat=1
@@ -80,6 +80,7 @@ static int ascending(const void *a, const void *b) {
 
 void report(long requests, double bytes, double *latencies) {
   printf("{\"seconds\":%f,\"requests\":%ld,\"bytes\":%.0f", now() - start_time, requests, bytes);
+  printf(",\"startSeconds\":%f", start_time);
   printf(",\"cpuSeconds\":%f", server_cpu() - start_server_cpu);
   printf(",\"mainCpuSeconds\":%f", main_thread_cpu() - start_main_cpu);
   printf(",\"ownCpuSeconds\":%f", seconds_of(CLOCK_PROCESS_CPUTIME_ID) - start_own_cpu);

@@ -1,0 +1,144 @@
+// The loads of the keyed benchmark, and their driver in programs/keyed.
+
+import { findGo } from "../../conformance/kafka_go/kafka_go.ts";
+import { timed } from "../../harness/probe.ts";
+import type { NodeSetup, NodesTarget } from "./warm_servers.ts";
+
+const SOURCES = new URL("../programs/keyed/", import.meta.url).pathname;
+
+/** The rate at which producers send as fast as they can. */
+export const SATURATED = 0;
+
+/** The flags of programs/keyed/main.go. */
+interface DriverOptions {
+  readonly rates: readonly number[];
+  readonly partitions?: number;
+  readonly keys?: boolean;
+  readonly config?: string;
+  readonly backlog?: number;
+  readonly syscalls?: boolean;
+}
+
+export interface KeyedLoad {
+  readonly title: string;
+  readonly options: DriverOptions;
+  /** Has a single turn unless `KQ_BENCH_EXTRA_ROUNDS` is set. */
+  readonly isExtra?: boolean;
+  /** Clusters that take turns with the ordinary ones, and run only for this load. */
+  readonly variants?: readonly Variant[];
+}
+
+/** Another setup of kq's nodes. */
+export interface Variant extends NodeSetup {
+  readonly label: string;
+  /** Whether every executable runs it, or only the first. */
+  readonly isForAllBuilds?: boolean;
+  /** The rates that it runs, of those of its load. */
+  readonly rates: readonly number[];
+}
+
+/** NaN where there was nothing to measure. */
+const NO_RESULT = {
+  rate: NaN,
+  p50Ms: NaN,
+  p99Ms: NaN,
+  /** Of all brokers, per record. */
+  cpuUs: NaN,
+  /** Of the busiest thread, per batch produced in the cluster. */
+  threadUs: NaN,
+  /** Of all brokers, per record. */
+  syscalls: NaN,
+  backlogRate: NaN,
+};
+export type KeyedResult = typeof NO_RESULT;
+
+const RATES = [200, 2000, 10_000, SATURATED];
+const TWO_RATES = [2000, SATURATED];
+
+export const keyedLoads: readonly KeyedLoad[] = [
+  {
+    title: "keys, 100 partitions",
+    options: { rates: RATES },
+    variants: [
+      { label: "KQ_WORKERS=off", env: { KQ_WORKERS: "off" }, rates: TWO_RATES },
+      {
+        label: "two log directories",
+        directoryCount: 2,
+        isForAllBuilds: true,
+        rates: TWO_RATES,
+      },
+    ],
+  },
+  {
+    title: "system calls",
+    isExtra: true,
+    options: { rates: [200], syscalls: true },
+  },
+  {
+    title: "four brokers per machine",
+    isExtra: true,
+    options: { rates: [10_000, SATURATED] },
+    variants: [
+      { label: "4 per machine", brokerCount: 4, rates: [10_000, SATURATED] },
+    ],
+  },
+  {
+    title: "no keys, 100 partitions",
+    isExtra: true,
+    options: { rates: RATES, keys: false },
+  },
+  {
+    title: "flush.messages=1",
+    isExtra: true,
+    options: { rates: TWO_RATES, config: "flush.messages=1" },
+  },
+  {
+    title: "draining a backlog",
+    isExtra: true,
+    options: { rates: [2000], backlog: 100_000 },
+  },
+  {
+    title: "keys, 1,000 partitions",
+    isExtra: true,
+    options: { rates: RATES, partitions: 1000 },
+  },
+  {
+    title: "no keys, 1,000 partitions",
+    isExtra: true,
+    options: { rates: RATES, partitions: 1000, keys: false },
+  },
+];
+
+export class KeyedDriver {
+  readonly #program: string;
+
+  private constructor(program: string) {
+    this.#program = program;
+  }
+
+  /** @throws {UnavailableError} Without Go. */
+  static async build(directory: string): Promise<KeyedDriver> {
+    const program = `${directory}/keyed`;
+    const args = ["build", "-C", SOURCES, "-buildvcs=false", "-o", program];
+    await timed(await findGo(), args);
+    return new KeyedDriver(program);
+  }
+
+  /**
+   * Runs one turn on a new topic.
+   *
+   * @returns A result for each rate.
+   * @throws {Error} If a record is not acknowledged or does not arrive.
+   */
+  async run(
+    { bootstrap, pids }: NodesTarget,
+    options: DriverOptions,
+    seconds: number,
+  ): Promise<KeyedResult[]> {
+    const flags = Object.entries({ ...options, seconds, bootstrap, pids })
+      .map(([name, value]) => `-${name}=${value}`);
+    const { stdout } = await timed(this.#program, flags);
+    return stdout.trim().split("\n")
+      .map((line) => ({ ...NO_RESULT, ...JSON.parse(line) }));
+  }
+}
