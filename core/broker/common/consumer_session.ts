@@ -7,8 +7,7 @@
 
 import { PartitionMap } from "../../platform/base/partition_map.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { WaitList } from "../../replication/replicas/purgatory.ts";
-import type { Watcher, Watchers } from "../../replication/replicas/watchers.ts";
+import { WaitList, type Watcher } from "../../replication/replicas/purgatory.ts";
 
 /** As often as a consumer without records fetches by default. */
 export const RECHECK_MS = 500;
@@ -59,7 +58,7 @@ class SessionPartition implements WantedPartition, Watcher {
   /** `null` unless the last read was without error, and still holds. */
   readHighWatermark: number | null = null;
   readLogStartOffset = -1;
-  #watched: Watchers | null = null;
+  #watched: WaitList | null = null;
   readonly #onChange: (partition: SessionPartition) => void;
 
   constructor(
@@ -78,7 +77,7 @@ class SessionPartition implements WantedPartition, Watcher {
       this.readLogStartOffset === this.sentLogStartOffset;
   }
 
-  watch(watchers: Watchers | null): void {
+  watch(watchers: WaitList | null): void {
     if (watchers === this.#watched) return;
     this.#watched?.delete(this);
     this.#watched = watchers;
@@ -169,7 +168,7 @@ export class ConsumerSession {
   wasRead(
     wanted: WantedPartition,
     read: ResponsePartition,
-    watchers: Watchers | null,
+    watchers: WaitList | null,
   ): void {
     const known = wanted as SessionPartition;
     known.readHighWatermark = isPlain(read) ? read.highWatermark : null;

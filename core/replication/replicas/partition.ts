@@ -19,7 +19,6 @@ import type { FollowerFetch } from "./leader/follower_progress.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type DiskContext, ReplicaDisk } from "./replica_disk.ts";
 import { WaitList } from "./purgatory.ts";
-import { Watchers } from "./watchers.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
 
@@ -97,9 +96,9 @@ export class Partition {
   /** Fetches that wait for records. */
   readonly readers = new WaitList();
   /** Fetch sessions that need not read this partition until it changes. */
-  readonly sessions = new Watchers();
+  readonly sessions = new WaitList();
   /** Appends that wait for the high watermark. */
-  readonly writers = new Watchers();
+  readonly writers = new WaitList();
   /** Deletions that wait until followers have advanced their log start offsets. */
   readonly deleters = new WaitList();
   readonly disk: ReplicaDisk;
@@ -541,7 +540,7 @@ export class Partition {
    */
   deleteRecordsBefore(offset: number): void {
     this.leaderLog(-1).deleteRecordsBefore(offset);
-    this.sessions.notify();
+    this.sessions.wake();
     if (this.#hasFollowers) this.#surroundings.tellFollowers(this, true);
   }
 
@@ -722,12 +721,12 @@ export class Partition {
 
   /** What a consumer would get of this partition may have changed. */
   wakeReaders(): void {
-    this.sessions.notify();
+    this.sessions.wake();
     this.readers.wakeSoon();
   }
 
   #wakeAll(): void {
-    this.writers.notify();
+    this.writers.wake();
     this.wakeReaders();
   }
 }

@@ -20,32 +20,44 @@ interface Waiter {
   expire(): void;
 }
 
-/** What can be waited for, such as the records of a partition. */
+/** Wants to know of the next event on a list. */
+export interface Watcher {
+  /** May add the watcher again, for the event after this one. */
+  changed(list: WaitList): void;
+}
+
+/**
+ * What can be waited for, such as the records of a partition. A watcher is called once, so
+ * one that its owner has abandoned costs nothing after the next event.
+ */
 export class WaitList {
-  readonly #waiters = new Set<Entry>();
+  #watchers: Watcher[] = [];
   #isWakeDue = false;
 
   get size(): number {
-    return this.#waiters.size;
+    return this.#watchers.length;
   }
 
-  add(entry: Entry): void {
-    this.#waiters.add(entry);
+  add(watcher: Watcher): void {
+    this.#watchers.push(watcher);
   }
 
-  delete(entry: Entry): void {
-    this.#waiters.delete(entry);
+  delete(watcher: Watcher): void {
+    const index = this.#watchers.indexOf(watcher);
+    if (index >= 0) this.#watchers.splice(index, 1);
   }
 
-  /** Notifies all waiters of an event. */
+  /** Notifies all watchers of an event. */
   wake(): void {
-    if (this.#waiters.size === 0) return;
-    for (const entry of [...this.#waiters]) entry.wake();
+    const watchers = this.#watchers;
+    if (watchers.length === 0) return;
+    this.#watchers = [];
+    for (const watcher of watchers) watcher.changed(this);
   }
 
   /** The same, once for all that happens in the requests and disk writes at hand. */
   wakeSoon(): void {
-    if (this.#isWakeDue || this.#waiters.size === 0) return;
+    if (this.#isWakeDue || this.size === 0) return;
     this.#isWakeDue = true;
     void RESOLVED.then(this.#wakeNow);
   }
@@ -57,7 +69,7 @@ export class WaitList {
 }
 
 /** One waiter with what it waits for. */
-class Entry {
+class Entry implements Watcher {
   #isOver = false;
   readonly #waiter: Waiter;
   readonly #lists: readonly WaitList[];
@@ -73,6 +85,13 @@ class Entry {
     this.#bucket = bucket;
     bucket.add(this);
     for (const list of lists) list.add(this);
+  }
+
+  changed(list: WaitList): void {
+    if (this.#isOver) return;
+    // First, because the waiter may cause the next event.
+    list.add(this);
+    this.wake();
   }
 
   wake(): void {

@@ -3,8 +3,7 @@
 
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { Appended, Partition } from "../partition.ts";
-import type { Purgatory } from "../purgatory.ts";
-import type { Watcher } from "../watchers.ts";
+import type { Purgatory, Watcher } from "../purgatory.ts";
 
 type AppendEnd = Pick<Appended, "durable" | "endOffset">;
 
