@@ -137,8 +137,14 @@ export interface ReadableLog {
   read(offset: number, options: ReadOptions): LogRead;
 }
 
-/** No batches: at the log end offset, or if no more may be sent. */
-export const NO_BATCHES: RecordSource = { sizeBytes: 0, readInto() {} };
+/**
+ * No batches: at the log end offset, or if no more may be sent. It has a class of its own,
+ * because V8 shares the shape of a literal with others, and may then deoptimize its readers forever.
+ */
+export const NO_BATCHES: RecordSource = new class {
+  readonly sizeBytes = 0;
+  readInto(): void {}
+}();
 
 /** The result of a log read. */
 export interface LogRead {
