@@ -369,6 +369,7 @@ export class PartitionLog {
       const first = batchBaseOffset(bytes);
       if (first < this.logEndOffset) this.truncateFullyTo(first);
     }
+    this.writer?.directWrites?.noteReplication();
     return this.append(bytes, {
       leaderEpoch: options.leaderEpoch,
       nowMs: options.nowMs,

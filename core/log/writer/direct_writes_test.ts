@@ -8,10 +8,11 @@ Deno.test("small appends are direct only at a high rate, and not after a slow wr
     ...systemHost.clock,
     monotonicMs: () => nowMs,
   });
-  /** Appends for a second; returns whether the last one was direct. */
-  const run = (perSecond: number, sizeBytes = 100) =>
-    Array.from({ length: perSecond }, () => {
+  /** Appends for two seconds; returns whether the last one was direct. */
+  const run = (perSecond: number, sizeBytes = 100, isFollower = false) =>
+    Array.from({ length: 2 * perSecond }, () => {
       nowMs += 1000 / perSecond;
+      if (isFollower) direct.noteReplication();
       return direct.begin(sizeBytes);
     }).at(-1);
   deepStrictEqual([run(1000), run(4000, 40_000), run(4000)], [
@@ -24,15 +25,17 @@ Deno.test("small appends are direct only at a high rate, and not after a slow wr
   nowMs += 50;
   direct.end();
   deepStrictEqual(run(4000), false);
-  nowMs += 10_000;
   deepStrictEqual(run(4000), true);
+  deepStrictEqual([run(50, 100, true), run(200, 100, true)], [false, true]);
+  run(200);
+  deepStrictEqual(run(200), false);
 });
 
 Deno.test("a write during which the thread had lost its core is not slow", () => {
   let [nowMs, preemptedMs] = [0, 0];
   const clock = { ...systemHost.clock, monotonicMs: () => nowMs };
   const direct = new DirectWrites(clock, () => preemptedMs);
-  for (; nowMs < 110; nowMs += 0.25) direct.begin(100);
+  for (; nowMs < 510; nowMs += 0.25) direct.begin(100);
   const write = (inDiskMs: number, withoutCoreMs: number) => {
     const isDirect = direct.begin(100);
     nowMs += inDiskMs + withoutCoreMs;
