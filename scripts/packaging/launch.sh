@@ -6,6 +6,9 @@ case ${0##*/} in kafka-* | zookeeper-* | zkServer*) set -- "${0##*/}" "$@" ;; es
 # reducer would drop the object shapes of requests after a few idle seconds, and all optimized code of the request path with
 # them. The request path is many small functions, so it gains from more inlining.
 export DENO_V8_FLAGS="--no-parallel-scavenge,--max-semi-space-size=8,--heap-growing-percent=50,--no-memory-reducer,--invocation-count-for-maglev=100,--max-inlined-bytecode-size=900,--max-inlined-bytecode-size-cumulative=3000${DENO_V8_FLAGS:+,$DENO_V8_FLAGS}"
+# To let other connections go first, a busy server spins the event loop until it has polled the sockets twice. By default,
+# Deno polls in every 61st round.
+export DENO_TOKIO_EVENT_INTERVAL="${DENO_TOKIO_EVENT_INTERVAL:-5}"
 # Everyday client commands start faster from a smaller program, if the package has it. bundle.ts reads this list.
 name=${1:-}
 case "${name%.sh}" in

@@ -7,12 +7,8 @@ import type { ClientHost, Clock } from "./host.ts";
 /** The longest delay of a JavaScript timer; a longer one would fire at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
-/**
- * The rounds of the event loop that give all other work a turn. While something is due in
- * every round, the runtime polls for I/O only in every 61st; this is twice that, since a
- * response takes more than one poll.
- */
-const ROUNDS_OF_OTHERS = 128;
+/** While something is due in every round of the event loop, Deno polls for I/O once in this many. */
+let pollInterval = 61;
 
 /** What one call of `crypto.getRandomValues` may fill. */
 const RANDOM_MAX_BYTES = 65536;
@@ -32,12 +28,13 @@ const clock: Clock = {
     stop = () => clearTimeout(timer);
     return () => stop();
   },
-  // A timer takes 2 ms even on an idle event loop; this takes 0.2.
+  // A timer takes 2 ms even on an idle event loop; each of these rounds takes 2 µs.
   afterOthers(run: () => void, which?: "begun"): void {
     if (which === "begun") return void setImmediate(run);
-    let count = 0;
+    // A response takes more than one poll, and a few rounds after it.
+    let leftCount = 2 * pollInterval + 6;
     const round = () => {
-      if (++count === ROUNDS_OF_OTHERS) run();
+      if (--leftCount === 0) run();
       else setImmediate(round);
     };
     setImmediate(round);
@@ -47,6 +44,11 @@ const clock: Clock = {
 /** Installs a faster equivalent of `performance.now()`. */
 export function speedUpClock(monotonicMs: () => number): void {
   clock.monotonicMs = monotonicMs;
+}
+
+/** @param interval The value of `DENO_TOKIO_EVENT_INTERVAL` that this process was started with. */
+export function notePollInterval(interval: string = ""): void {
+  if (/^\d{1,9}$/.test(interval)) pollInterval = Number(interval);
 }
 
 /** The parts of a host that are the same everywhere. */

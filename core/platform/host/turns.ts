@@ -13,7 +13,7 @@
 
 import type { Clock } from "./host.ts";
 
-/** Total work between two rounds of the event loop. A round costs up to 0.2 ms. */
+/** Total work between two rounds of the event loop. A round costs 0.05 to 0.3 ms. */
 export const TURN_MS = 3;
 /** A connection or job that used less than this since the last round waits only in a crowd. */
 const SHARE_MS = 0.5;
