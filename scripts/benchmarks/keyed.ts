@@ -34,7 +34,9 @@ import { ROUNDS } from "./report/table.ts";
 const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
 /** A low rate takes other code paths than saturation. */
-const WARM_RATES = [SATURATED, 2000, SATURATED];
+const WARM_RATES = [2000, SATURATED, 10_000];
+/** V8 compiles the request path of three brokers in about ten seconds of two cores. */
+const WARM_RATE_SECONDS = 2 * TURN_SECONDS;
 
 const builds = Deno.args.length > 0 ? Deno.args : ["dist/kq"];
 const selection = new RegExp(Deno.env.get("KQ_BENCH_ROWS") ?? "");
@@ -52,7 +54,7 @@ async function warm(
 ): Promise<NodesTarget[]> {
   try {
     const target = { ...await start(), label };
-    await driver.run(target, { rates: WARM_RATES }, TURN_SECONDS);
+    await driver.run(target, { rates: WARM_RATES }, WARM_RATE_SECONDS);
     if (target.name === "kq") return [target];
     const sentence = await warmUp(target, async (seconds) => {
       const options = { rates: [SATURATED] };

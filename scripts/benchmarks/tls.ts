@@ -1,5 +1,5 @@
 // kq and Apache Kafka over TLS in one run: producing, consuming, new connections. See
-// scripts/bench; the rounds are as in throughput.ts. Keys are of the curve P-256.
+// scripts/bench. Both start fresh in each round, and take turns. Keys are of the curve P-256.
 //
 // short: KQ_BENCH_ROUNDS=1 scripts/bench tls
 

@@ -7,7 +7,7 @@ import {
   runKafkaTool,
   SMALL_JVM,
 } from "../java/apache_kafka.ts";
-import { denoCommand, KqProcess } from "../kq_process.ts";
+import { kqCommand, KqProcess } from "../kq_process.ts";
 import { ManagedProcess } from "../process.ts";
 import { type Properties, writeProperties } from "../properties.ts";
 import { freeMachinePorts } from "./machine.ts";
@@ -175,7 +175,7 @@ export class KraftCluster {
   /** Runs `kq broker start FILE` on these nodes and waits until each is ready. */
   startKq(nodes = this.nodes): Promise<void> {
     const { kq, kqEnv } = this.#options;
-    const command = kq === undefined ? denoCommand("main.ts") : [kq];
+    const command = kq === undefined ? kqCommand() : [kq];
     return this.#start(
       nodes,
       /ready on/,
