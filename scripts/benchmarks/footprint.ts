@@ -53,6 +53,8 @@ for (let round = 0; round < ROUNDS; round++) {
 printHead("figure", kq);
 printRow("start to the first Metadata response, ms", format(middle(startsMs)));
 printRow(
-  `MB with ${format(PARTITIONS)} partitions and ${format(IDLE_CONNECTIONS)} idle connections`,
+  `MB with ${format(PARTITIONS)} partitions and ${
+    format(IDLE_CONNECTIONS)
+  } idle connections`,
   format(await withBroker(crowdedMb)),
 );

@@ -78,15 +78,13 @@ async function runLoad(
     { target, rates: options.rates, turns: [] }
   ));
   for (const variant of variants) {
-    for (const build of variant.isForAllBuilds ? builds : [builds[0]]) {
-      const targets = await warm(
-        `${build}, ${variant.label}`,
-        () => startKqNodes({ build, directory, stack }, variant),
-      );
-      const { rates } = variant;
-      for (const target of targets) {
-        contenders.push({ target, rates, turns: [] });
-      }
+    const [build] = builds;
+    const targets = await warm(
+      `${build}, ${variant.label}`,
+      () => startKqNodes({ build, directory, stack }, variant),
+    );
+    for (const target of targets) {
+      contenders.push({ target, rates: variant.rates, turns: [] });
     }
   }
   for (let round = 0; round < (isExtra ? EXTRA_ROUNDS : ROUNDS); round++) {

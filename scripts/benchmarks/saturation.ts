@@ -75,12 +75,17 @@ try {
   const badNeighbors = neighbors.filter(isSelected);
   if (loads.length + badNeighbors.length > 0) {
     await using stack = new AsyncDisposableStack();
-    const targets = await startSingleBrokers({ ...options, stack }, machineBrokerCount);
+    const targets = await startSingleBrokers(
+      { ...options, stack },
+      machineBrokerCount,
+    );
     const brokers = targets.filter(({ name }) => name !== "floor");
     await warmBrokers(generator, brokers, manyConnections);
     await printThroughput(targets, loads);
     await tables.printNeighbors(
-      hasKafka ? [brokers[0], brokers.at(-1)!] : brokers.slice(0, builds.length),
+      hasKafka
+        ? [brokers[0], brokers.at(-1)!]
+        : brokers.slice(0, builds.length),
       badNeighbors,
       hasKafka ? null : builds,
     );

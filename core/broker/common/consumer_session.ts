@@ -7,7 +7,10 @@
 
 import { PartitionMap } from "../../platform/base/partition_map.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { WaitList, type Watcher } from "../../replication/replicas/purgatory.ts";
+import {
+  WaitList,
+  type Watcher,
+} from "../../replication/replicas/purgatory.ts";
 
 /** As often as a consumer without records fetches by default. */
 export const RECHECK_MS = 500;

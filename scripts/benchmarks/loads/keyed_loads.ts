@@ -1,6 +1,6 @@
 // The loads of the keyed benchmark, and their driver in programs/keyed.
 
-import { findGo } from "../../conformance/kafka_go/kafka_go.ts";
+import { findGo } from "../../harness/go.ts";
 import { timed } from "../../harness/probe.ts";
 import type { NodeSetup, NodesTarget } from "./warm_servers.ts";
 
@@ -28,11 +28,9 @@ export interface KeyedLoad {
   readonly variants?: readonly Variant[];
 }
 
-/** Another setup of kq's nodes. */
+/** Another setup of the first executable's nodes. */
 export interface Variant extends NodeSetup {
   readonly label: string;
-  /** Whether every executable runs it, or only the first. */
-  readonly isForAllBuilds?: boolean;
   /** The rates that it runs, of those of its load. */
   readonly rates: readonly number[];
 }
@@ -61,12 +59,7 @@ export const keyedLoads: readonly KeyedLoad[] = [
     options: { rates: RATES },
     variants: [
       { label: "KQ_WORKERS=off", env: { KQ_WORKERS: "off" }, rates: TWO_RATES },
-      {
-        label: "two log directories",
-        directoryCount: 2,
-        isForAllBuilds: true,
-        rates: TWO_RATES,
-      },
+      { label: "two log directories", directoryCount: 2, rates: TWO_RATES },
     ],
   },
   {

@@ -1,6 +1,9 @@
 // Starts kq, Apache Kafka 4.4 and the floor for the benchmarks, and warms them up.
 
-import { BROKER_ID_STEP, portOf } from "../../../core/platform/config/broker/machine_brokers.ts";
+import {
+  BROKER_ID_STEP,
+  portOf,
+} from "../../../core/platform/config/broker/machine_brokers.ts";
 import {
   identity,
   testAuthority,
@@ -8,10 +11,17 @@ import {
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pause, waitUntil } from "../../../core/testing/wait_until.ts";
 import { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
-import { KraftCluster, type KraftNode } from "../../harness/brokers/kraft_cluster.ts";
+import {
+  KraftCluster,
+  type KraftNode,
+} from "../../harness/brokers/kraft_cluster.ts";
 import { machinePids, signalMachine } from "../../harness/brokers/machine.ts";
 import { startKq } from "../../harness/brokers/single_broker.ts";
-import { cpuSeconds, memoryMb, respondsToMetadata } from "../../harness/probe.ts";
+import {
+  cpuSeconds,
+  memoryMb,
+  respondsToMetadata,
+} from "../../harness/probe.ts";
 import { ManagedProcess } from "../../harness/process.ts";
 import type { LoadGenerator, Target } from "./load_generator.ts";
 
@@ -267,7 +277,9 @@ async function startMachines(
 ): Promise<void> {
   await cluster.startKq();
   stack.defer(() => {
-    for (const { id } of cluster.nodes) signalMachine(cluster.process(id), "SIGKILL");
+    for (const { id } of cluster.nodes) {
+      signalMachine(cluster.process(id), "SIGKILL");
+    }
   });
   for (const node of cluster.nodes) {
     for (let index = 0; index < brokerCount; index++) {
@@ -295,7 +307,8 @@ export function peakMb({ pids }: Target): number {
 
 /** Waits a short time for background work, such as deleting a topic, that would disturb the next turn. */
 export async function untilQuiet({ pids }: Target): Promise<void> {
-  const cpuMs = () => 1000 * pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const cpuMs = () =>
+    1000 * pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
   for (let window = 0; window < QUIET_WINDOWS_MAX; window++) {
     const beforeMs = cpuMs();
     await pause(QUIET_MS);

@@ -6,9 +6,20 @@ import type {
   Target,
 } from "../loads/load_generator.ts";
 import type { Neighbor } from "../loads/neighbor_loads.ts";
-import { runLoad, type SaturationLoad, SMALL } from "../loads/saturation_loads.ts";
+import {
+  runLoad,
+  type SaturationLoad,
+  SMALL,
+} from "../loads/saturation_loads.ts";
 import { peakMb } from "../loads/warm_servers.ts";
-import { format, mediansOf, printHead, printRow, ratio, ROUNDS } from "./table.ts";
+import {
+  format,
+  mediansOf,
+  printHead,
+  printRow,
+  ratio,
+  ROUNDS,
+} from "./table.ts";
 
 const TURN_SECONDS = { kq: 1, kafka: 1, floor: 0.5 };
 const LATENCY_SECONDS = 1.5;

@@ -5,6 +5,7 @@
 // runs in a network namespace, to avoid a conflict on port 9092.
 
 import { fileURLToPath } from "node:url";
+import { findGo } from "../../harness/go.ts";
 import { cacheDirectory } from "../../harness/java/apache_kafka.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import type { Cell } from "../report/cell.ts";
@@ -188,14 +189,6 @@ async function compileTests() {
     compiled.push({ prefix, binary, directory: `${source}/${path}` });
   }
   return compiled;
-}
-
-/** @throws {UnavailableError} */
-export async function findGo(): Promise<string> {
-  for (const go of ["go", "/usr/local/go/bin/go"]) {
-    if (await run(go, ["version"]).then(() => true, () => false)) return go;
-  }
-  throw new UnavailableError("there is no Go on this machine");
 }
 
 /**

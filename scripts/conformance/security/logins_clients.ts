@@ -15,7 +15,7 @@ import {
   toolArgs,
 } from "../../harness/java/apache_kafka.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
-import { findGo } from "../kafka_go/kafka_go.ts";
+import { findGo } from "../../harness/go.ts";
 import { CODECS, NODE_MODULES } from "../suite/client_kinds.ts";
 import { withProgram } from "../suite/java_program.ts";
 import {

@@ -8,7 +8,7 @@ import {
   KAFKA_4,
   runKafkaTool,
 } from "../../harness/java/apache_kafka.ts";
-import { findGo } from "../kafka_go/kafka_go.ts";
+import { findGo } from "../../harness/go.ts";
 import {
   linesOf,
   numbers,

@@ -19,7 +19,10 @@ export function machinePids(pid: number): number[] {
 }
 
 /** Signals all brokers of a service at once, as a failure of their machine would hit them. */
-export function signalMachine(first: ManagedProcess, signal: Deno.Signal): void {
+export function signalMachine(
+  first: ManagedProcess,
+  signal: Deno.Signal,
+): void {
   const ignoreExited = (action: () => void) => {
     try {
       action();

@@ -99,13 +99,28 @@ export class ClusterBroker extends BrokerProcess {
   ): Promise<ClusterBroker> {
     await Deno.mkdir(directory, { recursive: true });
     if (network === null) {
-      return new ClusterBroker(id, directory, overrides, null, site, brokersPerMachine);
+      return new ClusterBroker(
+        id,
+        directory,
+        overrides,
+        null,
+        site,
+        brokersPerMachine,
+      );
     }
     const disk = await SmallDisk.make(directory);
-    return new ClusterBroker(id, directory, overrides, disk, site, brokersPerMachine, {
-      host: network.hostOf(id),
-      within: [...network.within(id), ...disk.within],
-    });
+    return new ClusterBroker(
+      id,
+      directory,
+      overrides,
+      disk,
+      site,
+      brokersPerMachine,
+      {
+        host: network.hostOf(id),
+        within: [...network.within(id), ...disk.within],
+      },
+    );
   }
 
   override async start(): Promise<void> {
@@ -335,7 +350,7 @@ export class ReplicaCluster {
       const states = await this.statesOf(topic, partitionCount);
       return states.every(({ leader, isr }) =>
         leader >= 0 &&
- new Set(isr.map((id) => this.broker(id))).size === this.brokers.length
+        new Set(isr.map((id) => this.broker(id))).size === this.brokers.length
       );
     }, { timeoutMs: limitMs });
   }
