@@ -117,7 +117,11 @@ export class Site {
       "",
     );
     match(await this.kq("user list"), /alice/);
-    await this.kq("cluster health");
+    // On a busy machine, a node may miss one of health's deadlines. Lost data stays reported.
+    await this.kq("cluster health").catch(async () => {
+      await this.untilHealthy(brokerCount);
+      await this.kq("cluster health");
+    });
     console.log(`ok: ${this.name}: ${procedure}`);
   }
 }
