@@ -258,6 +258,15 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     without: "false",
     caughtBy: { testFile: HALF_BROKEN_TEST, test: "only by fetching" },
   },
+  "stopped-voter-health": {
+    file: "tools/admin/quorum_health.ts",
+    expression: "absent.includes(voter.id)",
+    without: "false",
+    caughtBy: {
+      testFile: "tools/admin/cluster_health_test.ts",
+      test: "as soon as it has stopped",
+    },
+  },
   "unreachable-leader": {
     file: "replication/controller/controller.ts",
     expression: "replicas.some((id) => isLinkCut(id, leader))",

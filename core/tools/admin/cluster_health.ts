@@ -17,6 +17,7 @@ import {
   troublesOf,
 } from "./replica_status.ts";
 import { hiddenByAcls } from "./visibility.ts";
+import { voterFindings } from "./voters.ts";
 
 export interface ClusterHealth {
   /** True if ACLs hide topics from this user. */
@@ -52,10 +53,14 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const partitions = described.flatMap((topic) => topic.partitions);
   const { liveBrokers } = facts;
   const hidden = await hiddenByAcls(admin, "topics");
-  const data = await dataHealth(admin, liveBrokers);
+  const [{ differences, absent }, data] = await Promise.all([
+    voterFindings(admin),
+    dataHealth(admin, liveBrokers),
+  ]);
   // Last, because a request that waits for a quorum delays all others on its connection.
   const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
     admin,
+    absent,
   );
   const missing = new Set(
     partitions.flatMap(({ replicas }) => replicas)
@@ -96,7 +101,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...data.problems,
       ...hidden === null ? [] : [hidden],
     ],
-    dataProblems: data.dataProblems,
+    dataProblems: [...data.dataProblems, ...differences],
     badReplicas: data.badReplicas,
   };
 }

@@ -97,6 +97,25 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
   );
 });
 
+Deno.test("health reports a voter as soon as it has stopped", () =>
+  withKraftWorld(
+    { 1: "broker", 2: "controller", 3: "controller", 4: "controller" },
+    async (world) => {
+      await world.start();
+      await world.untilSettled();
+      const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+      deepEqual((await clusterHealth(admin)).problems, []);
+      // A new leader would never have heard from it.
+      const id = world.leaderId() === 2 ? 3 : 2;
+      await world.stop(id);
+      match(
+        (await clusterHealth(admin)).problems.join("\n"),
+        new RegExp(`voter ${id} is offline`),
+      );
+      admin.close();
+    },
+  ));
+
 Deno.test("a broker that advertises another one's address warns, and health reports it", () =>
   withKraftWorld({ 1: "broker,controller", 2: "broker" }, async (world) => {
     await world.start([1]);

@@ -3,7 +3,6 @@
 import type { Admin } from "../../client/admin.ts";
 import { isNetworkFailure } from "../../client/client_error.ts";
 import { called, figureOf, mbeansOf } from "./broker_metrics.ts";
-import { knownVoterDifferences } from "./voters.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
@@ -38,16 +37,13 @@ export async function dataHealth(
   admin: Admin,
   brokerIds: Iterable<number>,
 ): Promise<DataHealth> {
-  const differences = knownVoterDifferences(admin);
   const brokers = await Promise.all(
     [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
       id,
       ...await mbeansOf(admin, id, [...DATA_HEALTH_MBEANS, TIERED_OUTAGE]),
     })),
   );
-  const health = judgeDataHealth(brokers);
-  health.dataProblems.push(...await differences);
-  return health;
+  return judgeDataHealth(brokers);
 }
 
 /** A broker's values for `DATA_HEALTH_MBEANS`. */

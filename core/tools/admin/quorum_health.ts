@@ -35,10 +35,16 @@ export interface QuorumHealth {
   readonly problems: readonly string[];
 }
 
-export async function quorumHealth(admin: Admin): Promise<QuorumHealth> {
+/** @param absent Voters known to be offline: the leader's report shows a stop only after seconds. */
+export async function quorumHealth(
+  admin: Admin,
+  absent: readonly number[] = [],
+): Promise<QuorumHealth> {
   let voters: Voter[];
   try {
-    voters = await ifAvailable(readVoters(admin));
+    voters = (await ifAvailable(readVoters(admin))).map((voter) =>
+      absent.includes(voter.id) ? { ...voter, isOnline: false } : voter
+    );
   } catch (error) {
     const problem =
       `the metadata quorum does not respond, so topics, leaders and ISRs cannot change: ${

@@ -59,19 +59,34 @@ export function voterDifferences({ voters }: VoterReport): string[] {
   ]);
 }
 
-/** As `voterDifferences`, by the last background comparison. Never rejects. */
-export function knownVoterDifferences(admin: Admin): Promise<string[]> {
+export interface VoterFindings {
+  /** As `voterDifferences`, by the last background comparison. */
+  readonly differences: readonly string[];
+  /** The voters that are unreachable, or follow no leader. */
+  readonly absent: readonly number[];
+}
+
+/** What the voters report about themselves. Never rejects. */
+export async function voterFindings(admin: Admin): Promise<VoterFindings> {
   const options = { compare: false, timeoutMs: HEALTH_TIMEOUT_MS };
-  return ifAvailable(
-    describeVoters(admin, options).then((report) =>
-      report === null ? [] : voterDifferences(report)
-    ),
-  ).catch((error) =>
+  try {
+    const [report] = await ifAvailable(
+      describeVoters(admin, options).then((found) => [found]),
+    );
+    if (!report) return { differences: [], absent: [] };
+    return {
+      differences: voterDifferences(report),
+      absent: report.voters.filter(({ state }) =>
+        state === "unreachable" || state === "joining"
+      ).map(({ id }) => id),
+    };
+  } catch (error) {
     // The caller reports brokers that do not respond.
-    isNetworkFailure(error)
+    const differences = isNetworkFailure(error)
       ? []
-      : [`the voters cannot be compared: ${asError(error).message}`]
-  );
+      : [`the voters cannot be compared: ${asError(error).message}`];
+    return { differences, absent: [] };
+  }
 }
 
 /** The SCRAM user that nodes need to reach the controllers; `null` if none is known, or on a single node. */
