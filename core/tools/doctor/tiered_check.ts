@@ -25,8 +25,16 @@ export const tieredCheck: Check = {
       );
       const limitMs = Math.max(STALLED_MS, 3 * intervalMs || 0);
       const found = beans.flatMap((bean) => judge(id, bean, limitMs) ?? []);
-      if (found.length <= LISTED_MAX) return found;
-      return [...found.slice(0, LISTED_MAX), {
+      // Not a finding, because it lasts as long as retention. The `data` check has the event.
+      const notes = beans
+        .filter(({ attributes }) => Number(attributes.SetAsideOffsets) > 0)
+        .map(({ keys, attributes }) => ({
+          note:
+            `broker ${id}: ${keys.topic}-${keys.partition}: ${attributes.SetAsideOffsets} offsets in tiered storage ` +
+            "are set aside until retention deletes them; the broker's log names the objects",
+        }));
+      if (found.length <= LISTED_MAX) return [...notes, ...found];
+      return [...notes, ...found.slice(0, LISTED_MAX), {
         ...found[LISTED_MAX],
         what: `broker ${id}: ${
           found.length - LISTED_MAX
@@ -60,16 +68,7 @@ function judge(
         "fix the store or its credentials, or restore a lost object; see docs/operate/tiered-storage.md",
     };
   }
-  if (Number(StalledMs) < limitMs) {
-    return !Number(attributes.SetAsideOffsets) ? null : {
-      what:
-        `${who}: ${attributes.SetAsideOffsets} offsets in tiered storage are set aside`,
-      why:
-        "consumers do not get these records: the log had lost them, or a clone wrote them",
-      mend:
-        "save or delete the objects that the broker's log names; see docs/operate/tiered-storage.md",
-    };
-  }
+  if (Number(StalledMs) < limitMs) return null;
   const minutes = Math.floor(Number(StalledMs) / MINUTE_MS);
   return {
     what:

@@ -295,13 +295,9 @@ export class TieredPartition implements ReadTarget {
 
   /** Finds out, once per leadership, how far the log is copied. */
   async #lead(pass: LeaderPass): Promise<true> {
-    const { log, catalog, check } = pass;
+    const { log, check } = pass;
     check();
     if (this.copiedEndOffset === null) await this.#compareWithStore(pass);
-    else if (setAsideRanges(catalog.listing!.segments, log).length > 0) {
-      // The operator may have deleted them.
-      await catalog.refresh();
-    }
     if (isTurnedOff(log)) this.#copied!.endOffset = 0;
     return true;
   }
