@@ -6,6 +6,7 @@ import { decideHighWatermark } from "../../../replication/replicas/leader/high_w
 import { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
 import { runScenario } from "../scenario.ts";
 import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
+import { Tenancy } from "./tenancy.ts";
 import { caseCount } from "../../thoroughness.ts";
 
 const SEED_COUNT = caseCount(100, 3000);
@@ -202,4 +203,27 @@ finds(
   "states are written over newer ones",
   changing((each) => each.kind === "set" ? { ...each, version: -1 } : each),
   /comes after|is given .* after/,
+);
+
+finds(
+  "its tenant lacks a permission that the clients need",
+  method(
+    Tenancy,
+    "grant",
+    (grant) =>
+      function (this: Tenancy, brokers, client, grants) {
+        return grant.call(
+          this,
+          brokers,
+          client,
+          grants.flatMap(([, type, name]) =>
+            (["Create", "Read", "Write"] as const).map((operation) =>
+              [operation, type, name] as const
+            )
+          ),
+        );
+      },
+  ),
+  /Denied User:ANONYMOUS at c1: no permission to \w+ on Topic/,
+  { isTenant: true },
 );

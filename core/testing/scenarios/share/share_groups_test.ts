@@ -2,6 +2,7 @@ import { equal, match } from "node:assert/strict";
 import { DeadLetterQueue } from "../../../broker/share_partitions/dead_letter_queue.ts";
 import { StatePersister } from "../../../broker/share_partitions/state_persister.ts";
 import { caseCount } from "../../thoroughness.ts";
+import { Tenancy } from "../cluster/tenancy.ts";
 import { runScenario } from "../scenario.ts";
 import { shareScenario } from "./share_groups.ts";
 
@@ -59,4 +60,15 @@ Deno.test("the simulation finds dead letters that are never written", async () =
     ),
     /is lost/,
   );
+});
+
+Deno.test("the simulation finds a tenant that is denied", async () => {
+  const { grant } = Tenancy.prototype;
+  Tenancy.prototype.grant = function (brokers, client, grants) {
+    const others = grants.filter(([, type]) => type !== "Group");
+    return grant.call(this, brokers, client, others);
+  };
+  const { failure } = await runScenario(shareScenario, 4)
+    .finally(() => Tenancy.prototype.grant = grant);
+  match(String(failure), /Denied User:ANONYMOUS .* on Group/);
 });
