@@ -7,6 +7,10 @@ import type { PermissionRow } from "./needs.ts";
  * `@x` a transactional id and `@u` a user name. The file `/int.avsc` has a schema.
  */
 export interface CommandRow extends PermissionRow {
+  /** True if the test's situation does not need every permission. */
+  readonly hasSpare?: boolean;
+  /** A text that its standard error must have. */
+  readonly logs?: string;
   readonly args?: string | readonly string[];
   readonly stdin?: string;
   /** Command lines that a super user runs first. */
@@ -29,13 +33,27 @@ function planFor(replicas: string): string {
   return `{"version":1,"partitions":[{"topic":"@t","partition":0,"replicas":[${replicas}]}]}`;
 }
 
-/**
- * `null` is a command that sends no request to a broker. A text is only documented, for a
- * command that needs other processes, files or a second cluster.
- */
-export const COMMAND_ROWS: Readonly<
-  Record<string, CommandRow | string | null>
-> = {
+/** Each operation on one resource. */
+function on(resource: string, operations: string): string {
+  return operations.split(" ").map((each) => `${each} ${resource}`).join(", ");
+}
+
+/** The permissions on each cluster of a mirror. Some are needed only if there is lag. */
+function mirrorRow(source: string[], target: string[]): CommandRow {
+  const atTarget = target.join(", ").replaceAll(
+    /(Topic|Group) /g,
+    "$1 target:",
+  );
+  return {
+    needs: [...source, atTarget].join(", "),
+    hasSpare: true,
+    note:
+      "between kq clusters; [other flows](../operate/mirror.md#permissions) need more",
+  };
+}
+
+/** `null` is a command that sends no request to a broker. command_scenes.ts runs some of the others. */
+export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   "acl add": { needs: "Alter Cluster", args: "bob read --topic @t" },
   "acl check": {
     needs: "Describe Cluster",
@@ -65,7 +83,16 @@ export const COMMAND_ROWS: Readonly<
   },
   "backup list": null,
   "backup prune": null,
-  "backup restore": "see [backups](../operate/backup.md#permissions)",
+  "backup restore": {
+    needs: on("Topic", "Create Write Alter AlterConfigs"),
+    args: "--from /@backup --topic @t",
+    before: [
+      "backup create --to /@backup --topic @t --new-location",
+      "topic delete @t --yes",
+    ],
+    note:
+      "for the records of one topic; [a whole restore](../operate/backup.md#permissions) needs more",
+  },
   "backup verify": null,
   "broker add": {
     needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic",
@@ -155,7 +182,10 @@ export const COMMAND_ROWS: Readonly<
     args: "topic @t cleanup.policy",
     note: "on the group or cluster for their settings",
   },
-  "console": "those of the commands that its pages run",
+  "console": {
+    needs: "",
+    note: "each page needs those of the commands that it runs",
+  },
   "consume": {
     needs: "Read Topic",
     args: "@t --until-end",
@@ -169,10 +199,13 @@ export const COMMAND_ROWS: Readonly<
   "coordinator start": null,
   "coordinator status": null,
   "coordinator verify": null,
-  "doctor":
-    "Describe and DescribeConfigs on the cluster, topics and groups; it skips the checks that it lacks permissions for",
+  "doctor": {
+    needs:
+      "Describe Cluster, DescribeConfigs Cluster, Read Topic *, DescribeConfigs Topic *, Describe Group *",
+    note: "it skips the checks that lack one, and exits with 1",
+  },
   "election preferred": { needs: "Alter Cluster, Describe Topic", args: "@t" },
-  "election unclean": "Alter on the cluster, and Describe on the topics",
+  "election unclean": { needs: "Alter Cluster, Describe Topic @t2" },
   "export": {
     needs: "DescribeConfigs Topic, Describe Topic",
     args: "--only topics --allow-partial",
@@ -201,17 +234,61 @@ export const COMMAND_ROWS: Readonly<
   },
   "group list": { needs: "Describe Group", shows: "@g" },
   "kraft export": null,
-  "kraft remove-voter": "Alter on the cluster",
+  "kraft remove-voter": {
+    needs: "Alter Cluster",
+    args: "1",
+    failsWith: /KRaft|quorum/,
+  },
   "kraft status": { needs: "Describe Cluster", failsWith: /no KRaft-style/ },
   "log dirs": { needs: "Describe Cluster" },
   "log dump": null,
   "log purge": { needs: "Delete Topic", args: "@t --yes" },
   "log verify": null,
-  "mirror check": "see [mirroring](../operate/mirror.md)",
-  "mirror promote": "see [mirroring](../operate/mirror.md)",
-  "mirror return": "see [mirroring](../operate/mirror.md)",
-  "mirror start": "see [mirroring](../operate/mirror.md)",
-  "mirror status": "see [mirroring](../operate/mirror.md)",
+  "mirror check": mirrorRow([on("Topic", "Read DescribeConfigs")], [
+    "Read Topic @t",
+    "DescribeConfigs Topic @t",
+  ]),
+  "mirror promote": mirrorRow([
+    on("Topic", "Read DescribeConfigs"),
+    "Describe Group",
+  ], [
+    on("Topic @t", "Read Write Alter AlterConfigs"),
+    on("Topic kq-mirror.*", "Read Write"),
+    "Read Group @g",
+  ]),
+  "mirror return": mirrorRow([
+    on("Topic", "Read Write Alter AlterConfigs Delete"),
+    "Read Group",
+  ], [
+    on("Topic @t", "Read Write Alter AlterConfigs"),
+    on("Topic kq-mirror.*", "Read Write"),
+    "Read Group @g",
+  ]),
+  "mirror start": mirrorRow(
+    [
+      on("Topic", "Read DescribeConfigs"),
+      "Describe Group",
+      on("Topic heartbeats", "Create Read Write DescribeConfigs"),
+    ],
+    [
+      on("Topic heartbeats", "Create Write"),
+      on(
+        "Topic source.checkpoints.internal",
+        "Create Read Write DescribeConfigs",
+      ),
+      on("Topic source.heartbeats", "Create Read Write Alter AlterConfigs"),
+      on("Topic @t", "Create Read Write Alter AlterConfigs"),
+      on("Topic kq-mirror.*", "Create Read Write DescribeConfigs"),
+      "Read Group @g",
+      "Read Group kq-mirror.*",
+    ],
+  ),
+  "mirror status": mirrorRow([on("Topic", "Read DescribeConfigs")], [
+    "Read Topic @t",
+    "DescribeConfigs Topic @t",
+    "Read Topic kq-mirror.*",
+    "Describe Group kq-mirror.*",
+  ]),
   "offset copy": {
     needs: "Describe Group, Read Group @g2, Read Topic",
     args: "--from @g --to @g2 --execute",
@@ -256,7 +333,10 @@ export const COMMAND_ROWS: Readonly<
     note:
       "the topic is the dead-letter topic; also Read and Write on the source topics, Describe on the share groups, and DescribeConfigs on those that --group does not name",
   },
-  "queue work": "Read and DescribeConfigs on the group, and Read on the topic",
+  "queue work": {
+    needs: "Read Group, Read Topic",
+    note: "DescribeConfigs on the group lets it report discarded records",
+  },
   "quota list": { needs: "DescribeConfigs Cluster" },
   "quota set": {
     needs: "AlterConfigs Cluster",
@@ -287,7 +367,10 @@ export const COMMAND_ROWS: Readonly<
     args: "-",
     stdin: planFor("1"),
   },
-  "registry start": "Create, Read and Write on `_schemas`",
+  "registry start": {
+    needs: on("Topic _schemas", "Create Read Write"),
+    note: "for the server's own user",
+  },
   "run": null,
   "schema check": {
     needs: "Read Topic _schemas",
@@ -327,17 +410,40 @@ export const COMMAND_ROWS: Readonly<
     args: ["select * from `@t`", "--until-end"],
     note: "see the statements below",
   },
-  "sql server": "see [SQL](../develop/sql.md)",
+  "sql server": {
+    needs: [
+      "Read Topic",
+      "Write Topic @out",
+      on("Topic _confluent-ksql-s*", "Create Read Write"),
+      "Read Group _confluent-ksql-s*",
+    ].join(", "),
+    note: "for the server's own user; `s` stands for its service id",
+  },
   "sql test": null,
   "streams describe": null,
-  "streams reset":
-    "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
-  "streams run":
-    "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
-  "streams state":
-    "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
-  "streams status":
-    "Read on the group and the input topics, Write on the output topics, and all permissions on the application's internal topics",
+  "streams reset": {
+    needs: "Read Group, Read Topic, Delete Topic @g-*",
+    args: "@g --input-topics @t --execute",
+    before: ["topic create @g-s-changelog"],
+    shows: "@t",
+    logs: "deleted @g-s-changelog",
+  },
+  "streams run": {
+    needs: `Read Group, Read Topic, Write Topic @out, ${
+      on("Topic @g-*", "Create Read Write")
+    }`,
+  },
+  "streams state": {
+    needs: "Read Topic @g-*",
+    args: "@g s",
+    before: ["topic create @g-s-changelog", "produce @g-s-changelog --key @k"],
+    shows: "@k",
+  },
+  "streams status": {
+    needs: "Describe Group",
+    args: "@g",
+    note: "Describe on the topics for the lag",
+  },
   "top": {
     needs: "Describe Cluster, Describe Topic",
     args: "--once",
@@ -369,7 +475,10 @@ export const COMMAND_ROWS: Readonly<
     before: ["topic delete @t --yes"],
     note: "with --as, also Read on the old name and Write on the new one",
   },
-  "txn abort": "Alter on the cluster, and Read on the topic",
+  "txn abort": {
+    needs: "Alter Cluster, Read Topic",
+    note: "without --force, also Describe on all transactional ids",
+  },
   "txn describe": {
     needs: "Describe TransactionalId",
     args: "@x",
@@ -419,3 +528,11 @@ export const COMMAND_ROWS: Readonly<
   "zk tree": null,
   "zk watch": null,
 };
+
+/** Where a command's row differs in the console, which offers fewer flags and no files. */
+export const CONSOLE_CALL_ROWS: Readonly<Record<string, Partial<CommandRow>>> =
+  {
+    "queue redrive": { needs: "Read Topic, Read Group kq-redrive", args: "@t" },
+    "schema register": { args: "@t-key - --type AVRO", stdin: '"int"' },
+    "topic describe": { needs: "Describe Topic, DescribeConfigs Topic" },
+  };

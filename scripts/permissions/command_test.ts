@@ -6,7 +6,15 @@ import {
   withTenants,
 } from "../../core/testing/fixtures/tenant_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
-import { COMMAND_ROWS, type CommandRow } from "./command_rows.ts";
+import {
+  COMMAND_ROWS,
+  type CommandRow,
+  CONSOLE_CALL_ROWS,
+} from "./command_rows.ts";
+import { COMMAND_SCENES, SCENE_PREFIX, withDenials } from "./command_scenes.ts";
+import { runInConsole, withConsole } from "./console_scene.ts";
+import { ALLOWED_CALLS } from "../../core/broker/features/console/allowed_calls.ts";
+import type { CommandResult } from "../../core/testing/fixtures/command_world.ts";
 import { checkRow, unmatchedRows } from "./needs.ts";
 import { writeFileUnsynced } from "../../core/log/replace_file.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
@@ -27,13 +35,16 @@ Deno.test("every command has a row in the permission table", () => {
   );
 });
 
+/** Runs a command as alice, with these words after its name. */
+type Run = (words: string[], stdin: string) => Promise<CommandResult>;
+
 async function prepare(
   world: TenantWorld,
-  name: string,
   row: CommandRow,
   prefix: string,
+  run: Run,
 ) {
-  const { args = [], stdin = "", before = [], shows = "" } = row;
+  const { args = [], stdin = "", before = [], shows = "", logs = "" } = row;
   const named = (text: string) => text.replaceAll("@", prefix);
   const usesGroup = /Group/.test(row.needs);
   for (
@@ -46,43 +57,64 @@ async function prepare(
   ) {
     await world.must("admin", named(line), '{"n":1}');
   }
-  const words = [
-    ...name.split(" "),
-    ...typeof args === "string" ? args.split(" ") : args,
-  ].map(named);
-  // The grants name single topics and groups, so others may be hidden.
-  const { flags } =
-    (await commands.find((each) => each.name === name)!.load()).default;
-  if ("allow-hidden" in flags) words.push("--allow-hidden");
+  const words = (typeof args === "string" ? args.split(" ") : args).map(named);
   const attempt = async (grants: readonly Grant[]) => {
     await world.setGrants("alice", grants);
-    const { exitCode, stdout, stderr } = await world.kq("alice", words, {
-      stdin: named(stdin),
-    });
+    const { exitCode, stdout, stderr } = await run(words, named(stdin));
     if (row.failsWith?.test(stderr)) return null;
-    return exitCode === 0 && stdout.includes(named(shows))
+    return exitCode === 0 && stdout.includes(named(shows)) &&
+        stderr.includes(named(logs))
       ? null
-      : `exit code ${exitCode}: ${stderr}`;
+      : withDenials(
+        `exit code ${exitCode}: ${stderr}`,
+        world.cluster.broker(1),
+      );
   };
   return { prefix, attempt };
 }
 
+async function check(world: TenantWorld, row: CommandRow, run: Run) {
+  writeFileUnsynced(
+    world.cluster.host(1).disk,
+    "/int.avsc",
+    encodeUtf8('"int"'),
+  );
+  let count = 0;
+  deepEqual(
+    await checkRow(row.needs, () => prepare(world, row, `a${++count}-`, run)),
+    [],
+  );
+}
+
 for (const [name, row] of Object.entries(COMMAND_ROWS)) {
-  if (row === null || typeof row === "string") continue;
-  Deno.test(`kq ${name} needs exactly its documented permissions`, () =>
-    withTenants(row.brokerCount ?? 1, {}, async (world) => {
-      writeFileUnsynced(
-        world.cluster.host(1).disk,
-        "/int.avsc",
-        encodeUtf8('"int"'),
-      );
-      let count = 0;
-      deepEqual(
-        await checkRow(
-          row.needs,
-          () => prepare(world, name, row, `a${++count}-`),
-        ),
+  if (row === null) continue;
+  Deno.test(`kq ${name} needs exactly its documented permissions`, async () => {
+    const attempt = COMMAND_SCENES[name];
+    if (attempt !== undefined) {
+      const scene = Promise.resolve({ prefix: SCENE_PREFIX, attempt });
+      return deepEqual(
+        await checkRow(row.needs, () => scene, row.hasSpare),
         [],
       );
-    }));
+    }
+    // The grants name single topics and groups, so others may be hidden.
+    const { flags } = (await commands.find((each) =>
+      each.name === name
+    )!.load()).default;
+    const more = "allow-hidden" in flags ? ["--allow-hidden"] : [];
+    await withTenants(row.brokerCount ?? 1, {}, (world) =>
+      check(world, row, (words, stdin) =>
+        world.kq("alice", [...name.split(" "), ...words, ...more], { stdin })));
+  });
+}
+
+for (const name of ALLOWED_CALLS.keys()) {
+  Deno.test(`the console runs kq ${name} with exactly its user's permissions`, () =>
+    withConsole((world, https) =>
+      check(
+        world,
+        { ...COMMAND_ROWS[name]!, ...CONSOLE_CALL_ROWS[name] },
+        (words, stdin) => runInConsole(https, name, words, stdin),
+      )
+    ));
 }

@@ -180,8 +180,25 @@ export const SQL_ROUTE_ROWS: Readonly<Record<string, RouteRow>> = {
   "GET /is_valid_property/auto.offset.reset": { needs: "" },
 };
 
-/** The routes of a broker's HTTPS listener that need a user. */
-export const BROKER_ROUTE_ROWS: Readonly<Record<string, PermissionRow>> = {
+interface BrokerRouteRow extends PermissionRow {
+  /** True if it needs no user. */
+  readonly isOpen?: boolean;
+  readonly body?: object;
+}
+
+const OPEN = { needs: "", note: "also without credentials", isOpen: true };
+
+/** The routes of a broker's HTTPS listener, with those of its console. */
+export const BROKER_ROUTE_ROWS: Readonly<Record<string, BrokerRouteRow>> = {
+  "GET /": OPEN,
+  "GET /api/session": OPEN,
+  "DELETE /api/session": OPEN,
+  "POST /api/session": { needs: "" },
+  "POST /api/run": {
+    needs: "",
+    note: "and what its command needs",
+    body: { command: "broker list" },
+  },
   "GET /metrics": {
     needs: "Describe Cluster",
     note: "none with `http.metrics.open`",

@@ -12,30 +12,23 @@ import type { Logins } from "../../core/processing/sql/server/authentication.ts"
 import { Engine } from "../../core/processing/sql/server/engine.ts";
 import { ROUTES, Routes } from "../../core/processing/sql/server/routes.ts";
 import { REGISTRY_ROUTES } from "../../core/processing/sql/server/registry_routes.ts";
-import type { Served } from "../../core/broker/api/feature.ts";
-import { GuardedRoutes } from "../../core/broker/monitor/guarded_routes.ts";
-import { sleep } from "../../core/platform/host/host.ts";
-import { HttpStatusError } from "../../core/platform/http/http_reply.ts";
-import { TestBroker } from "../../core/testing/fixtures/broker_fixture.ts";
-import { requestFor } from "../../core/testing/fixtures/monitor_fixture.ts";
+import { CONSOLE_API } from "../../core/broker/features/console/console_routes.ts";
+import { METRICS_PATHS } from "../../core/broker/monitor/guarded_routes.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
-import { simHost } from "../../core/testing/sim/host.ts";
 import { SqlSession } from "../../core/testing/fixtures/sql_session.ts";
 import {
   MemoryCluster,
   memoryWorld,
   request,
 } from "../../core/testing/fixtures/sql_world.ts";
-import {
-  type Grant,
-  replaceGrants,
-} from "../../core/testing/fixtures/tenant_world.ts";
+import type { Grant } from "../../core/testing/fixtures/tenant_world.ts";
 import {
   BROKER_ROUTE_ROWS,
   REGISTRY_ROWS,
   SQL_ROUTE_ROWS,
   STATEMENT_ROWS,
 } from "./http_rows.ts";
+import { withConsole } from "./console_scene.ts";
 import { checkRow } from "./needs.ts";
 
 const STREAMS =
@@ -172,57 +165,43 @@ Deno.test("every route of a SQL server needs exactly its documented permissions"
   deepEqual(problems, []);
 });
 
-Deno.test("a broker's HTTPS routes need exactly their documented permissions", async () => {
+Deno.test("every HTTPS route of a broker and its console needs exactly its documented permissions", async () => {
+  const lines = Object.keys(BROKER_ROUTE_ROWS);
+  const missing = [
+    ...[...CONSOLE_API].flatMap(([path, methods]) =>
+      methods.map((method) => `${method} ${path}`)
+    )
+      .filter((line) => !lines.includes(line)),
+    ...METRICS_PATHS.filter((path) =>
+      !lines.some((line) => path.test(line.split(" ")[1]))
+    ),
+  ];
+  deepEqual(
+    missing,
+    [],
+    "Add rows to BROKER_ROUTE_ROWS in scripts/permissions/http_rows.ts",
+  );
   await loadLazyModules();
-  const sim = simHost(1);
-  await sim.run(async () => {
-    let routes: GuardedRoutes;
-    const start = (served: Served) => {
-      routes = new GuardedRoutes(served);
-      return {};
-    };
-    const node = await TestBroker.start(
-      sim.host,
-      {
-        "listeners":
-          "PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9093",
-        "sasl.enabled.mechanisms": "PLAIN",
-        "listener.name.sasl_plaintext.plain.sasl.jaas.config":
-          'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="a";',
-        "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
-      },
-      undefined,
-      { features: [{ start }] },
-    );
-    const headers = new Map([["host", "127.0.0.1"], [
-      "authorization",
-      `Basic ${btoa("alice:a")}`,
-    ]]);
-    for (const [line, { needs }] of Object.entries(BROKER_ROUTE_ROWS)) {
+  await withConsole(async (world, https) => {
+    for (const [line, row] of Object.entries(BROKER_ROUTE_ROWS)) {
+      equal(
+        await https(null, line, row.body) instanceof Error,
+        !row.isOpen,
+        line,
+      );
       const attempt = async (grants: readonly Grant[]) => {
-        await replaceGrants(node.broker.access!.store, {
-          principal: "User:alice",
-          host: "*",
-        }, grants);
-        await sleep(sim.host.clock, 100);
-        try {
-          await routes.respond({ ...requestFor(line.split(" ")[1]), headers }, {
-            kind: "https",
-            host: "127.0.0.1",
-            port: 1,
-          });
-          return null;
-        } catch (error) {
-          if (error instanceof HttpStatusError) return error.message;
-          throw error;
-        }
+        await world.setGrants("alice", grants);
+        const response = await https("alice", line, row.body);
+        return response instanceof Error ? response.message : null;
       };
       deepEqual(
-        await checkRow(needs, () => Promise.resolve({ prefix: "a-", attempt })),
+        await checkRow(
+          row.needs,
+          () => Promise.resolve({ prefix: "a-", attempt }),
+        ),
         [],
         line,
       );
     }
-    await node.stop();
   });
 });

@@ -52,15 +52,17 @@ export type Attempt = (grants: readonly Grant[]) => Promise<string | null>;
  * with exactly these, and as the tenant that owns the prefix.
  *
  * @param prepare Creates the row's resources. It is called again after the operation worked.
+ * @param hasSpare True if some permissions are needed only in other situations than the test's.
  * @returns What contradicts the row.
  */
 export async function checkRow(
   needs: Needs,
   prepare: () => Promise<{ prefix: string; attempt: Attempt }>,
+  hasSpare = false,
 ): Promise<string[]> {
   const all = needs.split(", ").filter((need) => need !== "");
   const isOwn = all.every((need) =>
-    /^\w+ (Topic|Group|TransactionalId)( @\w+)?$/.test(need)
+    /^\w+ (Topic|Group|TransactionalId)( @[\w*-]+)?$/.test(need)
   );
   const cases: [
     name: string,
@@ -75,7 +77,7 @@ export async function checkRow(
       () => tenantGrants("other-"),
       false,
     ]);
-    for (const need of all.length > 1 ? all : []) {
+    for (const need of all.length > 1 && !hasSpare ? all : []) {
       const rest = all.filter((each) => each !== need).join(", ");
       cases.push([
         `all but ${need}`,

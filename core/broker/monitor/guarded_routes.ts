@@ -27,6 +27,12 @@ import { Authorizer } from "../auth/authorizer.ts";
 import { metricsRoutes } from "./metrics_routes.ts";
 import type { Served } from "../api/feature.ts";
 
+/** The paths that are served without a feature. */
+export const METRICS_PATHS: readonly RegExp[] = [
+  /^\/metrics$/,
+  /^\/jolokia(\/|$)/,
+];
+
 export class GuardedRoutes {
   readonly #served: Served;
   readonly #users: HttpUsers;
@@ -56,7 +62,7 @@ export class GuardedRoutes {
     }
     this.#expectOwnHost(request, listener);
     const needsLogin = listener.kind === "https";
-    if (isScrape || /^\/jolokia(\/|$)/.test(request.path)) {
+    if (METRICS_PATHS.some((path) => path.test(request.path))) {
       if (needsLogin) await this.#expectDescriber(request);
       return await this.#metrics(request);
     }

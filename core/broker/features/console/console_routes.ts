@@ -65,6 +65,12 @@ export interface ConsoleOptions extends ConsoleProgram {
   readonly logger: Logger;
 }
 
+/** The methods of each path. All other paths are the page's files. */
+export const CONSOLE_API: ReadonlyMap<string, readonly string[]> = new Map([
+  ["/api/run", ["POST"]],
+  ["/api/session", ["GET", "POST", "DELETE"]],
+]);
+
 const PAGE_HEADERS = {
   "Content-Security-Policy":
     "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -82,11 +88,12 @@ export class ConsoleRoutes {
   /** @param needsLogin False if visitors may stay anonymous. */
   async respond(request: HttpRequest, needsLogin: boolean): Promise<HttpReply> {
     try {
-      if (request.path === "/api/run") {
-        return await this.#run(request, needsLogin);
-      }
-      if (request.path === "/api/session") {
-        return await this.#session(request, needsLogin);
+      const methods = CONSOLE_API.get(request.path);
+      if (methods !== undefined) {
+        expectMethod(request, ...methods);
+        return await (request.path === "/api/run"
+          ? this.#run(request, needsLogin)
+          : this.#session(request, needsLogin));
       }
       // It starts while the browser loads the page.
       if (request.path === "/" && !needsLogin) this.#runner.start();
@@ -107,7 +114,6 @@ export class ConsoleRoutes {
     needsLogin: boolean,
   ): Promise<HttpReply> {
     const { users, brokerId, mayWrite } = this.#options;
-    expectMethod(request, "GET", "POST", "DELETE");
     if (request.method === "POST") {
       return jsonReply(200, { authorization: await users.logIn(request) });
     }
@@ -129,7 +135,6 @@ export class ConsoleRoutes {
   }
 
   async #run(request: HttpRequest, needsLogin: boolean): Promise<HttpReply> {
-    expectMethod(request, "POST");
     const visitor = await this.#visitor(request, needsLogin);
     if (visitor === null) throw loginNeeded(request);
     const call = callOf(request.body);

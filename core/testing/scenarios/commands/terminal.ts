@@ -155,7 +155,7 @@ export abstract class Terminal {
 }
 
 /** The jobs of `kq queue work`: `cat` prints its input, which never fails, and any other program exits with 1. */
-function withFakeJobs(process: FakeProcess): Process {
+export function withFakeJobs(process: FakeProcess): Process {
   const start: JobStarter["start"] = ([program], _env, input) => ({
     ended: program === "cat"
       ? FakeProcess.prototype.writeStdout.call(process, input).then(() => 0)
