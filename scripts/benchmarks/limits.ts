@@ -102,7 +102,8 @@ async function measure(
     async () => result = await job(),
   );
   if (cpuMs > HOLD_MS_MAX) Deno.exitCode = 1;
-  return [title, result, Math.round(cpuMs)];
+  const rssMb = memoryMb(pid, "VmRSS").toFixed(0);
+  return [title, `${result}; RSS ${rssMb} MB`, Math.round(cpuMs)];
 }
 
 const print = (row: Row) => console.log(`| ${row.join(" | ")} |`);
@@ -144,9 +145,12 @@ function produce(
   return asTenant((client) => produceBatches(client, topic, batch, batchCount));
 }
 
-async function validatedTopic(topic: string): Promise<string> {
+async function validatedTopic(
+  topic: string,
+  partitionCount = 1,
+): Promise<string> {
   await admin(
-    `topic create ${topic} --config confluent.value.schema.validation=true`,
+    `topic create ${topic} --partitions ${partitionCount} --config confluent.value.schema.validation=true`,
   );
   return `/subjects/${topic}-value/versions`;
 }
@@ -198,7 +202,7 @@ async function measureValues(): Promise<void> {
   const title = "schema validation";
   if (!only.test(title)) return;
   const anyOf = Array.from({ length: 90 }, (_, i) => ({ const: 89 - i }));
-  const { id } = await callRegistry(await validatedTopic("a-values"), {
+  const { id } = await callRegistry(await validatedTopic("a-values", 100), {
     schemaType: "JSON",
     schema: JSON.stringify({ items: { anyOf } }),
   });
@@ -272,6 +276,7 @@ try {
     await admin(`acl add ANONYMOUS all --${type} a- --prefix`);
   }
   await admin("topic create a-t");
+  await admin("topic create a-wide --partitions 100");
   await admin("produce a-t --transactional-id a-x", "x\n");
   await admin("offset seek a-g a-t 0 --execute");
   const [{ topicId }] = JSON.parse(await admin("topic describe a-t -o json"));

@@ -26,7 +26,7 @@ import {
 } from "../../../core/platform/wire/kafka/messages/sync_group.ts";
 import type { TestClient } from "../../../core/testing/fixtures/broker_fixture.ts";
 
-/** Returns an error code. `topicId` is that of the topic `a-t`. */
+/** Returns an error code. `topicId` is that of the topic `a-t`; `a-wide` has 100 partitions. */
 type HeavyRequest = (client: TestClient, topicId: string) => Promise<number>;
 
 const SHARE_WIDTH = SHARE_LIMITS.elementCountMax - 10;
@@ -40,7 +40,7 @@ function batchOf(count: number, sizeBytes: number, compression?: "zstd") {
   return encodeBatch({ compression, records: Array(count).fill(record) });
 }
 
-/** The same batch `count` times, for one partition. */
+/** The same batch for the first `count` partitions. */
 export async function produceBatches(
   client: TestClient,
   name: string,
@@ -55,7 +55,10 @@ export async function produceBatches(
       timeoutMs: 30_000,
       topicData: [{
         name,
-        partitionData: Array(count).fill({ index: 0, records }),
+        partitionData: Array.from(
+          { length: count },
+          (_, index) => ({ index, records }),
+        ),
       }],
     },
   );
@@ -148,7 +151,7 @@ function acknowledging(batchCount: number, recordCount: number): HeavyRequest {
 
 export const HEAVY_REQUESTS: Readonly<Record<string, HeavyRequest>> = {
   "Produce, 95 batches of 100,000 records": (client) =>
-    produceBatches(client, "a-t", batchOf(100_000, 0), 95),
+    produceBatches(client, "a-wide", batchOf(100_000, 0), 95),
   "Produce, a batch that expands to 120 MiB": (client) =>
     produceBatches(client, "a-t", batchOf(120, MIB, "zstd")),
   "JoinGroup, a subscription of 900,000 topics": (client) => {
