@@ -44,7 +44,7 @@ export interface MembershipSources {
 }
 
 const FILE_BYTES_MAX = 1024;
-export const ID_MAX = 255;
+const ID_MAX = 255;
 
 /**
  * Determines this server's id and ensemble.

@@ -103,7 +103,7 @@ export function waitReason(
     `"${view!.config.dataDir}/initialize" and restart this node`;
 }
 
-export function hasVoter(voters: readonly Voter[], nodeId: number): boolean {
+function hasVoter(voters: readonly Voter[], nodeId: number): boolean {
   return voters.some(({ id }) => id === nodeId);
 }
 

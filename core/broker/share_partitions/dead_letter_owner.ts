@@ -6,7 +6,7 @@ import type { ConfigOverrides } from "../../replication/metadata/cluster_image.t
 import type { ClientIdentity } from "../auth/authorizer.ts";
 
 /** The value is the address, a space and the principal. */
-export const DEAD_LETTER_OWNER = "errors.deadletterqueue.owner";
+const DEAD_LETTER_OWNER = "errors.deadletterqueue.owner";
 
 /** `null` if the settings were chosen without restrictions, or before owners were stored. */
 export function ownerOf(

@@ -88,7 +88,7 @@ export interface StepResult {
 }
 
 /** A `Stat` in kq's own units. */
-export function toZnodeStat(stat: Stat): ZnodeStat {
+function toZnodeStat(stat: Stat): ZnodeStat {
   const { ctime, mtime, ...rest } = stat;
   return { ...rest, ctimeMs: Number(ctime), mtimeMs: Number(mtime) };
 }

@@ -209,7 +209,7 @@ export const adminCommands: readonly AdminCommand[] = [
 ];
 
 /** A command has no result: the message becomes the response's `error`. */
-export class AdminError extends Error {
+class AdminError extends Error {
   override readonly name = "AdminError";
 }
 

@@ -23,7 +23,7 @@ import { FakeGroup, serveGroups } from "./fake_group.ts";
 export type TransactionVersion = 0 | 2;
 
 /** What the coordinator knows of one transactional id. */
-export class FakeTransaction {
+class FakeTransaction {
   producerId: number;
   producerEpoch = -1;
   /** The epoch for which a bump was last requested: that request may be retried. */

@@ -203,7 +203,7 @@ function hostName(host: string): Uint8Array {
 }
 
 /** The bytes of an IPv4 or IPv6 address; `null` for a name. */
-export function addressBytes(host: string): Uint8Array | null {
+function addressBytes(host: string): Uint8Array | null {
   if (/^\d+(\.\d+){3}$/.test(host)) {
     return Uint8Array.from(host.split(".").map(Number));
   }

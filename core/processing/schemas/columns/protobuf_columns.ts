@@ -31,7 +31,7 @@ import type { SchemaSource } from "../schema.ts";
 import { sqlCodec } from "./codecs.ts";
 import type { SchemaLanguage, SchemaOptions } from "./language.ts";
 
-export function parseProtobuf(source: SchemaSource): ProtobufSchema {
+function parseProtobuf(source: SchemaSource): ProtobufSchema {
   return parseSchema({ ...source, kind: "PROTOBUF" }) as ProtobufSchema;
 }
 

@@ -16,17 +16,6 @@ export function replace<T extends object, K extends keyof T>(
   return () => prototype[name] = original;
 }
 
-/** Makes a getter return a constant for all instances; returns how to undo it. */
-export function fixGetter<T extends object, K extends keyof T>(
-  { prototype }: { prototype: T },
-  name: K,
-  value: T[K],
-): () => void {
-  const original = Object.getOwnPropertyDescriptor(prototype, name)!;
-  Object.defineProperty(prototype, name, { get: () => value });
-  return () => Object.defineProperty(prototype, name, original);
-}
-
 /** Removes a safeguard, and tries seeds until one fails for the expected reason. */
 export async function expectCaught(
   scenario: Scenario,

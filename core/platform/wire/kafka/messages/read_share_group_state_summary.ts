@@ -91,6 +91,3 @@ export type ReadShareGroupStateSummaryRequest = Infer<
 export type ReadShareGroupStateSummaryResponse = Infer<
   typeof readShareGroupStateSummaryResponse
 >;
-export type ReadShareGroupStateSummaryResponseEarly = Infer<
-  typeof readShareGroupStateSummaryResponseEarly
->;

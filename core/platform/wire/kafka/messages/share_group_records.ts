@@ -198,9 +198,6 @@ export type ShareGroupMemberMetadataValue = Infer<
 >;
 export type ShareGroupMetadataKey = Infer<typeof shareGroupMetadataKey>;
 export type ShareGroupMetadataValue = Infer<typeof shareGroupMetadataValue>;
-export type ShareGroupMetadataValueEarly = Infer<
-  typeof shareGroupMetadataValueEarly
->;
 export type ShareGroupTargetAssignmentMetadataKey = Infer<
   typeof shareGroupTargetAssignmentMetadataKey
 >;
