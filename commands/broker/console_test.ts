@@ -121,7 +121,7 @@ Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ 
     equal(await status("GET /metrics", ALICE), 403);
     match((await ask("GET /metrics", ADMIN)).body, /topic="salaries"/);
   });
-  await step("runs commands with the rights of who is logged in", async () => {
+  await step("runs commands with the permissions of the authenticated user", async () => {
     for (const alice of [ALICE, { Authorization: `Bearer ${token}` }]) {
       match(
         await printed(alice, { command: "topic list", flags: { usage: true } }),

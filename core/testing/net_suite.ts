@@ -146,7 +146,7 @@ function endCases(test: RegisterCase<NetHost>): void {
     listener.close();
   });
 
-  test("close() ends a read under way", async (host) => {
+  test("close() ends a read in progress", async (host) => {
     const { client, server, listener } = await pair(host);
     const reading = client.read(new Uint8Array(1)).catch((error) => {
       strictEqual(error.kind, "closed");
@@ -162,7 +162,7 @@ function endCases(test: RegisterCase<NetHost>): void {
     listener.close();
   });
 
-  test("close() ends a write under way", async (host) => {
+  test("close() ends a write in progress", async (host) => {
     const { client, server, listener } = await pair(host);
     const writing = client.write(new Uint8Array(30_000_000));
     const outcome = writing.then(() => "written", (error) => error.kind);
@@ -188,7 +188,7 @@ function endCases(test: RegisterCase<NetHost>): void {
 }
 
 function listenCases(test: RegisterCase<NetHost>): void {
-  test("connect() is refused where nobody listens", async (host) => {
+  test("connect() is refused on a port without a listener", async (host) => {
     const { listener, client, server } = await pair(host);
     const { port } = listener.address;
     listener.close();

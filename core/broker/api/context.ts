@@ -133,7 +133,7 @@ export interface ServedApi {
   readonly response: MessageSchema;
   readonly minVersion: number;
   readonly maxVersion: number;
-  readonly requires: "nothing" | "each" | "rights";
+  readonly requires: "nothing" | "each" | "permissions";
   /** True for inter-broker requests, which no quota throttles. */
   readonly isBetweenBrokers: boolean;
   readonly letsNextStart: boolean;
@@ -178,7 +178,7 @@ export function serve<
     maxVersion: versions[1],
     requires: typeof serving.requires === "string"
       ? serving.requires
-      : "rights",
+      : "permissions",
     isBetweenBrokers: typeof serving.requires !== "string" &&
       serving.requires.some(([operation]) => operation === "ClusterAction"),
     checkPermissions: checkOf(

@@ -1,7 +1,7 @@
 // Validates the numeric ACL bindings and filters of requests and converts them to
 // names.
 //
-// Source: Kafka protocol guide; KIP-140, KIP-290; observed: refusals of Apache Kafka
+// Source: Kafka protocol guide; KIP-140, KIP-290; observed: errors of Apache Kafka
 // 3.9.1.
 
 import { parseNetwork } from "../../platform/base/ip_network.ts";

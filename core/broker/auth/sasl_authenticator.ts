@@ -8,7 +8,7 @@
 // With version 0 of SaslHandshake the tokens are frames of their own, an int32 size
 // and that many bytes each way; with version 1 they travel in SaslAuthenticate.
 //
-// Source: KIP-43, KIP-152, KIP-368; observed: refusals of Apache Kafka 3.9.1.
+// Source: KIP-43, KIP-152, KIP-368; observed: errors of Apache Kafka 3.9.1.
 
 import { AssertionError } from "../../platform/base/assert.ts";
 import { type Clock, sleep } from "../../platform/host/host.ts";

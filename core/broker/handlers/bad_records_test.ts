@@ -524,7 +524,7 @@ onTopic("22: every batch is looked at, not only the first", async (context) => {
 });
 
 onTopic(
-  "23: a producer that brings its id along goes on, and nobody else gets the id",
+  "23: a producer that sends its own id continues, and no other producer gets that id",
   async (context) => {
     const { producerIds } = context.broker.broker;
     const send = async (producerId: number, baseSequence: number) => {

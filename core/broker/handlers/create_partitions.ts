@@ -1,6 +1,6 @@
 // CreatePartitions (key 37): adds partitions to topics; the count never decreases.
 //
-// Source: Kafka protocol guide; KIP-195; observed: refusals of Apache Kafka 3.9.1.
+// Source: Kafka protocol guide; KIP-195; observed: errors of Apache Kafka 3.9.1.
 
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {

@@ -8,7 +8,7 @@
 // Topics are independent: one that is rejected does not affect the others.
 //
 // Source: Kafka protocol guide; KIP-464 (defaults), KIP-525 (configuration in
-// the answer); observed: refusals and their order in Apache Kafka 3.9.1.
+// the response); observed: errors and their order in Apache Kafka 3.9.1.
 
 import { startInTurns } from "../../platform/host/job_turns.ts";
 import { describeTopicConfig } from "../../platform/config/describe.ts";

@@ -1,7 +1,7 @@
 // DeleteTopics (key 20): deletes topics, by name, and since v6 by id as well.
 //
 // Source: Kafka protocol guide; KIP-516 (topic ids); observed: what is named
-// twice, by whatever name, is refused.
+// twice, by whatever name, is rejected.
 
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { startInTurns } from "../../platform/host/job_turns.ts";

@@ -2,7 +2,7 @@
 // cluster-wide broker defaults (an empty name), with the source of each value.
 //
 // Source: Kafka protocol guide; KIP-133, KIP-226 (synonyms), KIP-569 (types and
-// documentation); observed: keys that nobody knows are passed over, and an empty
+// documentation); observed: unknown keys are ignored, and an empty
 // list of keys asks for all, as null does.
 
 import {

@@ -2,7 +2,7 @@
 // to or subtracts from list settings. Other settings are unchanged.
 //
 // Source: Kafka protocol guide; KIP-339; observed: unsetting a key that is not
-// set, or that nobody knows, is fine.
+// set, or that is unknown, is fine.
 
 import { brokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { groupConfig } from "../../platform/config/group/group_config.ts";

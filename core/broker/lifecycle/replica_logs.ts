@@ -133,23 +133,23 @@ export class ReplicaLogs {
   #replaceCorrupt({ name }: TopicImage, image: PartitionImage): void {
     const { cluster, logDirs, logger } = this.#options;
     const { brokerId } = cluster;
-    const damaged = logDirs.withheld(name, image.index);
+    const corrupt = logDirs.withheld(name, image.index);
     const isFollower = image.leader >= 0 && image.leader !== brokerId &&
       !image.isr.includes(brokerId);
-    if (damaged === undefined || !isFollower) return;
+    if (corrupt === undefined || !isFollower) return;
     const self = cluster.image.brokers.get(brokerId);
     if (self !== undefined && isElectable(image, self)) return;
     try {
-      const path = logDirs.setAside(damaged);
+      const path = logDirs.setAside(corrupt);
       logger(
-        `${damaged.name} is replicated from broker ${image.leader}; the ` +
+        `${corrupt.name} is replicated from broker ${image.leader}; the ` +
           `corrupt log is kept in "${path}": remove it when it is no longer ` +
           "needed",
       );
       // Otherwise the controller would keep the new replica out of the ISR.
       cluster.replicasLost();
     } catch (error) {
-      logger(`Cannot rename ${damaged.name}: ${stackOf(error)}`);
+      logger(`Cannot rename ${corrupt.name}: ${stackOf(error)}`);
     }
   }
 

@@ -1,7 +1,7 @@
 // Applies quotas to the client of one request. The response is sent at once with the
 // throttle time, and the connection is muted until that time has passed.
 //
-// Source: KIP-13, KIP-124, KIP-219 (the answer first), KIP-599 (changes to topics).
+// Source: KIP-13, KIP-124, KIP-219 (the response first), KIP-599 (changes to topics).
 
 import { apiKeys } from "../../platform/wire/kafka/api_keys.ts";
 import type {

@@ -117,7 +117,7 @@ async function produce(
 
 const NUMBERS = [-1, -2, 0, 32_767, -32_768];
 
-onBroker("ids and epochs that nobody has are refused", async (client) => {
+onBroker("unknown ids and epochs are rejected", async (client) => {
   const { producerId } = await init(client, "tx");
   for (const producerEpoch of NUMBERS.filter((epoch) => epoch !== 0)) {
     const identity = { producerId, producerEpoch };

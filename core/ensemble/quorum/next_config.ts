@@ -3,7 +3,7 @@
 //   incremental       servers that leave, then servers that join (or change)
 //   non-incremental   all servers, as the configuration's own text
 //
-// Source: ZooKeeper documentation, "ZooKeeper Dynamic Reconfiguration"; refusals
+// Source: ZooKeeper documentation, "ZooKeeper Dynamic Reconfiguration"; errors
 // as ZooKeeper 3.8 has them.
 
 import { ZkError } from "../../platform/wire/zookeeper/errors.ts";

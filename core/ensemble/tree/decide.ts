@@ -5,7 +5,7 @@
 // each with as much of the future znode as later decisions need.
 //
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
-// refusals and counters as ZooKeeper 3.8 has them.
+// errors and counters as ZooKeeper 3.8 has them.
 
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CreateMode } from "../../platform/coordination/znode_client.ts";

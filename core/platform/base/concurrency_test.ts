@@ -1,7 +1,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { mapConcurrently } from "./concurrency.ts";
 
-Deno.test("mapConcurrently() keeps the order, and no more under way than it may", async () => {
+Deno.test("mapConcurrently() keeps the order and its concurrency limit", async () => {
   let busy = 0;
   let busiest = 0;
   const numbers = Array.from({ length: 50 }, (_, index) => index);

@@ -5,7 +5,7 @@
 // compression; headers, producer ids and control batches cannot be represented.
 // Up-conversion turns a message set into one batch.
 //
-// Source: KIP-98, "Message Format"; observed: Kafka's answers to old clients.
+// Source: KIP-98, "Message Format"; observed: Kafka's responses to old clients.
 
 import { writeInt32 } from "../base/big_endian.ts";
 import { concatBytes } from "../base/bytes.ts";

@@ -4,7 +4,7 @@
 // old format. The checks change nothing and need no log, so another thread can do them.
 //
 // Source: Kafka documentation, "Message Format"; error codes as Kafka's own broker
-// answers them.
+// responds to them.
 
 import type { Int64 } from "../base/int64.ts";
 import { compressionByName } from "../compress/codecs.ts";

@@ -3,7 +3,7 @@
 // Names end up in file names and in metric names; in the latter `.` and `_` are the same,
 // so two topics may not differ only in these.
 //
-// Source: Kafka documentation, "Topic Configs"; refusals worded as Kafka's.
+// Source: Kafka documentation, "Topic Configs"; errors worded as Kafka's.
 
 import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 

@@ -25,7 +25,7 @@ export class SimLife {
   mustGoOn(): void {
     if (this.isOver) {
       throw new SimCrash(
-        "This simulated process has crashed; after restart() take `host` anew",
+        "This simulated process has crashed; after restart() read `host` again",
       );
     }
   }

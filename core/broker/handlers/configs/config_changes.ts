@@ -5,7 +5,7 @@
 // brokers, do not undo each other.
 //
 // Source: Kafka documentation, "Updating Broker Configs"; KIP-226, KIP-339.
-// Observed: a broker answers for itself and for all brokers, not for another;
+// Observed: a broker responds for itself and for all brokers, not for another;
 // a wrong value is INVALID_CONFIG for a topic and INVALID_REQUEST for a broker.
 
 import { changeLoggers } from "../../monitor/loggers.ts";

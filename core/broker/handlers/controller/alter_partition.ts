@@ -1,6 +1,6 @@
 // AlterPartition (key 56): a leader proposes a new ISR, and the controller decides.
 //
-// Source: KIP-497, KIP-704, KIP-841, KIP-903; observed: answers of Apache Kafka 3.9.1.
+// Source: KIP-497, KIP-704, KIP-841, KIP-903; observed: responses of Apache Kafka 3.9.1.
 
 import type {
   IsrMember,

@@ -2,7 +2,7 @@
 // replica. A request for all partitions gets results only for those that needed an
 // election. Only the controller handles it (see forwarding.ts).
 //
-// Source: Kafka protocol guide; KIP-183, KIP-460; observed: answers of Apache
+// Source: Kafka protocol guide; KIP-183, KIP-460; observed: responses of Apache
 // Kafka 3.9.1 on ZooKeeper.
 
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";

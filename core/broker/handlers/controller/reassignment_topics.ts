@@ -1,7 +1,7 @@
 // Shared code of AlterPartitionReassignments and MovePartitions: the partitions to
 // reassign, and a result for each.
 //
-// Source: KIP-455; observed: of a partition that Apache Kafka 3.9.1 is told of twice,
+// Source: KIP-455; observed: of a partition that a request to Apache Kafka 3.9.1 names twice,
 // the last word counts.
 
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";

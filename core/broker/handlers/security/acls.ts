@@ -1,7 +1,7 @@
 // DescribeAcls, CreateAcls and DeleteAcls (keys 29 to 31). The ACLs of one resource
 // change atomically; several resources are changed concurrently.
 //
-// Source: Kafka protocol guide; KIP-140, KIP-290; observed: answers of Apache Kafka
+// Source: Kafka protocol guide; KIP-140, KIP-290; observed: responses of Apache Kafka
 // 3.9.1, with and without `authorizer.class.name`.
 
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";

@@ -1,7 +1,7 @@
 // AlterClientQuotas (key 49): sets and removes quotas of users, client ids and
 // addresses. The changes to one entity are atomic.
 //
-// Source: Kafka protocol guide; KIP-546; observed: answers of Apache Kafka 3.9.1.
+// Source: Kafka protocol guide; KIP-546; observed: responses of Apache Kafka 3.9.1.
 
 import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
 import type { ClientEntity } from "../../../replication/metadata/entity_admin.ts";

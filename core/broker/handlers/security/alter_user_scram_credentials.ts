@@ -1,7 +1,7 @@
 // AlterUserScramCredentials (key 51): sets or deletes users' SCRAM credentials. The
 // changes to one user are atomic.
 //
-// Source: Kafka protocol guide; KIP-554; observed: refusals of Apache Kafka 3.9.1.
+// Source: Kafka protocol guide; KIP-554; observed: errors of Apache Kafka 3.9.1.
 
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {

@@ -2,7 +2,7 @@
 // DescribeDelegationToken (keys 38 to 41). The client must be authenticated, and not
 // with a delegation token.
 //
-// Source: KIP-48, KIP-373; observed: refusals of Apache Kafka 3.9.1.
+// Source: KIP-48, KIP-373; observed: errors of Apache Kafka 3.9.1.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";

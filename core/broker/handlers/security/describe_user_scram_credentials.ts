@@ -1,7 +1,7 @@
 // DescribeUserScramCredentials (key 50): which users have SCRAM credentials, and their
 // iteration counts. Keys and salts are never returned.
 //
-// Source: Kafka protocol guide; KIP-554; observed: answers of Apache Kafka 3.9.1.
+// Source: Kafka protocol guide; KIP-554; observed: responses of Apache Kafka 3.9.1.
 
 import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";

@@ -1,6 +1,6 @@
 // SaslAuthenticate (key 36): carries the authentication tokens of any SASL mechanism.
 //
-// Source: KIP-152, KIP-368; observed: answers of Apache Kafka 3.9.1.
+// Source: KIP-152, KIP-368; observed: responses of Apache Kafka 3.9.1.
 
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";

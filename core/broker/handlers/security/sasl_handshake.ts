@@ -2,7 +2,7 @@
 // listener does not use SASL, or if the client has already authenticated and its
 // session does not expire.
 //
-// Source: KIP-43; observed: answers of Apache Kafka 3.9.1.
+// Source: KIP-43; observed: responses of Apache Kafka 3.9.1.
 
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {

@@ -1,7 +1,7 @@
 // The transactional part of a Produce request: which batches are in a transaction,
 // whether their partitions belong to it, and how errors are reported to producers.
 //
-// Source: KIP-98, KIP-890; observed: which error Apache Kafka answers in which
+// Source: KIP-98, KIP-890; observed: which error Apache Kafka returns in which
 // version.
 
 import type { Authorizer } from "../../auth/authorizer.ts";

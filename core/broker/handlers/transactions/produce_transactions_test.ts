@@ -222,7 +222,7 @@ onBroker(
 );
 
 onBroker(
-  "a fenced producer is told so, an unknown one as well, and neither is let in",
+  "a fenced and an unknown producer are rejected, each with its own error",
   async (world) => {
     const { broker } = world;
     for (const version of [OLDER_PRODUCE, NEWER_PRODUCE]) {

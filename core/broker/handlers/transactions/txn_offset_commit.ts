@@ -4,7 +4,7 @@
 // The group's `__consumer_offsets` partition must belong to the transaction. Up to
 // version 4, clients add it with AddOffsetsToTxn; for newer versions it is added here.
 //
-// Source: KIP-98, KIP-447, KIP-890; observed: which error Apache Kafka answers.
+// Source: KIP-98, KIP-447, KIP-890; observed: which error Apache Kafka returns.
 
 import { commitInTransaction } from "../../../coordinators/groups/commit_offsets.ts";
 import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";

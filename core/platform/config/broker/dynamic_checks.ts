@@ -3,7 +3,7 @@
 // step.
 //
 // Source: Kafka documentation, "Updating Broker Configs"; KIP-226; observed:
-// answers of Apache Kafka 3.9.1.
+// responses of Apache Kafka 3.9.1.
 
 import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
 import { checkBrokerConfig, unknownKeyError } from "./broker_checks.ts";

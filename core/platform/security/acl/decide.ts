@@ -10,7 +10,7 @@
 // configs implies describing them. A deny implies nothing else.
 //
 // Source: Kafka documentation, "Authorization and ACLs"; KIP-679 (writing to some
-// topic); observed: answers of Apache Kafka 3.9.1.
+// topic); observed: responses of Apache Kafka 3.9.1.
 
 import { AUDIT_TOPIC } from "../../base/audit_event.ts";
 import { isInRange } from "./address.ts";

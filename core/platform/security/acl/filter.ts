@@ -4,7 +4,7 @@
 //   Any            rules whose pattern has this very name, literal or prefixed
 //   Match          all rules that hold for the name: `*` and prefixes, too
 //
-// Source: KIP-290; observed: answers of Apache Kafka 3.9.1.
+// Source: KIP-290; observed: responses of Apache Kafka 3.9.1.
 
 import {
   ANY,

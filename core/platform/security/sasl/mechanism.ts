@@ -1,7 +1,7 @@
 // The interface of SASL mechanisms: tokens are exchanged until the server knows the
 // client's identity. The caller provides the transport.
 //
-//   client: first ──► server: answer ──► client: next ──► … ──► login
+//   client: first ──► server: response ──► client: next ──► … ──► login
 //
 // Source: RFC 4422.
 

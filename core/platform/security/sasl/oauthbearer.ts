@@ -4,7 +4,7 @@
 //   server: nothing; or {"status":"invalid_token"}, upon which the client sends ^A and
 //           is then rejected
 //
-// Source: RFC 7628; KIP-255; observed: refusals of Apache Kafka 3.9.1.
+// Source: RFC 7628; KIP-255; observed: errors of Apache Kafka 3.9.1.
 
 import {
   decodeUtf8,

@@ -3,7 +3,7 @@
 //   client: [authzid] NUL user NUL password
 //   server: nothing
 //
-// Source: RFC 4616; observed: refusals of Apache Kafka 3.9.1.
+// Source: RFC 4616; observed: errors of Apache Kafka 3.9.1.
 
 import { decodeUtf8, encodeUtf8, NO_BYTES } from "../../base/bytes.ts";
 import { hash, isSameSecret } from "../../base/hash.ts";

@@ -6,7 +6,7 @@
 // For a user that does not exist the exchange continues as if there were one, with a
 // salt that is always the same for the name, and fails at the proof.
 //
-// Source: RFC 5802; observed: refusals of Apache Kafka 3.9.1.
+// Source: RFC 5802; observed: errors of Apache Kafka 3.9.1.
 
 import { encodeBase64, encodeUtf8 } from "../../base/bytes.ts";
 import { hash, hmac, isSameSecret } from "../../base/hash.ts";

@@ -2,7 +2,7 @@
 // advances them.
 //
 // Source: Kafka protocol guide (AlterPartitionReassignments); KIP-455; observed:
-// refusals of Apache Kafka 3.9.1.
+// errors of Apache Kafka 3.9.1.
 
 import { type Clock, sleep } from "../../../platform/host/host.ts";
 import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";

@@ -13,7 +13,7 @@
 // so that nothing moves when the group leader changes.
 //
 // Source: KIP-441; Apache Kafka 3.9.1, HighAvailabilityTaskAssignor: testdata/streams/
-// java_placements.ndjson has its answers.
+// java_placements.ndjson has its results.
 
 import { JavaPriorityQueue } from "../../java/priority_queue.ts";
 import { compareTasks, type TaskName } from "../task_name.ts";
