@@ -9,28 +9,31 @@ trap 'rm -rf "$work"' EXIT
 passed=0 failed=0 skipped=0
 problems=()
 
-# failure NAME LOG: keeps for the end that a check has failed, with the lines that say what in it.
+# failure NAME LOG: keeps for the end that a check has failed, with the lines that name its seed and its errors.
 failure() {
   local line
   problems+=("$1")
   while IFS= read -r line; do problems+=("  $line"); done < <(
-    sed 's/\x1b\[[0-9;]*m//g' "$2" | grep -E '^FAIL |\.\.\. FAILED|PROBLEM|^error' | grep -v 'Uncaught (in worker' | head -n 5 | cut -c 1-400
+    sed 's/\x1b\[[0-9;]*m//g' "$2" | grep -E '^seed [0-9]|^FAIL |^FAILED  |\.\.\. FAILED|PROBLEM|^error' | grep -v 'Uncaught (in worker' | head -n 5 | cut -c 1-400
   )
 }
 
-# step NAME COMMAND…: one check that passes or fails as a whole.
+# step NAME COMMAND…: one check that passes or fails as a whole, or ends with `skipped: REASON`.
 step() {
   local name=$1
   shift
   local start=$SECONDS
-  if "$@" >"$work/step.log" 2>&1; then
-    passed=$((passed + 1))
-    echo "ok   $name ($((SECONDS - start)) s)"
-  else
+  if ! "$@" >"$work/step.log" 2>&1; then
     failed=$((failed + 1))
     failure "$name" "$work/step.log"
     echo "FAIL $name ($((SECONDS - start)) s)"
     tail -n 60 "$work/step.log" | sed 's/^/     /'
+  elif [[ $(tail -n 1 "$work/step.log") == skipped:* ]]; then
+    skipped=$((skipped + 1))
+    echo "skip $name:$(tail -n 1 "$work/step.log" | cut -d : -f 2-)"
+  else
+    passed=$((passed + 1))
+    echo "ok   $name ($((SECONDS - start)) s)"
   fi
 }
 

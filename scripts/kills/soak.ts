@@ -109,7 +109,14 @@ async function start(): Promise<void> {
   ]);
 }
 
+function requireServices(): void {
+  for (const [name, { hasEnded }] of services) {
+    if (hasEnded) throw new Error(`${name} has exited; its log is in ${work}`);
+  }
+}
+
 async function takeSample(): Promise<void> {
+  requireServices();
   const parts = [
     await sampleDirectory("tier", `${work}/remote`),
     await sampleDirectory("backups", backups),
@@ -171,9 +178,7 @@ async function run(): Promise<void> {
     backups,
   ]);
   if (exitCode !== 0) problems.push(`the last backup is not whole: ${stderr}`);
-  for (const [name, { hasEnded }] of services) {
-    if (hasEnded) problems.push(`${name} has exited`);
-  }
+  requireServices();
 }
 
 try {
