@@ -121,20 +121,26 @@ Deno.test("the console of a broker with TLS, authentication and ACLs", async ({ 
     equal(await status("GET /metrics", ALICE), 403);
     match((await ask("GET /metrics", ADMIN)).body, /topic="salaries"/);
   });
-  await step("runs commands with the permissions of the authenticated user", async () => {
-    for (const alice of [ALICE, { Authorization: `Bearer ${token}` }]) {
-      match(
-        await printed(alice, { command: "topic list", flags: { usage: true } }),
-        /^warning: .*describe all topics.*\n\{"name":"orders".*"sizeBytes":null.*\n0$/,
-      );
-      match(await printed(alice, reading("orders")), /"an order".*\n0$/);
-      match(
-        await printed(alice, reading("salaries")),
-        /^kq consume: No permission.*\n1$/i,
-      );
-    }
-    match(await printed(ADMIN, reading("salaries")), /"a secret"/);
-  });
+  await step(
+    "runs commands with the permissions of the authenticated user",
+    async () => {
+      for (const alice of [ALICE, { Authorization: `Bearer ${token}` }]) {
+        match(
+          await printed(alice, {
+            command: "topic list",
+            flags: { usage: true },
+          }),
+          /^warning: .*describe all topics.*\n\{"name":"orders".*"sizeBytes":null.*\n0$/,
+        );
+        match(await printed(alice, reading("orders")), /"an order".*\n0$/);
+        match(
+          await printed(alice, reading("salaries")),
+          /^kq consume: No permission.*\n1$/i,
+        );
+      }
+      match(await printed(ADMIN, reading("salaries")), /"a secret"/);
+    },
+  );
   await step("gives long output whole", async () => {
     const value = "ä€😀".repeat(40_000);
     await kq("produce salaries", value);
