@@ -1,10 +1,13 @@
 // Finds AWS credentials. The first source that is configured wins:
 //
 //   1. AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, unless the URL names a profile
-//   2. AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, likewise
-//   3. the profile: a role, single sign-on, keys, or a process
-//   4. the container agent of ECS or EKS
-//   5. the EC2 instance profile, unless AWS_EC2_METADATA_DISABLED is true
+//   2. the profile's role, with its source_profile or credential_source
+//   3. web identity, from the variables (likewise) or the profile
+//   4. the profile's single sign-on, credentials file, process, or config file
+//   5. the container agent of ECS or EKS
+//   6. the EC2 instance profile, unless AWS_EC2_METADATA_DISABLED is true
+//
+// This is botocore's order. `aws_credential_cases.ts` lists the differences.
 //
 // AWS's own packages are not used: they read the process's environment and files and open
 // sockets themselves, where kq goes through its host.
@@ -28,6 +31,7 @@ const RENEW_BEFORE_MS = 5 * MINUTE_MS;
 const RELOAD_MS = MINUTE_MS;
 /** The least time between two renewals. */
 const RETRY_MS = 10_000;
+const EXPORT_ADVICE = '; run "aws configure export-credentials"';
 
 /** Caches credentials and renews them in time. */
 export class CredentialSource {
@@ -82,76 +86,81 @@ export class CredentialSource {
       files,
     );
     const variable = (key: string) => env(variableOf(key)) || undefined;
+    const fromRole = async (
+      profile: AwsSettings,
+      chain: readonly AwsSettings[],
+    ): Promise<AwsCredentials> => {
+      const parent = profile.get("source_profile");
+      const kind = profile.get("credential_source");
+      if ((parent === undefined) === (kind === undefined)) {
+        throw denied(
+          "an AWS profile with role_arn needs exactly one of source_profile and credential_source, or web_identity_token_file",
+        );
+      }
+      if (chain.includes(profile)) {
+        throw denied(
+          "the source_profile settings of the AWS profiles form a loop",
+        );
+      }
+      if (profile.has("mfa_serial")) {
+        throw denied(
+          `the AWS profile needs an MFA code, which kq cannot ask for${EXPORT_ADVICE}`,
+        );
+      }
+      const source = parent !== undefined
+        ? await fromProfile(files.profile(parent), [...chain, profile])
+        : kind === "Environment"
+        ? keysOf(variable)
+        : kind === "EcsContainer"
+        ? await issuers.fromContainer()
+        : kind === "Ec2InstanceMetadata"
+        ? await issuers.fromInstance(profile)
+        : null;
+      if (source === null) {
+        throw denied(
+          `the source of the AWS role, "${parent ?? kind}", has no credentials`,
+        );
+      }
+      return await issuers.assumeRole((key) => profile.get(key), source);
+    };
+    /** @param chain The profiles whose roles this one is the source of. */
     const fromProfile = async (
       profile: AwsSettings,
       chain: readonly AwsSettings[],
     ): Promise<AwsCredentials | null> => {
-      const setting = (key: string) => profile.get(key);
-      // A profile that is the source of a role gives its keys, if it has some.
-      const keys = chain.length > 0 ? keysOf(setting) : null;
-      if (keys !== null) return keys;
-      const [parent, kind] = [
-        setting("source_profile"),
-        setting("credential_source"),
-      ];
-      if (profile.has("role_arn") && (parent ?? kind) !== undefined) {
-        if (chain.includes(profile)) {
-          throw denied(
-            "the source_profile settings of the AWS profiles form a loop",
-          );
-        }
-        if (profile.has("mfa_serial")) {
-          throw denied(
-            'the AWS profile needs an MFA code, which kq cannot ask for; run "aws configure export-credentials"',
-          );
-        }
-        const source = parent !== undefined
-          ? await fromProfile(files.profile(parent), [...chain, profile])
-          : kind === "Environment"
-          ? keysOf(variable)
-          : kind === "EcsContainer"
-          ? await issuers.fromContainer()
-          : kind === "Ec2InstanceMetadata"
-          ? await issuers.fromInstance(profile)
-          : null;
-        if (source === null) {
-          throw denied(
-            `the source of the AWS role, "${
-              parent ?? kind
-            }", has no credentials`,
-          );
-        }
-        return await issuers.assumeRole(setting, source);
+      const isSource = chain.length > 0;
+      if (
+        profile.has("role_arn") && !profile.has("web_identity_token_file") &&
+        !(isSource && profile.has("aws_access_key_id"))
+      ) return await fromRole(profile, chain);
+      const web = (key: string) =>
+        (name === null && !isSource ? variable(key) : undefined) ??
+          profile.get(key);
+      if (web("web_identity_token_file")) {
+        if (web("role_arn")) return await issuers.assumeRole(web, null);
+        throw denied("a web identity token is set without AWS_ROLE_ARN");
       }
       if (profile.has("sso_account_id")) {
         return await issuers.singleSignOn(profile);
       }
-      const command = setting("credential_process");
-      const found = await fromSettings(setting) ??
-        (command ? await issuers.fromProcess(command) : null);
+      const command = profile.get("credential_process");
+      const found = keysOf((key) => files.credentialOf(profile, key)) ??
+        (command
+          ? await issuers.fromProcess(command)
+          : keysOf((key) => profile.get(key)));
+      if (found !== null) return found;
       // The instance's own role must not stand in for the one that the profile means.
-      const incomplete = found === null &&
-        ["role_arn", "sso_session", "sso_start_url"].find((key) =>
-          profile.has(key)
-        );
-      if (incomplete) {
-        throw denied(
-          `the AWS profile has ${incomplete}, but not the settings that go with it`,
-        );
+      if (profile.has("login_session")) {
+        throw denied(`kq cannot use a session of "aws login"${EXPORT_ADVICE}`);
       }
-      return found;
+      const incomplete = ["sso_session", "sso_start_url", "sso_role_name"]
+        .find((key) => profile.has(key));
+      if (incomplete === undefined) return null;
+      throw denied(
+        `the AWS profile has ${incomplete}, but not the settings that go with it`,
+      );
     };
-    const fromSettings = async (
-      setting: (key: string) => string | undefined,
-    ) => {
-      const keys = keysOf(setting);
-      if (keys !== null || !setting("web_identity_token_file")) return keys;
-      if (!setting("role_arn")) {
-        throw denied("a web identity token is set without AWS_ROLE_ARN");
-      }
-      return await issuers.assumeRole(setting, null);
-    };
-    const found = (name === null ? await fromSettings(variable) : null) ??
+    const found = (name === null ? keysOf(variable) : null) ??
       await fromProfile(files.profile(name), []) ??
       await issuers.fromContainer() ??
       await issuers.fromInstance(files.profile(name));
@@ -174,7 +183,7 @@ function keysOf(
     return {
       accessKeyId,
       secretAccessKey,
-      sessionToken: setting("aws_session_token"),
+      sessionToken: setting("aws_session_token") ?? setting("aws_security_token"),
     };
   }
   if (!accessKeyId && !secretAccessKey) return null;

@@ -34,6 +34,7 @@ const RETRIED_CODES: ReadonlySet<string> = new Set([
   "RequestTimeoutException",
   // These pass with new credentials or a corrected clock.
   "ExpiredToken",
+  "ExpiredTokenException",
   "RequestExpired",
   "RequestTimeTooSkewed",
   "TokenRefreshRequired",

@@ -22,13 +22,20 @@ export class AwsFiles {
   readonly #context: AwsContext;
   /** By `KIND NAME`. */
   readonly #sections = new Map<string, Map<string, string>>();
+  /** The part of each section that is in the credentials file. */
+  readonly #credentials = new Map<AwsSettings, Map<string, string>>();
 
   /** @throws {ObjectStoreError} `misconfigured` if a file that a variable names cannot be read. */
   constructor(context: AwsContext) {
     this.#context = context;
     // The credentials file is read last, so its settings win.
-    this.#parse(this.#read("AWS_CONFIG_FILE", "config"));
-    this.#parse(this.#read("AWS_SHARED_CREDENTIALS_FILE", "credentials"));
+    this.#parse(this.#read("AWS_CONFIG_FILE", "config"), false);
+    this.#parse(this.#read("AWS_SHARED_CREDENTIALS_FILE", "credentials"), true);
+  }
+
+  /** A setting of a profile, if the credentials file has it. */
+  credentialOf(profile: AwsSettings, key: string): string | undefined {
+    return this.#credentials.get(profile)?.get(key);
   }
 
   /**
@@ -88,7 +95,7 @@ export class AwsFiles {
     }
   }
 
-  #parse(text: string): void {
+  #parse(text: string, isCredentials: boolean): void {
     let section = new Map<string, string>();
     /** The last setting. Lines that are indented further belong to it. */
     let parent = { key: "", indent: Infinity };
@@ -108,7 +115,12 @@ export class AwsFiles {
       let key = word.toLowerCase();
       if (indent.length > parent.indent) key = `${parent.key}.${key}`;
       else parent = { key, indent: indent.length };
-      if (rest.trim() !== "") section.set(key, rest.trim());
+      const value = rest.trim();
+      if (value === "") continue;
+      section.set(key, value);
+      if (!isCredentials) continue;
+      const part = this.#credentials.get(section) ?? new Map();
+      this.#credentials.set(section, part.set(key, value));
     }
   }
 }

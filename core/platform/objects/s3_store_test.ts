@@ -9,7 +9,9 @@ import {
   identity,
   testAuthority,
 } from "../../testing/fixtures/certificates.ts";
+import { CREDENTIAL_CASES } from "../../testing/fixtures/aws_credential_cases.ts";
 import { freePorts } from "../../testing/free_ports.ts";
+import { ObjectStoreError } from "./object_store.ts";
 import { resolveS3Location } from "./s3_location.ts";
 import { type S3Limits, S3Store } from "./s3_store.ts";
 import { openObjectStore } from "./open_store.ts";
@@ -117,6 +119,7 @@ Deno.test("each error response has its kind, and only some are retried", async (
     [400, "XMinioAdminBucketQuotaExceeded", "full", 1],
     [503, "SlowDown", "unavailable", 5],
     [400, "ExpiredToken", "unavailable", 5],
+    [400, "ExpiredTokenException", "unavailable", 5],
     [400, "Throttling", "unavailable", 5],
     [400, "BadDigest", "unavailable", 5],
   ];
@@ -542,4 +545,58 @@ Deno.test("plain HTTP goes to a proxy with the whole URL and the proxy's credent
     kind: "misconfigured",
     message: /407/,
   });
+});
+
+/** STS, the container agent and the instance metadata service in one. */
+async function issueCredentials(request: Request): Promise<Response> {
+  const { pathname } = new URL(request.url);
+  const json = (AccessKeyId: string) =>
+    Response.json({ AccessKeyId, SecretAccessKey: "s", Token: "t" });
+  if (pathname === "/denied") return s3Error(403, "AccessDenied");
+  if (pathname === "/agent") {
+    return json(`AGENT${request.headers.get("authorization") ?? ""}`);
+  }
+  if (pathname.endsWith("/role")) return json("INSTANCE");
+  if (request.method !== "POST") return new Response("role");
+  const form = new URLSearchParams(await request.text());
+  const role = form.get("RoleArn")!.split("/")[1];
+  const source = form.get("WebIdentityToken") ?? signer(request).split(" ")[0];
+  return new Response(
+    `<AccessKeyId>${role}_${source}</AccessKeyId>` +
+      "<SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>",
+  );
+}
+
+Deno.test("each AWS configuration resolves to its credentials", async () => {
+  await using server = mock(issueCredentials);
+  const wrong: string[] = [];
+  for (const each of CREDENTIAL_CASES) {
+    const context = contextOf({
+      HOME: "/h",
+      AWS_ENDPOINT_URL: server.endpoint,
+      AWS_EC2_METADATA_DISABLED: "false",
+      AWS_EC2_METADATA_SERVICE_ENDPOINT: server.endpoint,
+      AWS_METADATA_SERVICE_TIMEOUT: "30",
+      ...JSON.parse(
+        JSON.stringify(each.env ?? {}).replace("MOCK", server.endpoint),
+      ),
+    }, {
+      "/h/.aws/config": each.config ?? "",
+      "/h/.aws/credentials": each.credentials ?? "",
+      "/h/token": "OIDC",
+    });
+    const query = each.profile ? `?profile=${each.profile}` : "";
+    let store: S3Store | undefined, result = "error";
+    try {
+      store = new S3Store(`s3://bucket/pre${query}`, context);
+      await store.get("k");
+      result = signer(server.requests.at(-1)!).replace(" null", "");
+    } catch (error) {
+      if (!(error instanceof ObjectStoreError)) throw error;
+    } finally {
+      store?.close();
+    }
+    if (result !== each.result) wrong.push(`${each.name}: ${result}`);
+  }
+  assert.deepEqual(wrong, []);
 });
