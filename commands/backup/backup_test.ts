@@ -677,14 +677,22 @@ test("a new cluster restores from tiered storage", async (world) => {
   await world.sleep(60_000);
   const expected = await records(a, "t");
   const { disk } = a.machines[0].host;
-  const process = new FakeProcess();
-  const exitCode = await run(
-    `backup restore --from /remote -b ${b.bootstrap}`.split(" "),
-    { host: { ...world.user.host, disk }, process, table: commands },
+  const restore = async (expectedCode: number, ...flags: string[]) => {
+    const process = new FakeProcess();
+    const exitCode = await run(
+      ["backup", "restore", "--from", "/remote", "-b", b.bootstrap, ...flags],
+      { host: { ...world.user.host, disk }, process, table: commands },
+    );
+    equal(exitCode, expectedCode, process.stderr);
+    return process.stderr;
+  };
+  match(
+    await restore(4, "--until", "2020-01-01T00:00:00Z"),
+    /only tiered storage: .* omit --until/,
   );
-  equal(exitCode, 0, process.stderr);
-  match(process.stderr, /is tiered storage, not a backup/);
-  match(process.stderr, /remote.storage.enable=true is left out/);
+  const stderr = await restore(0);
+  match(stderr, /is tiered storage, not a backup/);
+  match(stderr, /remote.storage.enable=true is left out/);
   deepEqual(await records(b, "t"), expected);
 }, {
   a: {

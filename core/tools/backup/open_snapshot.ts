@@ -1,6 +1,7 @@
 // Chooses what to read from a location: one backup, or the state at a point in time.
 
 import { mapConcurrently } from "../../platform/base/concurrency.ts";
+import { CLUSTER_KEY } from "../../broker/features/tiered/layout.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { formatMoment } from "../cli/expressions/time_expression.ts";
 import { ExitError } from "../cli/usage_error.ts";
@@ -54,10 +55,16 @@ export async function openSnapshot(
     ? await retrying(job, () => repository.listBackups())
     : [choice.id];
   if (ids.length === 0) {
-    // Tiered storage is neither encrypted nor a point-in-time snapshot.
-    const tiered = repository.key === null && untilMs === undefined
-      ? await openTieredSnapshot(job, repository.store)
-      : null;
+    const { key, store, url } = repository;
+    const isPlain = key === null && untilMs === undefined;
+    if (!isPlain && await retrying(job, () => store.stat(CLUSTER_KEY))) {
+      throw new ExitError(
+        ExitCode.NOT_FOUND,
+        `${url} has no complete backup, only tiered storage: to read that, omit ` +
+          (key === null ? "--until" : "--key-file and KQ_BACKUP_KEY_FILE"),
+      );
+    }
+    const tiered = isPlain ? await openTieredSnapshot(job, store) : null;
     if (tiered === null) throw noBackups(repository);
     return tiered;
   }
