@@ -183,7 +183,8 @@ function keysOf(
     return {
       accessKeyId,
       secretAccessKey,
-      sessionToken: setting("aws_session_token") ?? setting("aws_security_token"),
+      sessionToken: setting("aws_session_token") ??
+        setting("aws_security_token"),
     };
   }
   if (!accessKeyId && !secretAccessKey) return null;
