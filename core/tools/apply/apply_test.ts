@@ -124,8 +124,10 @@ Deno.test("a file's size, depth and aliases are limited", async () => {
     parseDefinition(" ".repeat(9 * 2 ** 20), "f"),
     /is larger than/,
   );
-  await rejects(
-    parseDefinition(`[${",".repeat(1_000_001)}]`, "f"),
-    /more than 1000000 values: split/,
-  );
+  for (const text of [",".repeat(1_000_001), "[[[[]]]],".repeat(250_000)]) {
+    await rejects(
+      parseDefinition(`[${text}]`, "f"),
+      /more than 1000000 values: split/,
+    );
+  }
 });

@@ -68,10 +68,13 @@ function checkSize(yaml: Source["yaml"], text: string, source: string): void {
     );
   }
   if (text.length > VALUES_MAX) {
-    // Unlike the parser, the lexer keeps nothing. Each of these tokens stands for a value.
-    let count = 0;
+    // Unlike the parser, the lexer keeps nothing. A separator stands for a value, and so does
+    // an opening bracket; they are counted apart, because one value may have both.
+    let [separatorCount, bracketCount] = [0, 0];
     for (const token of new yaml.Lexer().lex(text)) {
-      if (!/^[-,:?]$/.test(token) || ++count <= VALUES_MAX) continue;
+      if (/^[-,:?]$/.test(token)) separatorCount++;
+      else if (token === "[" || token === "{") bracketCount++;
+      if (Math.max(separatorCount, bracketCount) <= VALUES_MAX) continue;
       throw new ConfigError(
         `has more than ${VALUES_MAX} values: split it into several files`,
         { position: { source } },
