@@ -49,9 +49,14 @@ export const describeTopicPartitions = serve(
       const sees = (name: string) => authorizer.sees("Describe", "Topic", name);
       const all = wantedNames(request, context.broker);
       const names = all.filter(sees);
+      // A name such as `*` only tests whether ACLs hide topics, so its denial is not logged.
+      const isAllowed = (name: string) =>
+        topicNameProblem(name) === null
+          ? authorizer.may("Describe", "Topic", name)
+          : sees(name);
       const rejected = request.topics.length === 0
         ? []
-        : all.filter((name) => !sees(name));
+        : all.filter((name) => !isAllowed(name));
       const limit = Math.max(
         1,
         Math.min(

@@ -100,11 +100,15 @@ Deno.test("no secret is audited, not even under a misspelled name", () =>
       );
       const admin = createAdmin(world.cluster.host(1), world.settings("admin"));
       for (
-        const name of ["listener.name.x.ssl.key.password", "ssl.key.pasword"]
+        const [name, value] of [
+          ["listener.name.x.ssl.key.password", "hunter2"],
+          ["ssl.key.pasword", "hunter2"],
+          ["confluent.schema.registry.url", "http://u:hunter2@registry"],
+        ]
       ) {
         await admin.incrementalAlterConfigs([{
           resource: { type: 4, name: "1" },
-          changes: [{ name, operation: "set", value: "hunter2" }],
+          changes: [{ name, operation: "set", value }],
         }]);
       }
       await admin.close();
@@ -153,6 +157,23 @@ Deno.test("no topic ACL lets a client write to, change or delete the audit topic
       await world.must("alice", "consume __kq_audit --until-end"),
       /"User:alice".*"topic.config".*TOPIC_AUTHORIZATION_FAILED/,
     );
+  }));
+
+Deno.test("a denied read is audited, but a listing that hides a topic is not", () =>
+  withTenants(1, ENABLED, async (world) => {
+    await world.setGrants("bob", tenantGrants("b-"));
+    await world.must("admin", "topic create a-read a-offsets a-hidden");
+    await world.kq("bob", "topic list");
+    await world.kq("bob", "consume a-read --until-end");
+    const admin = createAdmin(world.cluster.host(1), world.settings("bob"));
+    await admin.listGroupOffsets([
+      { group: "b-g", partitions: [{ topic: "a-offsets", partition: 0 }] },
+    ]);
+    await admin.close();
+    const denied = (await eventsOf(world)).flatMap((
+      { action, principal, resource },
+    ) => action === "authorize" ? [`${principal} ${resource}`] : []);
+    deepEqual([...new Set(denied)], ["User:bob a-read", "User:bob a-offsets"]);
   }));
 
 Deno.test("rejections are rate-limited for each principal, and changes are not", () =>

@@ -36,7 +36,7 @@ const KINDS: ReadonlyMap<number, Kind> = new Map([
 const TABLES = { topic: topicConfig, group: groupConfig, broker: brokerConfig };
 const [SET, DELETE] = [0, 1];
 
-/** Only the values of known settings are shown: a misspelled one may be a password. */
+/** Only the values of known settings are shown: a misspelled one may be a password, and a URL may contain one. */
 export function shownValue(
   kind: Kind,
   key: string,
@@ -47,9 +47,10 @@ export function shownValue(
   const { rows }: { rows: Readonly<Record<string, { type: string }>> } =
     TABLES[kind];
   const name = key.replace(/^listener\.name\.[^.]+\./, "");
-  return Object.hasOwn(rows, name) && rows[name].type !== "password"
-    ? value
-    : "[hidden]";
+  const mayBeSecret = !Object.hasOwn(rows, name) ||
+    rows[name].type === "password" ||
+    (name.endsWith(".url") && value.includes("@"));
+  return mayBeSecret ? "[hidden]" : value;
 }
 
 function overridesOf(

@@ -15,6 +15,8 @@ import type { TlsServer } from "../../../platform/host/tls/tls.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { HttpStatusError } from "../../../platform/http/http_reply.ts";
 import { httpClient } from "../../../platform/http/http_client.ts";
+import { findRoute } from "../../../processing/schemas/registry/api_routes.ts";
+import { auditFailure } from "../../../processing/schemas/registry/audit_change.ts";
 import { HttpRegistry } from "../../../processing/schemas/registry/http_registry.ts";
 import {
   type Registry,
@@ -22,6 +24,7 @@ import {
 } from "../../../processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
 import {
+  auditedRequest,
   type RegistryUser,
   serveRegistry,
 } from "../../../processing/schemas/registry/registry_server.ts";
@@ -41,7 +44,7 @@ import {
   type SchemaOrigin,
   servedRegistry,
 } from "./registry_calls.ts";
-import { ServiceLink } from "./service_link.ts";
+import { ServiceLink, ServiceLostError } from "./service_link.ts";
 import type { Served } from "../../api/feature.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { waysIn } from "../console/broker_listeners.ts";
@@ -52,6 +55,8 @@ interface OpenRequest {
   readonly exchange: HttpExchange;
   readonly user: RegistryUser;
   body?: AsyncIterator<Uint8Array>;
+  /** True from the authorization of a change until the thread has reported its result. */
+  isChanging?: boolean;
 }
 
 export class BrokerRegistry {
@@ -107,6 +112,13 @@ export class BrokerRegistry {
     this.#requests.set(id, request);
     try {
       await this.#service.call("respond", id, { method, path, query, accept });
+    } catch (error) {
+      const isLost = request.isChanging && error instanceof ServiceLostError;
+      if (isLost && user.audit) {
+        const { parts } = findRoute(method, path)!;
+        auditFailure(user.audit, auditedRequest(exchange, parts), error);
+      }
+      throw error;
     } finally {
       this.#requests.delete(id);
       void request.body?.return?.();
@@ -167,9 +179,17 @@ export class BrokerRegistry {
         const { done, value } = await open.body.next();
         return done ? null : new Uint8Array(value);
       },
-      requireWrite: (id, name) => request(id).user.require("WRITE", name),
+      async requireWrite(id, name) {
+        const open = request(id);
+        await open.user.require("WRITE", name);
+        open.isChanging = true;
+      },
       throttle: (id, sizeBytes) => request(id).user.throttle?.(sizeBytes),
-      audit: (id, change) => request(id).user.audit?.(change),
+      audit(id, change) {
+        const open = request(id);
+        open.isChanging = false;
+        open.user.audit?.(change);
+      },
       begin: (id, ...args) => request(id).exchange.begin(...args),
       write: (id, text) => request(id).exchange.write(text),
     };

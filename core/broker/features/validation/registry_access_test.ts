@@ -120,6 +120,7 @@ Deno.test("a denied schema change is audited with its action and subject", () =>
       const [user, line, event, body] of [
         ["alice", "POST /subjects/b-key/versions", 'register "b-key"'],
         ["alice", "DELETE /subjects/b-key", 'delete "b-key"'],
+        ["alice", "DELETE /config/b-key", 'config "b-key"'],
         ["alice", "PUT /mode", 'config ""'],
         ["alice", "PUT /config/a-t-key", 'config "a-t-key"', { alias: "x" }],
         ["bob", "PUT /config/b-t-key", 'config "b-t-key"'],
@@ -131,4 +132,18 @@ Deno.test("a denied schema change is audited with its action and subject", () =>
         new RegExp(`schema.${event}.*User:${user}.*TOPIC_AUTHORIZATION_FAILED`),
       );
     }
+  }));
+
+Deno.test("a schema change is audited if the registry's thread ends before its result", () =>
+  withTenants(1, {}, async (world) => {
+    const registry = await registryOf(world);
+    // The thread reads the body after the authorization.
+    const body = { toJSON: () => registry.close() };
+    await rejects(call(world, "admin", "POST /subjects/s/versions", body), {
+      code: 50300,
+    });
+    match(
+      world.cluster.broker(1).auditLines.at(-1)!,
+      /schema.register "s" by User:admin.*UNKNOWN_SERVER_ERROR/,
+    );
   }));

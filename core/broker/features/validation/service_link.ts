@@ -18,6 +18,9 @@ import {
 } from "./registry_calls.ts";
 import { startRegistryService } from "./registry_service.ts";
 
+/** The thread ended before it responded, so the call may or may not have taken effect. */
+export class ServiceLostError extends RegistryError {}
+
 export class ServiceLink {
   #running: {
     readonly channel: CallChannel<ServiceMethods>;
@@ -59,15 +62,15 @@ export class ServiceLink {
         const failure = `the schema registry's thread failed (${reason})`;
         this.logger(`Restarting at the next request: ${failure}`, WARN);
         this.#running = null;
-        channel.close(new RegistryError(50001, `${failure}; retry`));
+        channel.close(new ServiceLostError(50001, `${failure}; retry`));
       },
     });
     return { channel, thread };
   }
 }
 
-function stopping(): RegistryError {
-  return new RegistryError(50300, "the broker is stopping");
+function stopping(): ServiceLostError {
+  return new ServiceLostError(50300, "the broker is stopping");
 }
 
 /** Without threads, the service gets the same messages on the main thread. */

@@ -38,7 +38,7 @@ export const consumerGroupDescribe = serve(
             : OPERATIONS_NOT_ASKED;
           const described = await broker.groups.consumer.describe(groupId);
           const isAllSeen = topicsOf(described).every((topic) =>
-            authorizer.sees("Describe", "Topic", topic)
+            authorizer.may("Describe", "Topic", topic)
           );
           if (!isAllSeen) {
             throw new KafkaError(

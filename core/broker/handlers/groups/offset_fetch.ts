@@ -89,13 +89,15 @@ async function fetch(
       groupId: query.groupId,
       errorCode: ErrorCode.NONE,
       topics: [...found].flatMap(([name, partitions]) => {
-        if (authorizer.sees("Describe", "Topic", name)) {
-          return [{ name, partitions: partitions.map(partitionOf) }];
-        }
         // A request for all topics does not reveal those that the client may not see.
-        return query.topics === null
-          ? []
-          : [{ name, partitions: partitions.map(forbidden) }];
+        if (
+          query.topics === null && !authorizer.sees("Describe", "Topic", name)
+        ) return [];
+        const isAllowed = authorizer.may("Describe", "Topic", name);
+        return [{
+          name,
+          partitions: partitions.map(isAllowed ? partitionOf : forbidden),
+        }];
       }),
     };
   } catch (error) {

@@ -36,7 +36,7 @@ export const shareGroupDescribe = serve(
           );
           const isVisible = described.members.every(({ assignment }) =>
             assignment.topicPartitions.every(({ topicName }) =>
-              authorizer.sees("Describe", "Topic", topicName)
+              authorizer.may("Describe", "Topic", topicName)
             )
           );
           if (!isVisible) {

@@ -26,41 +26,35 @@ function valuesOf(state: RegistryState, subject: string): AuditValues {
   };
 }
 
-function actionOf(method: string): string {
-  if (method === "POST") return "schema.register";
-  return method === "PUT" ? "schema.config" : "schema.delete";
+/** A request that may change a subject, or with `""` the global settings. */
+export interface AuditedRequest {
+  readonly action: "schema.register" | "schema.config" | "schema.delete";
+  readonly subject: string;
 }
 
 function resultOf(error: unknown): string {
   const { code, errorName } = error as { code?: unknown; errorName?: string };
   const denied = "TOPIC_AUTHORIZATION_FAILED";
-  return code === 40301 || errorName === denied ? denied : "REJECTED";
+  if (code === 40301 || errorName === denied) return denied;
+  // After a server error, the record may be in `_schemas` nevertheless.
+  const isServerError = typeof code === "number" && code >= 50000;
+  return isServerError ? "UNKNOWN_SERVER_ERROR" : "REJECTED";
 }
 
-/** Reports a change that failed before it reached the registry's state. */
+/** Reports a failed change without the old and new values. */
 export function auditFailure(
   audit: RegistryAudit,
-  { method, subject }: { readonly method: string; readonly subject: string },
+  { action, subject }: AuditedRequest,
   error: unknown,
 ): void {
-  audit({
-    action: actionOf(method),
-    resource: subject,
-    result: resultOf(error),
-  });
+  audit({ action, resource: subject, result: resultOf(error) });
 }
 
-/**
- * Runs a request that may change a subject, or with `""` the global settings. Registering
- * a schema that exists already changes nothing, and is not reported.
- */
+/** Runs a request. Registering a schema that exists already changes nothing, and is not reported. */
 export async function auditChange<T>(
   audit: RegistryAudit,
-  { state, method, subject }: {
-    readonly state: RegistryState;
-    readonly method: string;
-    readonly subject: string;
-  },
+  state: RegistryState,
+  { action, subject }: AuditedRequest,
   run: () => T,
 ): Promise<Awaited<T>> {
   const before = valuesOf(state, subject);
@@ -71,7 +65,7 @@ export async function auditChange<T>(
     const changed = (values: AuditValues) =>
       Object.fromEntries(keys.map((key) => [key, values[key]]));
     audit({
-      action: actionOf(method),
+      action,
       resource: subject,
       before: changed(before),
       after: changed(after),

@@ -21,6 +21,7 @@ import { RegistryError } from "./registry_rules.ts";
 import { jsonBodyText } from "../../../platform/http/json_body.ts";
 import {
   auditChange,
+  type AuditedRequest,
   auditFailure,
   type RegistryAudit,
 } from "./audit_change.ts";
@@ -132,9 +133,9 @@ export async function callRoute(
       : undefined;
     await user.require("WRITE", topic ?? SCHEMAS_TOPIC);
   };
-  const named = unqualified(inContext(parts[0] ?? "", context));
+  const audited = auditedRequest(exchange, parts);
   await authorize(parts[0]).catch((error) => {
-    if (user.audit) auditFailure(user.audit, { method, subject: named }, error);
+    if (user.audit) auditFailure(user.audit, audited, error);
     throw error;
   });
   const body = method === "POST" || method === "PUT"
@@ -155,10 +156,11 @@ export async function callRoute(
         authorizeAlias: authorize,
       }, ...parts);
     if (permission === "read" || user.audit === undefined) return run();
-    const subject = exchange.path.includes("/subjects/")
-      ? state.resolveAlias(named)
-      : named;
-    return auditChange(user.audit, { state, method, subject }, run);
+    const { action, subject: named } = audited;
+    const subject = action === "schema.config"
+      ? named
+      : state.resolveAlias(named);
+    return auditChange(user.audit, state, { action, subject }, run);
   }).catch((error) => {
     if (error?.errorName?.endsWith("TOO_LARGE")) {
       throw new RegistryError(
@@ -172,6 +174,21 @@ export async function callRoute(
   });
   if (!(result instanceof BareSchema)) return result;
   await send(exchange, 200, result.text, REGISTRY_TYPE);
+}
+
+/** How the audit log names a request that changes the registry. `parts` are those of its route. */
+export function auditedRequest(
+  { method, path }: Pick<HttpExchange, "method" | "path">,
+  parts: readonly string[],
+): AuditedRequest {
+  return {
+    action: !path.includes("/subjects/")
+      ? "schema.config"
+      : method === "POST"
+      ? "schema.register"
+      : "schema.delete",
+    subject: unqualified(inContext(parts[0] ?? "", contextOfPath(path))),
+  };
 }
 
 async function readBody(
