@@ -231,7 +231,7 @@ export class Traffic {
       if (member !== null && round % MEMBER_ROUNDS === 0) {
         const leaving = member;
         member = null;
-        await leaving.close();
+        await leaving.commitSync().finally(() => leaving.close());
       }
       if (member === null) {
         member = createGroupConsumer({
