@@ -222,7 +222,7 @@ Deno.test("a mirror topic stops if its open transaction ended among deleted reco
     await world.start().says(
       /t is stopped: the source has deleted the marker of a transaction in partition 0;/,
     );
-    deepEqual(await world.b.read("t"), []);
+    deepEqual(await world.b.read("t", "--allow-partial"), []);
   }));
 
 Deno.test("mirroring resumes after MirrorMaker 2's last record, not at its stored offset", () =>
