@@ -258,9 +258,10 @@ function fillBrokers(input: RepairInput): RepairDecision | null {
     counts.set(id, counts.get(id)! + 1);
     total++;
   }
+  const isNew = (id: number) =>
+    counts.get(id)! < Math.floor(total / open.length) / 2;
   const filling = open.map(({ id }) => id).filter((id) =>
-    input.filling.includes(id) ||
-    counts.get(id)! < Math.floor(total / open.length) / 2
+    input.filling.includes(id) || isNew(id)
   );
   if (filling.length === 0) return null;
   const moves = plan(input, partitions, {
@@ -272,13 +273,20 @@ function fillBrokers(input: RepairInput): RepairDecision | null {
       spreadGain(live, move) >= 0 &&
       filling.some((id) => move.to.includes(id) && !move.from.includes(id))
     );
-  const step = stepOf(
-    `${brokerList(filling)} ${
-      filling.length === 1 ? "has" : "have"
-    } fewer replicas than the others`,
-    moves,
+  const causeOf = (ids: readonly number[]) =>
+    `${brokerList(ids)} ${
+      ids.length === 1 ? "has" : "have"
+    } fewer replicas than the others`;
+  const step = stepOf(causeOf(filling), moves);
+  if (step !== null) return { ...step, filling };
+  const full = open.filter((each) =>
+    isNew(each.id) && roomOf(each, OPTIONAL_SHARE) < 0
+  ).map(({ id }) => id);
+  return full.length === 0 ? null : wait(
+    `${causeOf(full)}, but the disks there are over ${
+      100 * OPTIONAL_SHARE
+    }% full`,
   );
-  return step && { ...step, filling };
 }
 
 /** Plans moves of some partitions; the others count where they are. None if they do not fit. */

@@ -153,6 +153,12 @@ Deno.test("no replica goes to a cordoned or a full broker, and a step is bounded
     broker(3, { freeBytes: 50 }),
   ];
   match(decide({ ...ONE_DEAD, live }), /no other broker can take/);
+  equal(
+    decide({
+      live: [...HEALTHY.live, broker(4, { freeBytes: 200 })],
+    }),
+    "broker 4 has fewer replicas than the others, but the disks there are over 75% full",
+  );
   const partitions = partitionsOn(...Array.from({ length: 30 }, () => [1, 4]));
   equal(decide({ ...ONE_DEAD, partitions }).split(" ").length, 20);
 });
