@@ -18,6 +18,7 @@ import {
   RESTORE_FIX,
   unfinishedRestores,
 } from "../../core/tools/admin/unfinished_restores.ts";
+import { describesCluster } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details:
@@ -36,6 +37,12 @@ export default command({
     const health = await withAdmin(context, flags, async (admin) => {
       const health = await clusterHealth(admin);
       if (health.problems.length > 0) return health;
+      if (!await describesCluster(admin)) {
+        context.note(
+          "warning: this user is not authorized to describe the cluster, so voters, " +
+            "disks and lost records were not checked",
+        );
+      }
       const topics = [...new Set(health.partitions.map(({ topic }) => topic))];
       const restores = (await unfinishedRestores(admin, topics)).map((what) =>
         `${what} (${RESTORE_FIX})`

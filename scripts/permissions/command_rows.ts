@@ -128,6 +128,7 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   },
   "cluster health": {
     needs: "Describe Topic *",
+    logs: "were not checked",
     note: "for the full check, also Describe on the cluster",
   },
   "cluster info": { needs: "" },

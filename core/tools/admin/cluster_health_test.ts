@@ -50,6 +50,50 @@ Deno.test("the margin of a cluster counts racks, or else machines", () => {
   ], ["machine", 0, []]);
 });
 
+Deno.test("nodes with several brokers on one host survive no machine failure", () => {
+  const ids = [1, 2, 3];
+  const { nodes, domains } = faultTolerance({
+    brokers: [[1, 9091], [2, 9092], [3, 9093], [10003, 9193]].map((
+      [id, port],
+    ) => ({ id, host: "m", port, rack: null })),
+    voters: ids.map((id) => ({ id, host: "m", isOnline: true })),
+    partitions: [],
+    minInSync: new Map(),
+  });
+  deepEqual([nodes?.failureCount, domains?.failureCount], [1, 0]);
+});
+
+Deno.test("health reports a broker that rejects the client's credentials", () =>
+  withKraftWorld({ 1: "broker,controller", 2: "broker" }, async (world) => {
+    const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
+    world.settingsOf = (id) => ({
+      "listeners": `PLAINTEXT://n${id}:9092,APP://n${id}:9094${
+        id === 1 ? ",CONTROLLER://n1:9093" : ""
+      }`,
+      "advertised.listeners": `PLAINTEXT://n${id}:9092,APP://n${id}:9094`,
+      "listener.security.protocol.map":
+        "PLAINTEXT:PLAINTEXT,APP:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+      "sasl.enabled.mechanisms": "PLAIN",
+      "listener.name.app.plain.sasl.jaas.config":
+        `${plain} required user_ada="secret${id}";`,
+    });
+    await world.start([1]);
+    await world.start([2]);
+    await world.untilSettled();
+    const admin = createAdmin(world.host, {
+      "bootstrap.servers": "n1:9094",
+      "security.protocol": "SASL_PLAINTEXT",
+      "sasl.mechanism": "PLAIN",
+      "sasl.jaas.config":
+        `${plain} required username="ada" password="secret1";`,
+    });
+    match(
+      (await clusterHealth(admin)).problems.join("\n"),
+      /^broker 2 cannot be checked: /,
+    );
+    admin.close();
+  }));
+
 Deno.test("health names offline voters that hold no replica, and a quorum without a majority", () => {
   const roles = "broker,controller";
   return withKraftWorld(

@@ -32,7 +32,7 @@ export interface BadReplica {
   readonly partition: number;
 }
 
-/** Brokers other than kq report nothing. A broker that does not respond is a problem. */
+/** Brokers other than kq report nothing. A broker that does not respond, or fails the request, is a problem. */
 export async function dataHealth(
   admin: Admin,
   brokerIds: Iterable<number>,
@@ -55,9 +55,11 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
   const problems: string[] = [];
   const dataProblems: string[] = [];
   for (const { id, error } of brokers) {
-    if (error !== null && isNetworkFailure(error)) {
-      problems.push(`broker ${id} does not respond: ${error.message}`);
-    }
+    if (error === null) continue;
+    const what = isNetworkFailure(error)
+      ? "does not respond"
+      : "cannot be checked";
+    problems.push(`broker ${id} ${what}: ${error.message}`);
   }
   const cutOff = brokers.filter(({ mbeans }) =>
     called(mbeans, "SessionState").some(({ attributes }) =>

@@ -50,7 +50,11 @@ export function faultTolerance(
   },
 ): FaultTolerance {
   const placed = brokers.map((each) => ({ ...each, endpoints: [each] }));
-  const { kind, of } = placesOf(placed);
+  const { kind, of: places } = placesOf(placed);
+  // Placement may treat the nodes of one host as machines, but they fail together.
+  const of = kind === "rack"
+    ? places
+    : new Map(brokers.map(({ id, host }) => [id, host.toLowerCase()]));
   const nodes = nodesOf(placed);
   const firstIds = new Map(
     nodes.flatMap((node) => node.map(({ id }) => [id, node[0].id])),

@@ -189,7 +189,7 @@ async function findDenied(
 }
 
 /** Describe on the cluster lists all groups and all ACLs. */
-async function describesCluster(admin: Admin): Promise<boolean> {
+export async function describesCluster(admin: Admin): Promise<boolean> {
   const { authorizedOperations } = await admin.describeCluster({
     includeAuthorizedOperations: true,
   });
