@@ -5,7 +5,7 @@
 // A small compressed batch can hide any amount of work, so the main thread decompresses
 // only within a budget, and passes the rest to the threads.
 
-import { KIB } from "../../platform/base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { LONG_WORK_US } from "../../platform/host/worker_pool.ts";
 import {
@@ -25,6 +25,7 @@ import {
   inspectionCost,
 } from "../workers/inspection_cost.ts";
 import { errorOf } from "../workers/record_jobs.ts";
+import type { RecordWorkers } from "../workers/record_workers.ts";
 
 type Uses = "partitions" | "workers";
 
@@ -36,6 +37,12 @@ const JOB_SHARE_MIN = 1 / 20;
 
 /** The budget for a batch never drops below this. */
 const INLINE_BYTES_MIN = 4 * KIB;
+
+/** Batches that expand further are checked one at a time, so memory does not grow with the threads. */
+const PARALLEL_BYTES_MAX = 16 * MIB;
+
+/** The last such check of each broker. */
+const lastLargeJobs = new WeakMap<RecordWorkers, Promise<unknown>>();
 
 interface Candidate {
   readonly records: Uint8Array;
@@ -124,9 +131,9 @@ function candidatesOf(
       const config = partition?.isLeader ? partition.log?.config : undefined;
       if (records === null || config === undefined) continue;
       const options = validateOptions(0, config, append);
-      const isTooLarge = batchMagic(records) === 2 &&
+      const exceedsLimit = batchMagic(records) === 2 &&
         batchSize(records) > options.maxMessageBytes;
-      if (isTooLarge) continue;
+      if (exceedsLimit) continue;
       const cost = inspectionCost(records, options);
       candidates.push({ records, config, options, cost });
     }
@@ -146,10 +153,13 @@ function inspectWithin(
   try {
     return inspectProduced(records, { ...options, maxDecompressedBytes });
   } catch (error) {
-    const isOverBudget = error instanceof KafkaError &&
-      error.errorName === "MESSAGE_TOO_LARGE";
-    return isOverBudget ? undefined : error as Error;
+    return isTooLarge(error) ? undefined : error as Error;
   }
+}
+
+function isTooLarge(outcome: unknown): boolean {
+  return outcome instanceof KafkaError &&
+    outcome.errorName === "MESSAGE_TOO_LARGE";
 }
 
 function inspectOnThread(
@@ -158,13 +168,25 @@ function inspectOnThread(
   context: HandlerContext<Uses>,
   inspections: Map<Uint8Array, InspectedAppend>,
 ): Promise<void> {
+  const { workers } = context.broker;
   const note = (outcome: InspectedAppend["outcome"]) =>
     void inspections.set(records, { config, outcome });
-  return context.broker.workers
-    .run("inspect", records, options, { costUs, owner: context.connection })
-    .then(({ value, bytes, busyMs }) => {
-      context.workerMs = (context.workerMs ?? 0) + busyMs;
-      if (value !== null && "errorName" in value) note(errorOf(value));
-      else note(value && { ...value, rebuilt: bytes });
-    }, note);
+  const run = (options: ValidateOptions) =>
+    workers
+      .run("inspect", records, options, { costUs, owner: context.connection })
+      .then(({ value, bytes, busyMs }) => {
+        context.workerMs = (context.workerMs ?? 0) + busyMs;
+        if (value !== null && "errorName" in value) note(errorOf(value));
+        else note(value && { ...value, rebuilt: bytes });
+      }, note);
+  return run({ ...options, maxDecompressedBytes: PARALLEL_BYTES_MAX }).then(
+    () => {
+      if (!isTooLarge(inspections.get(records)?.outcome)) return;
+      const job = Promise.resolve(lastLargeJobs.get(workers)).then(() =>
+        run(options)
+      );
+      lastLargeJobs.set(workers, job);
+      return job;
+    },
+  );
 }

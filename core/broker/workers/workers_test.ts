@@ -6,7 +6,11 @@ import { MIB } from "../../platform/base/units.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { MAX_TIMESTAMP_POSITION } from "../../platform/record/batch_header.ts";
 import { encodeMessageSet } from "../../platform/record/message_set.ts";
-import { decodeBatch, sealBatch } from "../../platform/record/record_batch.ts";
+import {
+  decodeBatch,
+  encodeBatch,
+  sealBatch,
+} from "../../platform/record/record_batch.ts";
 import {
   batchOf,
   beginLeaderEpoch,
@@ -165,6 +169,28 @@ Deno.test("a connection's batches are appended in order, and its next fetch sees
     strictEqual((await fetchOne(client, "t", 11)).highWatermark, 60);
     const { totals, threadCount } = broker.broker.workers;
     ok(totals.jobs > 9 && totals.jobs < 60 && threadCount > 1);
+  }));
+
+Deno.test("batches that expand to more than 16 MiB are checked one at a time", () =>
+  withBroker(ALWAYS, async ({ broker, client }) => {
+    const { workers } = broker.broker;
+    const run = workers.run.bind(workers);
+    const pendingAtLargeJobs: number[] = [];
+    let pendingCount = 0;
+    workers.run = (...args) => {
+      if ("maxDecompressedBytes" in args[2]) return run(...args);
+      pendingAtLargeJobs.push(pendingCount++);
+      return run(...args).finally(() => pendingCount--);
+    };
+    const value = new Uint8Array(17 * MIB);
+    const batch = encodeBatch({
+      compression: "zstd",
+      records: [{ timestampMs: 1, key: null, value }],
+    });
+    await sendProduce(client, batch, 0);
+    await sendProduce(client, batch, 0);
+    strictEqual((await fetchOne(client, "t", 11)).highWatermark, 2);
+    deepStrictEqual(pendingAtLargeJobs, [0, 0]);
   }));
 
 Deno.test("ordinary batches start no thread; a small one that decompresses to much does", () =>

@@ -1,9 +1,17 @@
 // The growing output of a decompressor: it never holds more than the caller's limit,
 // and grows with the bytes actually decompressed, never from a declared size.
 
+import { MIB } from "../base/units.ts";
 import { tooLarge } from "./compress_error.ts";
 
 const START_BYTES = 256;
+
+/**
+ * A larger output gets one buffer for all that it may become, instead of growing by copies
+ * that stay in memory until they are collected. Only the pages that it writes use memory.
+ */
+export const LARGE_OUTPUT_BYTES = 8 * MIB;
+export const LARGE_BUFFER_BYTES_MAX = 128 * MIB;
 
 /** Memory that a decompressor may overwrite, and return a view of. */
 export type Scratch = Uint8Array<ArrayBuffer>;
@@ -53,9 +61,12 @@ export class OutputBuffer {
     const needed = this.sizeBytes + count;
     if (needed <= this.bytes.length) return;
     if (needed > this.#maxBytes) throw tooLarge(this.#codec, this.#maxBytes);
-    const grown = new Uint8Array(
-      Math.min(this.#maxBytes, Math.max(needed, this.bytes.length * 2)),
+    const wanted = Math.max(
+      needed,
+      this.bytes.length * 2,
+      needed > LARGE_OUTPUT_BYTES ? LARGE_BUFFER_BYTES_MAX : 0,
     );
+    const grown = new Uint8Array(Math.min(this.#maxBytes, wanted));
     grown.set(this.bytes.subarray(0, this.sizeBytes));
     this.bytes = grown;
   }

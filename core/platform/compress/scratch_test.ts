@@ -1,8 +1,10 @@
 // Decompression into reused memory must give the same result as into fresh memory.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { encodeUtf8 } from "../base/bytes.ts";
 import { CompressError, compressions } from "./codecs.ts";
+import { LARGE_OUTPUT_BYTES } from "./output_buffer.ts";
 
 function seededRandom(seed: number): (bound: number) => number {
   return (bound) => {
@@ -40,6 +42,20 @@ for (const codec of compressions.slice(1)) {
     const content = codec.decompress(codec.compress(plain), 1e6, scratch);
     ok(content.buffer === scratch.buffer);
     deepEqual(content, plain);
+  });
+
+  Deno.test(`${codec.name}: a large output is written into one buffer of the limit's size`, () => {
+    const plain = new Uint8Array(2 * LARGE_OUTPUT_BYTES + 1000).fill(7, -5);
+    const packed = codec.compress(plain);
+    const maxBytes = 5 * LARGE_OUTPUT_BYTES;
+    const content = codec.decompress(packed, maxBytes);
+    ok(content.buffer.byteLength >= maxBytes);
+    equal(Buffer.compare(content, plain), 0);
+    equal(codec.decompress(packed, plain.length).length, plain.length);
+    equal(
+      outcome(() => codec.decompress(packed, plain.length - 1)),
+      "tooLarge",
+    );
   });
 
   Deno.test(`${codec.name}: old bytes and the size of the scratch memory change no result`, () => {

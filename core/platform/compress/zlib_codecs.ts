@@ -8,7 +8,12 @@
 
 import { concatBytes } from "../base/bytes.ts";
 import { CompressError, tooLarge } from "./compress_error.ts";
-import { type Scratch, within } from "./output_buffer.ts";
+import {
+  LARGE_BUFFER_BYTES_MAX,
+  LARGE_OUTPUT_BYTES,
+  type Scratch,
+  within,
+} from "./output_buffer.ts";
 import { ReusedDecoder } from "./reused_zlib.ts";
 import { zstdFrameAt } from "./zstd_frame.ts";
 
@@ -62,7 +67,7 @@ export function decompressGzip(
   return inflate(
     "gzip",
     maxBytes,
-    (maxOutputLength) => zlib().gunzipSync(bytes, { maxOutputLength }),
+    (options) => zlib().gunzipSync(bytes, options),
   );
 }
 
@@ -102,11 +107,11 @@ export function decompressZstd(
     const content = inflate(
       "zstd",
       leftBytes,
-      (maxOutputLength) =>
-        zlib().zstdDecompressSync(source, { maxOutputLength }),
+      (options) => zlib().zstdDecompressSync(source, options),
     );
     leftBytes -= content.length;
-    parts.push(content);
+    // The runtime's compressor may end with an empty frame, which is not worth a copy.
+    if (content.length > 0) parts.push(content);
   }
   return parts.length === 1 ? parts[0] : concatBytes(parts);
 }
@@ -145,26 +150,46 @@ function decompressZstdInto(
   return target.subarray(0, sizeBytes);
 }
 
-function inflate(
+type Inflater = (
+  options: { maxOutputLength: number; chunkSize?: number },
+) => Uint8Array;
+
+/** The runtime joins its chunks by a copy, so a large output starts again with a single chunk. */
+function inflate(codec: string, maxBytes: number, run: Inflater): Uint8Array {
+  const chunkSize = Math.min(maxBytes, LARGE_BUFFER_BYTES_MAX) + 1;
+  const content =
+    inflateWithin(codec, Math.min(maxBytes, LARGE_OUTPUT_BYTES), run) ??
+      (maxBytes > LARGE_OUTPUT_BYTES
+        ? inflateWithin(
+          codec,
+          maxBytes,
+          (limit) => run({ ...limit, chunkSize }),
+        )
+        : null);
+  if (content === null) throw tooLarge(codec, maxBytes);
+  return content;
+}
+
+/** @returns `null` if the output exceeds `maxBytes`. */
+function inflateWithin(
   codec: string,
   maxBytes: number,
-  run: (maxOutputLength: number) => Uint8Array,
-): Uint8Array {
+  run: Inflater,
+): Uint8Array | null {
   let content: Uint8Array;
   try {
     // zlib rejects a limit of 0.
-    content = asPlainBytes(run(Math.max(1, maxBytes)));
+    content = asPlainBytes(run({ maxOutputLength: Math.max(1, maxBytes) }));
   } catch (error) {
     const { code, message } = error as { code?: string; message: string };
-    if (code === "ERR_BUFFER_TOO_LARGE") throw tooLarge(codec, maxBytes);
+    if (code === "ERR_BUFFER_TOO_LARGE") return null;
     throw new CompressError(
       "corrupt",
       `Cannot decompress ${codec}: ${message}`,
       { cause: error },
     );
   }
-  if (content.length > maxBytes) throw tooLarge(codec, maxBytes);
-  return content;
+  return content.length > maxBytes ? null : content;
 }
 
 /** zlib returns a Buffer, whose `slice` and `toString` are not those of Uint8Array. */

@@ -2,6 +2,7 @@
 
 import { CompressError, compressionById } from "../compress/codecs.ts";
 import type { Scratch } from "../compress/output_buffer.ts";
+import { freeBuffer } from "../base/free_buffer.ts";
 import { MIB } from "../base/units.ts";
 import { KafkaError } from "../wire/kafka/errors.ts";
 import { COMPRESSION_MASK } from "./batch_header.ts";
@@ -29,6 +30,11 @@ export function decompressTransient(
   if ((attributes & COMPRESSION_MASK) === 0) return data;
   sharedScratch ??= new Uint8Array(SCRATCH_BYTES);
   return decompressRecords(attributes, data, maxBytes, sharedScratch);
+}
+
+/** Frees a result of `decompressTransient` that was too large for the shared memory. */
+export function releaseTransient(content: Uint8Array, data: Uint8Array): void {
+  if (content.length > SCRATCH_BYTES && content !== data) freeBuffer(content);
 }
 
 /**

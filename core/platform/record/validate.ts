@@ -21,7 +21,11 @@ import {
   setPartitionLeaderEpoch,
 } from "./batch_header.ts";
 import { compressionOf, upConvert } from "./convert.ts";
-import { DECOMPRESSED_BYTES_MAX, decompressTransient } from "./decompress.ts";
+import {
+  DECOMPRESSED_BYTES_MAX,
+  decompressTransient,
+  releaseTransient,
+} from "./decompress.ts";
 import {
   isStamped,
   isWrapper,
@@ -157,23 +161,27 @@ function inspectBatch(
     inside,
     options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX,
   );
-  const written = batchWideTimes(bytes);
-  const times = checkBatchRecords(content, header, written, options);
+  try {
+    const written = batchWideTimes(bytes);
+    const times = checkBatchRecords(content, header, written, options);
 
-  const target = targetOfBatch(header, inside, options);
-  if (target !== null) {
-    const checked = { header, content, times };
-    const batch = recompress(checked, target, options);
-    return asRebuilt(batch, content.length, options);
+    const target = targetOfBatch(header, inside, options);
+    if (target !== null) {
+      const checked = { header, content, times };
+      const batch = recompress(checked, target, options);
+      return asRebuilt(batch, content.length, options);
+    }
+    const isCorrect = times.maxTimestampMs === written.maxTimestampMs &&
+      header.timestampType === "CreateTime";
+    return {
+      rebuilt: null,
+      sizeBytes: bytes.length,
+      maxTimestampMs: isCorrect ? null : times.maxTimestampMs,
+      contentBytes: content.length,
+    };
+  } finally {
+    releaseTransient(content, inside);
   }
-  const isCorrect = times.maxTimestampMs === written.maxTimestampMs &&
-    header.timestampType === "CreateTime";
-  return {
-    rebuilt: null,
-    sizeBytes: bytes.length,
-    maxTimestampMs: isCorrect ? null : times.maxTimestampMs,
-    contentBytes: content.length,
-  };
 }
 
 /** A batch that grew when it was rebuilt may now exceed the limit. */

@@ -5,12 +5,13 @@
 // while a write still reads it would leak one client's bytes into another's response.
 
 import { assert, fail } from "../base/assert.ts";
+import { freeBuffer } from "../base/free_buffer.ts";
 import { KIB, MIB } from "../base/units.ts";
 
 /** The smallest buffer that the pool lends. */
 const POOLED_MIN_BYTES = 4 * KIB;
 
-/** The largest buffer that the pool takes back. */
+/** The largest buffer that the pool takes back. Larger ones are freed at once. */
 const POOLED_MAX_BYTES = 16 * MIB;
 
 /** Lends buffers by size class and keeps at most `idleMaxBytes` for later. */
@@ -47,10 +48,8 @@ export class BufferPool {
     }
     this.lentBytes -= classBytes;
     assert(this.lentBytes >= 0, "A buffer was given back twice");
-    if (
-      classBytes > POOLED_MAX_BYTES ||
-      this.idleBytes + classBytes > this.#idleMaxBytes
-    ) return;
+    if (classBytes > POOLED_MAX_BYTES) return freeBuffer(buffer);
+    if (this.idleBytes + classBytes > this.#idleMaxBytes) return;
     const list = this.#classes.get(classBytes);
     if (list === undefined) this.#classes.set(classBytes, [buffer]);
     else list.push(buffer);

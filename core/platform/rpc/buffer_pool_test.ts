@@ -34,6 +34,13 @@ Deno.test("BufferPool keeps no more than its bound", () => {
   strictEqual(pool.idleBytes, MIB);
 });
 
+Deno.test("BufferPool frees a buffer that is too large to keep", () => {
+  const pool = new BufferPool();
+  const buffer = pool.take(20 * MIB);
+  pool.give(buffer);
+  strictEqual(buffer.buffer.byteLength, 0);
+});
+
 Deno.test("BufferPool rejects a buffer that it did not lend", () => {
   const pool = new BufferPool();
   throws(() => pool.give(new Uint8Array(4096)), /twice/);

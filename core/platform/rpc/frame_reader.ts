@@ -27,6 +27,9 @@ export const IDLE_BYTES = 2 * KIB;
 /** The most memory allocated on the basis of a declared size alone. */
 const TRUSTED_BYTES = 16 * KIB;
 
+/** From this size, one step reaches the default limit: a larger copy would hold the event loop. */
+const LAST_COPY_BYTES = 16 * MIB;
+
 /** The default of `busyBytes`. */
 const BUSY_BYTES = 256 * KIB;
 
@@ -198,7 +201,8 @@ export class FrameReader {
     if (heldBytes < length && this.#chunk.frames === 0) {
       return length; // No more memory before the buffer is full.
     }
-    const grownBytes = Math.max(TRUSTED_BYTES, heldBytes * 4);
+    const factor = heldBytes < LAST_COPY_BYTES ? 4 : 8;
+    const grownBytes = Math.max(TRUSTED_BYTES, heldBytes * factor);
     return sizeClass(Math.min(frameBytes, grownBytes));
   }
 
