@@ -14,6 +14,8 @@
 // Source: Kafka protocol guide; KIP-467 (errors of single records), KIP-951
 // (the new leader in the answer), KIP-890 (verification).
 
+import { KIB, MIB } from "../../platform/base/units.ts";
+import { giveWay } from "../../platform/host/host.ts";
 import { RejectedRecordsError } from "../../platform/record/validate_checks.ts";
 import { FrameError } from "../../platform/rpc/frame_reader.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -73,6 +75,11 @@ const JUDGED_BY_LOG: ReadonlySet<number> = new Set([
 /** First version whose response names the current leader. */
 const LEADERS_SINCE = 10;
 
+/** Other clients are served after this much of a request is appended. */
+const SLICE_BYTES = 8 * MIB;
+/** An append costs about as much as copying this many bytes. */
+const APPEND_BYTES = 16 * KIB;
+
 const ACKS_NONE = 0;
 const ACKS_ALL = -1;
 
@@ -100,10 +107,23 @@ export const produce = serve(produceRequest, produceResponse, {
     const isValid = areAcksValid(request);
     // It starts at once, while earlier requests of the connection still wait.
     const inspections = isValid ? inspectRequest(request, context) : null;
+    if (isValid && exceedsSlice(request)) {
+      return produceOrder.pass(
+        context.connection,
+        async () =>
+          appendInSlices(
+            request,
+            context,
+            await prepare(request, context, inspections),
+          ),
+        (results) => respondByAcks(request, context, results),
+      );
+    }
     return produceOrder.pass(
       context.connection,
       () => isValid ? prepare(request, context, inspections) : UNCHECKED,
-      (checks) => appendAndRespond(request, context, checks),
+      (checks) =>
+        respondByAcks(request, context, appendAll(request, context, checks)),
     );
   },
   failure: (failure, request, context) => {
@@ -168,12 +188,11 @@ function areAcksValid({ acks }: ProduceRequest): boolean {
   return acks >= ACKS_ALL && acks <= 1;
 }
 
-function appendAndRespond(
+function respondByAcks(
   request: ProduceRequest,
   context: HandlerContext<Uses>,
-  checks: Checks,
+  results: readonly PartitionResult[],
 ): Response | null | Promise<Response | null> {
-  const results = appendAll(request, context, checks);
   if (request.acks === ACKS_NONE) return endWithoutResponse(results);
   return request.acks === ACKS_ALL
     ? respondWhenReplicated(request, context, results)
@@ -254,6 +273,43 @@ function appendAll(
     for (const data of partitionData) {
       const outcome = appendOne(name, data, options, position);
       results[position++] = { topic: name, index: data.index, outcome };
+    }
+  }
+  return results;
+}
+
+function appendCostBytes({ records }: PartitionData): number {
+  return APPEND_BYTES + (records?.length ?? 0);
+}
+
+function exceedsSlice({ topicData }: ProduceRequest): boolean {
+  let costBytes = 0;
+  for (const { partitionData } of topicData) {
+    for (const data of partitionData) costBytes += appendCostBytes(data);
+  }
+  return costBytes > SLICE_BYTES;
+}
+
+/** As `appendAll`, for a request that would hold the event loop. */
+async function appendInSlices(
+  request: ProduceRequest,
+  context: HandlerContext<Uses>,
+  checks: Checks,
+): Promise<PartitionResult[]> {
+  const results: PartitionResult[] = [];
+  let options = appendOptions(request, context, checks);
+  let costBytes = 0;
+  for (const { name, partitionData } of request.topicData) {
+    for (const data of partitionData) {
+      if (costBytes >= SLICE_BYTES) {
+        await giveWay(context.broker.host.clock);
+        // With a new time, so that log append times do not go back.
+        options = appendOptions(request, context, checks);
+        costBytes = 0;
+      }
+      costBytes += appendCostBytes(data);
+      const outcome = appendOne(name, data, options, results.length);
+      results.push({ topic: name, index: data.index, outcome });
     }
   }
   return results;

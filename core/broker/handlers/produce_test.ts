@@ -15,7 +15,10 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
-import { produceRequest } from "../../platform/wire/kafka/messages/produce.ts";
+import {
+  produceRequest,
+  produceResponse,
+} from "../../platform/wire/kafka/messages/produce.ts";
 
 /** Runs a test against a broker with one topic, `t`, of two partitions. */
 async function withBroker(
@@ -87,6 +90,48 @@ Deno.test("Produce sets the log append time if the topic is configured for it", 
     const response = await produceOne(client, "t", batchOf(["a"]));
     ok(response.logAppendTimeMs >= nowMs);
   }, { "log.message.timestamp.type": "LogAppendTime" });
+});
+
+Deno.test("Produce appends a wide request in slices, and the next request does not overtake it", async () => {
+  await withBroker(async ({ broker, client }) => {
+    const partitionCount = 520;
+    await broker.createTopic("wide", { partitionCount });
+    const endOffset = (index: number) =>
+      broker.broker.partitions.get("wide", index).log!.logEndOffset;
+    const { clock } = broker.broker.host;
+    const first = broker.broker.partitions.get("wide", 0);
+    const append = first.append.bind(first);
+    let lastInNextTurn = -1;
+    first.append = (...args) => {
+      clock.afterOthers(() => lastInNextTurn = endOffset(partitionCount - 1));
+      return append(...args);
+    };
+    const indexes = [...Array(partitionCount).keys()];
+    const ids = [];
+    for (const named of [indexes, indexes.slice(-1)]) {
+      const partitionData = named.map((index) => ({
+        index,
+        records: batchOf(["a"]),
+      }));
+      const topicData = [{ name: "wide", partitionData }];
+      ids.push(
+        await client.send(produceRequest, 9, {
+          acks: 1,
+          timeoutMs: 1000,
+          topicData,
+        }),
+      );
+    }
+    const offsets = [];
+    for (const id of ids) {
+      const { responses } = await client.respond(produceResponse, 9, id);
+      offsets.push(
+        responses[0].partitionResponses.map((each) => each.baseOffset),
+      );
+    }
+    deepStrictEqual(offsets, [indexes.map(() => 0), [1]]);
+    strictEqual(lastInNextTurn, 0);
+  });
 });
 
 function damaged(position: number, value: number, isSealed: boolean) {
