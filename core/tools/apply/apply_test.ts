@@ -124,10 +124,20 @@ Deno.test("a file's size, depth and aliases are limited", async () => {
     parseDefinition(" ".repeat(9 * 2 ** 20), "f"),
     /is larger than/,
   );
-  for (const text of [",".repeat(1_000_001), "[[[[]]]],".repeat(250_000)]) {
+  for (const text of [",".repeat(250_001), "[[[[]]]],".repeat(60_000)]) {
     await rejects(
       parseDefinition(`[${text}]`, "f"),
-      /more than 1000000 values: split/,
+      /larger than 250000 entries: split/,
     );
   }
+  const [names, operations] = ["t", "read"].map((word) =>
+    Array(1000).fill(word)
+  );
+  await rejects(
+    parseDefinition(
+      `acls: [{principal: a, topic: [${names}], operations: [${operations}]}]`,
+      "f",
+    ),
+    /more than 1000000 values/,
+  );
 });

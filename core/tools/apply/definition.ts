@@ -281,6 +281,8 @@ function readAcls(value: Value): (Positioned & { entry: AclEntry })[] {
   if (names.length * wanted.length === 0) {
     value.fail("the list of names or operations is empty");
   }
+  // A short entry can stand for many ACLs, each as large as several values.
+  value.count(4 * names.length * wanted.length);
   return names.flatMap((resourceName) =>
     wanted.map((operation) => ({
       position: value.position,

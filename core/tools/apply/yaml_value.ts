@@ -1,7 +1,7 @@
 // Reads YAML or JSON into values that know their line. Every scalar stays the text that was
 // written, so that `007`, `no` and 9223372036854775807 arrive unchanged.
 
-import type { Alias, Document, LineCounter, Node } from "yaml";
+import type { Alias, CST, Document, LineCounter, Node } from "yaml";
 import {
   ConfigError,
   type ConfigPosition,
@@ -20,7 +20,12 @@ interface Source {
 const MERGE_DEPTH_MAX = 8;
 const LENGTH_MAX = 8 * 1024 * 1024;
 const DEPTH_MAX = 64;
-const VALUES_MAX = 1_000_000;
+/** List items and `key: value` pairs. `scripts/bench limits` reads the most in 512 MB. */
+const ENTRIES_MAX = 250_000;
+/** An entry on its own line has about eight. */
+const TOKENS_MAX = 10 * ENTRIES_MAX;
+/** With aliases expanded. A pair counts four times. */
+const VALUES_MAX = 4 * ENTRIES_MAX;
 /** A long text counts as several values. */
 const CHARACTERS_PER_VALUE = 64;
 
@@ -30,21 +35,22 @@ export async function parseYaml(text: string, name: string): Promise<Value> {
   text = text.replaceAll(/\r\n?/g, "\n");
   checkSize(yaml, text, name);
   const lines = new yaml.LineCounter();
-  const document = yaml.parseDocument(text, {
-    schema: "failsafe",
-    lineCounter: lines,
-    prettyErrors: false,
-    uniqueKeys: false,
-  });
-  const [error] = [...document.errors, ...document.warnings];
-  if (error !== undefined) {
-    const reason = error.code === "TAB_AS_INDENT"
-      ? "a tab is used for indentation: use spaces"
-      : error.code === "MULTIPLE_DOCS"
-      ? "expected one YAML document, got several"
-      : `invalid YAML or JSON: ${error.message}`;
-    const { line } = lines.linePos(error.pos[0]);
+  const fail = (reason: string, offset: number): never => {
+    const { line } = lines.linePos(offset);
     throw new ConfigError(reason, { position: { source: name, line } });
+  };
+  const [document, second] = firstDocuments(yaml, text, name, lines);
+  const error = document.errors[0] ?? document.warnings[0];
+  if (error !== undefined) {
+    fail(
+      error.code === "TAB_AS_INDENT"
+        ? "a tab is used for indentation: use spaces"
+        : `invalid YAML or JSON: ${error.message}`,
+      error.pos[0],
+    );
+  }
+  if (second !== undefined) {
+    fail("expected one YAML document, got several", second.range[0]);
   }
   return new Value(
     {
@@ -59,37 +65,74 @@ export async function parseYaml(text: string, name: string): Promise<Value> {
   );
 }
 
-/** Runs the parser's first stage, which does not recurse, and measures its stack. */
-function checkSize(yaml: Source["yaml"], text: string, source: string): void {
-  if (text.length > LENGTH_MAX) {
+function firstDocuments(
+  yaml: Source["yaml"],
+  text: string,
+  source: string,
+  lines: LineCounter,
+): [Document.Parsed, Document.Parsed | undefined] {
+  const composer = new yaml.Composer({ schema: "failsafe", uniqueKeys: false });
+  // The library keeps an `Error` for every mistake, and its stack is most of the cost.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    const trees = syntaxTrees(yaml, text, source, lines);
+    const [first, second] = composer.compose(trees, true, text.length);
+    return [first, second];
+  } catch (error) {
+    // It passes such lists as arguments, which overflows the stack.
+    if (!(error instanceof RangeError)) throw error;
     throw new ConfigError(
-      `is larger than ${LENGTH_MAX} characters: split it into several files`,
+      "has too many syntax errors, or too many comments in a row",
       { position: { source } },
     );
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
-  if (text.length > VALUES_MAX) {
-    // Unlike the parser, the lexer keeps nothing. A separator stands for a value, and so does
-    // an opening bracket; they are counted apart, because one value may have both.
-    let [separatorCount, bracketCount] = [0, 0];
-    for (const token of new yaml.Lexer().lex(text)) {
-      if (/^[-,:?]$/.test(token)) separatorCount++;
-      else if (token === "[" || token === "{") bracketCount++;
-      if (Math.max(separatorCount, bracketCount) <= VALUES_MAX) continue;
-      throw new ConfigError(
-        `has more than ${VALUES_MAX} values: split it into several files`,
-        { position: { source } },
-      );
-    }
-  }
-  const parser = new yaml.Parser();
+}
+
+/** Each token, and most of all each entry, takes memory in the parser. The lexer keeps nothing. */
+function checkSize(yaml: Source["yaml"], text: string, source: string): void {
+  const check = (count: number, max: number, unit: string) => {
+    if (count <= max) return;
+    throw new ConfigError(
+      `is larger than ${max} ${unit}: split it into several files`,
+      { position: { source } },
+    );
+  };
+  check(text.length, LENGTH_MAX, "characters");
+  if (text.length <= ENTRIES_MAX) return;
+  let [tokenCount, entryCount, isPair] = [0, 0, false];
   for (const token of new yaml.Lexer().lex(text)) {
-    Array.from(parser.next(token));
+    check(++tokenCount, TOKENS_MAX, "YAML tokens");
+    if (!/^[-,:?[{]$/.test(token)) continue;
+    // The comma after a pair does not count, so JSON has as many entries as YAML.
+    if (token !== "," || !isPair) check(++entryCount, ENTRIES_MAX, "entries");
+    isPair = token === ":";
+  }
+}
+
+/** Runs the parser's first stage, which does not recurse, and measures its stack. */
+function* syntaxTrees(
+  yaml: Source["yaml"],
+  text: string,
+  source: string,
+  lines: LineCounter,
+): Generator<CST.Token> {
+  const parser = new yaml.Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  for (const token of new yaml.Lexer().lex(text)) {
+    for (const tree of parser.next(token)) {
+      yield tree;
+      // Each further one would be kept as an error.
+      if (tree.type === "error") return;
+    }
     if (parser.stack.length <= DEPTH_MAX) continue;
-    const line = text.slice(0, parser.offset).split("\n").length;
     throw new ConfigError(`is nested more than ${DEPTH_MAX} levels deep`, {
-      position: { source, line },
+      position: { source, line: lines.linePos(parser.offset).line },
     });
   }
+  yield* parser.end();
 }
 
 /** In one pass; the library searches the whole document for each alias. */
@@ -123,7 +166,7 @@ export class Value {
       (key as Node | null)?.range?.[0] ?? 0,
     );
     this.position = { source: source.name, line };
-    this.#count(1);
+    this.count(1);
     this.#node = source.yaml.isAlias(node)
       ? source.aliases.get(node) ??
         this.fail(
@@ -157,11 +200,12 @@ export class Value {
       return this.fail("expected a single value");
     }
     const text = String(node.value);
-    this.#count(1 + Math.floor(text.length / CHARACTERS_PER_VALUE));
+    this.count(1 + Math.floor(text.length / CHARACTERS_PER_VALUE));
     return text;
   }
 
-  #count(values: number): void {
+  /** Counts values against the limit of the file. */
+  count(values: number): void {
     this.source.valuesLeft -= values;
     if (this.source.valuesLeft < 0) {
       this.fail(

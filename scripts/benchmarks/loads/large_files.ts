@@ -5,15 +5,23 @@ import { crc32c } from "../../../core/platform/base/crc32c.ts";
 import { MIB } from "../../../core/platform/base/units.ts";
 import { compress } from "../../../core/platform/compress/codecs.ts";
 
+function lines(count: number, line: (index: number) => string): string {
+  return Array.from({ length: count }, (_, i) => `${line(i)}\n`).join("");
+}
+
 /** Each ends with an error, so that all of it is read, and no cluster is needed. */
 export const APPLY_FILES: Readonly<Record<string, () => string>> = {
-  "10,000 topics": () =>
+  "10,000 topics with 15 settings": () =>
     "topics:\n" + Array.from(
       { length: 10_000 },
       (_, i) =>
-        `  - name: topic-${i}\n    partitions: 3\n    config:\n      retention.ms: 60000\n`,
+        `  - name: topic-${i}\n    partitions: 3\n    replicationFactor: 3\n    config:\n${
+          lines(15, (n) => `      setting.${n}: 60000`)
+        }`,
     ).join("") + "  - name: topic-0\n",
-  "a million values": () => `topics: [${"a,".repeat(999_990)}]`,
+  "most entries and tokens": () =>
+    `topics:\n${lines(249_990, (n) => `  k${n}: &a${n} v`)}`,
+  "most mistakes": () => `topics: [${"&a ".repeat(1_249_000)}]`,
   "8 MiB of values": () => `topics: [${"a,".repeat(4 * MIB - 10)}]`,
   "nested merges": () =>
     "topics:\n  - { name: t0, config: &c0 { retention.ms: 1 } }\n" + Array.from(
