@@ -292,14 +292,14 @@ try {
     await report(title, () => asTenant((client) => send(client, topicId)));
   }
   const wide: Row[] = [];
-  for (const { title, frame } of wideRequests(topicId)) {
-    if (only.test(title)) wide.push(await measure(title, () => send(frame)));
+  for (const { title, frame } of wideRequests(topicId, only)) {
+    const row = await measure(title, () => send(frame));
+    if (row[2] > HOLD_MS_MAX) print(row);
+    else wide.push(row);
   }
-  wide.sort((a, b) => b[2] - a[2])
-    .filter(([, , cpuMs], index) => index < WIDE_ROWS || cpuMs > HOLD_MS_MAX)
-    .forEach(print);
+  wide.sort((a, b) => b[2] - a[2]).slice(0, WIDE_ROWS).forEach(print);
   console.log(
-    `\n${wide.length} wide requests. Peak RSS ${
+    `\n${wide.length} wide requests within the limit. Peak RSS ${
       memoryMb(pid, "VmHWM").toFixed(0)
     } MB, ${
       limit === null ? "without a memory limit" : `limited to ${LIMIT_MB} MB`

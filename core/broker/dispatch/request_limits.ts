@@ -38,7 +38,7 @@ export const API_LIMITS: ReadonlyMap<number, Limits> = new Map([
   // Kafka Streams and Connect repeat much of the group's assignment for each member.
   [apiKeys.SyncGroup, {
     elementCountMax: TENANT_ELEMENTS,
-    opaqueBytes: 32 * MIB,
+    opaqueBytes: 16 * MIB,
   }],
   // Kafka's controller has the same limit.
   [apiKeys.CreateTopics, { elementCountMax: 10_000 }],
@@ -47,7 +47,12 @@ export const API_LIMITS: ReadonlyMap<number, Limits> = new Map([
 ]);
 
 /** Share requests are small in every legitimate use, so these apply to all principals. */
-export const SHARE_LIMITS = { sizeBytes: MIB, elementCountMax: 6000 };
+export const SHARE_LIMITS = {
+  sizeBytes: MIB,
+  elementCountMax: 6000,
+  /** Acknowledgement types: the default limit on records in flight, for 100 partitions. */
+  numberCountMax: 200_000,
+};
 
 const SETTINGS_APIS: ReadonlySet<number> = new Set([
   apiKeys.DescribeConfigs,
@@ -70,9 +75,9 @@ export function requestReader(
   const notRaised = new Set(["elements", "numbers"]);
   const allowMore: AllowMore = (count) => notRaised.delete(count) ? own() : 0;
   if (apiKey === apiKeys.ShareFetch || apiKey === apiKeys.ShareAcknowledge) {
-    const { sizeBytes, elementCountMax } = SHARE_LIMITS;
+    const { sizeBytes, ...counts } = SHARE_LIMITS;
     checkSize(apiKey, frame, sizeBytes);
-    return new Reader(frame, { elementCountMax, allowMore });
+    return new Reader(frame, { ...counts, allowMore });
   }
   // Brokers and administrators have only the limits of the listener and of the decoder.
   if (

@@ -8,6 +8,10 @@ import {
   offsetFetchRequest,
   offsetFetchResponse,
 } from "../../platform/wire/kafka/messages/offset_fetch.ts";
+import {
+  shareFetchRequest,
+  shareFetchResponse,
+} from "../../platform/wire/kafka/messages/share_fetch.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { MIB } from "../../platform/base/units.ts";
 import {
@@ -69,7 +73,47 @@ Deno.test("a share request with too many elements or bytes is rejected before it
     };
     equal(await send(100, 2000), ErrorCode.SHARE_SESSION_NOT_FOUND);
     equal(await send(6001, 1), ErrorCode.INVALID_REQUEST);
+    equal(await send(1, 201_000), ErrorCode.INVALID_REQUEST);
     await rejects(send(1, 1_100_000));
+  }));
+
+Deno.test("a share session's unknown partitions get their errors 1,000 at a time", () =>
+  withBrokers(1, async (world) => {
+    const topicId = await world.broker(1).createTopic("t");
+    const client = await world.broker(1).connect();
+    const fetch = async (epoch: number, added: number[], dropped: number[]) => {
+      const partitions = added.map((partitionIndex) => ({
+        partitionIndex,
+        acknowledgementBatches: [],
+      }));
+      const { responses } = await client.call(
+        [shareFetchRequest, shareFetchResponse],
+        1,
+        {
+          groupId: "g",
+          memberId: "m",
+          shareSessionEpoch: epoch,
+          maxWaitMs: 0,
+          minBytes: 1,
+          maxRecords: 1,
+          batchSize: 1,
+          topics: [{ topicId, partitions }],
+          forgottenTopicsData: [{ topicId, partitions: dropped }],
+        },
+      );
+      return responses[0].partitions
+        .filter(({ errorCode }) =>
+          errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+        )
+        .map(({ partitionIndex }) => partitionIndex);
+    };
+    const failed = await fetch(
+      0,
+      Array.from({ length: 1200 }, (_, i) => i + 1),
+      [],
+    );
+    equal(failed.length, 1000);
+    equal((await fetch(1, [], failed)).length, 200);
   }));
 
 Deno.test("a tenant's request may name all its partitions and a fixed number more", () =>
@@ -191,7 +235,7 @@ Deno.test("a tenant may send the widest requests of mirrors, monitors and stream
         groupId: "a-0",
         generationId: 1,
         memberId: "m",
-        assignments: [{ memberId: "m", assignment: new Uint8Array(20 * MIB) }],
+        assignments: [{ memberId: "m", assignment: new Uint8Array(16 * MIB) }],
       },
     );
     equal(errorCode, ErrorCode.UNKNOWN_MEMBER_ID);

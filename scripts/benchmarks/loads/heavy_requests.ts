@@ -40,6 +40,12 @@ function batchOf(count: number, sizeBytes: number, compression?: "zstd") {
   return encodeBatch({ compression, records: Array(count).fill(record) });
 }
 
+let expanding: Uint8Array | undefined;
+
+function expandingBatch(): Uint8Array {
+  return expanding ??= batchOf(120, MIB, "zstd");
+}
+
 /** The same batch for the first `count` partitions. */
 export async function produceBatches(
   client: TestClient,
@@ -153,16 +159,21 @@ export const HEAVY_REQUESTS: Readonly<Record<string, HeavyRequest>> = {
   "Produce, 95 batches of 100,000 records": (client) =>
     produceBatches(client, "a-wide", batchOf(100_000, 0), 95),
   "Produce, a batch that expands to 120 MiB": (client) =>
-    produceBatches(client, "a-t", batchOf(120, MIB, "zstd")),
+    produceBatches(client, "a-t", expandingBatch()),
+  "Produce, 10 batches that expand to 120 MiB": (client) =>
+    produceBatches(client, "a-wide", expandingBatch(), 10),
   "JoinGroup, a subscription of 900,000 topics": (client) => {
     const metadata = new Uint8Array(1_800_010);
     new DataView(metadata.buffer).setInt32(2, 900_000);
     return sync(client, "a-join", metadata, new Uint8Array(10));
   },
-  "SyncGroup, an assignment of 32 MiB": (client) =>
-    sync(client, "a-sync", new Uint8Array(10), new Uint8Array(32 * MIB)),
+  "SyncGroup, an assignment of 16 MiB": (client) =>
+    sync(client, "a-sync", new Uint8Array(10), new Uint8Array(16 * MIB)),
   "ShareFetch, a session of 6,000 partitions": (client, topicId) =>
     openSession(client, topicId, "wide", SHARE_WIDTH),
   "ShareAcknowledge, 6,000 batches": acknowledging(SHARE_WIDTH, 1),
-  "ShareAcknowledge, a million records": acknowledging(1, 1_000_000),
+  "ShareAcknowledge, 200,000 records": acknowledging(
+    1,
+    SHARE_LIMITS.numberCountMax,
+  ),
 };

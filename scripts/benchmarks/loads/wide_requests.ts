@@ -20,7 +20,10 @@ export interface WideRequest {
 }
 
 /** The tenant owns the prefix `a-`, and `topicId` is that of its topic `a-t`. */
-export function* wideRequests(topicId: string): Iterable<WideRequest> {
+export function* wideRequests(
+  topicId: string,
+  only: RegExp,
+): Iterable<WideRequest> {
   const prefixes = {
     "own names": "a-",
     "long, denied names": "b".repeat(BYTES_PER_ELEMENT - 100),
@@ -36,6 +39,8 @@ export function* wideRequests(topicId: string): Iterable<WideRequest> {
       for (const [names, prefix] of Object.entries(prefixes)) {
         // Only the outer lists have names.
         if (prefix !== "a-" && path.lastIndexOf(".") > 0) continue;
+        const title = `${name}${path}, ${names}`;
+        if (!only.test(title)) continue;
         const wide = { path, count: elementCountMax - SPARE_ELEMENTS };
         const body = sampleRequest(api.request, {
           version,
@@ -44,7 +49,7 @@ export function* wideRequests(topicId: string): Iterable<WideRequest> {
           wide,
         });
         yield {
-          title: `${name}${path}, ${names}`,
+          title,
           frame: encodeRequestFrame({ ...api.request, key: api.key }, {
             version,
             correlationId: 1,

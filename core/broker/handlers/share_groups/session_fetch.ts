@@ -15,6 +15,8 @@ import type { SharePartitionLeader } from "../../share_partitions/share_partitio
 import type { ShareRequest } from "./share_request.ts";
 
 const RECORD_LIMIT_MODE = 1;
+/** Errors are slow. Further partitions that the broker lacks get theirs once the client has dropped these. */
+const FAILURES_MAX = 1000;
 
 export class SessionFetch {
   readonly #request: ShareFetchRequest;
@@ -143,8 +145,13 @@ export class SessionFetch {
     const { broker } = share.context;
     const { groupId } = share.caller;
     this.#leaders = [];
+    let failureCount = 0;
     for (const wanted of this.#partitions) {
       const { topicId, partition } = wanted;
+      if (
+        failureCount >= FAILURES_MAX &&
+        broker.partitions.findById(topicId, partition) === undefined
+      ) continue;
       try {
         const leader = broker.shares.leaderOf(
           groupId,
@@ -158,6 +165,7 @@ export class SessionFetch {
         wanted.errorCode = ErrorCode.NONE;
         share.resultOf(topicId, partition).fetchFailure = null;
       } catch (error) {
+        failureCount++;
         const failure = rejectionOf(
           error,
           broker,
