@@ -33,7 +33,6 @@ const CHARACTERS_PER_VALUE = 64;
 export async function parseYaml(text: string, name: string): Promise<Value> {
   const yaml = await import("yaml");
   text = text.replaceAll(/\r\n?/g, "\n");
-  checkSize(yaml, text, name);
   const lines = new yaml.LineCounter();
   const fail = (reason: string, offset: number): never => {
     const { line } = lines.linePos(offset);
@@ -76,11 +75,12 @@ function firstDocuments(
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
+    checkSize(yaml, text, source);
     const trees = syntaxTrees(yaml, text, source, lines);
     const [first, second] = composer.compose(trees, true, text.length);
     return [first, second];
   } catch (error) {
-    // It passes such lists as arguments, which overflows the stack.
+    // The library recurses over some lists of tokens, and passes others as arguments.
     if (!(error instanceof RangeError)) throw error;
     throw new ConfigError(
       "has too many syntax errors, or too many comments in a row",
@@ -102,9 +102,13 @@ function checkSize(yaml: Source["yaml"], text: string, source: string): void {
   };
   check(text.length, LENGTH_MAX, "characters");
   if (text.length <= ENTRIES_MAX) return;
-  let [tokenCount, entryCount, isPair] = [0, 0, false];
+  let [tokenCount, entryCount, scalarCount, isPair] = [0, 0, 0, false];
   for (const token of new yaml.Lexer().lex(text)) {
     check(++tokenCount, TOKENS_MAX, "YAML tokens");
+    // Items without commas between them take memory too. A pair has two scalars.
+    if (token === yaml.CST.SCALAR || /^["'*]/.test(token)) {
+      check(++scalarCount / 2, ENTRIES_MAX, "entries");
+    }
     if (!/^[-,:?[{]$/.test(token)) continue;
     // The comma after a pair does not count, so JSON has as many entries as YAML.
     if (token !== "," || !isPair) check(++entryCount, ENTRIES_MAX, "entries");

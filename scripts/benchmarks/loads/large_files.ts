@@ -21,7 +21,7 @@ export const APPLY_FILES: Readonly<Record<string, () => string>> = {
     ).join("") + "  - name: topic-0\n",
   "most entries and tokens": () =>
     `topics:\n${lines(249_990, (n) => `  k${n}: &a${n} v`)}`,
-  "most mistakes": () => `topics: [${"&a ".repeat(1_249_000)}]`,
+  "most mistakes": () => `topics: [${"'a' ".repeat(499_990)}]`,
   "8 MiB of values": () => `topics: [${"a,".repeat(4 * MIB - 10)}]`,
   "nested merges": () =>
     "topics:\n  - { name: t0, config: &c0 { retention.ms: 1 } }\n" + Array.from(
