@@ -250,5 +250,5 @@ export class Authorizer {
 }
 
 function rejectionOf(resourceType: ResourceType): KafkaError {
-  return new KafkaError(DENIAL_ERRORS[resourceType]);
+  return KafkaError.withoutStack(DENIAL_ERRORS[resourceType]);
 }

@@ -21,6 +21,7 @@ const SETTINGS_PER_TOPIC = 40;
 
 interface Limits {
   readonly elementCountMax: number;
+  readonly bytesPerElement?: number;
   /** For records and other bytes that are not decoded. */
   readonly opaqueBytes?: number;
 }
@@ -43,7 +44,7 @@ export const API_LIMITS: ReadonlyMap<number, Limits> = new Map([
   // Kafka's controller has the same limit.
   [apiKeys.CreateTopics, { elementCountMax: 10_000 }],
   // The broker that gets it may coordinate none of the groups.
-  [apiKeys.FindCoordinator, { elementCountMax: 20_000 }],
+  [apiKeys.FindCoordinator, { elementCountMax: 20_000, bytesPerElement: 125 }],
 ]);
 
 /** Share requests are small in every legitimate use, so these apply to all principals. */
@@ -84,9 +85,9 @@ export function requestReader(
     authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME) ||
     authorizer.sees("Alter", "Cluster", CLUSTER_NAME)
   ) return new Reader(frame);
-  const { elementCountMax = TENANT_ELEMENTS, opaqueBytes = 0 } =
+  const { elementCountMax = TENANT_ELEMENTS, bytesPerElement = BYTES_PER_ELEMENT, opaqueBytes = 0 } =
     API_LIMITS.get(apiKey) ?? {};
-  const sizeBytes = opaqueBytes + elementCountMax * BYTES_PER_ELEMENT;
+  const sizeBytes = opaqueBytes + elementCountMax * bytesPerElement;
   if (frame.length > sizeBytes) {
     checkSize(apiKey, frame, sizeBytes + own() * BYTES_PER_ELEMENT);
   }

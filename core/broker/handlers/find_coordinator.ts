@@ -7,6 +7,7 @@
 // Source: Kafka protocol guide; KIP-699.
 
 import { OFFSETS_TOPIC } from "../../coordinators/groups/group_coordinator.ts";
+import { startInTurns } from "../../platform/host/job_turns.ts";
 import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import { SHARE_STATE_TOPIC } from "../../coordinators/share/coordinator/share_coordinator.ts";
 import { TRANSACTIONS_TOPIC } from "../../coordinators/transactions/transaction_coordinator.ts";
@@ -83,9 +84,9 @@ export const findCoordinator = serve(
           return { key, ...NOWHERE, ...rejectionOf(error, broker, action) };
         }
       };
-      return apiVersion >= BATCHED_SINCE
-        ? { coordinators: request.coordinatorKeys.map(find) }
-        : find(request.key);
+      if (apiVersion < BATCHED_SINCE) return find(request.key);
+      const keys = request.coordinatorKeys;
+      return { coordinators: await startInTurns(broker.host.clock, keys, find) };
     },
     failure: (failure, request, { apiVersion }) =>
       request === null && apiVersion >= BATCHED_SINCE

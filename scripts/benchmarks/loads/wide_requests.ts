@@ -24,14 +24,14 @@ export function* wideRequests(
   topicId: string,
   only: RegExp,
 ): Iterable<WideRequest> {
-  const prefixes = {
-    "own names": "a-",
-    "long, denied names": "b".repeat(BYTES_PER_ELEMENT - 100),
-  };
   for (const api of servedApis) {
     const { name } = apiByKey(api.key)!;
     const { version = api.maxVersion, fields } = API_ROWS[name] ?? {};
-    const { elementCountMax = TENANT_ELEMENTS } = API_LIMITS.get(api.key) ?? {};
+    const { elementCountMax = TENANT_ELEMENTS, bytesPerElement = BYTES_PER_ELEMENT } = API_LIMITS.get(api.key) ?? {};
+    const prefixes = {
+      "own names": "a-",
+      "long, denied names": "b".repeat(0.8 * bytesPerElement),
+    };
     const paths = new Set<string>();
     const onArray = (path: string) => paths.add(path);
     sampleRequest(api.request, { version, topicId, prefix: "", onArray });

@@ -4,6 +4,7 @@
 // Source: Kafka protocol guide; KIP-133, KIP-339.
 
 import type { ConfigOverrides } from "../../../replication/metadata/cluster_image.ts";
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   changeConfig,
@@ -54,10 +55,11 @@ export async function alterResources<R extends ResourceChange>(
   decide: Decide<R>,
 ) {
   const twice = repeatedResources(request.resources);
-  const responses = await Promise.all(request.resources.map((resource) => {
+  const { clock } = context.broker.host;
+  const responses = await startInTurns(clock, request.resources, (resource) => {
     const isRepeated = twice.has(resourceKey(resource));
     return alterOne(resource, { request, context, decide, isRepeated });
-  }));
+  });
   return { throttleTimeMs: 0, responses };
 }
 

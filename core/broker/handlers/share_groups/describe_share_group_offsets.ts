@@ -3,6 +3,7 @@
 //
 // Source: KIP-932, KIP-1226.
 
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import { ShareGroup } from "../../../coordinators/groups/share/share_group.ts";
 import { NO_START_OFFSET } from "../../../coordinators/share/state_batch.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
@@ -39,7 +40,8 @@ export const describeShareGroupOffsets = serve(
     handle: async (request, context: HandlerContext<Uses>) => {
       const { broker } = context;
       broker.shares.checkEnabled();
-      const groups = await Promise.all(request.groups.map(async (group) => {
+      const { clock } = broker.host;
+      const groups = await startInTurns(clock, request.groups, async (group) => {
         const { groupId } = group;
         try {
           return {
@@ -58,7 +60,7 @@ export const describeShareGroupOffsets = serve(
             ),
           };
         }
-      }));
+      });
       return { throttleTimeMs: 0, groups };
     },
     failure: (failure, request) => ({
