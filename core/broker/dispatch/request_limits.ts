@@ -85,8 +85,11 @@ export function requestReader(
     authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME) ||
     authorizer.sees("Alter", "Cluster", CLUSTER_NAME)
   ) return new Reader(frame);
-  const { elementCountMax = TENANT_ELEMENTS, bytesPerElement = BYTES_PER_ELEMENT, opaqueBytes = 0 } =
-    API_LIMITS.get(apiKey) ?? {};
+  const {
+    elementCountMax = TENANT_ELEMENTS,
+    bytesPerElement = BYTES_PER_ELEMENT,
+    opaqueBytes = 0,
+  } = API_LIMITS.get(apiKey) ?? {};
   const sizeBytes = opaqueBytes + elementCountMax * bytesPerElement;
   if (frame.length > sizeBytes) {
     checkSize(apiKey, frame, sizeBytes + own() * BYTES_PER_ELEMENT);

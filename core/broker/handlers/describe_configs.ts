@@ -5,6 +5,7 @@
 // documentation); observed: unknown keys are ignored, and an empty
 // list of keys asks for all, as null does.
 
+import { startInTurns } from "../../platform/host/job_turns.ts";
 import {
   type ConfigEntry,
   ConfigSource,
@@ -47,10 +48,12 @@ export const describeConfigs = serve(
   describeConfigsResponse,
   {
     requires: "each",
-    handle: (request, context: HandlerContext<Uses>) => ({
+    handle: async (request, context: HandlerContext<Uses>) => ({
       throttleTimeMs: 0,
-      results: request.resources.map((resource) =>
-        describeOne(resource, request, context)
+      results: await startInTurns(
+        context.broker.host.clock,
+        request.resources,
+        (resource) => describeOne(resource, request, context),
       ),
     }),
     failure: (failure, request) =>

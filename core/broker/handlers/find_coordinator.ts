@@ -86,7 +86,9 @@ export const findCoordinator = serve(
       };
       if (apiVersion < BATCHED_SINCE) return find(request.key);
       const keys = request.coordinatorKeys;
-      return { coordinators: await startInTurns(broker.host.clock, keys, find) };
+      return {
+        coordinators: await startInTurns(broker.host.clock, keys, find),
+      };
     },
     failure: (failure, request, { apiVersion }) =>
       request === null && apiVersion >= BATCHED_SINCE

@@ -124,13 +124,22 @@ Deno.test("a file's size, depth and aliases are limited", async () => {
     parseDefinition(" ".repeat(9 * 2 ** 20), "f"),
     /is larger than/,
   );
-  for (const text of [",".repeat(250_001), "[[[[]]]],".repeat(60_000), "*a ".repeat(500_001)]) {
+  for (
+    const text of [
+      ",".repeat(250_001),
+      "[[[[]]]],".repeat(60_000),
+      "*a ".repeat(500_001),
+    ]
+  ) {
     await rejects(
       parseDefinition(`[${text}]`, "f"),
       /larger than 250000 entries: split/,
     );
   }
-  await rejects(parseDefinition(`[${"&a ".repeat(90_000)}]`, "f"), /too many syntax errors/);
+  await rejects(
+    parseDefinition(`[${"&a ".repeat(90_000)}]`, "f"),
+    /too many syntax errors/,
+  );
   const [names, operations] = ["t", "read"].map((word) =>
     Array(1000).fill(word)
   );

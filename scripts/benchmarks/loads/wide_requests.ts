@@ -27,7 +27,10 @@ export function* wideRequests(
   for (const api of servedApis) {
     const { name } = apiByKey(api.key)!;
     const { version = api.maxVersion, fields } = API_ROWS[name] ?? {};
-    const { elementCountMax = TENANT_ELEMENTS, bytesPerElement = BYTES_PER_ELEMENT } = API_LIMITS.get(api.key) ?? {};
+    const {
+      elementCountMax = TENANT_ELEMENTS,
+      bytesPerElement = BYTES_PER_ELEMENT,
+    } = API_LIMITS.get(api.key) ?? {};
     const prefixes = {
       "own names": "a-",
       "long, denied names": "b".repeat(0.8 * bytesPerElement),

@@ -3,6 +3,7 @@
 //
 // Source: KIP-848.
 
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import {
   type DescribedGroup,
   undescribedGroup,
@@ -30,28 +31,36 @@ export const consumerGroupDescribe = serve(
       request,
       { broker, authorizer }: HandlerContext<"groups">,
     ) => {
-      const groups = await Promise.all(request.groupIds.map(async (groupId) => {
-        try {
-          authorizer.need("Describe", "Group", groupId);
-          const authorizedOperations = request.includeAuthorizedOperations
-            ? operationsOn(authorizer, "Group", groupId)
-            : OPERATIONS_NOT_ASKED;
-          const described = await broker.groups.consumer.describe(groupId);
-          const isAllSeen = topicsOf(described).every((topic) =>
-            authorizer.may("Describe", "Topic", topic)
-          );
-          if (!isAllSeen) {
-            throw new KafkaError(
-              "TOPIC_AUTHORIZATION_FAILED",
-              "The group has topics that the client may not describe.",
+      const { clock } = broker.host;
+      const groups = await startInTurns(
+        clock,
+        request.groupIds,
+        async (groupId) => {
+          try {
+            authorizer.need("Describe", "Group", groupId);
+            const authorizedOperations = request.includeAuthorizedOperations
+              ? operationsOn(authorizer, "Group", groupId)
+              : OPERATIONS_NOT_ASKED;
+            const described = await broker.groups.consumer.describe(groupId);
+            const isAllSeen = topicsOf(described).every((topic) =>
+              authorizer.may("Describe", "Topic", topic)
+            );
+            if (!isAllSeen) {
+              throw new KafkaError(
+                "TOPIC_AUTHORIZATION_FAILED",
+                "The group has topics that the client may not describe.",
+              );
+            }
+            return { ...described, authorizedOperations };
+          } catch (error) {
+            const action = `describe the group "${groupId}"`;
+            return undescribedGroup(
+              groupId,
+              rejectionOf(error, broker, action),
             );
           }
-          return { ...described, authorizedOperations };
-        } catch (error) {
-          const action = `describe the group "${groupId}"`;
-          return undescribedGroup(groupId, rejectionOf(error, broker, action));
-        }
-      }));
+        },
+      );
       return { throttleTimeMs: 0, groups };
     },
     failure: (failure, request) => ({

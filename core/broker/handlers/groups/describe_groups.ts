@@ -1,6 +1,7 @@
 // DescribeGroups (key 15): the state of classic groups and their members. An unknown
 // group is reported as "Dead".
 
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import { describeClassicGroup } from "../../../coordinators/groups/classic/describe.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
@@ -27,32 +28,42 @@ export const describeGroups = serve(
       request,
       { broker, authorizer, apiVersion }: HandlerContext<"groups">,
     ) => {
-      const groups = await Promise.all(request.groups.map(async (groupId) => {
-        try {
-          authorizer.need("Describe", "Group", groupId);
-          const authorizedOperations = request.includeAuthorizedOperations
-            ? operationsOn(authorizer, "Group", groupId)
-            : OPERATIONS_NOT_ASKED;
-          const described = await broker.groups.shardOf(groupId).run((
-            state,
-          ) => ({
-            records: [],
-            response: describeClassicGroup(state, groupId),
-          }));
-          if (described !== null) return { ...described, authorizedOperations };
-          const isError = apiVersion >= NOT_FOUND_SINCE;
-          return isError
-            ? {
-              ...dead(groupId, ErrorCode.GROUP_ID_NOT_FOUND),
-              errorMessage: `Group ${groupId} not found.`,
+      const { clock } = broker.host;
+      const groups = await startInTurns(
+        clock,
+        request.groups,
+        async (groupId) => {
+          try {
+            authorizer.need("Describe", "Group", groupId);
+            const authorizedOperations = request.includeAuthorizedOperations
+              ? operationsOn(authorizer, "Group", groupId)
+              : OPERATIONS_NOT_ASKED;
+            const described = await broker.groups.shardOf(groupId).run((
+              state,
+            ) => ({
+              records: [],
+              response: describeClassicGroup(state, groupId),
+            }));
+            if (described !== null) {
+              return {
+                ...described,
+                authorizedOperations,
+              };
             }
-            : { ...dead(groupId, ErrorCode.NONE), authorizedOperations };
-        } catch (error) {
-          const action = `describe the group "${groupId}"`;
-          const { errorCode } = rejectionOf(error, broker, action);
-          return { ...dead(groupId, errorCode), groupState: "" };
-        }
-      }));
+            const isError = apiVersion >= NOT_FOUND_SINCE;
+            return isError
+              ? {
+                ...dead(groupId, ErrorCode.GROUP_ID_NOT_FOUND),
+                errorMessage: `Group ${groupId} not found.`,
+              }
+              : { ...dead(groupId, ErrorCode.NONE), authorizedOperations };
+          } catch (error) {
+            const action = `describe the group "${groupId}"`;
+            const { errorCode } = rejectionOf(error, broker, action);
+            return { ...dead(groupId, errorCode), groupState: "" };
+          }
+        },
+      );
       return { groups };
     },
     failure: ({ errorCode }, request) => ({

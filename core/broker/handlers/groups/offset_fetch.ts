@@ -3,6 +3,7 @@
 //
 // A partition without a committed offset returns -1, which is not an error.
 
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import {
   type FetchedOffset,
   fetchOffsets,
@@ -43,8 +44,10 @@ export const offsetFetch = serve(offsetFetchRequest, offsetFetchResponse, {
   requires: "each",
   handle: async (request, context: HandlerContext<"groups">) => {
     const { apiVersion } = context;
-    const results = await Promise.all(
-      queriesOf(request, apiVersion).map((query) => fetch(query, context)),
+    const results = await startInTurns(
+      context.broker.host.clock,
+      queriesOf(request, apiVersion),
+      (query) => fetch(query, context),
     );
     return respond(results, apiVersion);
   },

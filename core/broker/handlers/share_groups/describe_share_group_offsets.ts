@@ -41,26 +41,30 @@ export const describeShareGroupOffsets = serve(
       const { broker } = context;
       broker.shares.checkEnabled();
       const { clock } = broker.host;
-      const groups = await startInTurns(clock, request.groups, async (group) => {
-        const { groupId } = group;
-        try {
-          return {
-            groupId,
-            topics: await describeGroup(group, request.wantsCounts, context),
-            errorCode: ErrorCode.NONE,
-          };
-        } catch (error) {
-          return {
-            groupId,
-            topics: [],
-            ...rejectionOf(
-              error,
-              broker,
-              `describe the offsets of share group "${groupId}"`,
-            ),
-          };
-        }
-      });
+      const groups = await startInTurns(
+        clock,
+        request.groups,
+        async (group) => {
+          const { groupId } = group;
+          try {
+            return {
+              groupId,
+              topics: await describeGroup(group, request.wantsCounts, context),
+              errorCode: ErrorCode.NONE,
+            };
+          } catch (error) {
+            return {
+              groupId,
+              topics: [],
+              ...rejectionOf(
+                error,
+                broker,
+                `describe the offsets of share group "${groupId}"`,
+              ),
+            };
+          }
+        },
+      );
       return { throttleTimeMs: 0, groups };
     },
     failure: (failure, request) => ({

@@ -2,6 +2,7 @@
 //
 // Source: KIP-932.
 
+import { startInTurns } from "../../../platform/host/job_turns.ts";
 import type { ShareGroup } from "../../../coordinators/groups/share/share_group.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -27,35 +28,44 @@ export const shareGroupDescribe = serve(
       { broker, authorizer }: HandlerContext<"groups" | "shares">,
     ) => {
       broker.shares.checkEnabled();
-      const groups = await Promise.all(request.groupIds.map(async (groupId) => {
-        try {
-          authorizer.need("Describe", "Group", groupId);
-          const described = await broker.groups.share.read(
-            groupId,
-            (group) => describe(group, broker.cluster.image),
-          );
-          const isVisible = described.members.every(({ assignment }) =>
-            assignment.topicPartitions.every(({ topicName }) =>
-              authorizer.may("Describe", "Topic", topicName)
-            )
-          );
-          if (!isVisible) {
-            throw new KafkaError(
-              "TOPIC_AUTHORIZATION_FAILED",
-              "The group has topics that the client may not describe.",
+      const { clock } = broker.host;
+      const groups = await startInTurns(
+        clock,
+        request.groupIds,
+        async (groupId) => {
+          try {
+            authorizer.need("Describe", "Group", groupId);
+            const described = await broker.groups.share.read(
+              groupId,
+              (group) => describe(group, broker.cluster.image),
+            );
+            const isVisible = described.members.every(({ assignment }) =>
+              assignment.topicPartitions.every(({ topicName }) =>
+                authorizer.may("Describe", "Topic", topicName)
+              )
+            );
+            if (!isVisible) {
+              throw new KafkaError(
+                "TOPIC_AUTHORIZATION_FAILED",
+                "The group has topics that the client may not describe.",
+              );
+            }
+            const authorizedOperations = request.includeAuthorizedOperations
+              ? operationsOn(authorizer, "Group", groupId)
+              : OPERATIONS_NOT_ASKED;
+            return { ...described, authorizedOperations };
+          } catch (error) {
+            return failed(
+              groupId,
+              rejectionOf(
+                error,
+                broker,
+                `describe the share group "${groupId}"`,
+              ),
             );
           }
-          const authorizedOperations = request.includeAuthorizedOperations
-            ? operationsOn(authorizer, "Group", groupId)
-            : OPERATIONS_NOT_ASKED;
-          return { ...described, authorizedOperations };
-        } catch (error) {
-          return failed(
-            groupId,
-            rejectionOf(error, broker, `describe the share group "${groupId}"`),
-          );
-        }
-      }));
+        },
+      );
       return { throttleTimeMs: 0, groups };
     },
     failure: (failure, request) => ({
