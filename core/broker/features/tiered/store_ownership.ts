@@ -8,6 +8,7 @@
 //   it stays, and the broker's fingerprint is listed  the broker renews it
 //   it stays, and no broker's fingerprint is listed   a mismatch: a clone or a move
 
+import { CorruptFileError } from "../../../log/corrupt_file_error.ts";
 import { INFO } from "../../../platform/base/logger.ts";
 import { Serial } from "../../../platform/base/serial.ts";
 import { SECOND_MS } from "../../../platform/base/units.ts";
@@ -171,6 +172,7 @@ export class StoreOwnership {
       if (isMismatch(state)) this.#reject(describeMismatch(state));
       this.#renewedMs = nowMs;
       this.#mayWrite = true;
+      await this.#repairClusterDocument();
     } else if (
       this.#enrolledIn !== this.storeId &&
       await this.#claim.enroll(fingerprints.own)
@@ -178,6 +180,15 @@ export class StoreOwnership {
       this.#enrolledIn = this.storeId;
     }
     return this.#mayWrite;
+  }
+
+  /** A restore needs it, and a broker's write of it may have arrived corrupt after another's claim. */
+  async #repairClusterDocument(): Promise<void> {
+    const { store, cluster: { clusterId } } = this.#options;
+    await readDocument(store, CLUSTER_KEY).catch((error) => {
+      if (!(error instanceof CorruptFileError)) throw error;
+      return writeDocument(store, CLUSTER_KEY, { clusterId });
+    });
   }
 
   /** The end of a sentence about the store; `""` if it is new or this cluster's own. */

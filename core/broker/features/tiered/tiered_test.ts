@@ -536,6 +536,19 @@ test("a store of another cluster is not written to", async (world) => {
   assert.equal(world.bucket.objects.size, 1);
 });
 
+test("a corrupt cluster document is rewritten, so the store can be restored from", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 12);
+  await world.untilRemote(1);
+  const bytes = new Uint8Array(30);
+  world.bucket.objects.set("tiered/cluster", { bytes, modifiedMs: 0 });
+  const store = world.bucket.connect(world.zk.host.clock);
+  await assert.rejects(readTieredBucket(store), /tiered\/cluster/);
+  await world.sleep(5000);
+  const { clusterId } = (await readTieredBucket(store))!;
+  assert.equal(clusterId, world.broker(1).broker.clusterId);
+});
+
 test("a corrupt remote-log-checkpoint loses nothing", async (world) => {
   await world.createTiered([1]);
   const values = fill(world, 12);
