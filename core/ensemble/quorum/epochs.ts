@@ -10,6 +10,7 @@
 
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import { Serial } from "../../platform/base/serial.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
@@ -23,6 +24,8 @@ export class Epochs {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #run: WriteRunner;
+  /** On a slow disk, the write of a role that has ended may still be in progress. */
+  readonly #writes = new Serial();
   #accepted: bigint;
   #current: bigint;
   #failure: unknown = null;
@@ -83,16 +86,21 @@ export class Epochs {
     return this.#failure;
   }
 
-  /** Durable when this resolves. */
-  async accept(epoch: bigint): Promise<void> {
-    await this.#write("acceptedEpoch", epoch);
-    this.#accepted = epoch;
+  /** Durable when this resolves. It never lowers the accepted epoch. */
+  accept(epoch: bigint): Promise<void> {
+    return this.#writes.run(async () => {
+      const highest = epoch > this.#accepted ? epoch : this.#accepted;
+      await this.#write("acceptedEpoch", highest);
+      this.#accepted = highest;
+    });
   }
 
   /** Durable when this resolves; the epoch's whole history must be durable first. */
-  async enter(epoch: bigint): Promise<void> {
-    await this.#write("currentEpoch", epoch);
-    this.#current = epoch;
+  enter(epoch: bigint): Promise<void> {
+    return this.#writes.run(async () => {
+      await this.#write("currentEpoch", epoch);
+      this.#current = epoch;
+    });
   }
 
   /** Writes both files again, after the history was replaced by one that ends at `lastZxid`. */

@@ -45,3 +45,16 @@ Deno.test("an epoch that could not be written is not written again", async () =>
     strictEqual(epochs.failure instanceof Error, true);
   });
 });
+
+Deno.test("overlapping writes both succeed, and keep the higher accepted epoch", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const epochs = Epochs.open(sim.host.disk, DIRECTORY, 0n);
+    await Promise.all([epochs.accept(7n), epochs.accept(6n)]);
+    await Promise.all([epochs.enter(5n), epochs.enter(6n)]);
+    strictEqual(epochs.accepted, 7n);
+  });
+  const { accepted, current } = Epochs.open(sim.host.disk, DIRECTORY, 0n);
+  strictEqual(accepted, 7n);
+  strictEqual(current, 6n);
+});
