@@ -119,6 +119,24 @@ for (const [name, disturb] of Object.entries(DISTURBANCES)) {
   });
 }
 
+Deno.test("a run ends if its log is deleted and restored during the first flush", () =>
+  inWorld(async (world) => {
+    const { sim, dirs, log } = world;
+    fill(world);
+    const before = shown(log);
+    const run = cleanNow(sim.host, log);
+    dirs.retire("t", 0);
+    const restored = dirs.restore(dirs.retired()[0], {
+      topic: "t",
+      partition: 0,
+      topicId: TOPIC_ID,
+      config: config(),
+    });
+    strictEqual((await run)?.isDone, false);
+    ok(restored.isOnline);
+    deepEqual(shown(restored), before);
+  }));
+
 function shown(log: PartitionLog): string[] {
   return allRecords(log).map((record) =>
     `${record.offset} ${new TextDecoder().decode(record.value!)}`

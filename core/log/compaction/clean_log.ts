@@ -177,6 +177,7 @@ class Cleaning {
     let isDone = false;
     try {
       await this.#log.settle();
+      this.#assertWanted();
       await this.#buildMap(map);
       const tools: GroupTools = {
         reader: this.#reader,
@@ -380,6 +381,7 @@ class Cleaning {
       await this.#pause();
       if (done) return;
       await afterTurn();
+      this.#assertWanted();
     }
   }
 
@@ -398,6 +400,7 @@ class Cleaning {
     this.#assertWanted();
   }
 
+  /** Follows every wait: the files of a log that was deleted meanwhile may be gone. */
   #assertWanted(): void {
     if (this.#run.isAborted) throw new Aborted();
   }
