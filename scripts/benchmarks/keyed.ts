@@ -1,16 +1,16 @@
 // The workload of the published Kafka benchmarks: records of 1 kB over many partitions, three replicas, acks=all,
 // four producers and a consumer group of four. Prints end-to-end latency, throughput and the brokers' CPU time.
 //
-// Each executable, and a warm Apache Kafka 4.4, runs three combined nodes. They take turns, each turn on a new topic,
-// and figures are medians. The client is franz-go (programs/keyed). Needs Linux, Go, a JDK, Maven, perf for the
-// count of system calls, and 8 GiB of memory.
+// Each executable, and Apache Kafka 4.4, runs three combined nodes, which are warmed up until their rate stops rising.
+// They take turns, each turn on a new topic, and figures are medians. The client is franz-go (programs/keyed). Needs
+// Linux, Go, a JDK, Maven, perf for the count of system calls, and 8 GiB of memory.
 //
 //   KQ_BENCH_ROWS=PATTERN      only the loads with matching titles
 //   KQ_BENCH_KAFKA=off         kq only
 //   KQ_BENCH_ROUNDS=N          turns of the first load (3)
 //   KQ_BENCH_EXTRA_ROUNDS=N    turns of the other loads (1)
 //   KQ_BENCH_SECONDS=N         how long a turn measures each rate (2)
-//   KQ_BENCH_WARM_SECONDS=N    the limit of Kafka's warm-up (90)
+//   KQ_BENCH_WARM_SECONDS=N    the limit of a cluster's warm-up (90)
 //
 // usage: scripts/bench keyed [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_SECONDS=0.5 KQ_BENCH_WARM_SECONDS=6 KQ_BENCH_ROWS=backlog scripts/bench keyed
@@ -34,9 +34,10 @@ import { ROUNDS } from "./report/table.ts";
 const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
 /** A low rate takes other code paths than saturation. */
-const WARM_RATES = [2000, SATURATED, 10_000];
-/** V8 compiles the request path of three brokers in about ten seconds of two cores. */
+const WARM_RATES = [2000, 10_000];
 const WARM_RATE_SECONDS = 2 * TURN_SECONDS;
+/** Both runtimes warm up slowly: after 25 s, V8's compiler still takes a tenth of the brokers' CPU time. */
+const WARM_WINDOW_SECONDS = 8;
 
 const builds = Deno.args.length > 0 ? Deno.args : ["dist/kq"];
 const selection = new RegExp(Deno.env.get("KQ_BENCH_ROWS") ?? "");
@@ -55,12 +56,11 @@ async function warm(
   try {
     const target = { ...await start(), label };
     await driver.run(target, { rates: WARM_RATES }, WARM_RATE_SECONDS);
-    if (target.name === "kq") return [target];
     const sentence = await warmUp(target, async (seconds) => {
       const options = { rates: [SATURATED] };
       const [{ rate }] = await driver.run(target, options, seconds);
       return rate;
-    });
+    }, WARM_WINDOW_SECONDS);
     console.log(sentence);
     return [target];
   } catch (error) {

@@ -44,6 +44,7 @@ export async function runLoad(
     requests: sum("requests"),
     bytes: sum("bytes"),
     cpuSeconds: sum("cpuSeconds"),
+    mainCpuSeconds: Math.max(...parts.map((part) => part.mainCpuSeconds)),
     ownCpuSeconds: sum("ownCpuSeconds"),
   };
 }

@@ -320,8 +320,8 @@ export async function untilQuiet({ pids }: Target): Promise<void> {
 export async function warmUp(
   target: Target,
   measureRate: (seconds: number) => Promise<number>,
+  windowSeconds: number = target.name === "kafka" ? 6 : 1,
 ): Promise<string> {
-  const windowSeconds = target.name === "kafka" ? 6 : 1;
   const rates: number[] = [];
   let flatCount = 0;
   while (

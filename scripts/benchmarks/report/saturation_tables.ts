@@ -92,7 +92,7 @@ export class SaturationTables {
       "executable",
       "throughput",
       "CPU µs per unit",
-      "main thread",
+      "busiest main thread",
       "cores",
       "peak MB so far",
     ];
