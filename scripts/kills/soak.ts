@@ -36,6 +36,8 @@ const flags = numberFlags(Deno.args, {
   "topics": 20,
 });
 const DRAIN_MAX_MS = 120_000;
+/** After this time, a cluster without restarts must log no warning. */
+const SETTLE_MS = 60_000;
 /** Everything expires within minutes, and segments and snapshots are small. */
 const LOW_LIMITS = {
   "auto.create.topics.enable": "false",
@@ -144,11 +146,25 @@ async function restart(count: number): Promise<void> {
   await cluster.nodes.startKq([node]);
 }
 
+/** What the nodes have logged as a warning or an error since a time, with numbers masked. */
+function warningsSince(time: Date): Set<string> {
+  const since = time.toISOString();
+  const lines = cluster.nodes.nodes.flatMap(({ logFile }) =>
+    Deno.readTextFileSync(logFile).match(/^\S+Z (WARN|ERROR) .*/gm) ?? []
+  );
+  return new Set(
+    lines.filter((line) => line > since).map((line) =>
+      line.slice(since.length + 1).replaceAll(/\d+/g, "N")
+    ),
+  );
+}
+
 async function run(): Promise<void> {
   traffic.startReaders(readers);
   traffic.startWriters(writers);
   startChurn(writers, cluster, { topicsPerRound: flags.topics, backups });
   const startMs = performance.now();
+  const settledTime = new Date(Date.now() + SETTLE_MS);
   const restartSeconds = flags["restart-seconds"];
   for (let second = 1; second <= flags.minutes * 60; second++) {
     await pause(Math.max(0, startMs + second * 1000 - performance.now()));
@@ -157,6 +173,7 @@ async function run(): Promise<void> {
       await restart(second / restartSeconds);
     }
   }
+  if (restartSeconds === 0) problems.push(...warningsSince(settledTime));
   await writers.stop();
   problems.push(...await untilNone(() => traffic.problems(), DRAIN_MAX_MS));
   await readers.stop();

@@ -417,6 +417,12 @@ Deno.test("the connections of a deleted user end, and those of a user with a new
     await rejects(client.describeCluster(), {
       errorName: "SASL_AUTHENTICATION_FAILED",
     });
+    const mentions = (log: "lines" | "warnings"): boolean =>
+      world.cluster.brokers.some((broker) =>
+        broker[log].some((line) => line.includes('"carol" was deleted'))
+      );
+    equal(mentions("lines"), true);
+    equal(mentions("warnings"), false);
     await client.close();
   }));
 

@@ -31,7 +31,7 @@ export async function disconnectDeletedUsers(
     // It may have been created after the list was read.
     if (hasPassword(await cluster.clientEntity({ user }))) continue;
     for (const each of connections) {
-      each.close(`its user ${JSON.stringify(user)} was deleted`);
+      each.closeRoutinely(`its user ${JSON.stringify(user)} was deleted`);
     }
   }
 }

@@ -349,7 +349,7 @@ export class RpcServer {
     if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.logger(
         `Closed ${connection.peer}: ${connection.closeReason}`,
-        connection.wasIdle ? INFO : undefined,
+        connection.isCloseRoutine ? INFO : undefined,
       );
     }
     if (this.#connections.size === 0) this.#wakeClose?.();

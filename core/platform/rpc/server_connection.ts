@@ -143,8 +143,8 @@ const LINGER_MS = 2000;
 const JOINED_MAX_BYTES = 16 * 1024;
 
 export class ServerConnection {
-  /** Closed for being idle, which is routine. */
-  wasIdle = false;
+  /** Whether `closeReason` is routine, and so is not logged as a warning. */
+  isCloseRoutine = false;
   readonly id: number;
   readonly peer: string;
   readonly peerHost: string;
@@ -321,6 +321,12 @@ export class ServerConnection {
     this.#tellClosed();
   }
 
+  /** As `close`, for a reason that needs no operator's attention. */
+  closeRoutinely(reason: string): void {
+    this.isCloseRoutine ||= this.#closeReason === null;
+    this.close(reason);
+  }
+
   /** Closes the connection if it has been idle for too long. */
   checkIdle(nowMs: number): void {
     const { idleMs, handshakeMs } = this.#shared.limits;
@@ -339,8 +345,7 @@ export class ServerConnection {
     } else if (
       stillMs > idleMs && (this.#slots.length === 0 || this.#isWriting)
     ) {
-      this.wasIdle = true;
-      this.close(`idle for more than ${idleMs} ms`);
+      this.closeRoutinely(`idle for more than ${idleMs} ms`);
     }
   }
 
