@@ -13,6 +13,7 @@ import {
 } from "../../core/platform/host/host.ts";
 import { LOCK_FILE } from "../../core/log/directories/checkpoint_kinds.ts";
 import { META_PROPERTIES } from "../../core/log/directories/meta_properties.ts";
+import { parseFileOffset } from "../../core/log/partition_files.ts";
 import { TEMPORARY_SUFFIX } from "../../core/log/replace_file.ts";
 import { repairDirectory } from "../../core/log/verify/repair_directory.ts";
 import type { Finding } from "../../core/log/verify/verify.ts";
@@ -254,7 +255,7 @@ function placesOf(disk: Disk, paths: readonly string[]): DirectoryPlace[] {
       );
     }
     const trimmed = path.length > 1 ? path.replace(/\/+$/, "") : path;
-    if (disk.list(trimmed).some((name) => name.endsWith(".log"))) {
+    if (disk.list(trimmed).some((name) => parseFileOffset(name) !== null)) {
       const [directory, name] = splitPath(trimmed);
       const names = single.get(directory) ?? [];
       single.set(directory, [...names, name]);

@@ -174,3 +174,21 @@ Deno.test("log verify reports a temporary file only if it stays", async () => {
   });
   deepEqual(process.stdout.match(/\w+\.tmp/g), ["left.tmp"]);
 });
+
+Deno.test("log verify --repair does not take a folder with server.log for a partition", async () => {
+  const sim = simHost(3);
+  const names = ["notes.tmp", "server.log"];
+  for (const name of names) {
+    writeFile(sim.host.disk, `/var/${name}`, new Uint8Array(1));
+  }
+  const options = {
+    host: sim.host,
+    process: new FakeProcess(),
+    table: commands,
+  };
+  equal(
+    await sim.run(() => run(["log", "verify", "/var", "--repair"], options)),
+    4,
+  );
+  deepEqual(sim.host.disk.list("/var"), names);
+});

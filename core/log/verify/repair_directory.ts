@@ -25,7 +25,11 @@ import { parseFileOffset } from "../partition_files.ts";
 import { LOG_SUFFIX, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { sweepFolder } from "../log_recovery/sweep_folder.ts";
 import type { Finding, Verified } from "./verify.ts";
-import { type VerifiedDirectory, verifyDirectory } from "./verify_directory.ts";
+import {
+  mayLowerCheckpoint,
+  type VerifiedDirectory,
+  verifyDirectory,
+} from "./verify_directory.ts";
 
 interface RepairOptions {
   /** Folders of partitions; all if omitted, and then the directory's own files too. */
@@ -170,8 +174,12 @@ async function repairOwnFile(
   const offsets = new Map<string, number>();
   for (const [name, offset] of readOr(disk, path)) {
     const partition = found.partitions.get(name);
-    if (partition === undefined) continue;
-    offsets.set(name, Math.min(offset, partition.endOffset));
+    const mayLower = partition !== undefined &&
+      mayLowerCheckpoint(kind, partition);
+    offsets.set(
+      name,
+      mayLower ? Math.min(offset, partition.endOffset) : offset,
+    );
   }
   await replaceFile(disk, path, formatOffsetCheckpoint(offsets));
 }

@@ -14,6 +14,7 @@ import {
   valuesOf,
 } from "../../testing/fixtures/log_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
+import { RETIRED_FILE } from "../directories/retired_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { repairDirectory } from "./repair_directory.ts";
 import { offsetName } from "../segment/segment.ts";
@@ -400,4 +401,58 @@ Deno.test("repair of one partition leaves the rest of the directory alone", asyn
     verifyDirectory(sim.host.disk, DIRECTORY).findings.length,
     1,
   );
+});
+
+/** Repairs all that can be, and returns the paths of the remaining faults. */
+async function faultsAfterRepair(sim: SimHost): Promise<string[]> {
+  const { after } = await sim.run(() =>
+    repairDirectory(sim.host.disk, DIRECTORY, {
+      truncateTail: true,
+      report: () => {},
+    })
+  );
+  return after.findings.map(({ path }) => path);
+}
+
+Deno.test("repair keeps the trash", async () => {
+  const { sim } = await stoppedBroker();
+  const folder = `gone-0.${"a".repeat(32)}-delete`;
+  sim.host.disk.makeDirectory(`${DIRECTORY}/${folder}`);
+  write(sim, `${folder}/${RETIRED_FILE}`, '{"version":1}');
+  deepEqual(await faultsAfterRepair(sim), []);
+  ok(sim.host.disk.list(DIRECTORY).includes(folder));
+});
+
+Deno.test("repair keeps the evidence that acknowledged records are lost", async () => {
+  const { sim, bases } = await stoppedBroker();
+  sim.host.disk.remove(segmentFile(bases, -1, ".log"));
+  deepEqual(await faultsAfterRepair(sim), [
+    `${DIRECTORY}/replication-offset-checkpoint`,
+  ]);
+  await sim.run(async () => {
+    const dirs = await openTestLogs(sim.host, {
+      topicConfig: CONFIG,
+      report: () => {},
+    });
+    strictEqual(dirs.log("t", 0)!.lostEndOffset, 50);
+    dirs.abandon();
+  });
+});
+
+Deno.test("a second repair does not truncate flushed records after a corrupt header", async () => {
+  const { sim, bases } = await stoppedBroker();
+  patch(sim, segmentFile(bases, -1, ".log"), 8, 1 << 30);
+  const sizes = () => logsOf(sim).map(([, bytes]) => bytes.length);
+  const before = sizes();
+  await faultsAfterRepair(sim);
+  await faultsAfterRepair(sim);
+  deepEqual(sizes(), before);
+});
+
+Deno.test("a missing partition folder is a fault only after a clean shutdown", async () => {
+  const { sim } = await stoppedBroker();
+  sim.host.disk.removeTree(FOLDER);
+  deepEqual(await faultsAfterRepair(sim), [FOLDER]);
+  sim.host.disk.remove(`${DIRECTORY}/.kafka_cleanshutdown`);
+  deepEqual(await faultsAfterRepair(sim), []);
 });

@@ -20,6 +20,8 @@ import {
 } from "../directories/meta_properties.ts";
 import { DELETE_SUFFIX, parsePartitionName } from "../partition_files.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
+import { readRetired } from "../directories/retired_logs.ts";
+import { LOG_SUFFIX } from "../segment/segment.ts";
 import { TEMPORARY_SUFFIX } from "../replace_file.ts";
 import {
   examinePartition,
@@ -108,13 +110,15 @@ export function verifyDirectory(
       if (renewed.has(name)) continue; // The entry describes an earlier log with this name.
       const partition = partitions.get(name);
       if (partition === undefined || offset <= partition.endOffset) continue;
+      const advice = kind === "highWatermark"
+        ? ": acknowledged records are missing, and only another replica or a backup has them"
+        : "";
       find(
         CHECKPOINT_FILES[kind],
         `${name} is said to ${
           SAYS[kind]
-        } ${offset}, its log ends at ${partition.endOffset}`,
-        // Only an operator knows whether records were deleted that far.
-        kind === "logStart" ? "none" : "rebuild",
+        } ${offset}, its log ends at ${partition.endOffset}${advice}`,
+        mayLowerCheckpoint(kind, partition) ? "rebuild" : "none",
       );
     }
   }
@@ -124,6 +128,12 @@ export function verifyDirectory(
     verifyDirectoryFiles(disk, directory, find);
   }
   const isMarkedClean = readCleanShutdown(disk, directory) !== null;
+  // After a crash, the checkpoints may still list a log that was deleted.
+  if (isWhole && isMarkedClean) {
+    for (const name of missingLogs(disk, directory, checkpoints)) {
+      find(name, "is missing, but had records at the last shutdown", "none");
+    }
+  }
   for (const { findings: found } of partitions.values()) {
     for (const finding of found) findings.push(finding);
   }
@@ -152,10 +162,43 @@ export function partitionNames(disk: Disk, directory: string): string[] {
   );
 }
 
-/** Folders of deleted partitions, which stay for `file.delete.delay.ms` or until the next start. */
+/** Whether a repair may lower a checkpointed offset to the log end offset. */
+export function mayLowerCheckpoint(
+  kind: CheckpointKind,
+  { findings }: Verified,
+): boolean {
+  // Only an operator knows whether records were deleted that far.
+  if (kind === "logStart") return false;
+  // It is a broker's only evidence that the replica has lost acknowledged records.
+  if (kind === "highWatermark") return false;
+  // Corruption above the recovery point counts as a torn tail, and is truncated.
+  return !findings.some(({ path, repair }) =>
+    repair === "none" && path.endsWith(LOG_SUFFIX)
+  );
+}
+
+/** Partitions that have records according to the checkpoints, but no folder. */
+function missingLogs(
+  disk: Disk,
+  directory: string,
+  { highWatermark, recoveryPoint }: Checkpoints,
+): string[] {
+  // Apache Kafka also checkpoints the logs that are being moved here.
+  const present = new Set(
+    disk.list(directory).map((name) => name.replace(/\.\w+-future$/, "")),
+  );
+  return [...highWatermark ?? []]
+    .filter(([name, offset]) =>
+      offset > 0 && recoveryPoint?.has(name) && !present.has(name)
+    )
+    .map(([name]) => name);
+}
+
+/** Folders of deleted partitions that the next start removes. The trash is not among them. */
 function deletedFolders(disk: Disk, directory: string): string[] {
   return disk.list(directory).filter((name) =>
-    name.endsWith(DELETE_SUFFIX) && parsePartitionName(name) === null
+    name.endsWith(DELETE_SUFFIX) && parsePartitionName(name) === null &&
+    readRetired(disk, directory, name) === null
   ).map((name) => `${directory}/${name}`);
 }
 
