@@ -4,6 +4,7 @@
 import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import { partitionName } from "../../log/partition_files.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
@@ -74,14 +75,13 @@ function reportLostRecords(check: StorageCheck): void {
   }
 }
 
-/** Reports the partitions whose only replica was on a disk that has been wiped. */
+/** Reports the partitions whose only replica has lost its folder, or its whole disk. */
 function reportLostLogs(check: StorageCheck): void {
   const { host, logDirs, image, brokerId, losses, logger } = check;
   const { directories } = logDirs;
-  // On a used disk, a missing log may never have been created, or be in an offline directory.
-  const isWiped = directories.some(({ wasUnused }) => wasUnused) &&
-    directories.every(({ state }) => state.isOnline);
-  if (!isWiped) return;
+  // A missing log may be in an offline directory.
+  if (directories.some(({ state }) => !state.isOnline)) return;
+  const isWiped = directories.some(({ wasUnused }) => wasUnused);
   for (const { name: topic, partitions } of image.topics.values()) {
     for (const { index, replicas, isr, partitionEpoch } of partitions) {
       // A partition that never had a leader has no records to lose.
@@ -89,9 +89,18 @@ function reportLostLogs(check: StorageCheck): void {
         replicas[0] === brokerId && isr.includes(brokerId) &&
         logDirs.log(topic, index) === undefined;
       if (!isLost) continue;
+      const name = partitionName(topic, index);
+      const owner = directories.find(({ missingLogs }) =>
+        missingLogs.has(name)
+      );
+      // On a used disk, a log that no checkpoint lists may never have been created.
+      if (owner === undefined && !isWiped) continue;
+      const cause = owner === undefined
+        ? "the broker started with an empty log directory"
+        : `its folder was missing from "${owner.path}"`;
       const message =
-        `${topic}-${index} starts again empty, and any records that it had are lost: ` +
-        "the broker started with an empty log directory, and the partition has no other replica";
+        `${name} starts again empty, and any records that it had are lost: ` +
+        `${cause}, and the partition has no other replica`;
       logger(message, ERROR);
       losses.add({
         topic,

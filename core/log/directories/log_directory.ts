@@ -95,6 +95,8 @@ export class LogDirectory {
   readonly writer: DirectoryWriter | null;
   /** By `topic-partition`. */
   readonly logs = new Map<string, PartitionLog>();
+  /** Logs whose folder was gone at this start, although the checkpoints showed records. */
+  readonly missingLogs: Set<string> = new Set();
   /** Logs that are being moved here. */
   readonly futures: FutureLogs;
   readonly removals: LogRemovals;
@@ -455,6 +457,13 @@ export class LogDirectory {
         await sleep(host.clock, 0);
         turnStartMs = host.clock.monotonicMs();
       }
+    }
+    for (const [name, offset] of offsets.highWatermark) {
+      if (offset === 0 || this.logs.has(name)) continue;
+      // A crash can come between the rename of a deleted log and the next checkpoint.
+      const mayBeDeleted = !this.#wasClean &&
+        names.some((each) => each.startsWith(`${name}.`));
+      if (!mayBeDeleted) this.missingLogs.add(name);
     }
     for (const known of Object.values(offsets)) {
       for (const name of known.keys()) {
