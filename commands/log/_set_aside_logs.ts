@@ -14,12 +14,14 @@ import type { Infer } from "../../core/platform/wire/kafka/schema.ts";
 
 const PURGE = exchange(purgeSetAsideLogsRequest, purgeSetAsideLogsResponse);
 
-/** @returns The logs that were deleted, or with `validateOnly` would be. */
+export type SetAsideLogs = Infer<typeof purgeSetAsideLogsResponse>["logs"];
+
+/** @returns The logs that were deleted, or with `validateOnly` all that are set aside. */
 export async function purgeSetAsideLogs(
   { cluster }: Admin,
   brokerId: number,
-  request: { readonly topics: string[]; readonly validateOnly: boolean },
-): Promise<Infer<typeof purgeSetAsideLogsResponse>["logs"]> {
+  request: Infer<typeof purgeSetAsideLogsRequest>,
+): Promise<SetAsideLogs> {
   const { errorCode, errorMessage, logs } = await cluster.callNode(
     brokerId,
     PURGE,

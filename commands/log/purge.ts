@@ -17,7 +17,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { purgeSetAsideLogs } from "./_set_aside_logs.ts";
+import { purgeSetAsideLogs, type SetAsideLogs } from "./_set_aside_logs.ts";
 
 export default command({
   details:
@@ -44,14 +44,16 @@ export default command({
     return withAdmin(context, flags, async (admin) => {
       const offline = await offlineBrokers(admin);
       if (offline !== null) context.incomplete(offline);
-      let results = await onAllBrokers(admin, topics, true);
+      let results = await listLogs(admin, topics);
       const found = results.flatMap(({ logs }) => logs);
       const isChecked = results.every(({ error }) => error === null);
       const deletes = isChecked && found.length > 0 && !flags["dry-run"];
       if (deletes) {
         const question = `Delete ${found.length} logs that are set aside?`;
         await requireConfirmation(context, flags.yes, question);
-        results = await onAllBrokers(admin, topics, false);
+        results = await Promise.all(
+          results.map((listed) => deleteLogs(admin, topics, listed)),
+        );
       }
       await printRows(context.out, flags.output, {
         columns: ["broker", "topic", "partition", "folder", "deleted"]
@@ -70,18 +72,58 @@ export default command({
   },
 });
 
-async function onAllBrokers(
+interface BrokerResult {
+  readonly broker: number;
+  readonly name: string;
+  readonly logs: SetAsideLogs;
+  readonly error: Error | null;
+}
+
+async function listLogs(
   admin: Admin,
   topics: string[],
-  validateOnly: boolean,
-) {
+): Promise<BrokerResult[]> {
   const { nodes } = await admin.describeCluster();
-  return await Promise.all(nodes.map(async ({ id }) => ({
-    broker: id,
-    name: `broker ${id}`,
-    ...await purgeSetAsideLogs(admin, id, { topics, validateOnly }).then(
-      (logs) => ({ logs, error: null }),
-      (error) => ({ logs: [], error: asError(error) }),
-    ),
-  })));
+  const request = { topics, folders: [], validateOnly: true };
+  return await Promise.all(
+    nodes.map(({ id }) => resultOf(id, purgeSetAsideLogs(admin, id, request))),
+  );
+}
+
+/** Deletes only the listed folders. A log that was set aside since then is kept, and is an error. */
+async function deleteLogs(
+  admin: Admin,
+  topics: string[],
+  { broker, logs }: BrokerResult,
+): Promise<BrokerResult> {
+  const folders = logs.map(({ folder }) => folder);
+  const send = (validateOnly: boolean): Promise<BrokerResult> =>
+    resultOf(
+      broker,
+      purgeSetAsideLogs(admin, broker, { topics, folders, validateOnly }),
+    );
+  const deleted = await send(false);
+  if (deleted.error !== null) return deleted;
+  const left = await send(true);
+  const kept = left.logs.map(({ folder }) => folder).filter((folder) =>
+    !folders.includes(folder)
+  );
+  const error = kept.length === 0 ? left.error : new Error(
+    `kept ${
+      kept.join(", ")
+    }, set aside after the logs were listed: check with --dry-run, and run this again`,
+  );
+  return { ...deleted, error };
+}
+
+async function resultOf(
+  broker: number,
+  call: Promise<SetAsideLogs>,
+): Promise<BrokerResult> {
+  const name = `broker ${broker}`;
+  try {
+    return { broker, name, logs: await call, error: null };
+  } catch (error) {
+    return { broker, name, logs: [], error: asError(error) };
+  }
 }

@@ -396,7 +396,11 @@ export const newerRequests: readonly AccessRequest[] = [
     allowPartial: false,
   }),
   request("PurgeDeletedTopics", 0, { names: ["secret"] }),
-  request("PurgeSetAsideLogs", 0, { topics: ["secret"], validateOnly: true }),
+  request("PurgeSetAsideLogs", 0, {
+    topics: ["secret"],
+    folders: [],
+    validateOnly: true,
+  }),
   request("PauseCommits", 0, { durationMs: 0 }),
   request("DescribeBackupClaims", 0, {}),
   request("AlterBackupClaims", 0, { version: 0, records: [] }),

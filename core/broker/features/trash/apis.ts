@@ -151,13 +151,16 @@ export const purgeSetAsideLogs = serve(
     versions: [0, 0],
     requires: "each",
     handle: async (
-      { topics, validateOnly },
+      { topics, folders, validateOnly },
       { broker, authorizer }: HandlerContext<Uses>,
     ) => {
       for (const name of topics) authorizer.need("Delete", "Topic", name);
-      const logs = await broker.features.get(TrashAdmin)
+      const found = await broker.features.get(TrashAdmin)
         .setAsideLogs(new Set(topics));
-      for (const log of validateOnly ? [] : logs) await log.remove();
+      if (validateOnly) return { ...OK, logs: found };
+      const confirmed = new Set(folders);
+      const logs = found.filter(({ folder }) => confirmed.has(folder));
+      for (const log of logs) await log.remove();
       return { ...OK, logs };
     },
     failure: (failure) => ({ ...OK, ...failure, logs: [] }),

@@ -104,6 +104,8 @@ export const purgeSetAsideLogsRequest = message({
   flexibleSince: 0,
   fields: {
     topics: { array: "string" },
+    /** Only these folders are deleted. `validateOnly` ignores them, and lists all. */
+    folders: { array: "string" },
     validateOnly: "bool",
   },
 });
