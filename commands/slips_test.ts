@@ -90,7 +90,7 @@ test(
       3,
     );
 
-    await cluster.kq("topic purge pay.v1:0 --all --yes");
+    await cluster.kq("topic purge pay.v1 --all --yes");
     await expect(
       "wait group g --lag 0",
       1,

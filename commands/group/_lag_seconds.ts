@@ -17,6 +17,7 @@ import {
   type GroupLag,
   type PartitionLag,
 } from "../../core/tools/admin/groups.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 
 /** The maximum wait for the records of all partitions. */
@@ -29,10 +30,11 @@ const FETCH_BYTES = "1024";
  * did not come in time, or have no timestamp, are left out.
  */
 export async function unreadAges(
-  host: Host,
+  context: CommandContext,
   config: ConfigTexts,
   partitions: readonly PartitionLag[],
 ): Promise<Map<string, number>> {
+  const { host } = context;
   const ages = new Map<string, number>();
   const behind = partitions.filter(({ lag }) => lag !== null && lag > 0);
   if (behind.length === 0) return ages;
@@ -71,10 +73,11 @@ export async function unreadAges(
       if (!seen.has(key) && !missing.has(key)) ages.set(key, 0);
     }
   } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
     // A user with only Describe permission on a topic still gets the lag in records.
-    const isRejected = error instanceof KafkaError &&
-      error.errorName === "TOPIC_AUTHORIZATION_FAILED";
-    if (!isRejected) throw error;
+    if (error.errorName !== "TOPIC_AUTHORIZATION_FAILED") {
+      context.incomplete(`the lag in seconds is unknown: ${error.message}`);
+    }
   } finally {
     consumer.close();
   }

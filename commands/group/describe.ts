@@ -25,6 +25,7 @@ import {
   groupLags,
   isActive,
   memberLabel,
+  offsetPastEnd,
   totalLag,
   unknownLag,
 } from "../../core/tools/admin/groups.ts";
@@ -90,7 +91,7 @@ export default command({
         const [ages, rates] = await Promise.all([
           Promise.all(
             found.map(({ partitions }) =>
-              unreadAges(context.host, config, partitions)
+              unreadAges(context, config, partitions)
             ),
           ),
           sampleMs === 0 || moving.length === 0
@@ -109,6 +110,10 @@ export default command({
         for (const { group: { group }, partitions } of found) {
           const unknown = unknownLag(partitions);
           if (unknown !== null) context.incomplete(`${group}: ${unknown}`);
+          const pastEnd = offsetPastEnd(partitions);
+          if (pastEnd !== null) {
+            context.note(`warning: group ${group}: ${pastEnd}`);
+          }
           const count = deletedUnread(partitions);
           if (count > 0) {
             context.note(

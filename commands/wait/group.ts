@@ -7,13 +7,20 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
+import {
+  partitionKey,
+  type TopicPartition,
+} from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { SHARE } from "../../core/tools/admin/group_positions.ts";
 import {
+  boundsOf,
   deletedUnread,
   groupLags,
   isActive,
+  offsetPastEnd,
+  type PartitionLag,
   totalLag,
   unknownLag,
 } from "../../core/tools/admin/groups.ts";
@@ -23,7 +30,9 @@ import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "A group that does not exist counts as empty, but not as stable " +
-    "or caught up.",
+    "or caught up.\n" +
+    "--lag covers all partitions of the group's topics. If its consumers assign themselves\n" +
+    "only some, pass --allow-partial.",
   args: [{ name: "GROUP", flag: "group", doc: "A group", many: true }],
   flags: {
     lag: {
@@ -72,7 +81,10 @@ export default command({
             : null) ??
             (lag === undefined
               ? null
-              : await tooFarBehind(context, admin, name, lag));
+              : await tooFarBehind(context, admin, name, {
+                lagMax: lag,
+                allowPartial: flags["allow-partial"],
+              }));
           if (reason !== null) return reason;
         }
         return null;
@@ -116,7 +128,10 @@ async function tooFarBehind(
   context: CommandContext,
   admin: Admin,
   name: string,
-  lagMax: number,
+  { lagMax, allowPartial }: {
+    readonly lagMax: number;
+    readonly allowPartial: boolean;
+  },
 ): Promise<string | null> {
   const [found] = await groupLags(admin, [name], "skip");
   if (found.error !== null) {
@@ -135,6 +150,14 @@ async function tooFarBehind(
       : `group ${name} has not committed offsets for all its partitions`;
   }
   if (lag > lagMax) return `group ${name} is ${lag} records behind`;
+  if (found.group.type !== SHARE && !allowPartial) {
+    const place = await unreadPartition(admin, found.partitions);
+    if (place !== undefined) {
+      return `group ${name} has not committed an offset in ${place.topic}:${place.partition} (--allow-partial ignores it)`;
+    }
+  }
+  const pastEnd = offsetPastEnd(found.partitions);
+  if (pastEnd !== null) context.incomplete(`group ${name}: ${pastEnd}`);
   const { discarded = 0, expired = 0 } = shareCountsOf(found.partitions) ?? {};
   if (discarded + expired > 0) {
     context.note(
@@ -149,6 +172,25 @@ async function tooFarBehind(
     }
   }
   return null;
+}
+
+/** A partition of the group's topics that may have records, but has neither an offset nor a member. */
+async function unreadPartition(
+  admin: Admin,
+  known: readonly PartitionLag[],
+): Promise<TopicPartition | undefined> {
+  const keys = new Set(known.map(partitionKey));
+  const topics = await admin.describeTopics([
+    ...new Set(known.map(({ topic }) => topic)),
+  ]);
+  const others = topics.flatMap(({ partitions }) => partitions).filter((
+    place,
+  ) => !keys.has(partitionKey(place)));
+  const bounds = await boundsOf(admin, others);
+  return others.find((place) => {
+    const { start, end, error } = bounds.get(partitionKey(place))!;
+    return error !== null || start !== end;
+  });
 }
 
 function isMissing(error: Error): boolean {

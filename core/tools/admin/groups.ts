@@ -266,6 +266,19 @@ export function deletedUnread(partitions: readonly PartitionLag[]): number {
   );
 }
 
+/** Names a committed offset that is past the end of its partition; `null` if there is none. */
+export function offsetPastEnd(
+  partitions: readonly PartitionLag[],
+): string | null {
+  const row = partitions.find(({ committed, end }) =>
+    committed !== null && end !== null && committed > end
+  );
+  return row === undefined
+    ? null
+    : `offset ${row.committed} is committed in ${row.topic}:${row.partition}, which ends at ${row.end}, ` +
+      "so new records may be skipped (see kq offset reset)";
+}
+
 export interface Bounds {
   readonly start: number | null;
   readonly end: number | null;
