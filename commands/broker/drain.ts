@@ -67,9 +67,11 @@ export default command({
       let plan = planDrain(placement, ids);
       noteCrowding(context, placement, plan);
       if (flags["dry-run"]) {
-        return await previewPlan(context, admin, plan, { ...flags, rate });
+        await previewPlan(context, admin, plan, { ...flags, rate });
+        return checkNoneStays(placement, ids);
       }
       const isExcluded = await openBrokers(admin, ids, false);
+      if (isExcluded) noteOffline(context, placement, ids);
       for (let round = 0; round < ROUNDS_MAX; round++) {
         const begun = leavingOf(placement, ids);
         if (plan.moves.length + begun.length === 0) break;
@@ -79,10 +81,12 @@ export default command({
           rate,
           again: `kq broker drain ${text}`,
         });
-        if (exitCode !== ExitCode.DONE || flags.detach) return exitCode;
+        if (exitCode !== ExitCode.DONE) return exitCode;
+        if (flags.detach) return checkNoneStays(placement, ids);
         placement = await readPlacement(admin);
         plan = planDrain(placement, ids);
       }
+      checkNoneStays(placement, ids);
       const duties = await remainingDuties(admin, ids);
       return reportResult(context, placement, { ids, isExcluded, duties });
     });
@@ -118,6 +122,36 @@ function leavingOf(
     move.removingReplicas.some((id) => ids.includes(id)) &&
     !targetOf(move).some((id) => ids.includes(id))
   );
+}
+
+/** Only a running broker can be cordoned. */
+function noteOffline(
+  { note }: CommandContext,
+  { brokers, unreported }: Placement,
+  ids: readonly number[],
+): void {
+  for (const id of ids) {
+    const isOnline = brokers.some((broker) => broker.id === id) &&
+      !unreported.includes(id);
+    if (isOnline) continue;
+    note(
+      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it`,
+    );
+  }
+}
+
+/** @throws {ExitError} If a reassignment in progress, which the plan skips, targets these brokers. */
+function checkNoneStays({ moving }: Placement, ids: readonly number[]): void {
+  for (const move of moving) {
+    const id = targetOf(move).find((id) => ids.includes(id));
+    if (id === undefined) continue;
+    throw new ExitError(
+      ExitCode.FAILED,
+      `${partitionKey(move)} will stay on broker ${id}, ` +
+        "because another reassignment is in progress: wait for that (kq reassign status) " +
+        "or cancel it (kq reassign cancel), and drain again",
+    );
+  }
 }
 
 function checkKnown(

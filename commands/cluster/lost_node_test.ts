@@ -78,6 +78,7 @@ Deno.test("drain empties a dead broker that is still registered", () =>
     powerOff(world, 1);
     const { exitCode, stderr } = await kq(world, "broker drain 1");
     equal(exitCode, 0, stderr);
+    match(stderr, /broker 1 does not respond: if it returns, drain it again/);
     match(stderr, /broker 1: no replicas left\nnode 1 is still a voter/);
   }));
 

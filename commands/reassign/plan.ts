@@ -12,6 +12,7 @@ import {
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import { writeFileUnsynced } from "../../core/log/replace_file.ts";
 import {
@@ -125,6 +126,16 @@ export default command({
       }
       noteLeftOut(context, placement, isChosen);
       const factor = flags["replication-factor"] ?? null;
+      const missed = chosen.find(({ isFixed, replicas }) =>
+        isFixed && ((factor !== null && replicas.length !== factor) ||
+          (holders !== null && replicas.some((id) => !holders.includes(id))))
+      );
+      if (missed !== undefined) {
+        context.incomplete(
+          `${partitionKey(missed)} will not have the requested replicas: ` +
+            "plan again after its reassignment",
+        );
+      }
       const plan = withPlanErrors(() =>
         planReassignment(
           chosen,

@@ -2,6 +2,8 @@
 // step.
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
@@ -12,13 +14,23 @@ import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
-/** @throws {ExitError} If that many replicas cannot be placed. */
+/** @throws {ExitError} If that many replicas cannot be placed, or a reassignment in progress has another count. */
 export async function planFactor(
   admin: Admin,
   names: readonly string[],
   factor: number,
 ): Promise<ReturnType<typeof planReassignment>> {
   const { brokers, partitions } = await readPlacement(admin);
+  const skipped = partitions.find(({ topic, isFixed, replicas }) =>
+    isFixed && names.includes(topic) && replicas.length !== factor
+  );
+  if (skipped !== undefined) {
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `cannot change the replication factor while ${partitionKey(skipped)} ` +
+        "is being reassigned: wait for that (kq reassign status), or cancel it (kq reassign cancel)",
+    );
+  }
   return withPlanErrors(() =>
     planReassignment(
       partitions.map((each) =>
@@ -43,7 +55,7 @@ export async function planFactor(
  * Starts the reassignment, and does not wait for the new replicas.
  *
  * @returns The errors of rejected topics, by name.
- * @throws {ExitError} If that many replicas cannot be placed.
+ * @throws {ExitError} As `planFactor` does.
  */
 export async function changeFactor(
   context: CommandContext,
