@@ -50,6 +50,32 @@ Deno.test("the margin of a cluster counts racks, or else machines", () => {
   ], ["machine", 0, []]);
 });
 
+Deno.test("a dedicated controller fails with its machine, and with the rack of a broker there", () => {
+  const lineOf = (...hosts: string[]) =>
+    describeTolerance(faultTolerance({
+      brokers: ["a", "a", "b", "c"].map((rack, id) => ({
+        id,
+        host: `m${id}`,
+        port: 9092,
+        rack,
+      })),
+      voters: hosts.map((host, index) => ({
+        id: 10 + index,
+        host,
+        isOnline: true,
+      })),
+      partitions: [],
+      minInSync: new Map(),
+    }))!;
+  match(lineOf("m0", "M1", "m2"), /, 0 rack failures \([^)]*\)$/);
+  match(lineOf("c1", "c1", "c2"), /, 0 rack failures \([^)]*\)$/);
+  match(lineOf("m1", "m2", "m3"), /, 1 rack failure \([^)]*\)$/);
+  match(
+    lineOf("m1", "c1", "c2"),
+    /, 1 rack failure .*, if the dedicated controllers are in separate racks$/,
+  );
+});
+
 Deno.test("nodes with several brokers on one host survive no machine failure", () => {
   const ids = [1, 2, 3];
   const { nodes, domains } = faultTolerance({

@@ -25,6 +25,8 @@ export interface FaultTolerance {
   /** Both `null` in a cluster without partitions and voters. */
   readonly nodes: Margin | null;
   readonly domains: Margin | null;
+  /** Whether `domains` counts a voter's machine as a rack, because its rack is unknown. */
+  readonly assumesRacks: boolean;
   /** Partitions with two replicas in one domain or on one node, while another has none. */
   readonly sharingDomain: readonly DescribedPartition[];
 }
@@ -65,14 +67,15 @@ export function faultTolerance(
     keyOf: (id: number) => string,
     count: number,
   ) => new Set(replicas.map(keyOf)).size < Math.min(replicas.length, count);
-  // A dedicated controller has no rack.
-  const domainOf = (id: number): string =>
-    of.get(id) ?? (kind === "machine"
-      ? voters.find((each) =>
-        each.id === id
-      )?.host?.toLowerCase()
-      : null) ??
-      `node ${id}`;
+  // A dedicated controller reports no rack, so only its machine shows where it is.
+  const hostDomains = new Map(
+    brokers.map(({ id, host }) => [host.toLowerCase(), of.get(id)!]),
+  );
+  const hostOf = (id: number): string =>
+    voters.find((each) => each.id === id)?.host?.toLowerCase() ?? `node ${id}`;
+  const knownDomainOf = (id: number): string | undefined =>
+    of.get(id) ?? hostDomains.get(hostOf(id));
+  const domainOf = (id: number): string => knownDomainOf(id) ?? hostOf(id);
   const groups: Group[] = partitions.map((
     { topic, partition, replicas, isr },
   ) => ({
@@ -96,6 +99,10 @@ export function faultTolerance(
     domainCount,
     nodes: marginOf(groups, nodeOf),
     domains: marginOf(groups, domainOf),
+    assumesRacks: kind === "rack" &&
+      voters.some(({ id, isOnline }) =>
+        isOnline && knownDomainOf(id) === undefined
+      ),
     sharingDomain: partitions.filter(({ replicas }) =>
       isCrowded(replicas, domainOf, domainCount) ||
       isCrowded(replicas, nodeOf, nodes.length)
@@ -129,12 +136,15 @@ function marginOf(
 
 /** Such as `survives 1 more node failure (limit: orders:0), 0 rack failures (limit: orders:3)`. */
 export function describeTolerance(
-  { nodes, domains, domainKind }: FaultTolerance,
+  { nodes, domains, domainKind, assumesRacks }: FaultTolerance,
 ): string | null {
   if (nodes === null || domains === null) return null;
   const part = ({ failureCount, limitedBy }: Margin, what: string) =>
     `${failureCount} ${what} failure${
       failureCount === 1 ? "" : "s"
     } (limit: ${limitedBy})`;
-  return `survives ${part(nodes, "more node")}, ${part(domains, domainKind)}`;
+  return `survives ${part(nodes, "more node")}, ${part(domains, domainKind)}` +
+    (assumesRacks && domains.failureCount > 0
+      ? ", if the dedicated controllers are in separate racks"
+      : "");
 }
