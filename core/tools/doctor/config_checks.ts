@@ -9,11 +9,12 @@ import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 
 /**
- * Settings that are specific to each broker: its identity, its addresses, its files, and
- * its part in a reassignment.
+ * Settings that are specific to each broker: its identity and role, its addresses, its
+ * files, and its part in a reassignment.
  */
 const OWN_KEYS = [
   /^(broker\.(id|rack)|node\.id|process\.roles|zookeeper\.connect)$/,
+  /^controller\.quorum\.auto\.join\.enable$/,
   /^new\.replicas\.enable$/,
   /(^|\.)(listeners|port|host|host\.name|dirs?|location|file|throttled\.rate)$/,
 ];
