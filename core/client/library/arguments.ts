@@ -48,6 +48,16 @@ const offsets = listOf(
 const options = optional(
   objectOf({ timeoutMs: optional(aNumber), validateOnly: optional(aBoolean) }),
 );
+/** For a change that has no dry run: it would be made despite `validateOnly`. */
+const withoutDryRun: Shape = (value, name) => {
+  if (isObject(value) && value.validateOnly === true) {
+    throw new TypeError(
+      `${name}.validateOnly is not supported: this method has no dry run`,
+    );
+  }
+  return options(value, name);
+};
+const acknowledgeType = oneOf("accept", "release", "reject", "renew");
 const assignments = optional(listOf(listOf(anInteger)));
 const resource = objectOf({ type: anInteger, name: aString });
 const settings: Shape = (value, name) =>
@@ -130,10 +140,14 @@ export const GROUP_CONSUMER_ARGUMENTS: Signatures<GroupConsumer> = {
   ...CONSUMER_ARGUMENTS,
   subscribe: {
     topics: subscription,
-    listener: optional(objectOf({
+    listener: optional(exactly({
       onAssigned: optional(aFunction),
       onRevoked: optional(aFunction),
       onLost: optional(aFunction),
+    }, {
+      onPartitionsAssigned: "onAssigned",
+      onPartitionsRevoked: "onRevoked",
+      onPartitionsLost: "onLost",
     })),
   },
   committed: { partitions, options },
@@ -154,7 +168,8 @@ export const SHARE_CONSUMER_ARGUMENTS: Signatures<ShareConsumer> = {
       delivery(value, name);
       return value;
     },
-    type: optional(oneOf("accept", "release", "reject", "renew")),
+    type: (value, name) =>
+      value === undefined ? value : acknowledgeType(value, name),
   },
   close: { options },
 };
@@ -170,7 +185,9 @@ export const ADMIN_ARGUMENTS: Signatures<Admin> = {
     }, TOPIC_ALIASES)),
     options,
   },
-  deleteTopics: { names, options },
+  deleteTopics: { names, options: withoutDryRun },
+  undeleteTopic: { name: aString, options: withoutDryRun },
+  purgeDeletedTopics: { names, options: withoutDryRun },
   createPartitions: {
     topics: listOf(
       exactly(
@@ -183,10 +200,17 @@ export const ADMIN_ARGUMENTS: Signatures<Admin> = {
   listTopics: { options },
   describeTopics: { names, options },
   listPartitionReassignments: { options },
-  alterPartitionReassignments: { reassignments: partitions, options },
-  electLeaders: { type: aString, partitions: optional(partitions), options },
+  alterPartitionReassignments: {
+    reassignments: partitions,
+    options: withoutDryRun,
+  },
+  electLeaders: {
+    type: oneOf("preferred", "unclean"),
+    partitions: optional(partitions),
+    options: withoutDryRun,
+  },
   replicaEndOffsets: { brokerId: anInteger, partitions, options },
-  alterReplicaLogDirs: { replicas: partitions, options },
+  alterReplicaLogDirs: { replicas: partitions, options: withoutDryRun },
   describeConfigs: { resources: listOf(resource), options },
   incrementalAlterConfigs: {
     resources: listOf(objectOf({
@@ -205,40 +229,56 @@ export const ADMIN_ARGUMENTS: Signatures<Admin> = {
     resources: listOf(objectOf({ resource, configs: settings })),
     options,
   },
-  deleteRecords: { partitions, options },
-  compactPartitions: { partitions, options },
+  deleteRecords: { partitions, options: withoutDryRun },
+  compactPartitions: { partitions, options: withoutDryRun },
   readMbeans: { brokerId: anInteger, names, options },
   describeCompaction: { partitions, options },
-  listOffsets: { queries, options },
+  listOffsets: {
+    queries,
+    options: optional(
+      objectOf({
+        timeoutMs: optional(aNumber),
+        isolationLevel: optional(oneOf("read_committed", "read_uncommitted")),
+      }),
+    ),
+  },
   describeCluster: { options },
   describeLogDirs: { options },
   apiVersions: { options },
   listGroups: { options },
   describeGroups: { groupIds: names, options },
-  deleteGroups: { groupIds: names, options },
+  deleteGroups: { groupIds: names, options: withoutDryRun },
   describeMembers: { groupId: aString, options },
-  removeMembers: { groupId: aString, members: listOf(anObject), options },
+  removeMembers: {
+    groupId: aString,
+    members: listOf(anObject),
+    options: withoutDryRun,
+  },
   listGroupOffsets: {
     queries: listOf(objectOf({ group: aString })),
     options,
   },
-  alterGroupOffsets: { groupId: aString, offsets, options },
-  deleteGroupOffsets: { groupId: aString, partitions, options },
+  alterGroupOffsets: { groupId: aString, offsets, options: withoutDryRun },
+  deleteGroupOffsets: { groupId: aString, partitions, options: withoutDryRun },
   listShareGroupOffsets: { groupIds: names, options },
-  alterShareGroupOffsets: { groupId: aString, offsets, options },
-  deleteShareGroupOffsets: { groupId: aString, topics: names, options },
+  alterShareGroupOffsets: { groupId: aString, offsets, options: withoutDryRun },
+  deleteShareGroupOffsets: {
+    groupId: aString,
+    topics: names,
+    options: withoutDryRun,
+  },
   listConfigResources: { types: listOf(anInteger), options },
   listTransactions: { options },
   describeTransactions: { transactionalIds: names, options },
   describeProducers: { partitions, options },
-  abortTransaction: { transaction: partition, options },
-  fenceProducers: { transactionalIds: names, options },
+  abortTransaction: { transaction: partition, options: withoutDryRun },
+  fenceProducers: { transactionalIds: names, options: withoutDryRun },
   listUsers: { options },
-  setPasswords: { users: listOf(anObject), options },
-  deleteUsers: { users: listOf(anObject), options },
+  setPasswords: { users: listOf(anObject), options: withoutDryRun },
+  deleteUsers: { users: listOf(anObject), options: withoutDryRun },
   describeAcls: { filter: anObject, options },
-  createAcls: { acls: listOf(anObject), options },
-  deleteAcls: { filter: anObject, options },
+  createAcls: { acls: listOf(anObject), options: withoutDryRun },
+  deleteAcls: { filter: anObject, options: withoutDryRun },
   describeQuotas: { options },
   alterQuotas: {
     entity: listOf(anObject),
