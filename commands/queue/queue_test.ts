@@ -363,3 +363,25 @@ scenario(
     );
   },
 );
+
+scenario(
+  "isolation.level=read_committed is rejected unless the share group has it",
+  async (scene) => {
+    const flags =
+      "t -g g --from-beginning -n 1 -X isolation.level=read_committed";
+    for (
+      const { exitCode, stderr } of [
+        await scene.attempt(`queue work ${flags}`, "", "true"),
+        await scene.attempt(`consume --share ${flags}`),
+      ]
+    ) {
+      equal(exitCode, 2);
+      match(
+        stderr,
+        /kq config set group g share.isolation.level=read_committed/,
+      );
+    }
+    await scene.kq("config set group g share.isolation.level=read_committed");
+    equal(await scene.kq(`consume --share ${flags}`), "good\n");
+  },
+);

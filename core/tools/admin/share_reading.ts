@@ -20,6 +20,7 @@ import { ExitCode } from "../cli/exit_code.ts";
 import { partitionKey } from "../../client/metadata.ts";
 
 const OFFSET_RESET = "share.auto.offset.reset";
+const ISOLATION_LEVEL = "share.isolation.level";
 
 /** How long no record must have arrived before the remaining lag is reported. */
 const REPORT_LAG_MS = 10_000;
@@ -92,9 +93,11 @@ export class ShareReader {
       }
       const resource = { type: ConfigResourceType.group, name: group };
       const [{ entries }] = await admin.describeConfigs([resource], {
-        keys: [OFFSET_RESET],
+        keys: [OFFSET_RESET, ISOLATION_LEVEL],
       });
-      const reset = entries[0]?.value;
+      const settings = new Map(entries.map(({ name, value }) => [name, value]));
+      this.#checkIsolationLevel(settings.get(ISOLATION_LEVEL) ?? null);
+      const reset = settings.get(OFFSET_RESET);
       if (fromBeginning && reset !== "earliest") {
         const changes = [{
           name: OFFSET_RESET,
@@ -194,6 +197,23 @@ export class ShareReader {
 
   close(): Promise<void> {
     return this.consumer.close({ timeoutMs: LAST_WAIT_MS });
+  }
+
+  /** @param ofGroup The level that applies; `null` if the group's settings cannot be read. */
+  #checkIsolationLevel(ofGroup: string | null): void {
+    const { config, group } = this.#reading;
+    const wanted = config.get("isolation.level")?.trim().toLowerCase();
+    if (wanted !== "read_committed" || ofGroup === wanted) return;
+    const problem = "isolation.level does not apply to a share group";
+    const fix = `kq config set group ${group} ${ISOLATION_LEVEL}=${wanted}`;
+    if (ofGroup !== null) {
+      throw new UsageError(
+        `${problem}, so ${group} would receive aborted records: run ${fix}`,
+      );
+    }
+    this.#context.note(
+      `${problem}, and the settings of ${group} cannot be read; it needs ${fix}`,
+    );
   }
 
   async #isBlocked(): Promise<boolean> {
