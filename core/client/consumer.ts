@@ -502,6 +502,14 @@ export class Consumer {
     );
   }
 
+  /** See `TopicIdLookup`. */
+  protected topicIdOf(entry: OffsetToCommit): string {
+    const position = this.#positions.get(partitionKey(entry));
+    if (position === undefined) return NO_TOPIC_ID;
+    return position.topicIdOf(entry.offset) ??
+      this.#watch.topic(entry.topic)?.topicId ?? NO_TOPIC_ID;
+  }
+
   /** Notes that the application has committed offsets itself. */
   protected noteCommitted(offsets: readonly OffsetToCommit[]): void {
     for (const each of offsets) {

@@ -26,6 +26,10 @@ import {
   readConsumerSettings,
 } from "./consumer/consumer_settings.ts";
 import { ClassicMember } from "./group/classic_member.ts";
+import {
+  type TopicIdLookup,
+  topicIdLookups,
+} from "./group/commit_topic_ids.ts";
 import type { CommittedOffset, OffsetToCommit } from "./group/group_offsets.ts";
 import { GroupSubscription } from "./group/group_subscription.ts";
 import { HeartbeatMember } from "./group/heartbeat_member.ts";
@@ -130,6 +134,7 @@ export class GroupConsumer extends Consumer {
   readonly #member: Membership;
   readonly #commits: OffsetCommits;
   readonly #starts: StartOffsets;
+  readonly #topicIdOf: TopicIdLookup = (entry) => this.topicIdOf(entry);
   #subscription: GroupSubscription | null = null;
   #listener: RebalanceListener = {};
   /** The last assignment, and its generation. */
@@ -197,6 +202,7 @@ export class GroupConsumer extends Consumer {
    */
   groupMetadata(): ConsumerGroupMetadata {
     this.#noteMember();
+    topicIdLookups.set(this.#metadata, this.#topicIdOf);
     return this.#metadata;
   }
 
@@ -511,7 +517,11 @@ export class GroupConsumer extends Consumer {
     this.#commitAtMs = this.#nowMs() + commitIntervalMs;
     if (this.#subscription !== null && this.generationId < 0) return;
     // A retry could overwrite a later commit.
-    const options = { deadlineMs: this.cluster.deadline(), retries: false };
+    const options = {
+      deadlineMs: this.cluster.deadline(),
+      retries: false,
+      topicIdOf: this.#topicIdOf,
+    };
     this.#commits.commit(this.positions(), options).catch(() => {
       // The next automatic commit covers all positions.
       this.#commitAtMs = Math.min(
@@ -538,6 +548,7 @@ export class GroupConsumer extends Consumer {
         deadlineMs,
         retries: true,
         rebalanceMs: this.#settings.heartbeatIntervalMs,
+        topicIdOf: this.#topicIdOf,
       });
     } catch {
       // The partitions' next owner starts at the last commit.
@@ -563,7 +574,10 @@ export class GroupConsumer extends Consumer {
           "not currently a member, and other members may own its partitions",
       );
     }
-    await this.#commits.commit(list, options);
+    await this.#commits.commit(list, {
+      ...options,
+      topicIdOf: this.#topicIdOf,
+    });
     this.noteCommitted(list);
   }
 

@@ -73,6 +73,9 @@ export class PartitionPosition implements TopicPartition {
   #hindrance: Hindrance | null = null;
   /** All ids seen so far: brokers may report the former one for a while. */
   readonly #topicIds = new Set<string>();
+  #topicId: string | null = null;
+  /** The topic's id when the application last read; it outlasts a recreation. */
+  #readTopicId: string | null = null;
   #startsAtCommitted = false;
   /** The leader epoch under which the position was last validated. */
   #validEpoch = -1;
@@ -148,9 +151,16 @@ export class PartitionPosition implements TopicPartition {
   noteTopic(topicId: string): void {
     if (this.#topicIds.has(topicId)) return;
     this.#topicIds.add(topicId);
+    this.#topicId = topicId;
     if (this.#topicIds.size === 1) return;
     this.observer?.onRecreated();
     this.requestReset({ timestampMs: OffsetAt.earliest });
+  }
+
+  /** The id of the topic that an offset of the application belongs to; `null` if none is known. */
+  topicIdOf(offset: number): string | null {
+    const isCurrent = offset === 0 || offset === this.#offset;
+    return isCurrent ? this.#topicId : this.#readTopicId ?? this.#topicId;
   }
 
   /** Sets the position, and drops the buffered records. */
@@ -206,6 +216,7 @@ export class PartitionPosition implements TopicPartition {
 
   /** Records how far the application has consumed. */
   advance(offset: number, offsetEpoch: number): void {
+    this.#readTopicId = this.#topicId;
     this.#offset = offset;
     if (offsetEpoch < 0) return;
     this.#offsetEpoch = offsetEpoch;

@@ -1,7 +1,6 @@
 // Commits and fetches a group's offsets.
 //
-// Both requests identify topics by name here; from version 10 on they would use topic
-// ids.
+// Both requests identify topics by name up to version 9, and then by id.
 //
 // Source: Kafka protocol guide, "OffsetCommit", "OffsetFetch"; KIP-447 (stable
 // offsets), KIP-709 (several groups at once).
@@ -23,7 +22,12 @@ import type { Lane } from "../broker_pool.ts";
 import { errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type { CoordinatorResult } from "../coordinator_calls.ts";
-import { partitionKey, type TopicPartition } from "../metadata.ts";
+import { NO_TOPIC_ID, partitionKey, type TopicPartition } from "../metadata.ts";
+import {
+  hasTopicIds,
+  type TopicIdLookup,
+  topicNameOf,
+} from "./commit_topic_ids.ts";
 
 const OFFSET_COMMIT = exchange(offsetCommitRequest, offsetCommitResponse);
 const OFFSET_FETCH = exchange(offsetFetchRequest, offsetFetchResponse);
@@ -83,31 +87,59 @@ interface OffsetCall {
   readonly lane?: Lane;
 }
 
+/** One topic of an OffsetCommit or TxnOffsetCommit request. */
+export interface CommitTopic {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitions: {
+    readonly partitionIndex: number;
+    readonly committedOffset: Int64;
+    readonly committedLeaderEpoch: number;
+    readonly committedMetadata: string;
+  }[];
+}
+
+/** Groups offsets by topic. After a topic is recreated, its name may appear with two ids. */
+export function commitTopics(
+  offsets: readonly OffsetToCommit[],
+  topicIdOf?: TopicIdLookup,
+): CommitTopic[] {
+  const topics = new Map<string, CommitTopic>();
+  for (const entry of offsets) {
+    const topicId = topicIdOf?.(entry) ?? NO_TOPIC_ID;
+    const key = `${topicId}:${entry.topic}`;
+    const topic = topics.get(key) ??
+      { name: entry.topic, topicId, partitions: [] };
+    topics.set(key, topic);
+    topic.partitions.push({
+      partitionIndex: entry.partition,
+      committedOffset: exactOffset(entry),
+      committedLeaderEpoch: entry.leaderEpoch ?? -1,
+      committedMetadata: entry.metadata ?? "",
+    });
+  }
+  return [...topics.values()];
+}
+
 /** Commits offsets, without retries. */
 export async function sendOffsetCommit(
   cluster: Cluster,
   committer: Committer,
   offsets: readonly OffsetToCommit[],
   call: OffsetCall,
+  topicIdOf?: TopicIdLookup,
 ): Promise<CommitResult[]> {
+  const topics = commitTopics(offsets, topicIdOf);
   const response = await cluster.callNode(call.nodeId, OFFSET_COMMIT, {
     groupId: committer.group,
     generationIdOrMemberEpoch: committer.generationId,
     memberId: committer.memberId,
     groupInstanceId: committer.instanceId,
-    topics: [...byTopic(offsets)].map(([name, partitions]) => ({
-      name,
-      partitions: partitions.map((entry) => ({
-        partitionIndex: entry.partition,
-        committedOffset: exactOffset(entry),
-        committedLeaderEpoch: entry.leaderEpoch ?? -1,
-        committedMetadata: entry.metadata ?? "",
-      })),
-    })),
-  }, { ...call, versionMax: NAMED_VERSION_MAX });
-  return response.topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, errorCode }) => ({
-      topic: name,
+    topics,
+  }, hasTopicIds(topics) ? call : { ...call, versionMax: NAMED_VERSION_MAX });
+  return response.topics.flatMap((topic) =>
+    topic.partitions.map(({ partitionIndex, errorCode }) => ({
+      topic: topicNameOf(topic, topics),
       partition: partitionIndex,
       error: errorOfCode(errorCode),
     }))

@@ -7,14 +7,16 @@ import { asError, ClusterUnreachableError } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { isCoordinatorFailure } from "../coordinator_calls.ts";
 import {
+  type CommitResult,
   type CommittedOffset,
   offsetsByKey,
   type OffsetToCommit,
   sendOffsetCommit,
   sendOffsetFetch,
 } from "./group_offsets.ts";
+import type { TopicIdLookup } from "./commit_topic_ids.ts";
 import { isExpulsion, type Membership } from "./membership.ts";
-import { partitionKey, type TopicPartition } from "../metadata.ts";
+import { NO_TOPIC_ID, partitionKey, type TopicPartition } from "../metadata.ts";
 import type { PartitionPosition } from "../consumer/position.ts";
 import { failLookup } from "../consumer/offset_finder.ts";
 
@@ -36,7 +38,7 @@ export class OffsetCommits {
    *
    * @param options `retries`: false gives up at the first failure. `rebalanceMs`: keeps
    * retrying for this long during a rebalance; for partitions that this member keeps
-   * meanwhile.
+   * meanwhile. `topicIdOf`: offsets of a topic that was recreated are dropped, with a warning.
    * @throws {KafkaError} `REBALANCE_IN_PROGRESS` if the commit has to wait for the next
    * poll; `UNKNOWN_MEMBER_ID`, `ILLEGAL_GENERATION`, `FENCED_INSTANCE_ID`,
    * `FENCED_MEMBER_EPOCH` if other members may own the partitions by now; otherwise a
@@ -48,12 +50,19 @@ export class OffsetCommits {
       readonly deadlineMs: number;
       readonly retries: boolean;
       readonly rebalanceMs?: number;
+      readonly topicIdOf?: TopicIdLookup;
     },
   ): Promise<void> {
     if (offsets.length === 0) return;
     const { deadlineMs } = options;
     const { monotonicMs } = this.#clock;
     const sharedByMs = monotonicMs() + (options.rebalanceMs ?? 0);
+    // A retry must not take the id of a topic that was recreated meanwhile.
+    const topicIds = new Map(
+      offsets.map((each) => [partitionKey(each), options.topicIdOf?.(each)]),
+    );
+    const topicIdOf = (place: TopicPartition): string =>
+      topicIds.get(partitionKey(place)) ?? NO_TOPIC_ID;
     let as = this.#member.committer;
     for (let attempt = 1;; attempt++) {
       let failure: Error;
@@ -62,8 +71,8 @@ export class OffsetCommits {
         const results = await sendOffsetCommit(this.#cluster, as, offsets, {
           nodeId,
           deadlineMs,
-        });
-        const failed = results.find(({ error }) => error !== null);
+        }, topicIdOf);
+        const [failed] = await this.#failures(results, topicIdOf, deadlineMs);
         if (failed === undefined) return;
         failure = rejected(failed, failed.error!, as.group);
         if (isExpulsion(failed.error!)) {
@@ -156,6 +165,40 @@ export class OffsetCommits {
     return isCoordinatorFailure(error) || isStale(error) ||
       this.#isRebalancing(error) || this.#member.isLost ||
       (error instanceof KafkaError && isExpulsion(error));
+  }
+
+  /**
+   * The results that fail a commit. Those of a recreated topic do not: the offsets would have
+   * been deleted with the topic if the commit had come earlier.
+   */
+  async #failures(
+    results: readonly CommitResult[],
+    topicIdOf: (place: TopicPartition) => string,
+    deadlineMs: number,
+  ): Promise<CommitResult[]> {
+    const failed = results.filter(({ error }) => error !== null);
+    const others = failed.filter(({ error }) =>
+      error!.errorName !== "UNKNOWN_TOPIC_ID"
+    );
+    if (failed.length === 0 || others.length > 0) return others;
+    const names = [...new Set(failed.map(({ topic }) => topic))];
+    const { topics } = await this.#cluster.fetchMetadata(names, { deadlineMs });
+    const missing = failed.filter((place) =>
+      !topics.some(({ name, topicId }) =>
+        name === place.topic && topicId !== NO_TOPIC_ID &&
+        topicId !== topicIdOf(place)
+      )
+    );
+    if (missing.length === 0) {
+      this.#cluster.host.warn?.(
+        `Offsets of ${
+          names.join(", ")
+        } are not committed for group ${this.#member.committer.group}: ` +
+          "the topic was deleted and recreated after they were read",
+      );
+    }
+    const error = new KafkaError("UNKNOWN_TOPIC_OR_PARTITION");
+    return missing.map((place) => ({ ...place, error }));
   }
 
   /** True if another commit may go through once this member has joined. */

@@ -36,7 +36,16 @@ import { asError, errorOfCode } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import { KeyType } from "../coordinator_calls.ts";
 import { CoordinatorNode } from "../coordinator_node.ts";
-import { exactOffset, type OffsetToCommit } from "../group/group_offsets.ts";
+import {
+  hasTopicIds,
+  topicIdLookups,
+  topicNameOf,
+} from "../group/commit_topic_ids.ts";
+import {
+  type CommitTopic,
+  commitTopics,
+  type OffsetToCommit,
+} from "../group/group_offsets.ts";
 import { type TopicPartition } from "../metadata.ts";
 import {
   decideFailure,
@@ -242,7 +251,11 @@ export class TransactionCalls {
     limits: StepLimits,
   ): Promise<StepOutcome<void>> {
     const { group, offsets, isNewer } = commit;
-    const { min, max: versionMax } = offsetCommitVersions(isNewer);
+    const topics = commitTopics(offsets, topicIdLookups.get(group));
+    const { min, max: versionMax } = offsetCommitVersions(
+      isNewer,
+      hasTopicIds(topics),
+    );
     return this.#until({
       ...limits,
       name: "TxnOffsetCommit",
@@ -264,14 +277,14 @@ export class TransactionCalls {
                   "(pass only the group id)",
               });
             }
-            return this.#offsetRequest(producer, group, offsets);
+            return this.#offsetRequest(producer, group, topics);
           },
           { deadlineMs, versionMax },
         );
         throwFirst(
-          response.topics.flatMap(({ name, partitions }) =>
-            partitions.map(({ partitionIndex, errorCode }) => ({
-              place: `${name}-${partitionIndex}`,
+          response.topics.flatMap((topic) =>
+            topic.partitions.map(({ partitionIndex, errorCode }) => ({
+              place: `${topicNameOf(topic, topics)}-${partitionIndex}`,
               errorCode,
             }))
           ),
@@ -390,7 +403,7 @@ export class TransactionCalls {
   #offsetRequest(
     producer: ProducerEpoch,
     group: ConsumerGroupMetadata,
-    offsets: readonly OffsetToCommit[],
+    topics: CommitTopic[],
   ) {
     return {
       transactionalId: this.#transactionalId,
@@ -399,15 +412,7 @@ export class TransactionCalls {
       generationIdOrMemberEpoch: group.generationId ?? -1,
       memberId: group.memberId ?? "",
       groupInstanceId: group.groupInstanceId ?? null,
-      topics: [...byTopic(offsets)].map(([name, partitions]) => ({
-        name,
-        partitions: partitions.map((entry) => ({
-          partitionIndex: entry.partition,
-          committedOffset: exactOffset(entry),
-          committedLeaderEpoch: entry.leaderEpoch ?? -1,
-          committedMetadata: entry.metadata ?? "",
-        })),
-      })),
+      topics,
     };
   }
 }

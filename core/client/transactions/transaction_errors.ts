@@ -70,6 +70,7 @@ const VERDICTS: ReadonlyMap<string, FailureVerdict> = new Map([
 
 /** TxnOffsetCommit errors that an abort resolves: the group has rebalanced. */
 const GROUP_HAS_MOVED: ReadonlySet<string> = new Set([
+  "GROUP_ID_NOT_FOUND",
   "UNKNOWN_MEMBER_ID",
   "ILLEGAL_GENERATION",
   "FENCED_INSTANCE_ID",
@@ -93,6 +94,10 @@ export function decideFailure(
     // A leader also returns this if the coordinator aborted by itself; ending the
     // transaction shows whether there is another producer.
     return step === "Produce" ? "renew" : "fatal";
+  }
+  // The offsets are those of a deleted topic.
+  if (step === "TxnOffsetCommit" && errorName === "UNKNOWN_TOPIC_ID") {
+    return "abortable";
   }
   if (error.retriable) return "retry";
   switch (step) {

@@ -16,6 +16,8 @@ const NEWER = { produce: 12, offsetCommit: 5, end: 5 } as const;
 const FEATURE = { name: "transaction.version", level: 2 } as const;
 /** The first version of Produce that names a transaction. */
 const PRODUCE_VERSION_MIN = 3;
+/** The version of TxnOffsetCommit that names topics by id. */
+const OFFSET_COMMIT_BY_ID = 6;
 
 /** A range of equivalent versions, both inclusive. */
 export interface VersionSpan {
@@ -31,7 +33,13 @@ export function produceVersions(isNewer: boolean): VersionSpan {
   return span(PRODUCE_VERSION_MIN, NEWER.produce, isNewer);
 }
 
-export function offsetCommitVersions(isNewer: boolean): VersionSpan {
+export function offsetCommitVersions(
+  isNewer: boolean,
+  hasTopicIds: boolean,
+): VersionSpan {
+  if (isNewer && hasTopicIds) {
+    return { min: NEWER.offsetCommit, max: OFFSET_COMMIT_BY_ID };
+  }
   return span(0, NEWER.offsetCommit, isNewer);
 }
 

@@ -272,6 +272,8 @@ function serveOffsets(
       })),
     };
   });
+  // Later versions name topics by id.
+  broker.ranges.set(offsetCommitRequest.key!, [0, 9]);
   broker.serve(offsetFetchRequest, offsetFetchResponse, (request) => ({
     groups: request.groups.map(({ groupId, topics }) => ({
       groupId,

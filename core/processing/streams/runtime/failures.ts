@@ -19,6 +19,7 @@ export class LostPlace extends Error {
 
 /** The group has rebalanced, or the transaction coordinator has ended the transaction. */
 const OF_LOST_PLACE: ReadonlySet<string> = new Set([
+  "GROUP_ID_NOT_FOUND",
   "UNKNOWN_MEMBER_ID",
   "ILLEGAL_GENERATION",
   "REBALANCE_IN_PROGRESS",
