@@ -28,7 +28,13 @@ export async function copyToEnd(
   inputs: SqlInputs,
 ): Promise<void> {
   const { id, plan, sink: { topic } } = query;
-  const { producer } = await inputs.cluster.topics();
+  const topics = await inputs.cluster.topics();
+  const { producer } = topics;
+  if (!query.isInsert && (await topics.size(topic)).recordCount) {
+    inputs.context.note(
+      `topic ${topic} already has records, and ${id} appends to them; to replace them, delete the topic first`,
+    );
+  }
   const schemas = new QuerySchemas(inputs.schemas, query);
   const run = persistentQuery(await schemas.prepare(), inputs.scope);
   let count = 0;
