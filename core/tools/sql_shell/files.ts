@@ -15,7 +15,7 @@ import {
 } from "../../processing/sql/input/file_records.ts";
 import type { Source } from "../../processing/sql/plan/source.ts";
 import { occasionalPause } from "./pauses.ts";
-import type { Span } from "./topics.ts";
+import { type Span, withoutLaterRecords } from "./topics.ts";
 import { findParquetFiles, isParquetPath } from "./parquet_location.ts";
 import type { Scan } from "../../processing/sql/batch/table.ts";
 import { NO_BYTES } from "../../platform/base/bytes.ts";
@@ -44,7 +44,7 @@ export async function fileInput(
 > {
   const { disk } = context.host;
   const opener = (lists: () => Lists) => (span: Span) =>
-    inputOf(within(context, lists(), span));
+    withoutLaterRecords(inputOf(within(context, lists(), span)), span);
   if (!isParquetPath(disk, path)) {
     const file = openFile(
       disk,
@@ -114,7 +114,7 @@ async function* within(
     first ??= list[0]?.offset;
     const indexOf = (place: OffsetExpression) =>
       list.findIndex((record) => hasReached(record, place, first!));
-    // Rows without timestamps are all read, for example to be joined with a topic.
+    // Rows without timestamps are all read.
     const start: number =
       hasBegun || from.kind === "time" && list[0]?.timestampMs === 0
         ? 0

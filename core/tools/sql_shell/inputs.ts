@@ -2,10 +2,6 @@
 // columns.
 
 import type { CommandContext } from "../cli/command.ts";
-import {
-  type OffsetExpression,
-  parseOffset,
-} from "../cli/expressions/offset_expression.ts";
 import { printable } from "../cli/formats/rows.ts";
 import {
   type Input,
@@ -55,6 +51,7 @@ import {
 import type { Row } from "../../processing/values/sql_type.ts";
 import { fileInput } from "./files.ts";
 import type { SkippedPartitions } from "./skipped_partitions.ts";
+import { SourceSpans } from "./source_spans.ts";
 import type { Span, SqlTopics } from "./topics.ts";
 import { BoundedQuery } from "../../processing/sql/batch/bounded_query.ts";
 import { sourcesIn } from "../../processing/sql/batch/sources.ts";
@@ -78,17 +75,20 @@ export interface LocalCluster {
 
 type Named = Pick<SourceName, "name" | "at"> & Partial<SourceName>;
 
+/** Opens a file or a subquery. */
+type Opener = (span: Span, scan?: Scan) => Input;
+
 export class SqlInputs {
   readonly catalog = new Catalog();
   readonly surroundings: Surroundings;
   readonly schemas: Schemas;
   /** Functions that open files and subqueries, by name. */
-  readonly #others = new Map<string, (scan?: Scan) => Input | Promise<Input>>();
+  readonly #others = new Map<string, Opener>();
   readonly #closers: (() => void)[] = [];
   /** Undeclared sources, and whether they had records to infer columns from. */
   readonly #inferred = new Map<string, boolean>();
   /** For the current statement. */
-  readonly #asOf = new Map<string, OffsetExpression>();
+  #spans: SourceSpans;
   #hasEnd = false;
   /** Whether the statement writes to an existing topic, whose columns must be those of its schema. */
   #isInsert = false;
@@ -114,6 +114,7 @@ export class SqlInputs {
       cluster.registry,
       host.clock,
     );
+    this.#spans = this.#spansOf(null);
   }
 
   close(): void {
@@ -138,12 +139,14 @@ export class SqlInputs {
     this.#hasEnd = hasEnd;
     const wasInsert = this.#isInsert;
     this.#isInsert = "into" in statement;
-    this.#asOf.clear();
+    const hadAsOf = this.#spans.hasAsOf;
+    this.#spans = this.#spansOf("query" in statement ? statement.query : null);
     // Files and empty topics may have changed, and a declaration takes precedence over
     // inference.
     for (const [name, isSure] of this.#inferred) {
       if (
-        isSure && wasInsert === this.#isInsert &&
+        isSure && wasInsert === this.#isInsert && !hadAsOf &&
+        !this.#spans.hasAsOf &&
         !(hasEnd && statement.kind === "select") &&
         !(statement.kind === "create" && statement.name === name)
       ) {
@@ -189,7 +192,7 @@ export class SqlInputs {
     ) return false;
     const result = await runOnPrefix(
       query,
-      this.#spanOf(query.from.name),
+      this.#spans.of(query.from),
       this,
     );
     if (result === null) return await runInSinglePass(query, this, screen);
@@ -201,16 +204,17 @@ export class SqlInputs {
   /** All records of an undeclared source, with the columns of its prefix; `null` if it is empty. */
   async guess(from: SourceName, prefix: Prefix): Promise<Table | null> {
     const { name, at } = from;
-    this.#noteAsOf(from);
-    const span = this.#spanOf(name);
+    const span = this.#spans.of(from);
     if (!from.isFile) {
       const { source } = await topicInput(from, span, prefix, this);
-      return prefix.recordCount === 0 ? null : this.#table(source, true);
+      return prefix.recordCount === 0 ? null : this.#table(source, true, span);
     }
     // The columns of a file come from all its rows, also those outside the span.
-    if (span.from.kind !== "earliest" || span.to !== null) return null;
+    if (
+      span.from.kind !== "earliest" || span.to !== null || from.asOf !== null
+    ) return null;
     const file = await fileInput(this.context, name, at, { prefix });
-    return this.#table(file.source, file.hasMetadata, () => file.open(span));
+    return this.#table(file.source, file.hasMetadata, span, file.open);
   }
 
   /** Declares a source with the columns that the witnesses of all its records give. */
@@ -227,11 +231,12 @@ export class SqlInputs {
 
   /** Plans a bounded query whose sources have been prepared. */
   bounded(query: Query, times?: StepTimes): BoundedQuery {
-    const table = ({ name, at }: SourceName) =>
+    const table = (from: SourceName) =>
       this.#table(
-        this.catalog.source(name, at),
-        !this.#plainFiles.has(name),
-        this.#others.get(name),
+        this.catalog.source(from.name, from.at),
+        !this.#plainFiles.has(from.name),
+        this.#spans.of(from),
+        this.#others.get(from.name),
         times,
       );
     return this.#planned(() =>
@@ -243,16 +248,15 @@ export class SqlInputs {
     );
   }
 
-  /** @param open Opens a file or a subquery. */
   #table(
     source: Source,
     hasMetadata: boolean,
-    open?: (scan: Scan) => Input | Promise<Input>,
+    span: Span,
+    open?: Opener,
     times?: StepTimes,
   ): Table {
     const { interrupted, host: { clock } } = this.context;
     const { schemas, cluster } = this;
-    const span = this.#spanOf(source.name);
     return {
       source,
       hasMetadata,
@@ -260,7 +264,8 @@ export class SqlInputs {
       async *records(scan) {
         const arrivals = await openArrivals([source], {
           open: async () =>
-            open?.(scan) ?? (await cluster.topics()).open(source.topic, span),
+            open?.(span, scan) ??
+              (await cluster.topics()).open(source.topic, span),
           schemas,
           clock,
           hasEnd: true,
@@ -281,16 +286,9 @@ export class SqlInputs {
     }
   }
 
-  #noteAsOf({ name, asOf }: Named): void {
-    if (!asOf) return;
-    const nowMs = this.context.host.clock.wallMs();
-    this.#asOf.set(name, parseOffset(`@${asOf}`, nowMs));
-  }
-
   async #declare(named: Named, witnesses?: Witnesses): Promise<void> {
     const { name, isFile, query, rows, at } = named;
     if (rows) return;
-    this.#noteAsOf(named);
     if (this.catalog.sources.has(name)) return;
     this.#inferred.set(name, false);
     const source = query
@@ -332,18 +330,14 @@ export class SqlInputs {
     );
     for (const note of notes) this.context.note(printable(note));
     if (!hasMetadata) this.#plainFiles.add(path);
-    this.#others.set(
-      path,
-      (scan) =>
-        open({ ...this.#spanOf(path), from: this.cluster.span.from }, scan),
-    );
+    this.#others.set(path, open);
     return source;
   }
 
   async #topic(name: string, complete?: Witnesses): Promise<Source> {
     const topics = await this.cluster.topics();
     const topic = await topics.find(name);
-    const span = this.#spanOf(name);
+    const span = this.#spans.widest(name);
     const witnesses = complete ?? new Witnesses(name);
     const isBounded = span.untilEnd || span.to !== null;
     if (isBounded && complete === undefined) {
@@ -356,7 +350,7 @@ export class SqlInputs {
     let samples: readonly TopicRecord[] = witnesses.samples.length > 0
       ? witnesses.samples
       : await topics.sample(topic, span);
-    if (samples.length === 0 && !this.#hasEnd) {
+    if (samples.length === 0 && !isBounded) {
       const input = await topics.read(topic, {
         from: "earliest",
         hasEnd: false,
@@ -380,15 +374,14 @@ export class SqlInputs {
     return source;
   }
 
-  #spanOf(name: string): Span {
-    const { from, to } = this.cluster.span;
-    const isLatest = !this.#hasEnd &&
-      this.catalog.settingTexts.get("auto.offset.reset") === "latest";
-    return {
-      from: isLatest ? { kind: "latest" } : from,
-      to: this.#asOf.get(name) ?? to,
-      untilEnd: this.#hasEnd,
-    };
+  #spansOf(query: Query | null): SourceSpans {
+    return new SourceSpans(query, {
+      common: { ...this.cluster.span, untilEnd: this.#hasEnd },
+      startsAtLatest: !this.#hasEnd &&
+        this.catalog.settingTexts.get("auto.offset.reset") === "latest",
+      nowMs: this.context.host.clock.wallMs(),
+      plainFiles: this.#plainFiles,
+    });
   }
 
   plan(query: Query): QueryPlan {
@@ -416,7 +409,8 @@ export class SqlInputs {
 
   /** Whether a source is finite regardless of the command line. */
   readonly isFinite = ({ name }: Source): boolean =>
-    this.#others.has(name) || this.#asOf.has(name);
+    this.#others.has(name) ||
+    this.#spans.outermost(name).beforeMs !== undefined;
 
   hasEnd(plan: QueryPlan): boolean {
     return this.#hasEnd || sourcesOf(plan).every(this.isFinite);
@@ -426,7 +420,7 @@ export class SqlInputs {
     if (!this.#others.has(name)) {
       return await (await this.cluster.topics()).size(
         topic,
-        this.#spanOf(name),
+        this.#spans.widest(name),
       );
     }
     const info = name.startsWith("(")
@@ -444,8 +438,11 @@ export class SqlInputs {
   ): Promise<AsyncIterable<Arrivals>> {
     return openArrivals(sourcesOf(plan), {
       open: async ({ name, topic }) =>
-        this.#others.get(name)?.() ??
-          (await this.cluster.topics()).open(topic, this.#spanOf(name)),
+        this.#others.get(name)?.(this.#spans.outermost(name)) ??
+          (await this.cluster.topics()).open(
+            topic,
+            this.#spans.outermost(name),
+          ),
       schemas: this.schemas,
       clock: this.context.host.clock,
       hasEnd: this.hasEnd(plan),

@@ -5,7 +5,7 @@ import type { WaitContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import type { OffsetExpression } from "../cli/expressions/offset_expression.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
-import { Admin, createAdmin } from "../../client/admin.ts";
+import { Admin, ConfigResourceType, createAdmin } from "../../client/admin.ts";
 import type {
   TopicDescription,
   TopicListing,
@@ -30,6 +30,7 @@ import { likelyName } from "../../processing/sql/likely_name.ts";
 import type { UserCluster } from "../../processing/sql/server/authentication.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { planReading, type Reading } from "../admin/read_plan.ts";
+import { ifAvailable } from "../admin/replica_status.ts";
 import { SkippedPartitions } from "./skipped_partitions.ts";
 import { TopicReading } from "./topic_reader.ts";
 import { LAST_WAIT_MS, lookingUp, waitLimits } from "../admin/wait_reporter.ts";
@@ -39,6 +40,26 @@ export interface Span {
   readonly from: OffsetExpression;
   readonly to: OffsetExpression | null;
   readonly untilEnd: boolean;
+  /** AS OF: only records with an earlier timestamp, at any offset. */
+  readonly beforeMs?: number;
+}
+
+/** Applies `Span.beforeMs` to an input. */
+export function withoutLaterRecords(input: Input, { beforeMs }: Span): Input {
+  if (beforeMs === undefined) return input;
+  return {
+    async next() {
+      for (let list; (list = await input.next()) !== null;) {
+        const earlier = list.filter(({ timestampMs }) =>
+          timestampMs < beforeMs
+        );
+        if (earlier.length > 0) return earlier;
+      }
+      return null;
+    },
+    order: () => input.order(),
+    close: () => input.close(),
+  };
 }
 
 /** The sample for column inference: this many of the first and of the last records of a few partitions. */
@@ -52,6 +73,8 @@ export class SqlTopics implements UserCluster {
   readonly #consumers = new Set<Consumer>();
   /** Consumers left over from bounded reads. */
   readonly #spare: Consumer[] = [];
+  /** The topics that AS OF has checked for compaction. */
+  readonly #policyChecked = new Set<string>();
   #producer: Producer | null = null;
 
   constructor(
@@ -126,7 +149,33 @@ export class SqlTopics implements UserCluster {
   }
 
   async open(topic: string, span: Span): Promise<Input> {
-    return this.#reading(await this.#plan(topic, span));
+    const readings = await this.#plan(topic, span);
+    if (span.beforeMs !== undefined) await this.#warnIfCompacted(topic);
+    return withoutLaterRecords(this.#reading(readings), span);
+  }
+
+  /** Compaction removes the earlier values that AS OF would read. */
+  async #warnIfCompacted(topic: string): Promise<void> {
+    if (this.#policyChecked.has(topic)) return;
+    this.#policyChecked.add(topic);
+    const described = await this.#lookUp(() =>
+      ifAvailable(
+        this.admin.describeConfigs([{
+          type: ConfigResourceType.topic,
+          name: topic,
+        }], { keys: ["cleanup.policy"] }),
+      )
+    );
+    const policy =
+      described[0]?.entries.find(({ name }) => name === "cleanup.policy")
+        ?.value ?? null;
+    if (policy !== null && !policy.includes("compact")) return;
+    const reason = policy === null
+      ? `cannot read cleanup.policy of topic ${topic}; if it is compacted,`
+      : `topic ${topic} is compacted, so`;
+    this.#context.note(
+      `${reason} AS OF may miss keys that were updated or deleted later; query a backup from that time with --backup`,
+    );
   }
 
   /** Some of the last and some of the first records of a span; of the whole topic if the span is empty. */

@@ -72,6 +72,12 @@ export class FromPlanner {
   /** @param left The sources before this one, whose rows an UNNEST repeats. */
   #source(source: SourceName, left?: From): From {
     const relation = this.#derived(source, left);
+    if (relation !== null && source.asOf !== null) {
+      throw new SqlError(
+        `AS OF needs record timestamps, and ${source.name} has none; put it after the topic inside WITH`,
+        source.at,
+      );
+    }
     const from: From = relation === null ? planScan(this.planner, source) : {
       plan: relation.plan,
       columns: relation.results.map((result) => ({
