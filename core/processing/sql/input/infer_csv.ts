@@ -4,6 +4,7 @@ import { cellReader, delimited } from "../formats/delimited.ts";
 import { type Format, RecordError } from "../formats/format.ts";
 import { CsvCells } from "./csv_cells.ts";
 import { familiarRows } from "./familiar_rows.ts";
+import { NumberPoints } from "./number_points.ts";
 import { RUN_ROW_COUNT, type Runs } from "./text_rows.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { ColumnNumbers } from "./inference_notes.ts";
@@ -47,6 +48,10 @@ export function inferCsv(
   const numbers = header.map(() => new ColumnNumbers(path));
   const cells = new CsvCells(delimiter, header.length, true);
   const hasTimes = header.map(() => false);
+  const points = header.map(() => new NumberPoints(path));
+  // Files with decimal commas use another delimiter.
+  const isPointUnclear = (index: number): boolean =>
+    delimiter !== "," && !points[index].hasDecimalPoint;
   const empty = { count: 0, line: 0 };
   const add = (record: TopicRecord) => {
     const { length } = record.value!;
@@ -60,11 +65,17 @@ export function inferCsv(
       if (!Number.isNaN(cells.number(index))) {
         types[index] = widened(known, cells.hasPoint ? DOUBLE : BIGINT);
         numbers[index].numberCount++;
+        if (cells.hasPoint && isPointUnclear(index)) {
+          points[index].add(cells.text(index), record.line!);
+        }
         continue;
       }
       const text = cells.text(index).trim();
       const type = cellType(text, delimiter);
       if (type === null) continue;
+      if (type === DOUBLE && isPointUnclear(index)) {
+        points[index].add(text, record.line!);
+      }
       if (type === BOOLEAN || type === STRING && !INTEGER.test(text)) {
         numbers[index].addText(text, record);
         hasTimes[index] ||= looksLikeTimestamp(text);
@@ -82,10 +93,19 @@ export function inferCsv(
   for (const list of read(runs)) {
     list.forEach(add);
     const isUndecided = types.some((type, index) =>
-      type === STRING && !numbers[index].isText
+      type === STRING && !numbers[index].isText ||
+      type === DOUBLE && isPointUnclear(index)
     );
     runs.pattern = isUndecided ? null : familiarRows(types, delimiter);
   }
+  const hasDecimalCommas = points.some((each, index) =>
+    each.hasDecimalComma && types[index] === DOUBLE
+  );
+  const ambiguousCells = points.map((each, index) =>
+    types[index] === DOUBLE && (hasDecimalCommas || delimiter === ";")
+      ? each.ambiguousCell
+      : null
+  );
   const values = header.map((cell, index) => {
     const text = cell.trim();
     const plain = /^[A-Za-z_][A-Za-z0-9_]*$/.test(text)
@@ -94,6 +114,9 @@ export function inferCsv(
     let name = plain === "" ? `COLUMN_${index + 1}` : plain;
     while (seen.has(name)) name += "_";
     seen.add(name);
+    if (hasDecimalCommas && ambiguousCells[index] !== null) {
+      return { name, type: STRING };
+    }
     return { name, type: hasTimes[index] ? TIME_TEXT : types[index] ?? STRING };
   });
   const isSpaced = header.length > 1 &&
@@ -122,13 +145,21 @@ export function inferCsv(
         ]
         : [],
       ...values.flatMap(({ name, type }, index) =>
-        numbers[index].notes(name, type)
+        ambiguousCells[index] === null
+          ? numbers[index].notes(name, type)
+          : [ambiguityNote(name, type, ambiguousCells[index])]
       ),
       ...empty.count === 0 ? [] : [
         `${path}: ${empty.count} row(s) have only empty cells and are read as NULLs (first: line ${empty.line})`,
       ],
     ],
   };
+}
+
+function ambiguityNote(name: string, type: SqlType, cell: string): string {
+  return type === STRING
+    ? `column ${name} is read as STRING, because the file has decimal commas and a point may separate thousands (first: ${cell}); REPLACE the separators, then CAST the column`
+    : `column ${name} is read with decimal points (first: ${cell}); if they separate thousands, remove them from the file`;
 }
 
 /** Whether there are columns of numbers, and the header has a number above each. */
