@@ -43,6 +43,8 @@ export interface ParquetTable {
 }
 
 const BATCH_ROW_COUNT = 1024;
+/** Two magic numbers and the length of the footer. */
+const FRAME_BYTES = 12;
 const FOOTER_BYTES = 64 * 1024;
 const same = <T>(value: T) => value;
 /** With these, statistics keep their physical values. */
@@ -70,6 +72,11 @@ async function openFile(source: ByteSource) {
   const slice = async (start: number, end = source.sizeBytes) =>
     new Uint8Array(await source.read(start, end - start)).buffer;
   try {
+    if (source.sizeBytes < FRAME_BYTES) {
+      throw new Error(
+        `it has only ${source.sizeBytes} bytes; wait for its writer, or remove it`,
+      );
+    }
     const metadata = await parquetMetadataAsync(
       { byteLength: source.sizeBytes, slice },
       {
