@@ -27,6 +27,12 @@ const FILES = {
   "names.csv": "name\nLee Bo\nx;y\n",
   "rows.csv": "1,2.5\n3,4.5\n",
   "mixed.ndjson": '// exported\n{"a":1}\n',
+  "grouped.csv": "count;price;weight\n1.000;1,5;1.250\n12;2,25;0.5\n",
+  "points.csv": "id;count\n1;1.000\n2;12\n",
+  "late_point.csv": "id;price\n1;1,5\n" + "2;3\n".repeat(40_000) + "3;1.000\n" +
+    "2;3\n".repeat(1000),
+  "wide.csv": "s\n\u{1f600}\n\uff5a\n",
+  "empty.parquet": "",
   "bad.csv": "a,b\n1,2\n3\n",
   "f.ts": `export const functions = [
     { signature: "TWICE(BIGINT) BIGINT", f: (n: bigint) => 2n * n },
@@ -37,6 +43,17 @@ const FILES = {
 };
 
 const CASES = [
+  ["select * from '@grouped.csv'", "1.000,1.5,1.25 12,2.25,0.5"],
+  ["select price from '@late_point.csv' where id = 3", "1.000"],
+  ["select ascii(s) from '@wide.csv' where s > chr(65370)", "128512"],
+  [
+    "select ascii(max(s)), ascii(min(greatest(s, chr(128512)))) from '@wide.csv'",
+    "128512,128512",
+  ],
+  [
+    "select lpad('😀b', 3, '*'), rpad('😀b', 1, '*'), rpad('a', 2, '😀'), split('😀b', '')[1], replace('ab', '', 'x')",
+    "*😀b,😀,a😀,😀,ab",
+  ],
   ["select count(*) from '@t.ndjson' where r not in ('eu')", "1"],
   [
     "select r, sum(coalesce(n, 0)) from '@t.ndjson' group by r order by 1 nulls first",
@@ -124,6 +141,12 @@ const CASES = [
 ];
 
 const MESSAGES: [query: string, stderr: RegExp][] = [
+  [
+    "select * from '@grouped.csv'",
+    /COUNT is read as STRING.*1\.000 at .* line 2/,
+  ],
+  ["select * from '@points.csv'", /COUNT is read with decimal points/],
+  ["select * from '@empty.parquet'", /has only 0 bytes/],
   ["select half(3)", /returned the number 1.5 where its signature has BIGINT/],
   ["select * from '@rows.csv'", /first line .* looks like a row/],
   ["select a from '@mixed.ndjson'", /one column VALUE.*mixed.ndjson line 1/],

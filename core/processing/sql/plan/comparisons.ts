@@ -18,6 +18,7 @@ import {
   typeText,
   type Value,
 } from "../../values/sql_type.ts";
+import { compareCodePoints } from "../../values/code_points.ts";
 import { sameValue } from "../../values/same_value.ts";
 import type { Compiled, Evaluate } from "./scope.ts";
 import {
@@ -248,6 +249,17 @@ function test(
       return left === null || right === null
         ? unknown
         : order(compareBytes(left as Uint8Array, right as Uint8Array));
+    };
+  }
+  // Standard SQL must agree with ORDER BY.
+  if (type.kind === "STRING" && unknown === null) {
+    const order = orderTest(operator);
+    return (row) => {
+      const left = a(row) as string | null;
+      const right = b(row) as string | null;
+      return left === null || right === null
+        ? null
+        : order(compareCodePoints(left, right));
     };
   }
   // JavaScript orders texts by UTF-16 units as Java does, and numbers of either kind exactly.

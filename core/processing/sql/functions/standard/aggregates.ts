@@ -1,6 +1,7 @@
 // The aggregate functions of bounded queries. An aggregate of no values is NULL, except
 // for counts. States are never stored, so they can be any JavaScript value.
 
+import { compareCodePoints } from "../../../values/code_points.ts";
 import { jsonWriter } from "../../../values/json_text.ts";
 import { compareBytes } from "../../../../platform/base/bytes.ts";
 import type { DecimalType, SqlType, Value } from "../../../values/sql_type.ts";
@@ -71,6 +72,7 @@ class DoubleSum implements Accumulator {
 /** Orders two scalar values of one type; NaN is the greatest number. */
 function compare(a: Value, b: Value): number {
   if (a instanceof Uint8Array) return compareBytes(a, b as Uint8Array);
+  if (typeof a === "string") return compareCodePoints(a, b as string);
   if (a! < b!) return -1;
   return a! > b! ? 1 : Number(a !== a) - Number(b !== b);
 }

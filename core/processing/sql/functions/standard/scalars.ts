@@ -1,6 +1,7 @@
 // String and number functions under the names that other SQL databases use, and the
 // functions whose standard behavior differs from ksqlDB's.
 
+import { compareCodePoints } from "../../../values/code_points.ts";
 import { sameValue } from "../../../values/same_value.ts";
 import { typeText, type Value } from "../../../values/sql_type.ts";
 import { cutting } from "../math.ts";
@@ -34,6 +35,20 @@ function substring(text: string, from: number, count = Infinity): string {
 function position(text: string, part: string): number {
   const at = text.indexOf(part);
   return at < 0 ? 0 : length(text.slice(0, at)) + 1;
+}
+
+/** The result is NULL if the size is negative or the padding is empty. */
+function pad(side: "left" | "right") {
+  return (text: string, size: number, padding: string): string | null => {
+    if (size < 0 || padding === "") return null;
+    if (size > REPEATED_LENGTH_MAX) throw new Error(`${size} is too long`);
+    const missing = size - length(text);
+    if (missing <= 0) return slice(text, 0, size);
+    const step = length(padding);
+    const added = padding.repeat(Math.floor(missing / step)) +
+      slice(padding, 0, missing % step);
+    return side === "left" ? added + text : text + added;
+  };
 }
 
 function trim(sides: "left" | "right" | "both") {
@@ -188,6 +203,26 @@ export const standardOverrides: readonly FunctionRow[] = [
   { signature: "LEN(ARRAY<T>) INT", f: (items: Value[]) => items.length },
   { signature: "SUBSTRING(STRING, INT, INT?) STRING", f: substring },
   { signature: "INSTR(STRING, STRING) INT", f: position },
+  { signature: "LPAD(STRING, INT, STRING) STRING", f: pad("left") },
+  { signature: "RPAD(STRING, INT, STRING) STRING", f: pad("right") },
+  {
+    signature: "SPLIT(STRING, STRING) ARRAY<STRING>",
+    f: (text: string, delimiter: string) =>
+      text === "" ? [""] : delimiter === "" ? [...text] : text.split(delimiter),
+  },
+  {
+    signature: "REPLACE(STRING, STRING, STRING) STRING",
+    f: (text: string, from: string, to: string) =>
+      from === "" ? text : text.replaceAll(from, () => to),
+  },
+  ...["LEAST", "GREATEST"].map((name): FunctionRow => ({
+    signature: `${name}(STRING!, STRING!...) STRING`,
+    takesNull: true,
+    f: (...texts: (string | null)[]) =>
+      texts.filter((text) => text !== null).sort(compareCodePoints).at(
+        name === "LEAST" ? 0 : -1,
+      ) ?? null,
+  })),
   {
     signature: "CONCAT(STRING...) STRING",
     takesNull: true,
