@@ -105,19 +105,23 @@ export default command({
         });
       }
       await out.flush();
-      const setCount = changes.filter(({ step }) =>
-        step.type === "setUser"
+      const createdCount = changes.filter(({ kind, action }) =>
+        kind === "user" && action === "create"
       ).length;
-      if ((file.users?.length ?? 0) > setCount) {
+      if (!updatePasswords && (file.users?.length ?? 0) > createdCount) {
         note(
           "passwords of existing users are not compared; --update-passwords sets them",
         );
       }
-      if (changes.length === 0) return note("no changes");
+      if (changes.length === 0) {
+        return note("no changes");
+      }
       checkKeepsOwnUser(changes, config);
       if (!flags.force) {
         const acls = (type: "createAcl" | "deleteAcl") =>
-          changes.flatMap(({ step }) => step.type === type ? [step.entry] : []);
+          changes.flatMap(({ step }) =>
+            step.type === type ? [step.entry] : []
+          );
         await checkStaysClosed(
           context,
           admin,

@@ -41,6 +41,8 @@ export interface TopicDefinition extends ConfiguredDefinition {
 }
 
 export interface UserDefinition extends Positioned, ScramUser {
+  /** False if the file omits `iterations`: an existing credential then keeps its count. */
+  readonly hasIterations: boolean;
   readonly password: Positioned & {
     readonly from: "env" | "file";
     readonly name: string;
@@ -242,6 +244,7 @@ function readUser(value: Value): UserDefinition {
       name: (env ?? file)!.text(),
       position: password.position,
     },
+    hasIterations: iterations !== undefined,
     credentials: [...new Set(names)].map((mechanism) => ({
       mechanism,
       iterations: iterations?.integer(4096, 16_384) ?? 4096,

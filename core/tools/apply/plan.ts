@@ -227,6 +227,26 @@ function* topicDeletions(
   }
 }
 
+type Credentials = ScramUser["credentials"];
+
+/** A password cannot be read back, so an existing credential changes only with `updatePasswords`. */
+function credentialsToSet(
+  { credentials: listed, hasIterations }: UserDefinition,
+  current: Credentials,
+  { prune, updatePasswords }: PlanOptions,
+): Credentials {
+  const find = (all: Credentials, { mechanism }: Credentials[number]) =>
+    all.find((each) => each.mechanism === mechanism);
+  if (!updatePasswords) return listed.filter((each) => !find(current, each));
+  return [
+    ...hasIterations
+      ? listed
+      : listed.map((each) => find(current, each) ?? each),
+    // A mechanism that the file omits must not keep the old password.
+    ...prune ? [] : current.filter((each) => !find(listed, each)),
+  ];
+}
+
 function* userChanges(
   { users = [] }: Definition,
   state: ClusterState,
@@ -236,13 +256,10 @@ function* userChanges(
   for (const user of users) {
     const { name, position } = user;
     const current = existing.get(name)?.credentials;
-    // A password cannot be read back, so a user with these mechanisms counts as unchanged.
-    const isCurrent = user.credentials.every((wanted) =>
-      current?.some(({ mechanism }) => mechanism === wanted.mechanism)
-    );
-    if (isCurrent && !options.updatePasswords) continue;
+    const credentials = credentialsToSet(user, current ?? [], options);
+    if (credentials.length === 0) continue;
     const detail = `password for ${
-      user.credentials.map((each) => each.mechanism).join(", ")
+      credentials.map((each) => each.mechanism).join(", ")
     }`;
     yield {
       action: current ? "update" : "create",
@@ -250,7 +267,7 @@ function* userChanges(
       name,
       position,
       detail,
-      step: { type: "setUser", user },
+      step: { type: "setUser", user: { ...user, credentials } },
     };
   }
   const listed = new Map(users.map((user) => [user.name, user.credentials]));
