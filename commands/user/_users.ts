@@ -110,17 +110,22 @@ export async function protectNodeUser(
   );
 }
 
-/** Runs `use` with the users that the flags select. */
+/**
+ * Runs `use` with the users that the flags select.
+ *
+ * @param options.mayCreate Whether `--data` may name a new directory.
+ */
 export async function withUsers<T>(
   context: CommandContext,
   flags: UserFlags,
   use: (users: Users) => Promise<T>,
+  { mayCreate = false }: { readonly mayCreate?: boolean } = {},
 ): Promise<T> {
   if (flags.zookeeper !== undefined && flags.data !== undefined) {
     throw new UsageError("--zookeeper and --data are mutually exclusive");
   }
   if (flags.data !== undefined) {
-    return await withFiles(context, flags.data, use);
+    return await withFiles(context, flags.data, mayCreate, use);
   }
   if (flags.zookeeper !== undefined) {
     return await withZnodes(
@@ -143,16 +148,18 @@ export async function withUsers<T>(
 async function withFiles<T>(
   { host }: CommandContext,
   directory: string,
+  mayCreate: boolean,
   use: (users: Users) => Promise<T>,
 ): Promise<T> {
   const { openEmbeddedCoordinator } = await import(
     "../../core/ensemble/embedded.ts"
   );
+  const { standaloneMetadataDirectory } = await import("./_data_directory.ts");
   const { startError } = await import("../shared/start_error.ts");
   try {
     const coordinator = await openEmbeddedCoordinator(
       host,
-      `${directory}/coordinator`,
+      standaloneMetadataDirectory(host.disk, directory, mayCreate),
     );
     try {
       const znodes = await coordinator.connect();

@@ -70,6 +70,6 @@ export default command({
         shown,
         credentials,
       });
-    });
+    }, { mayCreate: true });
   },
 });
