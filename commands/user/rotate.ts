@@ -43,6 +43,12 @@ export default command({
       const former = requireUser(await users.list(), name);
       if (!flags.force) await protectNodeUser(users, [name]);
       const credentials = credentialsOf(flags, former.credentials);
+      for (const { mechanism } of former.credentials) {
+        if (credentials.some((each) => each.mechanism === mechanism)) continue;
+        context.note(
+          `warning: the old password stays valid for ${mechanism}; omit --mechanism to replace it too`,
+        );
+      }
       if (flags["dry-run"]) {
         await users.requirePermission?.();
         return noteDryRun(

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { withSites } from "../../core/testing/fixtures/mirror_world.ts";
 
 Deno.test("--data rejects a directory that is not a standalone broker's", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-user-" });
@@ -34,3 +35,13 @@ Deno.test("--data rejects a directory that is not a standalone broker's", async 
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("rotating one mechanism warns that the other keeps the old password", () =>
+  withSites({}, async ({ a }) => {
+    await a.kq("user create u");
+    const { stderr } = await a.attempt(
+      "user rotate u --mechanism SCRAM-SHA-512",
+    );
+    match(stderr, /old password stays valid for SCRAM-SHA-256/);
+    equal((await a.attempt("user rotate u")).stderr, "");
+  }));
