@@ -8,6 +8,8 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { quotaMistake } from "../../core/tools/admin/quotas.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   changeQuotas,
   entityFlags,
@@ -37,6 +39,8 @@ export default command({
   ],
   run: (context, { flags, args }) => {
     const entity = neededEntity(flags);
+    const mistake = quotaMistake(entity);
+    if (mistake !== null) throw new UsageError(mistake);
     const changes = new Map(args.map(quotaChange));
     return withAdmin(context, flags, async (admin) => {
       await changeQuotas(context, admin, entity, changes, flags["dry-run"]);

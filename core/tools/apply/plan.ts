@@ -22,6 +22,7 @@ import {
   type UserDefinition,
 } from "./definition.ts";
 import { aclMistake, aclName } from "../admin/acls.ts";
+import { quotaMistake } from "../admin/quotas.ts";
 
 export type Step =
   | { readonly type: "createTopic"; readonly topic: TopicDefinition }
@@ -335,6 +336,12 @@ function* quotaChanges(
   for (const [name, { entity }] of new Map([...existing, ...listed])) {
     const current = existing.get(name)?.values ?? {};
     const wanted = listed.get(name);
+    const mistake = existing.has(name) ? null : quotaMistake(entity);
+    if (mistake !== null) {
+      throw new ConfigError(`quotas: ${mistake}`, {
+        position: wanted?.position,
+      });
+    }
     const values = new Map<string, number | null>(
       Object.entries(wanted?.values ?? {}).filter(([key, value]) =>
         current[key] !== value
