@@ -13,6 +13,7 @@ import type {
 import { isUnsupported } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { MANAGED_TOPIC_SETTINGS } from "../../broker/features/managed_settings.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 export interface TopicState {
   /** Internal topics, and those of tools (`_schemas`), are neither exported nor pruned. */
@@ -84,7 +85,7 @@ export async function readTopics(
       .map(([name]) => ({ type: ConfigResourceType.topic, name })),
   );
   for (const { resource, error, entries } of described) {
-    if (error !== null) throw error;
+    if (error !== null) throw settingsError("topic", resource.name, error);
     for (const { name, value, source } of entries) {
       if (source === ConfigSource.dynamicTopic) {
         topics.get(resource.name)!.config.set(name, value);
@@ -106,7 +107,7 @@ export async function readGroups(
   for (
     const { resource, error, entries } of await admin.describeConfigs(resources)
   ) {
-    if (error !== null) throw error;
+    if (error !== null) throw settingsError("group", resource.name, error);
     const own = entries.filter(({ source }) => source === ConfigSource.group);
     if (own.length > 0) {
       groups.set(
@@ -116,4 +117,22 @@ export async function readGroups(
     }
   }
   return groups;
+}
+
+/** A broker's denial names neither the resource nor the permission. */
+function settingsError(
+  kind: "topic" | "group",
+  name: string,
+  error: Error,
+): Error {
+  return error instanceof KafkaError &&
+      error.errorName.endsWith("_AUTHORIZATION_FAILED")
+    ? new KafkaError(
+      error.errorName,
+      `cannot read the settings of ${kind} ${
+        JSON.stringify(name)
+      }: this user needs the permission DescribeConfigs on it`,
+      { cause: error },
+    )
+    : error;
 }
