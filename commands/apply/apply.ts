@@ -15,7 +15,7 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -24,6 +24,10 @@ import { changeFactor } from "../shared/replication_factor.ts";
 import { parseDefinitions } from "../../core/tools/apply/definition.ts";
 import { requireVisible } from "../../core/tools/admin/visibility.ts";
 import { checkStaysClosed } from "../shared/access_settings.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import { nodeUserError } from "../../core/tools/admin/node_user.ts";
+import { nodeUserOf } from "../../core/tools/admin/voters.ts";
+import type { Change } from "../../core/tools/apply/plan.ts";
 
 export default command({
   details:
@@ -51,7 +55,8 @@ export default command({
     yes: { kind: "switch", short: "y", doc: "Do not ask before deleting" },
     force: {
       kind: "switch",
-      doc: "Prune the last ACL of a resource even if that opens it to everyone",
+      doc:
+        "Prune even the nodes' user, or an ACL whose removal opens a resource to everyone",
     },
     ...outputFlags,
     ...connectionFlags,
@@ -118,6 +123,7 @@ export default command({
       }
       checkKeepsOwnUser(changes, config);
       if (!flags.force) {
+        await checkNodeUser(context, admin, changes, updatePasswords);
         const acls = (type: "createAcl" | "deleteAcl") =>
           changes.flatMap(({ step }) =>
             step.type === type ? [step.entry] : []
@@ -158,3 +164,31 @@ export default command({
     });
   },
 });
+
+/**
+ * Setting the nodes' password only gets a warning, because it is usually the same as before.
+ *
+ * @throws {ExitError} If the plan deletes a credential of the nodes' user.
+ */
+async function checkNodeUser(
+  { note }: CommandContext,
+  admin: Admin,
+  changes: readonly Change[],
+  updatePasswords: boolean,
+): Promise<void> {
+  const risky = changes.filter(({ kind, action }) =>
+    kind === "user" &&
+    (action === "delete" || (action === "update" && updatePasswords))
+  );
+  if (risky.length === 0) return;
+  const nodeUser = await nodeUserOf(admin);
+  for (const { name, action } of risky) {
+    if (name !== nodeUser) continue;
+    if (action === "delete") throw nodeUserError(name);
+    note(
+      `warning: the nodes authenticate to each other as ${
+        JSON.stringify(name)
+      }: a different password locks them out`,
+    );
+  }
+}

@@ -24,6 +24,7 @@ import { Secret } from "../../core/platform/config/secret.ts";
 import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { nodeUserError } from "../../core/tools/admin/node_user.ts";
 import { nodeUserOf } from "../../core/tools/admin/voters.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
@@ -100,14 +101,7 @@ export async function protectNodeUser(
   names: readonly string[],
 ): Promise<void> {
   const name = await users.nodeUser?.();
-  if (!name || !names.includes(name)) return;
-  throw new ExitError(
-    ExitCode.REFUSED,
-    `the nodes authenticate to each other as ${
-      JSON.stringify(name)
-    }, so this would cause an outage; ` +
-      `move them to a second user first ("Rotate the nodes' password" in docs/operate/security.md), or pass --force`,
-  );
+  if (name && names.includes(name)) throw nodeUserError(name);
 }
 
 /**
