@@ -1,11 +1,13 @@
 // What the compatibility checks of all formats share: recursion, limits and field paths.
 
-import { SchemaError } from "./errors.ts";
-import { COMPARISONS_MAX } from "./limits.ts";
+import { SchemaError, stepLimit } from "./errors.ts";
+import { COMPARISON_STEPS_MAX } from "./limits.ts";
 import type { Incompatibility } from "./schema.ts";
 
 const REPORTED_MAX = 20;
 const DEPTH_MAX = 500;
+const STEPS_PER_PAIR = 20;
+const TOO_COMPLEX = "the schemas are too complex to compare";
 
 type Compare<T> = (
   reader: T,
@@ -16,7 +18,11 @@ type Compare<T> = (
 /** Compares each pair of types once. A pair that recurs inside itself counts as compatible. */
 export class Comparisons<T> {
   readonly #results = new Map<T, Map<T, Incompatibility[]>>();
-  #count = 0;
+  /** Counts work that grows with the size of a type. */
+  readonly spend: (count: number) => void = stepLimit(
+    COMPARISON_STEPS_MAX,
+    TOO_COMPLEX,
+  );
   #depth = 0;
 
   constructor(private readonly compare: Compare<T>) {}
@@ -25,10 +31,10 @@ export class Comparisons<T> {
   of(reader: T, writer: T): Incompatibility[] {
     const byWriter = this.#results.get(reader) ?? new Map();
     this.#results.set(reader, byWriter);
-    if (byWriter.has(writer)) return byWriter.get(writer);
-    if (++this.#count > COMPARISONS_MAX || ++this.#depth > DEPTH_MAX) {
-      throw new SchemaError("the schemas are too complex to compare");
-    }
+    const known = byWriter.get(writer);
+    this.spend(known ? 1 + known.length : STEPS_PER_PAIR);
+    if (known) return known;
+    if (++this.#depth > DEPTH_MAX) throw new SchemaError(TOO_COMPLEX);
     byWriter.set(writer, []);
     const result = this.compare(reader, writer, this).slice(0, REPORTED_MAX);
     byWriter.set(writer, result);

@@ -5,6 +5,17 @@ export class SchemaError extends Error {
   override readonly name = "SchemaError";
 }
 
+/** Returns a function that counts steps, and throws a `SchemaError` once they exceed the limit. */
+export function stepLimit(
+  stepsMax: number,
+  message: string,
+): (count: number) => void {
+  let stepsLeft = stepsMax;
+  return (count) => {
+    if ((stepsLeft -= count) < 0) throw new SchemaError(message);
+  };
+}
+
 const PATH_STEPS_SHOWN = 12;
 
 /** A value, or its encoded form, does not match its schema. The message names the field. */

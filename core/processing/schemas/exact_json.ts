@@ -67,7 +67,12 @@ export function exactJsonText(value: unknown, sortsKeys = false): string {
 
 /** How deeply the arrays and objects of a JSON text are nested, found without recursion. */
 export function jsonDepth(text: string): number {
-  let [depth, deepest] = [0, 0];
+  return jsonShape(text).depth;
+}
+
+/** The nesting of a JSON text, and its number of values. An empty array or object counts twice. */
+export function jsonShape(text: string): { depth: number; valueCount: number } {
+  let [depth, deepest, valueCount] = [0, 0, 1];
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
     if (char === '"') {
@@ -76,9 +81,11 @@ export function jsonDepth(text: string): number {
       }
     } else if (char === "{" || char === "[") {
       deepest = Math.max(deepest, ++depth);
+      valueCount++;
     } else if (char === "}" || char === "]") depth--;
+    else if (char === ",") valueCount++;
   }
-  return deepest;
+  return { depth: deepest, valueCount };
 }
 
 /** Parses a JSON object or array; `null` for anything else. */

@@ -6,6 +6,18 @@ export const SCHEMA_LENGTH_MAX = 900_000;
 /** A schema together with its references, when a registry or a broker parses it. Stored ones too. */
 export const SOURCE_LENGTH_MAX = 2_000_000;
 
+/** The JSON objects, or the Protobuf types, fields and enum values, of a schema and its references. Stored ones too. */
+export const SOURCE_PARTS_MAX = 30_000;
+
+/** The full name of an Avro type. Each type in a namespace repeats it. */
+export const AVRO_NAME_LENGTH_MAX = 1000;
+
+/** The names, enum values, options and reserved ranges visited while a .proto file and its imports are parsed. */
+export const PROTO_STEPS_MAX = 2_000_000;
+
+/** The keywords and subschemas that code is generated for while a JSON Schema is compiled. */
+export const JSON_COMPILE_STEPS_MAX = 25_000;
+
 /** The paths of all values in a JSON Schema and its references. Its validator's code repeats them. */
 export const PATHS_LENGTH_MAX = 10_000_000;
 
@@ -27,8 +39,11 @@ export const REFERENCES_MAX = 200;
 /** The nesting of records, arrays and maps in a value. This is also Protobuf's own limit. */
 export const VALUE_DEPTH_MAX = 100;
 
-/** The pairs of types that one compatibility check compares. */
-export const COMPARISONS_MAX = 200_000;
+/** The values in one JSON value that a broker validates. `JSON.parse` does not stop at a heap limit. */
+export const JSON_VALUES_MAX = 1_000_000;
+
+/** The steps of one compatibility check: 20 for each pair of types, and one for each of their members. */
+export const COMPARISON_STEPS_MAX = 2_000_000;
 
 /** The subschemas, enum values and pattern states visited while a broker validates one JSON value. */
 export const JSON_STEPS_MIN = 100_000;

@@ -12,7 +12,7 @@ import type {
   SchemaSource,
   ValidatorOptions,
 } from "./schema.ts";
-import { checkSchemaSize } from "./schema_size.ts";
+import { checkSchemaSize, checkSourceSize } from "./schema_size.ts";
 
 const FORMATS = {
   AVRO: { name: "Avro schema", Parsed: AvroSchema, sample: '"int"' },
@@ -51,6 +51,7 @@ export function parseSchema(
   const { name, Parsed } = FORMATS[source.kind];
   try {
     if (options.isStrict) checkSchemaSize(source.kind, source.text);
+    if (options.isBounded) checkSourceSize(source.kind, source);
     return new Parsed(source, options);
   } catch (cause) {
     const { message } = cause as Error;

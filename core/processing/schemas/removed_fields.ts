@@ -28,8 +28,8 @@ function removedAvroFields(
   older: RegisteredSchema,
   newer: RegisteredSchema,
 ): string[] {
-  const readers = parseAvroTypes(newer, false).records;
-  return parseAvroTypes(older, false).records.flatMap((writer) => {
+  const readers = parseAvroTypes(newer, {}).records;
+  return parseAvroTypes(older, {}).records.flatMap((writer) => {
     const reader = readers.find(({ name }) => name === writer.name) ??
       readers.find((each) => namesMatch(each, writer));
     if (reader === undefined) return [];
@@ -46,7 +46,7 @@ function removedProtoFields(
   newer: RegisteredSchema,
 ): string[] {
   const [writers, readers] = [older, newer].map((source) =>
-    allMessages(parseProtoFile(source, false).declarations)
+    allMessages(parseProtoFile(source, {}).declarations)
   );
   return writers.flatMap((writer) => {
     const reader = readers.find(({ fullName }) => fullName === writer.fullName);

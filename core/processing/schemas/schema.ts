@@ -21,6 +21,8 @@ export interface ParseOptions {
    * other registries and earlier versions of kq accepted invalid names and defaults.
    */
   readonly isStrict?: boolean;
+  /** True in a registry or a broker, which limit their work for stored schemas too. Clients do not. */
+  readonly isBounded?: boolean;
 }
 
 /**
@@ -57,6 +59,8 @@ export interface LinearPattern {
 export interface ValidatorOptions {
   /** Compiles the `pattern` of a JSON Schema, which may match any part of a text. */
   readonly compilePattern: (text: string) => LinearPattern;
+  /** Gets the code that is generated for a JSON Schema, which the validator keeps. */
+  readonly onCode?: (code: string) => void;
 }
 
 /** One reason why data that was written with one schema cannot be read with another. */

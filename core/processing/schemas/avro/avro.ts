@@ -10,10 +10,11 @@ import type {
   SchemaSource,
 } from "../schema.ts";
 import { avroIncompatibilities } from "./avro_compatibility.ts";
-import { avroDecoder } from "./avro_decoder.ts";
+import { avroDecoder, avroValidator } from "./avro_decoder.ts";
 import { AvroEncoder } from "./avro_encoder.ts";
 import {
   attributesOf,
+  type AvroField,
   type AvroType,
   fieldsOf,
   kindOf,
@@ -25,10 +26,12 @@ export class AvroSchema implements Schema {
   readonly kind = "AVRO";
   readonly type: AvroType;
 
-  constructor(source: SchemaSource, { isStrict = false }: ParseOptions = {}) {
-    const { root, records } = parseAvroTypes(source, isStrict);
+  constructor(source: SchemaSource, options: ParseOptions = {}) {
+    const { root, records } = parseAvroTypes(source, options);
     this.type = root;
-    if (isStrict) records.forEach(checkDefaults);
+    if (!options.isStrict) return;
+    const check = AvroEncoder.defaultChecker();
+    for (const record of records) checkDefaults(record, check);
   }
 
   decoder(
@@ -44,7 +47,7 @@ export class AvroSchema implements Schema {
   }
 
   validator(): (payload: Uint8Array) => void {
-    return avroDecoder(this.type, this.type, "plain");
+    return avroValidator(this.type);
   }
 
   recordName(): string {
@@ -60,12 +63,14 @@ export class AvroSchema implements Schema {
   }
 }
 
-function checkDefaults(record: AvroType): void {
-  const encoder = new AvroEncoder();
+function checkDefaults(
+  record: AvroType,
+  check: (field: AvroField) => void,
+): void {
   for (const field of fieldsOf(record)) {
     if (field.default === undefined) continue;
     try {
-      encoder.encode(field.type, field.default, "default");
+      check(field);
     } catch (error) {
       if (!(error instanceof SchemaMismatchError)) throw error;
       throw new SchemaError(

@@ -8,6 +8,7 @@ import type { Incompatibility } from "../schema.ts";
 import {
   attributesOf,
   type AvroType,
+  branchNamed,
   fieldsOf,
   kindOf,
   namesMatch,
@@ -56,8 +57,10 @@ function compare(
         `${writer.size} bytes cannot be read as ${reader.size} bytes`,
       );
     case "enum":
+      nested.spend(reader.symbols.length + writer.symbols.length);
       return compareEnums(reader, writer);
     case "record":
+      nested.spend(reader.fields.length + writer.fields.length);
       return compareRecords(reader, writer, nested);
     default:
       return [];
@@ -71,9 +74,7 @@ function compareToUnion(
 ): Incompatibility[] {
   const reads = (branch: AvroType) => nested.of(branch, writer).length === 0;
   // The branch of the same name usually matches, and otherwise tells which field is at fault.
-  const same = reader.types.find((branch) =>
-    branch.branchName === writer.branchName
-  );
+  const same = branchNamed(reader, writer.branchName);
   if (same && reads(same) || reader.types.some(reads)) return [];
   return same ? nested.of(same, writer) : problem(
     "MISSING_UNION_BRANCH",

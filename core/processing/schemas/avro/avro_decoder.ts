@@ -17,6 +17,7 @@ import {
   attributesOf,
   type AvroField,
   type AvroType,
+  branchNamed,
   fieldsOf,
   isLabeledUnion,
   kindOf,
@@ -51,6 +52,18 @@ export function avroDecoder(
     isOtherType ? writer : reader,
     column,
   );
+  return payloadReader(read, style);
+}
+
+/** Checks a payload without building its JSON, which can be hundreds of times as large. */
+export function avroValidator(type: AvroType): (payload: Uint8Array) => void {
+  return payloadReader(new Checker().compile(type), "plain");
+}
+
+function payloadReader(
+  read: Read,
+  style: JsonStyle,
+): (payload: Uint8Array) => string {
   const input = new AvroInput();
   return (payload) => {
     input.open(payload);
@@ -286,6 +299,29 @@ class Compiler {
   }
 }
 
+/** Compiles each type once, to a function that returns no text. */
+class Checker extends Compiler {
+  readonly #checks = new Map<AvroType, Read>();
+
+  constructor() {
+    super("plain");
+  }
+
+  override compile(type: AvroType): Read {
+    if (!this.#checks.has(type)) {
+      // All bytes are a valid decimal, whose digits are costly to compute.
+      const read = ["bytes", "fixed"].includes(kindOf(type))
+        ? (input: AvroInput) => input.bytes(type.size)
+        : super.compile(type, type);
+      this.#checks.set(type, (input) => {
+        read(input);
+        return "";
+      });
+    }
+    return this.#checks.get(type)!;
+  }
+}
+
 function recordReader(
   names: readonly string[],
   reads: readonly Read[],
@@ -335,7 +371,8 @@ function arrayReader(readItem: Read): Read {
     ) {
       try {
         for (; count > 0; count--, index++) {
-          json += index === 0 ? readItem(input) : `,${readItem(input)}`;
+          const item = readItem(input);
+          if (item !== "") json += index === 0 ? item : `,${item}`;
         }
       } catch (error) {
         throw within(error, index);
@@ -358,7 +395,9 @@ function mapReader(readValue: Read): Read {
       for (; count > 0; count--) {
         const key = input.string();
         try {
-          json += `${json === "" ? "" : ","}${quoted(key)}:${readValue(input)}`;
+          const value = readValue(input);
+          if (value === "") continue;
+          json += `${json === "" ? "" : ","}${quoted(key)}:${value}`;
         } catch (error) {
           throw within(error, key);
         }
@@ -381,9 +420,9 @@ function isPromotion(writer: AvroType, reader: AvroType): boolean {
 /** The branch of a reader's union, or the reader's only type, that reads `writer`. */
 function branchFor(writer: AvroType, reader: AvroType): AvroType | undefined {
   const types = kindOf(reader) === "union" ? reader.types : [reader];
-  return types.find((type) =>
-    type.name === writer.name && matches(writer, type)
-  ) ?? types.find((type) => matches(writer, type)) ??
+  const same = types.length > 1 && branchNamed(reader, writer.branchName);
+  if (same && matches(writer, same)) return same;
+  return types.find((type) => matches(writer, type)) ??
     types.find((type) => isPromotion(writer, type));
 }
 

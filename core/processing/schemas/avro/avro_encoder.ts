@@ -43,6 +43,16 @@ const STEPS_MAX = 5_000_000;
 export class AvroEncoder {
   readonly #fields = new Map<AvroType, readonly AvroField[]>();
   #steps = 0;
+  /** Only in `defaultChecker`: the fields whose defaults are valid. */
+  #checked: Set<AvroField> | null = null;
+
+  /** Returns a function that checks a default without encoding it: nested defaults can double at each level. */
+  static defaultChecker(): (field: AvroField) => void {
+    const encoder = new AvroEncoder();
+    encoder.#checked = new Set();
+    return (field) =>
+      void encoder.#datum(field.type, field.default, "default", 0);
+  }
 
   encode(type: AvroType, value: unknown, form: Form): Uint8Array {
     this.#steps = 0;
@@ -131,6 +141,8 @@ export class AvroEncoder {
         field.default !== undefined &&
         !(form === "sql" && isNullable(field.type));
       if (usesDefault) {
+        this.#steps++;
+        if (this.#checked?.has(field)) continue;
         datum[key] = this.#member(
           name,
           field.type,
@@ -138,6 +150,7 @@ export class AvroEncoder {
           "default",
           depth,
         );
+        this.#checked?.add(field);
       } else if (given[index] !== undefined || isNullable(field.type)) {
         datum[key] = this.#member(
           name,

@@ -5,8 +5,13 @@
 import { SchemaError } from "../errors.ts";
 import { isJsonMap, type JsonMap } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
-import { parseSchemaJson, type SchemaSource } from "../schema.ts";
+import {
+  type ParseOptions,
+  parseSchemaJson,
+  type SchemaSource,
+} from "../schema.ts";
 import { withoutComments } from "../protobuf/proto_files.ts";
+import { AVRO_NAME_LENGTH_MAX } from "../limits.ts";
 
 export type AvroKind =
   | ("null" | "boolean" | "int" | "long" | "float" | "double")
@@ -23,6 +28,7 @@ export interface AvroType {
   readonly branchName: string;
   readonly fields: readonly { name: string; type: AvroType }[];
   readonly types: readonly AvroType[];
+  readonly _branchIndices: Readonly<Record<string, number>>;
   readonly itemsType: AvroType;
   readonly valuesType: AvroType;
   readonly symbols: readonly string[];
@@ -51,6 +57,7 @@ interface Avsc {
 }
 
 const NAME = /^[A-Za-z_]\w*$/;
+const PRIMITIVE = /^(null|boolean|int|long|float|double|bytes|string)$/;
 const NAMED = ["record", "error", "enum", "fixed"];
 const DEFINITIONS = [...NAMED, "array", "map"];
 const KINDS: { readonly [typeName: string]: AvroKind } = {
@@ -106,9 +113,18 @@ export function shortNameOf(type: AvroType): string {
   return nameOf(type).replace(/^.*\./, "");
 }
 
+/** The branch of a union that has a `branchName`. */
+export function branchNamed(
+  union: AvroType,
+  name: string,
+): AvroType | undefined {
+  return union.types[union._branchIndices[name]];
+}
+
 /** Whether a union has several branches besides null, so that a value must name its branch. */
 export function isLabeledUnion({ types }: AvroType): boolean {
-  return types.filter((type) => kindOf(type) !== "null").length > 1;
+  return types.length > 2 ||
+    types.filter((type) => kindOf(type) !== "null").length > 1;
 }
 
 /** Whether the names of two named types match for schema resolution. */
@@ -128,9 +144,12 @@ export const PROMOTIONS: { readonly [writer: string]: readonly AvroKind[] } = {
 /** Returns the schema's type, and the records that its own text defines. */
 export function parseAvroTypes(
   { text, references }: SchemaSource,
-  isStrict: boolean,
+  { isStrict = false, isBounded = false }: ParseOptions,
 ): { readonly root: AvroType; readonly records: readonly AvroType[] } {
-  const parser = new Parser([...references.values()]);
+  const parser = new Parser(
+    [...references.values()],
+    isBounded ? AVRO_NAME_LENGTH_MAX : Infinity,
+  );
   return parser.parseRoot(parseAvroJson(text), isStrict);
 }
 
@@ -146,10 +165,15 @@ class Parser {
   readonly #prepared = new WeakSet<object>();
   /** Referenced schemas that are not parsed yet, by the full names that they define. */
   readonly #referenced = new Map<string, unknown>();
+  /** The names that are defined so far, by their last part. */
+  readonly #fullNames = new Map<string, string[]>();
   #records: AvroType[] = [];
   #isStrict = false;
 
-  constructor(references: readonly string[]) {
+  constructor(
+    references: readonly string[],
+    private readonly nameLengthMax: number,
+  ) {
     for (const text of new Set(references)) {
       const json = parseAvroJson(text);
       for (const name of definedNames(json, "")) {
@@ -212,6 +236,15 @@ class Parser {
   /** Gives avsc neutral names for fields and symbols, because it compiles them into code. */
   #prepareNamed(schema: JsonMap, { namespace }: HookOptions): JsonMap {
     const name = fullNameOf(schema, namespace ?? "");
+    if (name.length > this.nameLengthMax) {
+      throw new SchemaError(
+        `a full name is longer than ${this.nameLengthMax} characters`,
+      );
+    }
+    const shortName = name.split(".").at(-1)!;
+    if (!this.#fullNames.get(shortName)?.push(name)) {
+      this.#fullNames.set(shortName, [name]);
+    }
     const spelled = String(schema.name).includes(".") || !schema.namespace
       ? String(schema.name)
       : `${schema.namespace}.${schema.name}`;
@@ -295,11 +328,12 @@ class Parser {
       }
       if (this.#registry[full]?.name) return this.#registry[full];
     }
-    if (this.#isStrict || Object.hasOwn(PROMOTIONS, name)) return undefined;
+    if (this.#isStrict || PRIMITIVE.test(name)) return undefined;
     // Earlier versions of kq ignored namespaces.
-    return Object.values(this.#registry).find((type) =>
-      type.name?.endsWith(`.${name}`)
+    const full = this.#fullNames.get(name.split(".").at(-1)!)?.find((each) =>
+      each.endsWith(`.${name}`)
     );
+    return full === undefined ? undefined : this.#registry[full];
   }
 
   #parseReferenced(json: unknown): void {

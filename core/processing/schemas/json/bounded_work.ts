@@ -35,9 +35,15 @@ const COUNTED_KEYWORDS = [
 export class BoundedWork {
   /** ajv's hook for `pattern` and `patternProperties`. */
   readonly regExp: CodeOptions["regExp"];
+  /** ajv's hook for the code of each function. */
+  readonly process: CodeOptions["process"];
   #stepsLeft = Infinity;
 
-  constructor({ compilePattern }: ValidatorOptions) {
+  constructor({ compilePattern, onCode }: ValidatorOptions) {
+    this.process = (code) => {
+      onCode?.(code);
+      return code;
+    };
     const patterns = new Map<string, LinearPattern>();
     let stateCount = 0;
     const regExp = (text: string) => {

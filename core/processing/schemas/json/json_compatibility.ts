@@ -44,6 +44,13 @@ const APPLICATORS = [
   "dependentSchemas",
   "contains",
 ];
+const READ_WHOLE = new Set([
+  ...UNANALYZED,
+  "const",
+  "enum",
+  "dependencies",
+  "dependentRequired",
+]);
 const ANYTHING: JsonMap = {};
 
 export function jsonIncompatibilities(
@@ -51,6 +58,7 @@ export function jsonIncompatibilities(
   writer: Document,
 ): Incompatibility[] {
   const targets = new Map([...refTargets(reader), ...refTargets(writer)]);
+  const steps = new Map<unknown, number>();
   return new Comparisons<unknown>((read, written, nested) => {
     if (targets.has(read) || targets.has(written)) {
       return nested.of(
@@ -65,12 +73,30 @@ export function jsonIncompatibilities(
         "the reader does not allow it",
       );
     }
+    for (const each of [read, written]) {
+      if (!steps.has(each)) steps.set(each, stepsOf(each));
+      nested.spend(steps.get(each)!);
+    }
     return compare(
       read as JsonMap,
       isJsonMap(written) ? written : ANYTHING,
       nested,
     );
   }).of(reader.json, writer.json);
+}
+
+/** What comparing a subschema costs, without the subschemas inside it. */
+function stepsOf(schema: unknown): number {
+  return Object.entries(schema ?? {}).reduce(
+    (sum, [keyword, value]) =>
+      sum +
+      (READ_WHOLE.has(keyword)
+        ? exactJsonText(value).length / 4
+        : typeof value === "object"
+        ? Object.keys(value ?? {}).length
+        : 0),
+    10,
+  );
 }
 
 const listOf = (value: unknown) =>
@@ -100,9 +126,18 @@ function compare(
     return written.flatMap((branch) => nested.of(reader, branch));
   }
   if (read === undefined) return own;
+  // Alternatives usually keep their order, so each search starts at the previous match.
+  let at = 0;
+  const isAccepted = (branch: unknown) => {
+    for (let left = read.length; left > 0; left--) {
+      if (nested.of(read[at], branch).length === 0) return true;
+      at = (at + 1) % read.length;
+    }
+    return false;
+  };
   return own.concat(
     (written ?? [writer]).flatMap((branch) =>
-      read.some((each) => nested.of(each, branch).length === 0) ? [] : problem(
+      isAccepted(branch) ? [] : problem(
         "COMBINED_TYPE_SUBSCHEMAS_CHANGED",
         "no alternative of the reader accepts what the writer allows",
       )
@@ -222,8 +257,9 @@ function compareConditions(
     .filter((keyword) =>
       Object.entries(reader[keyword] ?? {}).some(([name, read]) => {
         const written = (writer[keyword] as JsonMap | undefined)?.[name];
+        const names = new Set(listOf(written));
         return Array.isArray(read)
-          ? read.some((other) => !listOf(written)?.includes(other))
+          ? read.some((other) => !names.has(other))
           : nested.of(read, Array.isArray(written) ? true : written ?? true)
             .length > 0;
       })
@@ -258,6 +294,9 @@ function compareMembers(
   const [readPatterns, writtenPatterns] = [reader, writer].map((
     { patternProperties },
   ) => new Map(Object.entries(patternProperties ?? {})));
+  nested.spend(
+    (read.size + written.size) * (readPatterns.size + writtenPatterns.size),
+  );
   /** The subschemas that the reader may apply to a property. */
   const readAs = (name: string) => {
     const patterns = [...readPatterns].filter(([pattern]) =>
@@ -313,8 +352,9 @@ function compareMembers(
       );
     },
   );
+  const alwaysWritten = new Set(listOf(writer.required));
   const required = (listOf(reader.required) as string[] ?? []).filter((name) =>
-    !listOf(writer.required)?.includes(name) &&
+    !alwaysWritten.has(name) &&
     read.get(name)?.default === undefined
   );
   return [

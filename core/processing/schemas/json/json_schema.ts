@@ -3,7 +3,7 @@
 import type { Ajv, ValidateFunction } from "ajv";
 import { SchemaMismatchError } from "../errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { exactJsonText, isJsonMap, jsonDepth } from "../exact_json.ts";
+import { exactJsonText, isJsonMap, jsonShape } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
 import {
   type Incompatibility,
@@ -13,7 +13,7 @@ import {
   type SchemaSource,
   type ValidatorOptions,
 } from "../schema.ts";
-import { VALUE_DEPTH_MAX } from "../limits.ts";
+import { JSON_VALUES_MAX, VALUE_DEPTH_MAX } from "../limits.ts";
 import { checkPathsLength } from "../schema_size.ts";
 import { BoundedWork, useHashedUniqueItems } from "./bounded_work.ts";
 import { jsonIncompatibilities } from "./json_compatibility.ts";
@@ -22,16 +22,19 @@ import {
   useDecimalMultipleOf,
   withoutIdleNullable,
 } from "./standard_keywords.ts";
+import { boundCompiler, useLinearDeclarations } from "./bounded_compiler.ts";
 
 export class JsonSchema implements Schema {
   readonly kind = "JSON";
   readonly json: unknown;
   readonly references: ReadonlyMap<string, unknown>;
+  readonly #isBounded: boolean;
 
   constructor(
     { text, references }: SchemaSource,
-    { isStrict = false }: ParseOptions = {},
+    { isStrict = false, isBounded = false }: ParseOptions = {},
   ) {
+    this.#isBounded = isBounded;
     this.json = parseSchemaJson(text, Number);
     this.references = new Map(
       [...references].map((
@@ -53,9 +56,15 @@ export class JsonSchema implements Schema {
       unicodeRegExp: false,
       logger: false,
       inlineRefs: false,
+      // Longer lists become loops, so that their code has a constant size.
+      loopRequired: 3,
+      loopEnum: 10,
       // Both keep the time to compile a wide schema linear.
       allErrors: work === undefined,
-      code: { optimize: false, ...work && { regExp: work.regExp } },
+      code: {
+        optimize: false,
+        ...work && { regExp: work.regExp, process: work.process },
+      },
       validateSchema: work === undefined,
     });
     useHashedUniqueItems(ajv as Ajv, work);
@@ -63,6 +72,8 @@ export class JsonSchema implements Schema {
     // After draft 4, `id` is an unknown keyword, and those are allowed.
     if (draft !== "draft-04") ajv.removeKeyword("id");
     work?.install(ajv as Ajv);
+    useLinearDeclarations(ajv);
+    if (this.#isBounded) boundCompiler(ajv);
     // The draft is chosen above, whichever spelling of its address the schema uses.
     const bare = (json: unknown) =>
       withoutIdleNullable(
@@ -99,7 +110,13 @@ export class JsonSchema implements Schema {
       work.begin(payload.length);
       try {
         const text = decodeUtf8(payload);
-        if (jsonDepth(text) > VALUE_DEPTH_MAX) {
+        const { depth, valueCount } = jsonShape(text);
+        if (valueCount > JSON_VALUES_MAX) {
+          throw new SchemaMismatchError(
+            `it has more than ${JSON_VALUES_MAX} JSON values`,
+          );
+        }
+        if (depth > VALUE_DEPTH_MAX) {
           throw new SchemaMismatchError(
             `the value is nested more than ${VALUE_DEPTH_MAX} levels deep`,
           );

@@ -105,10 +105,14 @@ function bodyLines(message: MessageDescriptor, syntax: string): string[] {
     field.typeName || TYPES[field.type - 1];
   const oneofOf = (field: FieldDescriptor) =>
     field.proto3Optional ? undefined : field.oneofIndex;
+  const nestedByName = new Map(nestedType.map((each) => [each.name, each]));
+  const oneofs = new Map<number | undefined, FieldDescriptor[]>();
+  for (const field of fields) {
+    const index = oneofOf(field);
+    if (!oneofs.get(index)?.push(field)) oneofs.set(index, [field]);
+  }
   const linesOf = (field: FieldDescriptor): string[] => {
-    const nested = nestedType.find(({ name }) =>
-      `.${field.typeName}`.endsWith(`.${name}`)
-    );
+    const nested = nestedByName.get(`${field.typeName}`.split(".").at(-1)!);
     const rest = `${field.name} = ${field.number}${optionsText(field)};`;
     if (nested?.options?.mapEntry) {
       inlined.add(nested);
@@ -123,6 +127,10 @@ function bodyLines(message: MessageDescriptor, syntax: string): string[] {
       ? "optional "
       : "";
     if (nested && field.type === typeNumber("group")) {
+      // Otherwise the text could double at each level.
+      if (inlined.has(nested)) {
+        throw new SchemaError(`two fields declare the group ${nested.name}`);
+      }
       inlined.add(nested);
       return block(
         `${label}group ${nested.name} = ${field.number}`,
@@ -134,7 +142,7 @@ function bodyLines(message: MessageDescriptor, syntax: string): string[] {
   const fieldLines = fields.flatMap((field) => {
     const index = oneofOf(field);
     if (index === undefined) return linesOf(field);
-    const members = fields.filter((each) => oneofOf(each) === index);
+    const members = oneofs.get(index)!;
     return members[0] === field
       ? block(
         `oneof ${message.oneofDecl![index].name}`,

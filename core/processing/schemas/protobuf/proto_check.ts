@@ -17,6 +17,8 @@ import { VALUE_DEPTH_MAX } from "../limits.ts";
 
 const [VARINT, DELIMITED, START_GROUP, END_GROUP] = [0, 2, 3, 4];
 
+const requiredFields = new WeakMap<Type, readonly Field[]>();
+
 /**
  * Reads a message to the end of `reader`. Unknown fields are allowed, as in every Protobuf parser.
  *
@@ -43,9 +45,10 @@ export function checkMessage(type: Type, reader: Reader, depth = 0): void {
     }
     if (field !== undefined) seen.add(field);
   }
-  const missing = type.fieldsArray.find((each) =>
-    each.required && !seen.has(each)
-  );
+  if (!requiredFields.has(type)) {
+    requiredFields.set(type, type.fieldsArray.filter((each) => each.required));
+  }
+  const missing = requiredFields.get(type)!.find((each) => !seen.has(each));
   if (missing !== undefined) {
     throw new SchemaMismatchError("is required").within(missing.name);
   }

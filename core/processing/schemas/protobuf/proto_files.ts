@@ -1,13 +1,15 @@
 // Parses a .proto file and its imports with protobufjs.
 
-import type { Enum, ReflectionObject, Service, Type } from "protobufjs";
+import type { Enum, ReflectionObject, Root, Service, Type } from "protobufjs";
 import { SchemaError } from "../errors.ts";
 import libraries from "../libraries.cjs";
-import type { SchemaSource } from "../schema.ts";
+import type { ParseOptions, SchemaSource } from "../schema.ts";
 import { addWellKnownFile, BUILT_IN_FILES } from "./built_in_files.ts";
 import type { ProtoFile } from "./parsed_file.ts";
 import { protoText } from "./descriptors.ts";
 import { exactJsonText } from "../exact_json.ts";
+import { PROTO_STEPS_MAX } from "../limits.ts";
+import { withBoundedParser } from "./bounded_parser.ts";
 
 export type { ProtoFile };
 
@@ -22,15 +24,26 @@ const IMPLICIT_IMPORTS = [
 
 const PROTO3 = 'syntax = "proto3"; ';
 const COMMENT_OR_STRING =
-  /\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')/g;
+  /\/\/[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|("(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?)/g;
 
 export function withoutComments(text: string): string {
   return text.replace(COMMENT_OR_STRING, (_, string) => string ?? " ");
 }
 
 export function parseProtoFile(
+  source: SchemaSource,
+  { isStrict = false, isBounded = false }: ParseOptions,
+): ProtoFile {
+  return withBoundedParser(
+    isBounded ? PROTO_STEPS_MAX : Infinity,
+    (resolveAll) => parseWithImports(source, isStrict, resolveAll),
+  );
+}
+
+function parseWithImports(
   { text, references }: SchemaSource,
   isStrict: boolean,
+  resolveAll: (root: Root) => void,
 ): ProtoFile {
   const protobuf = libraries.protobufjs();
   const root = new protobuf.Root();
@@ -71,11 +84,11 @@ export function parseProtoFile(
   };
   files.forEach(load);
   try {
-    root.resolveAll();
+    resolveAll(root);
   } catch (error) {
     if (isStrict) throw error;
     IMPLICIT_IMPORTS.filter((name) => !files.has(name)).forEach(load);
-    root.resolveAll();
+    resolveAll(root);
   }
   if (isStrict) allMessages(declarations).forEach(checkFieldNumbers);
   if (isStrict && own.syntax === "proto3") checkEnumDefaults(declarations);

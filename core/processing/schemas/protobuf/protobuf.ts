@@ -42,8 +42,8 @@ export class ProtobufSchema implements Schema {
   /** Each message by its indexes, joined by commas. */
   readonly #byIndexes = new Map<string, Type>();
 
-  constructor(source: SchemaSource, { isStrict = false }: ParseOptions = {}) {
-    this.file = parseProtoFile(source, isStrict);
+  constructor(source: SchemaSource, options: ParseOptions = {}) {
+    this.file = parseProtoFile(source, options);
     // A descriptor counts the entry types of maps among the nested messages.
     const described = isSerialized(source.text)
       ? readDescriptor(source.text).messageType
@@ -56,9 +56,9 @@ export class ProtobufSchema implements Schema {
     described: readonly MessageDescriptor[] | undefined,
     outer: readonly number[],
   ): void {
+    const indexes = new Map(described?.map(({ name }, index) => [name, index]));
     for (const [place, type] of messagesAmong(declarations).entries()) {
-      const index = described?.findIndex(({ name }) => name === type.name) ??
-        place;
+      const index = indexes.get(type.name) ?? place;
       this.#byIndexes.set([...outer, index].join(), type);
       this.#index(type.nestedArray, described?.[index].nestedType, [
         ...outer,

@@ -5,7 +5,6 @@ import { REFERENCES_MAX } from "../limits.ts";
 import type { RegisteredSchema } from "../store.ts";
 import { type Registry, RegistryError, type SchemaJson } from "./registry.ts";
 import { parseSchema } from "../parse_schema.ts";
-import { checkSourceLength } from "../schema_size.ts";
 import type { Schema } from "../schema.ts";
 
 /** @throws {SchemaError} If there are too many references. */
@@ -96,8 +95,7 @@ export function parseWithReferences(
       text: json.schema,
       references: referencedTexts(versions, json),
     };
-    checkSourceLength(source);
-    return parseSchema(source, { isStrict });
+    return parseSchema(source, { isStrict, isBounded: true });
   } catch (error) {
     throw error instanceof SchemaError
       ? new RegistryError(42201, error.message)

@@ -4,7 +4,7 @@ import type { Clock } from "../../../platform/host/host.ts";
 import { SchemaError, SchemaMismatchError } from "../errors.ts";
 import { FRAME_BYTES } from "../framing.ts";
 import { loadFormat, parseSchema } from "../parse_schema.ts";
-import { checkSourceLength, sourceLength } from "../schema_size.ts";
+import { compiledBytes } from "../schema_size.ts";
 import type { ValidatorOptions } from "../schema.ts";
 import type { Registry } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
@@ -12,7 +12,9 @@ import { isSameSource, type RegisteredSchema } from "../store.ts";
 
 /** After this time, a schema's subjects are fetched again in the background. */
 const REFRESH_MS = 30_000;
-const CACHED_MAX = { count: 1000, length: 8_000_000 };
+const CACHED_COUNT_MAX = 1000;
+/** The memory of one state of a compiled `pattern`. */
+const STATE_BYTES = 100;
 
 /** The subject of a key or value; `recordName` gives the full name of its type. */
 export type SubjectOf = (recordName: () => string) => string;
@@ -29,6 +31,8 @@ export class CostlySchemaError extends Error {}
 interface Compiled {
   /** `Infinity` if it was not compiled. */
   readonly compileMs: number;
+  /** An estimate of the memory that it holds. */
+  readonly sizeBytes: number;
   recordName(payload: Uint8Array): string;
   validate(payload: Uint8Array): void;
 }
@@ -48,13 +52,13 @@ export async function findSchema(
 export class SubjectValidators {
   /** Least recently fetched first. */
   readonly #entries = new Map<number, Entry>();
-  /** The length of their sources. */
-  #length = 0;
+  #sizeBytes = 0;
 
   constructor(
     private readonly find: (id: number) => Promise<FoundSchema | null>,
     private readonly clock: Clock,
     private readonly options: ValidatorOptions,
+    private readonly cacheBytes: number = 32_000_000,
   ) {}
 
   /**
@@ -116,18 +120,18 @@ export class SubjectValidators {
     this.#remove(id);
     for (const oldest of this.#entries.keys()) {
       if (
-        this.#entries.size < CACHED_MAX.count &&
-        this.#length < CACHED_MAX.length
+        this.#entries.size < CACHED_COUNT_MAX &&
+        this.#sizeBytes + entry.sizeBytes <= this.cacheBytes
       ) break;
       this.#remove(oldest);
     }
     this.#entries.set(id, entry);
-    this.#length += lengthOf(entry);
+    this.#sizeBytes += entry.sizeBytes;
     return entry;
   }
 
   #remove(id: number): void {
-    this.#length -= lengthOf(this.#entries.get(id));
+    this.#sizeBytes -= this.#entries.get(id)?.sizeBytes ?? 0;
     this.#entries.delete(id);
   }
 
@@ -136,11 +140,19 @@ export class SubjectValidators {
     if (source === null) return failing(new CostlySchemaError());
     const startMs = this.clock.monotonicMs();
     try {
-      checkSourceLength(source);
-      const schema = parseSchema(source);
-      const validate = schema.validator(this.options);
+      const schema = parseSchema(source, { isBounded: true });
+      let sizeBytes = compiledBytes(source.kind, source);
+      const validate = schema.validator({
+        compilePattern: (text) => {
+          const pattern = this.options.compilePattern(text);
+          sizeBytes += STATE_BYTES * pattern.stateCount;
+          return pattern;
+        },
+        onCode: ({ length }) => void (sizeBytes += 2 * length),
+      });
       return {
         compileMs: this.clock.monotonicMs() - startMs,
+        sizeBytes,
         recordName: (payload) => schema.recordName(payload),
         validate,
       };
@@ -158,15 +170,14 @@ export class SubjectValidators {
 }
 
 /** A schema that failed to compile holds no code, and must not evict those that do. */
-function lengthOf(entry: Entry | undefined): number {
-  return entry?.source && entry.compileMs < Infinity
-    ? sourceLength(entry.source)
-    : 0;
-}
-
 function failing(error: Error): Compiled {
   const fail = () => {
     throw error;
   };
-  return { compileMs: Infinity, recordName: fail, validate: fail };
+  return {
+    compileMs: Infinity,
+    sizeBytes: 0,
+    recordName: fail,
+    validate: fail,
+  };
 }
