@@ -43,6 +43,8 @@ export interface AppendCheck {
 }
 
 export interface RecordsToReview {
+  /** Empty for a broker. */
+  readonly principal: string;
   readonly topic: string;
   readonly config: TopicConfig;
   readonly bytes: Uint8Array;
@@ -158,6 +160,7 @@ export class Admission {
     topics: readonly TopicRecords[],
     authorizer: Authorizer | null,
   ): Promise<Reviews> {
+    const principal = authorizer?.principal ?? "";
     const reviews = new Map<Uint8Array, Map<AppendCheck, unknown>>();
     for (const { name: topic, partitionData } of topics) {
       if (authorizer?.may("Write", "Topic", topic) === false) continue;
@@ -166,7 +169,12 @@ export class Admission {
         if (bytes === null || config === undefined) continue;
         for (const each of this.#checks) {
           if (!each.review?.appliesTo(config)) continue;
-          const error = await each.review.run({ topic, config, bytes });
+          const error = await each.review.run({
+            principal,
+            topic,
+            config,
+            bytes,
+          });
           reviews.set(
             bytes,
             (reviews.get(bytes) ?? new Map()).set(each, error),

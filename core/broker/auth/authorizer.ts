@@ -94,6 +94,10 @@ export class Authorizer {
     this.#who = who;
   }
 
+  get principal(): string {
+    return this.#who.principal;
+  }
+
   /** Whether every operation is allowed: authorization is off, or this is a super user. */
   get isUnrestricted(): boolean {
     const { access } = this.#options;

@@ -44,6 +44,10 @@ export interface Threads {
     program: ThreadProgram<Request, Reply>,
     handlers: WorkerHandlers<Reply>,
   ): WorkerThread<Request>;
+  /** The heap limit of a service's thread, which dies if it needs more. */
+  serviceHeapBytes?(): number;
+  /** The CPU time of all threads so far. */
+  cpuMs?(): number;
   /**
    * Starts a thread that keeps state and sends messages of its own. Missing in the simulator.
    *

@@ -234,6 +234,18 @@ export function decodeBatch(
   position = 0,
   options: DecodeBatchOptions = {},
 ): Record[] {
+  const next = batchDecoder(bytes, position, options);
+  const records: Record[] = [];
+  for (let record; (record = next()) !== null;) records.push(record);
+  return records;
+}
+
+/** As `decodeBatch`, but returns a function that decodes the next record; `null` after the last one. */
+export function batchDecoder(
+  bytes: Uint8Array,
+  position: number,
+  options: DecodeBatchOptions,
+): () => Record | null {
   const header = readBatchHeader(bytes, position);
   if (
     header.sizeBytes < BATCH_HEADER_BYTES ||
@@ -271,25 +283,26 @@ export function decodeBatch(
   };
   const { read = readRecord } = options;
   const cursor = new VarintCursor(content);
-  const records: Record[] = [];
-  for (let i = 0; i < header.recordCount; i++) {
+  let index = 0;
+  return () => {
+    if (index >= header.recordCount) {
+      if (cursor.position === cursor.end) return null;
+      throw new KafkaError(
+        "INVALID_RECORD",
+        `The batch at offset ${header.baseOffset} has ${
+          cursor.end - cursor.position
+        } bytes after its ${header.recordCount} records.`,
+      );
+    }
     const record = read(cursor, base);
     if (record === null) {
       throw new KafkaError(
         "INVALID_RECORD",
-        `Record ${i} of ${header.recordCount} in the batch at offset ` +
+        `Record ${index} of ${header.recordCount} in the batch at offset ` +
           `${header.baseOffset} is corrupt.`,
       );
     }
-    records.push(record);
-  }
-  if (cursor.position !== cursor.end) {
-    throw new KafkaError(
-      "INVALID_RECORD",
-      `The batch at offset ${header.baseOffset} has ${
-        cursor.end - cursor.position
-      } bytes after its ${header.recordCount} records.`,
-    );
-  }
-  return records;
+    index++;
+    return record;
+  };
 }

@@ -14,6 +14,7 @@ import {
   recordsOfMessage,
 } from "./message_set.ts";
 import {
+  batchDecoder,
   decodeBatch,
   type DecodeBatchOptions,
   type Record,
@@ -93,4 +94,15 @@ export function recordsOfBatch(
       readMessage(bytes, span.position),
       options.maxDecompressedBytes,
     );
+}
+
+/** As `recordsOfBatch`, one at a time: small records take 30 times their size once decoded. */
+export function* eachRecordOfBatch(
+  bytes: Uint8Array,
+  span: BatchSpan,
+  options: DecodeBatchOptions,
+): Iterable<Record> {
+  if (span.magic !== 2) return yield* recordsOfBatch(bytes, span, options);
+  const next = batchDecoder(bytes, span.position, options);
+  for (let record; (record = next()) !== null;) yield record;
 }

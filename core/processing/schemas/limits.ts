@@ -16,7 +16,7 @@ export const AVRO_NAME_LENGTH_MAX = 1000;
 export const PROTO_STEPS_MAX = 2_000_000;
 
 /** The keywords and subschemas that code is generated for while a JSON Schema is compiled. */
-export const JSON_COMPILE_STEPS_MAX = 25_000;
+export const JSON_COMPILE_STEPS_MAX = 40_000;
 
 /** The paths of all values in a JSON Schema and its references. Its validator's code repeats them. */
 export const PATHS_LENGTH_MAX = 10_000_000;

@@ -40,6 +40,7 @@ import {
 } from "./validate_records.ts";
 import {
   type BrokerMethods,
+  memoryLimits,
   remoteRegistry,
   type SchemaOrigin,
   servedRegistry,
@@ -54,6 +55,7 @@ import { registryUser } from "./registry_access.ts";
 interface OpenRequest {
   readonly exchange: HttpExchange;
   readonly user: RegistryUser;
+  bodyBytes: number;
   body?: AsyncIterator<Uint8Array>;
   /** True from the authorization of a change until the thread has reported its result. */
   isChanging?: boolean;
@@ -67,6 +69,7 @@ export class BrokerRegistry {
   /** The REST requests that the registry's thread is serving, by id. */
   readonly #requests = new Map<number, OpenRequest>();
   #lastRequestId = 0;
+  readonly #limits: ReturnType<typeof memoryLimits>;
   #cache: {
     readonly origin: SchemaOrigin;
     readonly external: Registry | null;
@@ -77,6 +80,7 @@ export class BrokerRegistry {
     private readonly served: Served,
   ) {
     const { host, logger } = served.broker;
+    this.#limits = memoryLimits(host.threads?.serviceHeapBytes?.());
     this.#topic = new SchemasTopic(served);
     this.#service = new ServiceLink(host, this.#methods(), logger);
     this.registry = remoteRegistry((...args) =>
@@ -88,11 +92,13 @@ export class BrokerRegistry {
   /** @returns The error to reject the records with, or `null` if they are valid. */
   async validate(records: RecordsToReview): Promise<unknown> {
     const { origin, validator } = this.#currentCache();
-    const { topic, config, bytes } = records;
+    const { principal, topic, config, bytes } = records;
     const error = await validator.validate(records);
     if (!exceedsLimits(error)) return error;
     try {
+      this.#service.admit(principal);
       await this.#service.call("validate", origin, {
+        principal,
         topic,
         config: validationSettings(config),
         bytes: new Uint8Array(bytes),
@@ -106,12 +112,20 @@ export class BrokerRegistry {
   /** Serves a request of the REST API. */
   async respond(exchange: HttpExchange, user: RegistryUser): Promise<void> {
     const { method, path, query } = exchange;
+    const { principal = "" } = user;
+    this.#service.admit(principal);
     const accept = exchange.header("accept");
     const id = ++this.#lastRequestId;
-    const request: OpenRequest = { exchange, user };
+    const request: OpenRequest = { exchange, user, bodyBytes: 0 };
     this.#requests.set(id, request);
     try {
-      await this.#service.call("respond", id, { method, path, query, accept });
+      await this.#service.call("respond", id, {
+        method,
+        path,
+        query,
+        accept,
+        principal,
+      });
     } catch (error) {
       const isLost = request.isChanging && error instanceof ServiceLostError;
       if (isLost && user.audit) {
@@ -173,11 +187,13 @@ export class BrokerRegistry {
       append: (key, value) => topic.append(key, value),
       external: servedRegistry(() => this.#currentCache().external!),
       warn: (line) => this.served.broker.logger(line),
-      async readBody(id) {
+      readBody: async (id) => {
         const open = request(id);
         open.body ??= open.exchange.body[Symbol.asyncIterator]();
         const { done, value } = await open.body.next();
-        return done ? null : new Uint8Array(value);
+        if (done) return null;
+        this.#countBody(open, value.length);
+        return new Uint8Array(value);
       },
       async requireWrite(id, name) {
         const open = request(id);
@@ -195,6 +211,23 @@ export class BrokerRegistry {
     };
   }
 
+  /** @throws {RegistryError} If the principal's requests in flight hold too much memory. */
+  #countBody(request: OpenRequest, sizeBytes: number): void {
+    const { principal } = request.user;
+    request.bodyBytes += sizeBytes;
+    const totalBytes = this.#requests.values().reduce(
+      (sum, { user, bodyBytes }) =>
+        user.principal === principal ? sum + bodyBytes : sum,
+      0,
+    );
+    if (totalBytes <= this.#limits.bodyBytes) return;
+    request.bodyBytes = 0;
+    throw new RegistryError(
+      42900,
+      `${principal} has too many large requests in flight; retry later`,
+    );
+  }
+
   /** Starts from an empty cache if `_schemas` was recreated. */
   #currentCache() {
     const { cluster, host } = this.served.broker;
@@ -203,9 +236,13 @@ export class BrokerRegistry {
       const external = this.#external();
       const origin = { topicId, isExternal: external !== null };
       const validator = new RecordValidator(
-        (id) => this.#service.call("lookUp", origin, id),
+        (id, { principal }) => {
+          this.#service.admit(principal);
+          return this.#service.call("lookUp", origin, id, principal);
+        },
         host.clock,
         MAIN_THREAD_LIMITS,
+        this.#limits.cacheBytes,
       );
       this.#cache = { origin, external, validator };
     }

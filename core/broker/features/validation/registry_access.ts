@@ -8,7 +8,7 @@ import { superUsersOf } from "../../../platform/config/broker/broker_checks.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import {
   batchesIn,
-  recordsOfBatch,
+  eachRecordOfBatch,
 } from "../../../platform/record/record_stream.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { SCHEMAS_TOPIC } from "../../../processing/schemas/registry/registry.ts";
@@ -30,6 +30,8 @@ const CLIENT_ID = "kq-registry";
 /** A request that would wait longer is rejected, so that waiting bodies cannot fill the memory. */
 const THROTTLE_MS_MAX = 30_000;
 const AUDITED_KEYS_MAX = 100;
+/** Of a batch of `_schemas`, decompressed. Every registry parses it at each start. */
+const BATCH_BYTES_MAX = 4 * MIB;
 
 /** Why `schema.registry.writers` denies a principal, or `null`. */
 function writerDenial(
@@ -52,6 +54,7 @@ export function registryUser(
   const who = { principal, peerHost, clientId: CLIENT_ID };
   const authorizer = new Authorizer(broker, who);
   return {
+    principal,
     require(_, topic) {
       const denial = authorizer.may("Write", "Topic", topic)
         ? writerDenial(broker, who)
@@ -78,7 +81,7 @@ export function registryUser(
 /**
  * Admits and audits a client's own write to `_schemas`, as `kq schema` sends it.
  *
- * @throws {KafkaError} TOPIC_AUTHORIZATION_FAILED.
+ * @throws {KafkaError} TOPIC_AUTHORIZATION_FAILED, or MESSAGE_TOO_LARGE.
  */
 export function admitSchemaRecords(
   broker: BrokerView<Uses>,
@@ -86,25 +89,36 @@ export function admitSchemaRecords(
   records: Uint8Array,
 ): void {
   const denial = writerDenial(broker, connection);
+  const keys = keysOf(records);
+  const result = keys === null ? "MESSAGE_TOO_LARGE" : "submitted";
   logAudit(broker.logger, {
     ...actorOf(connection, clientId),
     action: "schema.write",
     resource: SCHEMAS_TOPIC,
-    after: keysOf(records),
-    result: denial === null ? "submitted" : "TOPIC_AUTHORIZATION_FAILED",
+    after: keys ?? {},
+    result: denial === null ? result : "TOPIC_AUTHORIZATION_FAILED",
   });
   if (denial !== null) {
     throw new KafkaError("TOPIC_AUTHORIZATION_FAILED", denial);
   }
+  if (keys === null) {
+    throw new KafkaError(
+      "MESSAGE_TOO_LARGE",
+      `A batch of ${SCHEMAS_TOPIC} has at most ${BATCH_BYTES_MAX} bytes when decompressed; send smaller batches.`,
+    );
+  }
 }
 
-function keysOf(records: Uint8Array): Record<string, string> {
+/** `null` if the batch is too large. */
+function keysOf(records: Uint8Array): Record<string, string> | null {
   const keys: [string, string][] = [];
   try {
     const [span] = batchesIn(records);
     for (
       const { key, value } of span
-        ? recordsOfBatch(records, span, { maxDecompressedBytes: MIB })
+        ? eachRecordOfBatch(records, span, {
+          maxDecompressedBytes: BATCH_BYTES_MAX,
+        })
         : []
     ) {
       if (
@@ -115,8 +129,9 @@ function keysOf(records: Uint8Array): Record<string, string> {
       ) break;
     }
   } catch (error) {
-    // The log validates the batch; here it may merely be large.
+    // The log validates the batch.
     if (!(error instanceof KafkaError)) throw error;
+    if (error.errorName === "MESSAGE_TOO_LARGE") return null;
   }
   return Object.fromEntries(keys);
 }

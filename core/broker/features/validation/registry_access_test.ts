@@ -1,6 +1,13 @@
 // The REST API of a broker's registry: its limits on schemas, its thread, and its audit events.
 
-import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import {
+  deepEqual,
+  equal,
+  match,
+  ok,
+  rejects,
+  throws,
+} from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { ChannelMessage } from "../../../platform/host/call_channel.ts";
 import type {
@@ -18,6 +25,7 @@ import { BrokerSchemas } from "./broker_schemas.ts";
 import { registryUser } from "./registry_access.ts";
 import type { BrokerMethods } from "./registry_calls.ts";
 import { ServiceLink } from "./service_link.ts";
+import { sleep } from "../../../platform/host/host.ts";
 
 await loadLazyModules();
 
@@ -110,6 +118,40 @@ Deno.test("requests fail when the registry's thread dies, and the next one start
   deepEqual(await second, [7]);
   link.close();
   await rejects(link.call("registry", "ids", ["s"]), { code: 50300 });
+});
+
+Deno.test("a step that hangs ends the thread, and only its principal backs off", async () => {
+  const sim = simHost(1);
+  const { clock } = sim.host;
+  let worksFor = (_: string | null) => {};
+  const threads = {
+    cpuMs: () => clock.monotonicMs(),
+    startService(_: string, { onMessage }: WorkerHandlers<ChannelMessage>) {
+      worksFor = (principal) =>
+        onMessage({ id: 1, name: "worksFor", args: [principal] });
+      return { post() {}, terminate() {} };
+    },
+  } as unknown as Threads;
+  await sim.run(async () => {
+    const link = new ServiceLink(
+      { clock, threads },
+      {} as BrokerMethods,
+      () => {},
+    );
+    const failure = rejects(
+      link.call("registry", "ids", ["s"]),
+      /one step took/,
+    );
+    // Replay may take any time.
+    worksFor(null);
+    await sleep(clock, 60_000);
+    worksFor("User:alice");
+    await failure;
+    link.admit("User:bob");
+    throws(() => link.admit("User:alice"), { code: 42900 });
+    await sleep(clock, 30_001);
+    link.admit("User:alice");
+  });
 });
 
 Deno.test("a denied schema change is audited with its action and subject", () =>

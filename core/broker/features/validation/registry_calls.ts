@@ -13,6 +13,7 @@ import {
 import type { FoundSchema } from "../../../processing/schemas/registry/subject_validators.ts";
 import type { SchemasTopic } from "./schemas_topic.ts";
 import type { RecordsToValidate } from "./validate_records.ts";
+import { MIB } from "../../../platform/base/units.ts";
 
 export const ERROR_CLASSES = [
   RejectedRecordsError,
@@ -21,6 +22,24 @@ export const ERROR_CLASSES = [
   SchemaError,
   HostError,
 ];
+
+interface MemoryLimits {
+  /** The stored schemas and settings. */
+  readonly stateBytes: number;
+  /** The compiled schemas of each of the two threads. */
+  readonly cacheBytes: number;
+  /** The bodies of one principal's requests in flight. */
+  readonly bodyBytes: number;
+}
+
+/** Divides the heap of the registry's thread. The rest is for the step in progress. */
+export function memoryLimits(heapBytes: number = 1024 * MIB): MemoryLimits {
+  return {
+    stateBytes: heapBytes / 4,
+    cacheBytes: heapBytes / 8,
+    bodyBytes: heapBytes / 16,
+  };
+}
 
 /** Where validation gets its schemas. The caches are emptied when this changes. */
 export interface SchemaOrigin {
@@ -33,16 +52,22 @@ export interface SchemaOrigin {
 type RegistryCall = (method: keyof Registry, args: unknown[]) => unknown;
 
 export type RequestHead = Pick<HttpExchange, "method" | "path" | "query"> & {
+  readonly principal: string;
   readonly accept: string | null;
 };
 
 /** What the registry thread serves. */
 export type ServiceMethods = {
+  ping(): void;
   readonly registry: RegistryCall;
   /** Serves a request of the REST API, whose user is authenticated. */
   respond(requestId: number, head: RequestHead): Promise<void>;
   /** The source is `null` unless the main thread can compile it without delaying clients. */
-  lookUp(origin: SchemaOrigin, id: number): Promise<FoundSchema | null>;
+  lookUp(
+    origin: SchemaOrigin,
+    id: number,
+    principal: string,
+  ): Promise<FoundSchema | null>;
   /** Throws the error to reject the records with. */
   validate(origin: SchemaOrigin, records: RecordsToValidate): Promise<void>;
 };
@@ -86,3 +111,9 @@ export function servedRegistry(registry: () => Registry): RegistryCall {
     return Reflect.apply(target[method], target, args);
   };
 }
+
+/** What the main thread serves to supervise the other one. */
+export type SupervisorMethods = {
+  /** The principal of the steps that follow: empty for the broker, and `null` for the replay of `_schemas`. */
+  worksFor(principal: string | null): void;
+};

@@ -1,6 +1,6 @@
 // The part of a broker's registry that runs on its own thread: the replay of `_schemas`, the REST
 // API's routes, and the validation that is too costly for the main thread. The libraries parse a
-// schema in one step, which takes seconds for the largest ones.
+// schema in one step, which takes about a second for the largest ones.
 
 import {
   CallChannel,
@@ -29,15 +29,21 @@ import { findSchema } from "../../../processing/schemas/registry/subject_validat
 import {
   type BrokerMethods,
   ERROR_CLASSES,
+  memoryLimits,
   remoteRegistry,
   type RequestHead,
   type SchemaOrigin,
   servedRegistry,
   type ServiceMethods,
+  type SupervisorMethods,
 } from "./registry_calls.ts";
 import { RecordValidator, THREAD_LIMITS } from "./validate_records.ts";
+import {
+  type TimeShare,
+  TimeShares,
+} from "../../../processing/schemas/registry/time_share.ts";
 
-type Broker = CallChannel<BrokerMethods>;
+type Broker = CallChannel<BrokerMethods & SupervisorMethods>;
 
 /** The main thread compiles a schema too if it took at most this long here. */
 const CHEAP_COMPILE_MS = 15;
@@ -49,17 +55,32 @@ const RESPONSE_PIECE = /[^]{1,262144}/gu;
 export function startRegistryService(
   post: Post<ChannelMessage>,
   clock: Clock,
+  heapBytes?: number,
 ): Broker {
+  const { stateBytes, cacheBytes } = memoryLimits(heapBytes);
+  let current: string | null = null;
+  const worksFor = (principal: string | null) => {
+    if (principal !== current) notify(broker.call("worksFor", principal));
+    current = principal;
+  };
+  const shares = new TimeShares(clock, worksFor);
   const registry = new LogRegistry(
     {
       topicId: () => broker.call("topicId"),
       clusterId: () => broker.call("clusterId"),
-      read: (from) => readSchemas(broker, from[0]),
+      async *read(from) {
+        for await (const records of readSchemas(broker, from[0])) {
+          worksFor(null);
+          yield records;
+        }
+        worksFor("");
+      },
       append: (key, value) => broker.call("append", key, value),
     },
     clock,
     "BACKWARD",
     (line) => notify(broker.call("warn", line)),
+    stateBytes,
   );
   const external = remoteRegistry((...args) =>
     broker.call("external", ...args)
@@ -71,23 +92,38 @@ export function startRegistryService(
         findSchema(isExternal ? external : registry, id);
       cache = {
         topicId,
-        validator: new RecordValidator(find, clock, THREAD_LIMITS),
+        validator: new RecordValidator(find, clock, THREAD_LIMITS, cacheBytes),
       };
     }
     return cache.validator;
   };
   const methods: ServiceMethods = {
+    ping() {},
     registry: servedRegistry(() => registry),
-    respond: (requestId, head) => respond(broker, registry, requestId, head),
-    async lookUp(origin, id) {
-      const entry = await validatorOf(origin).schemas.fetch(id);
+    respond: (requestId, head) =>
+      shares.use(
+        head.principal,
+        (share) => respond(broker, registry, requestId, head, share),
+      ),
+    async lookUp(origin, id, principal) {
+      const entry = await shares.use(
+        principal,
+        (share) => validatorOf(origin).schemas.fetch(id, { principal, share }),
+      );
       return entry && {
         subjects: entry.subjects,
         source: entry.compileMs <= CHEAP_COMPILE_MS ? entry.source : null,
       };
     },
     async validate(origin, records) {
-      const error = await validatorOf(origin).validate(records);
+      const error = await shares.use(
+        records.principal,
+        (share) =>
+          share.batches.run(() => {
+            worksFor(records.principal);
+            return validatorOf(origin).validate(records, share);
+          }),
+      );
       if (error !== null) throw error;
     },
   };
@@ -109,6 +145,7 @@ async function respond(
   registry: LogRegistry,
   id: number,
   { accept, ...head }: RequestHead,
+  share: TimeShare,
 ): Promise<void> {
   async function* body(): AsyncIterable<Uint8Array> {
     for (let piece; (piece = await broker.call("readBody", id)) !== null;) {
@@ -129,6 +166,7 @@ async function respond(
       // The main thread ends the response when this call returns.
       end() {},
     }, {
+      share,
       require: (_, topic) => broker.call("requireWrite", id, topic),
       throttle: (sizeBytes) => broker.call("throttle", id, sizeBytes),
       audit: (change) => notify(broker.call("audit", id, change)),

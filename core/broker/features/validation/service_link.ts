@@ -1,4 +1,4 @@
-// Starts the registry's thread at the first call, and again after it has failed.
+// Starts the registry's thread at the first call, and again after it has failed or hung.
 
 import { type Logger, WARN } from "../../../platform/base/logger.ts";
 import {
@@ -15,8 +15,15 @@ import {
   type BrokerMethods,
   ERROR_CLASSES,
   type ServiceMethods,
+  type SupervisorMethods,
 } from "./registry_calls.ts";
 import { startRegistryService } from "./registry_service.ts";
+
+const PING_MS = 1000;
+/** A step that takes longer ends the thread. Replay is exempt, because the next thread would repeat it. */
+const STEP_MS_MAX = 10_000;
+/** How long the principal whose step ended the thread is rejected. */
+const BACKOFF_MS = 30_000;
 
 /** The thread ended before it responded, so the call may or may not have taken effect. */
 export class ServiceLostError extends RegistryError {}
@@ -24,9 +31,11 @@ export class ServiceLostError extends RegistryError {}
 export class ServiceLink {
   #running: {
     readonly channel: CallChannel<ServiceMethods>;
-    readonly thread: WorkerThread<ChannelMessage>;
+    readonly stop: () => void;
   } | null = null;
   #isClosed = false;
+  /** When each rejected principal is served again. */
+  readonly #backoffs = new Map<string, number>();
 
   constructor(
     private readonly host: Pick<Host, "clock" | "threads">,
@@ -44,29 +53,90 @@ export class ServiceLink {
     return await channel.call<Name>(name, ...args);
   }
 
+  /** @throws {RegistryError} If a recent request of the principal has ended the thread. */
+  admit(principal: string): void {
+    const waitMs = (this.#backoffs.get(principal) ?? -Infinity) -
+      this.host.clock.monotonicMs();
+    if (waitMs <= 0) return void this.#backoffs.delete(principal);
+    throw new RegistryError(
+      42900,
+      `a request of ${principal} took too much of the registry's time or memory; retry in ${
+        Math.ceil(waitMs / 1000)
+      } s, with a simpler schema or value`,
+    );
+  }
+
   close(): void {
     this.#isClosed = true;
-    this.#running?.thread.terminate();
+    this.#running?.stop();
     this.#running?.channel.close(stopping());
   }
 
   #start() {
+    let principal: string | null = null;
+    const supervisor: SupervisorMethods = {
+      worksFor: (next) => void (principal = next),
+    };
     const channel = new CallChannel<ServiceMethods>({
       post: (message) => thread.post(message),
-      methods: this.methods,
+      methods: { ...this.methods, ...supervisor },
       errorClasses: ERROR_CLASSES,
     });
+    const onDeath = (reason: string) => {
+      stop();
+      const failure = `the schema registry's thread failed (${reason})`;
+      const during = principal ? ` in a request of ${principal}` : "";
+      this.logger(`Restarting at the next request: ${failure}${during}`, WARN);
+      if (principal) {
+        this.#backoffs.set(
+          principal,
+          this.host.clock.monotonicMs() + BACKOFF_MS,
+        );
+      }
+      this.#running = null;
+      channel.close(new ServiceLostError(50001, `${failure}; retry`));
+    };
+    let silentMs = 0;
     const thread = startThread(this.host, {
-      onMessage: (message) => channel.receive(message),
-      onDeath: (reason) => {
-        const failure = `the schema registry's thread failed (${reason})`;
-        this.logger(`Restarting at the next request: ${failure}`, WARN);
-        this.#running = null;
-        channel.close(new ServiceLostError(50001, `${failure}; retry`));
+      onMessage(message) {
+        silentMs = 0;
+        channel.receive(message);
       },
+      onDeath,
     });
-    return { channel, thread };
+    const stopPings = everyPing(this.host, (cpuMs) => {
+      channel.call("ping").catch(() => {});
+      if (principal === null || (silentMs += cpuMs) <= STEP_MS_MAX) return;
+      onDeath(`one step took more than ${STEP_MS_MAX} ms`);
+    });
+    const stop = () => {
+      stopPings();
+      thread.terminate();
+    };
+    return { channel, stop };
   }
+}
+
+/**
+ * Reports the most CPU time that one thread can have used in each interval, so that an overloaded
+ * machine does not look like a long step.
+ *
+ * @returns The function that stops it.
+ */
+function everyPing(
+  { clock, threads }: Pick<Host, "clock" | "threads">,
+  run: (cpuMs: number) => void,
+): () => void {
+  const cpuMs = threads?.cpuMs;
+  if (cpuMs === undefined) return () => {};
+  const schedule = (startMs: number): () => void =>
+    clock.after(PING_MS, () => {
+      const endMs = cpuMs();
+      cancel = schedule(endMs);
+      run(Math.min(PING_MS, endMs - startMs));
+    });
+  let cancel = schedule(cpuMs());
+  return () => cancel();
 }
 
 function stopping(): ServiceLostError {

@@ -5,7 +5,7 @@ import { type Clock, HostError } from "../../../platform/host/host.ts";
 import { Turn } from "../../../platform/host/turns.ts";
 import {
   batchesIn,
-  recordsOfBatch,
+  eachRecordOfBatch,
 } from "../../../platform/record/record_stream.ts";
 import {
   checkBatchSize,
@@ -20,7 +20,7 @@ import { schemaIdOf } from "../../../processing/schemas/framing.ts";
 import type { LinearPattern } from "../../../processing/schemas/schema.ts";
 import {
   CostlySchemaError,
-  type FoundSchema,
+  type FindSchema,
   type SubjectOf,
   SubjectValidators,
 } from "../../../processing/schemas/registry/subject_validators.ts";
@@ -28,6 +28,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { KIB, MIB } from "../../../platform/base/units.ts";
 import type { RecordsToReview } from "../../append/admission.ts";
 import { RegistryError } from "../../../processing/schemas/registry/registry_rules.ts";
+import type { TimeShare } from "../../../processing/schemas/registry/time_share.ts";
 
 interface Limits {
   /** Of a batch, decompressed. */
@@ -77,19 +78,27 @@ export class RecordValidator {
   readonly #turn: Turn;
 
   constructor(
-    find: (id: number) => Promise<FoundSchema | null>,
+    find: FindSchema,
     private readonly clock: Clock,
     private readonly limits: Limits,
+    cacheBytes: number,
   ) {
-    this.schemas = new SubjectValidators(find, clock, { compilePattern });
+    this.schemas = new SubjectValidators(
+      find,
+      clock,
+      { compilePattern },
+      cacheBytes,
+    );
     this.#turn = new Turn(clock);
   }
 
   /** @returns The error for the first invalid record, or `null` if all are valid. */
   async validate(
-    { topic, config, bytes }: RecordsToValidate,
+    { principal, topic, config, bytes }: RecordsToValidate,
+    share?: TimeShare,
   ): Promise<unknown> {
     const { clock, limits } = this;
+    const sender = { principal, share };
     const parts = (["key", "value"] as const)
       .filter((part) => config[`confluent.${part}.schema.validation`])
       .map((part) => ({
@@ -111,7 +120,7 @@ export class RecordValidator {
             limits.batchBytes,
           ),
         });
-        const records = recordsOfBatch(bytes, span, {
+        const records = eachRecordOfBatch(bytes, span, {
           maxDecompressedBytes: limits.batchBytes,
         });
         for (const record of records) {
@@ -128,7 +137,12 @@ export class RecordValidator {
                 "it does not begin with a schema id",
               );
             }
-            const fetching = this.schemas.validate(id, framed, subjectOf);
+            const fetching = this.schemas.validate(
+              id,
+              framed,
+              subjectOf,
+              sender,
+            );
             if (fetching !== undefined) await fetching;
           }
           batchIndex++;

@@ -114,6 +114,25 @@ Deno.test("stored schemas above the limits are served, and validation rejects th
     equal(await store(anyOf(60, () => ({ pattern }))), "ok");
   }));
 
+Deno.test("a batch that expands to more than 4 MiB cannot be written to _schemas", () =>
+  withTopic({}, async ({ broker, registry }) => {
+    await registry.register("first", { schema: '"int"' });
+    const records = encodeBatch({
+      compression: "lz4",
+      records: [{
+        timestampMs: 1,
+        key: encodeUtf8("k"),
+        value: new Uint8Array(4_200_000),
+      }],
+    });
+    const { errorCode } = await produceOne(
+      await broker.connect(),
+      "_schemas",
+      records,
+    );
+    equal(errorCode, ErrorCode.MESSAGE_TOO_LARGE);
+  }));
+
 Deno.test("values and batches that are too large for the main thread get the same verdicts", () =>
   withTopic(VALUES, async ({ registry, produce }) => {
     const schema = '{"items": {"type": "string"}}';

@@ -12,6 +12,7 @@ import type {
   WorkerThread,
 } from "../threads.ts";
 import { sharedBytes } from "./shared_bytes.ts";
+import { serviceHeapBytes, startService } from "./services.ts";
 
 export type { Post, ThreadEntry, WorkerHandlers, WorkerThread };
 
@@ -35,7 +36,12 @@ export function denoThreads(): Threads | undefined {
     preemptedMs,
     bytesOf: (memory) => sharedBytes(memory, 0),
     start: ({ entry }, handlers) => startWorker(entry, handlers),
-    startService: startWorker,
+    serviceHeapBytes,
+    cpuMs() {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1000;
+    },
+    startService: (entry, handlers) => startService(urlOf(entry), handlers),
   };
 }
 

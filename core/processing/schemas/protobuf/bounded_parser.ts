@@ -87,9 +87,9 @@ export function withBoundedParser<T>(
     counted(
       Field.prototype,
       "resolve",
-      ({ resolvedType: type }) =>
-        type === null ? 0 : type.fullName.length / 10 +
-          (type instanceof Enum ? sizeOf(type.values) : 0),
+      ({ fullName, resolvedType: type }) =>
+        (fullName.length + (type?.fullName.length ?? 0)) / 10 +
+        (type instanceof Enum ? sizeOf(type.values) : 0),
     ),
     counted(
       Root.prototype,

@@ -257,8 +257,10 @@ function byId(request: ApiRequest, id: string): StoredVersion {
 
 function usesOf(request: ApiRequest, id: string): StoredVersion[] {
   const found = byId(request, id);
-  const uses = request.state.usesOf(found.id, contextOf(found.subject));
-  return listed(request, null).filter((each) => uses.includes(each));
+  const uses = new Set(
+    request.state.usesOf(found.id, contextOf(found.subject)),
+  );
+  return listed(request, null).filter((each) => uses.has(each));
 }
 
 function subjectsOf(versions: readonly StoredVersion[]): string[] {
@@ -274,11 +276,16 @@ function listSubjects(request: ApiRequest): string[] {
   return page(request, subjects);
 }
 
-function listSchemas(request: ApiRequest): object[] {
+async function listSchemas(request: ApiRequest): Promise<object[]> {
   const versions = listed(request, null).filter(({ subject }, index, all) =>
     !flag(request, "latestOnly") || all[index + 1]?.subject !== subject
   );
-  return page(request, versions).map((each) => versionBody(request, each));
+  const bodies: object[] = [];
+  for (const each of page(request, versions)) {
+    await request.registry.pause();
+    bodies.push(versionBody(request, each));
+  }
+  return bodies;
 }
 
 /** The latest version whose metadata has all `key` and `value` pairs of the query. */
@@ -306,7 +313,7 @@ async function lookUp(request: ApiRequest, subject: string): Promise<object> {
     request.state.versions(subject, flag(request, "deleted")),
     given,
     normalizes,
-    request.registry.clock,
+    request.registry.pause,
   );
   if (found === undefined) {
     // An invalid schema is reported first, then an unknown subject.
@@ -466,7 +473,7 @@ async function checkCompatibility(
     schema,
     versions,
     registry.configOf(subject).compatibilityLevel,
-    registry.clock,
+    registry.pause,
   );
   return {
     is_compatible: messages.length === 0,
@@ -527,6 +534,7 @@ async function putConfig(
     await authorizeAlias?.(unqualified(inContext(alias, contextOf(subject))));
   }
   registry.checkWritable(subject || null);
+  if (alias || !state.configs.has(subject || null)) registry.checkCapacity();
   const changes = {
     ...normalize !== null && { normalize: normalize === true },
     ...alias !== null && { alias },

@@ -5,6 +5,7 @@ import {
   type AuditChange,
   type AuditValues,
 } from "../../../platform/base/audit_event.ts";
+import type { LogRegistry } from "./log_registry.ts";
 
 export type RegistryAudit = (
   change: AuditChange & { readonly result: string },
@@ -53,11 +54,14 @@ export function auditFailure(
 /** Runs a request. Registering a schema that exists already changes nothing, and is not reported. */
 export async function auditChange<T>(
   audit: RegistryAudit,
+  registry: LogRegistry,
   state: RegistryState,
   { action, subject }: AuditedRequest,
   run: () => T,
 ): Promise<Awaited<T>> {
-  const before = valuesOf(state, subject);
+  let before = valuesOf(state, subject);
+  // A request pauses only before its own change.
+  registry.afterPauses(() => before = valuesOf(state, subject));
   const report = (result: string) => {
     const after = valuesOf(state, subject);
     const keys = Object.keys(after).filter((key) => after[key] !== before[key]);

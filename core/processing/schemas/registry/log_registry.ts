@@ -2,7 +2,7 @@
 // instances on one `_schemas` topic give the same responses.
 
 import { Serial } from "../../../platform/base/serial.ts";
-import type { Clock } from "../../../platform/host/host.ts";
+import { type Clock, giveWay } from "../../../platform/host/host.ts";
 import type { JsonMap } from "../exact_json.ts";
 import {
   type Registry,
@@ -17,7 +17,7 @@ import {
   RegistryError,
 } from "./registry_rules.ts";
 import { RegistryState, type StoredVersion } from "./registry_state.ts";
-import { parseWithReferences } from "./resolve.ts";
+import { parseWithReferences, referencedTexts } from "./resolve.ts";
 import {
   guidOf,
   hasSameDefinition,
@@ -26,6 +26,9 @@ import {
 } from "./same_schema.ts";
 import { contextOf, DEFAULT_CONTEXT, unqualified } from "./contexts.ts";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import type { TimeShare } from "./time_share.ts";
+import { MIB } from "../../../platform/base/units.ts";
+import { SchemaError } from "../errors.ts";
 
 export interface LogRecord {
   readonly partition: number;
@@ -48,6 +51,18 @@ export interface SchemaLog {
 /** Further problems of one read are only counted. */
 const WARNINGS_MAX = 5;
 
+/** An operation that has run this long lets the others run at its next pause. */
+const TURN_MS = 50;
+
+/** The turn of the one operation that may use the state. */
+interface Holder {
+  readonly share: TimeShare | undefined;
+  readonly release: () => void;
+  startMs: number;
+  endStep?: () => void;
+  onResume?: () => void;
+}
+
 interface Registration {
   /** Only in the mode IMPORT. */
   readonly id?: number;
@@ -63,24 +78,67 @@ export class LogRegistry implements Registry {
   #topicId: string | null = null;
   #nextOffsets: number[] = [];
   readonly #turns = new Serial();
+  #holder: Holder | null = null;
 
   /**
    * @param defaultLevel The compatibility level until one is set.
    * @param warn Gets a line for each record that cannot be applied.
+   * @param capacityBytes A larger state is still served, but accepts no new versions.
    */
   constructor(
     readonly log: SchemaLog,
     readonly clock: Clock,
     private readonly defaultLevel: string,
     private readonly warn: (line: string) => void = () => {},
+    private readonly capacityBytes: number = Infinity,
   ) {}
 
-  /** Runs `use` on the current state, with no other operation of this instance in between. */
-  withState<T>(use: (state: RegistryState) => T | Promise<T>): Promise<T> {
-    return this.#turns.run(async () => {
-      await this.#catchUp();
-      return await use(this.#state);
-    });
+  /** Runs `use` on the current state. Other operations of this instance run only during its pauses. */
+  withState<T>(
+    use: (state: RegistryState) => T | Promise<T>,
+    share?: TimeShare,
+  ): Promise<T> {
+    const run = async () => {
+      try {
+        await this.#acquire(share);
+        await this.#unmetered(() => this.#catchUp());
+        return await use(this.#state);
+      } finally {
+        this.#release();
+      }
+    };
+    return share?.requests.run(run) ?? run();
+  }
+
+  async #acquire(share: TimeShare | undefined): Promise<void> {
+    if (share?.isThrottled) await share.ready();
+    const release = await new Promise<() => void>((acquired) =>
+      this.#turns.run(() => new Promise<void>(acquired))
+    );
+    this.#holder = {
+      share,
+      release,
+      startMs: this.clock.monotonicMs(),
+      endStep: share?.begin(),
+    };
+  }
+
+  #release(): void {
+    this.#holder!.endStep?.();
+    this.#holder!.release();
+    this.#holder = null;
+  }
+
+  /** Waiting for the log and replaying it do not count as the principal's work. */
+  async #unmetered(wait: () => Promise<void>): Promise<void> {
+    const holder = this.#holder!;
+    holder.endStep?.();
+    try {
+      await wait();
+    } finally {
+      holder.startMs = this.clock.monotonicMs();
+      holder.endStep = holder.share?.begin();
+    }
   }
 
   byId(id: number, subject?: string): Promise<SchemaJson | null> {
@@ -134,6 +192,32 @@ export class LogRegistry implements Registry {
 
   // The methods below must run inside `withState`.
 
+  /** Lets other operations run if this one has had its turn. The state may have changed afterwards. */
+  readonly pause = async (): Promise<void> => {
+    const { share, startMs, onResume } = this.#holder!;
+    if (this.clock.monotonicMs() - startMs < TURN_MS) return;
+    this.#release();
+    await giveWay(this.clock);
+    await this.#acquire(share);
+    this.#holder!.onResume = onResume;
+    onResume?.();
+  };
+
+  /** Calls `onResume` whenever other operations have run during this one. */
+  afterPauses(onResume: () => void): void {
+    this.#holder!.onResume = onResume;
+  }
+
+  checkCapacity(): void {
+    if (this.#state.sizeBytes < this.capacityBytes) return;
+    throw new RegistryError(
+      42205,
+      `the registry is full at ${
+        Math.round(this.capacityBytes / MIB)
+      } MiB; delete schemas permanently, or give the broker more memory`,
+    );
+  }
+
   configOf(subject: string | null): JsonMap & { compatibilityLevel: string } {
     const { configs } = this.#state;
     const set = this.#state.scopesOf(subject).flatMap((scope) =>
@@ -169,19 +253,28 @@ export class LogRegistry implements Registry {
     let lost: StoredVersion | null = null;
     while (true) {
       const state = this.#state;
+      const inputs = this.#inputsOf(subject, json);
+      const isOutdated = () => {
+        const current = this.#inputsOf(subject, json);
+        return current.length !== inputs.length ||
+          current.some((each, index) => each !== inputs[index]);
+      };
       const known = await findSame(
         state,
         state.versions(subject),
         json,
         normalizes,
-        this.clock,
+        this.pause,
       );
+      await this.pause();
+      if (isOutdated()) continue;
       if (known !== undefined && known.id === (options.id ?? known.id)) {
         return known;
       }
       try {
         await this.#checkNew(subject, json, options);
       } catch (error) {
+        if (isOutdated()) continue;
         if (lost !== null) await this.#store(lost);
         throw error;
       }
@@ -193,8 +286,9 @@ export class LogRegistry implements Registry {
         continue;
       }
       const twin = options.id === undefined
-        ? this.#twinOf(json, context)
+        ? await this.#twinOf(json, context)
         : undefined;
+      if (isOutdated()) continue;
       const id = options.id ?? twin?.id ?? state.lastId(context) + 1;
       // Confluent's registry ignores a record that gives a known id another text.
       const stored = { ...json, schema: twin?.schema ?? json.schema };
@@ -214,15 +308,43 @@ export class LogRegistry implements Registry {
     }
   }
 
-  /** A version of any subject of the context that has this schema, and so its id. */
-  #twinOf(json: SchemaJson, context: string): StoredVersion | undefined {
+  /** What the checks of a new version depend on. They are repeated if it changes during a pause. */
+  #inputsOf(subject: string, json: SchemaJson): unknown[] {
     const state = this.#state;
-    return state.versionsBelow(`:${context}:`, true).findLast((each) =>
+    const inputs = [
+      state,
+      state.modeOf(subject),
+      this.configOf(subject).compatibilityLevel,
+      ...state.versions(subject, true),
+    ];
+    try {
+      return [...inputs, ...referencedTexts(state, json).values()];
+    } catch (error) {
+      if (error instanceof SchemaError) return inputs;
+      throw error;
+    }
+  }
+
+  /** A version of any subject of the context that has this schema, and so its id. */
+  async #twinOf(
+    json: SchemaJson,
+    context: string,
+  ): Promise<StoredVersion | undefined> {
+    const state = this.#state;
+    const versions = () => state.versionsBelow(`:${context}:`, true);
+    const isTwin = (each: StoredVersion) =>
       guidOf(each) === guidOf(json) ||
       vocabularyOf(each) === vocabularyOf(json) &&
         each.references?.length === json.references?.length &&
-        hasSameMetadata(json, each) && hasSameDefinition(state, json, each)
-    );
+        hasSameMetadata(json, each) && hasSameDefinition(state, json, each);
+    const others = new Set<StoredVersion>();
+    for (const each of versions().reverse()) {
+      await this.pause();
+      if (isTwin(each)) break;
+      others.add(each);
+    }
+    // Versions may have been added or deleted during the pauses.
+    return versions().findLast((each) => !others.has(each) && isTwin(each));
   }
 
   async #checkNew(
@@ -232,6 +354,7 @@ export class LogRegistry implements Registry {
   ): Promise<void> {
     const state = this.#state;
     this.checkWritable(subject);
+    this.checkCapacity();
     if (state.modeOf(subject) === "IMPORT") {
       if (id === undefined) {
         throw new RegistryError(
@@ -274,7 +397,7 @@ export class LogRegistry implements Registry {
       schema,
       state.versions(subject),
       level,
-      this.clock,
+      this.pause,
     );
     if (messages.length === 0) return;
     throw new RegistryError(
@@ -310,8 +433,10 @@ export class LogRegistry implements Registry {
 
   async write(key: object, value: object | null): Promise<void> {
     const bytesOf = (json: object) => encodeUtf8(JSON.stringify(json));
-    await this.log.append(bytesOf(key), value && bytesOf(value));
-    await this.#catchUp();
+    await this.#unmetered(async () => {
+      await this.log.append(bytesOf(key), value && bytesOf(value));
+      await this.#catchUp();
+    });
   }
 
   #store(stored: StoredVersion): Promise<void> {

@@ -1,7 +1,6 @@
 // The registry's decisions that depend only on its state: validation, lookup and compatibility.
-// Parsing a large schema takes seconds, so they yield to the event loop before each stored version.
+// Parsing a large schema is slow, so they pause before each stored version.
 
-import { type Clock, giveWay } from "../../../platform/host/host.ts";
 import { SchemaError } from "../errors.ts";
 import type { Schema } from "../schema.ts";
 import { RegistryError, type SchemaJson } from "./registry.ts";
@@ -16,12 +15,17 @@ import {
 
 export { RegistryError };
 
+/** Lets other requests run. The state may have changed afterwards. */
+type Pause = () => Promise<void>;
+
 export const LEVELS: readonly string[] = [
   "NONE",
   ...["BACKWARD", "FORWARD", "FULL"].flatMap((
     level,
   ) => [level, `${level}_TRANSITIVE`]),
 ];
+
+const MESSAGES_PER_VERSION_MAX = 100;
 
 export const MODES: readonly string[] = [
   "READWRITE",
@@ -36,7 +40,7 @@ export async function findSame(
   versions: readonly StoredVersion[],
   json: SchemaJson,
   normalizes: boolean,
-  clock: Clock,
+  pause: Pause,
 ): Promise<StoredVersion | undefined> {
   const same = versions.findLast((each) => guidOf(each) === guidOf(json));
   if (same !== undefined) return same;
@@ -45,7 +49,7 @@ export async function findSame(
   const hasMetadata = (json.metadata ?? json.ruleSet) !== undefined;
   for (const each of versions.toReversed()) {
     if (hasMetadata && !hasSameMetadata(json, each)) continue;
-    await giveWay(clock);
+    await pause();
     if (hasSameDefinition(state, json, each, normalizes)) return each;
   }
 }
@@ -94,7 +98,7 @@ export async function compatibilityMessages(
   schema: Schema,
   versions: readonly StoredVersion[],
   level: string,
-  clock: Clock,
+  pause: Pause,
 ): Promise<string[]> {
   if (level === "NONE") return [];
   const messages: string[] = [];
@@ -102,8 +106,13 @@ export async function compatibilityMessages(
     ? versions
     : versions.slice(-1);
   for (const stored of compared) {
-    await giveWay(clock);
-    messages.push(...compareWithVersion(state, schema, stored, level));
+    await pause();
+    messages.push(
+      ...compareWithVersion(state, schema, stored, level).slice(
+        0,
+        MESSAGES_PER_VERSION_MAX,
+      ),
+    );
   }
   return messages;
 }

@@ -25,6 +25,7 @@ import {
   auditFailure,
   type RegistryAudit,
 } from "./audit_change.ts";
+import type { TimeShare } from "./time_share.ts";
 
 /** The authenticated sender of a request. */
 export interface RegistryUser {
@@ -33,6 +34,9 @@ export interface RegistryUser {
   /** Counts a request's body against the user's quota, and waits while that is exceeded. */
   throttle?(sizeBytes: number): Promise<void>;
   readonly audit?: RegistryAudit;
+  /** Set by a broker, which limits each principal's use of its registry. */
+  readonly principal?: string;
+  readonly share?: TimeShare;
 }
 
 export interface RegistryServerOptions {
@@ -56,6 +60,8 @@ export interface RegistryServerOptions {
 
 /** What the routes use of a request and its response. */
 type RegistryExchange = Omit<HttpExchange, "gone" | "peer">;
+
+const PIECE_LENGTH = 65_536;
 
 const ANYONE: RegistryUser = { require: () => {} };
 
@@ -105,7 +111,20 @@ export async function respondFrom(
     );
   }
   const json = await callRoute(found, registry, exchange, user);
-  if (json !== undefined) await send(exchange, 200, JSON.stringify(json));
+  if (json !== undefined) await send(exchange, 200, jsonPieces(json));
+}
+
+/** A list of all schemas is as large as the registry, so its text is never built whole. */
+function* jsonPieces(json: unknown): Iterable<string> {
+  if (!Array.isArray(json)) return yield JSON.stringify(json);
+  let piece = "[";
+  for (const [index, item] of json.entries()) {
+    piece += (index === 0 ? "" : ",") + JSON.stringify(item);
+    if (piece.length < PIECE_LENGTH) continue;
+    yield piece;
+    piece = "";
+  }
+  yield `${piece}]`;
 }
 
 /**
@@ -160,8 +179,8 @@ export async function callRoute(
     const subject = action === "schema.config"
       ? named
       : state.resolveAlias(named);
-    return auditChange(user.audit, state, { action, subject }, run);
-  }).catch((error) => {
+    return auditChange(user.audit, registry, state, { action, subject }, run);
+  }, user.share).catch((error) => {
     if (error?.errorName?.endsWith("TOO_LARGE")) {
       throw new RegistryError(
         42209,
@@ -215,7 +234,7 @@ export function errorCodeOf(error: unknown): number {
 async function send(
   exchange: RegistryExchange,
   status: number,
-  text: string,
+  text: string | Iterable<string>,
   type = exchange.header("accept")?.includes(REGISTRY_TYPE)
     ? REGISTRY_TYPE
     : "application/json",
@@ -224,6 +243,8 @@ async function send(
     "content-type": type,
     ...status === 401 && { "www-authenticate": 'Basic realm="kq"' },
   });
-  await exchange.write(text);
+  for (const piece of typeof text === "string" ? [text] : text) {
+    await exchange.write(piece);
+  }
   exchange.end();
 }

@@ -1,4 +1,4 @@
-// The registry over HTTP: the default context, listings, errors, and yielding to the event loop.
+// The registry over HTTP: the default context, listings and errors.
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { denoHost } from "../../../platform/host/deno_host.ts";
@@ -89,30 +89,6 @@ Deno.test("an invalid or incompatible schema is a SchemaError at the client", ()
       await rejects(client.register("s", { schema }), { name: "SchemaError" });
     }
   }));
-
-Deno.test("a registration yields to the event loop before each version that it parses", async () => {
-  let yieldCount = 0;
-  const registry = new TopicRegistry(new MemoryCluster(), {
-    monotonicMs: () => clock.monotonicMs(),
-    wallMs: () => clock.wallMs(),
-    after: (delayMs, run) => clock.after(delayMs, run),
-    afterOthers(run) {
-      yieldCount++;
-      clock.afterOthers(run);
-    },
-  }, "FULL_TRANSITIVE");
-  for (const doc of "abc") {
-    await registry.register("s", { schema: record("R", doc) });
-  }
-  yieldCount = 0;
-  await registry.register("s", { schema: record("R", "d") });
-  equal(yieldCount, 6, "three to look it up and three to compare");
-  yieldCount = 0;
-  await registry.withState(() =>
-    registry.add("s", { schema: '"int"' }, { normalizes: true })
-  ).catch(() => {});
-  equal(yieldCount, 8, "four to normalize and four to compare");
-});
 
 // Source: Confluent's documentation, "Schema Registry API Reference", and its REST resources.
 Deno.test("errors have the codes of Confluent's registry", () =>

@@ -49,6 +49,12 @@ export class RegistryState {
   readonly problems = new Map<string, string>();
   readonly #subjects = new Map<string, Map<number, StoredVersion>>();
   readonly #spaces = new Map<string, IdSpace>();
+  #versionBytes = 0;
+
+  /** An estimate of the memory that the versions and settings hold. */
+  get sizeBytes(): number {
+    return this.#versionBytes + heapBytesOf([...this.configs]);
+  }
 
   get contexts(): string[] {
     return [
@@ -247,6 +253,7 @@ export class RegistryState {
   #put(stored: StoredVersion): void {
     const { subject, version, id } = stored;
     this.#remove(this.version(subject, version));
+    this.#versionBytes += heapBytesOf(stored);
     this.#subjects.set(
       subject,
       (this.#subjects.get(subject) ?? new Map()).set(version, stored),
@@ -259,6 +266,7 @@ export class RegistryState {
   #remove(stored: StoredVersion | null): void {
     if (stored === null) return;
     const versions = this.#subjects.get(stored.subject)!;
+    this.#versionBytes -= heapBytesOf(stored);
     versions.delete(stored.version);
     if (versions.size === 0) this.#subjects.delete(stored.subject);
     const uses = this.#space(contextOf(stored.subject)).uses.get(stored.id)!;
@@ -286,4 +294,14 @@ export class RegistryState {
     ];
     return [context, ...shared].flatMap((each) => this.#spaces.get(each) ?? []);
   }
+}
+
+function heapBytesOf(json: unknown): number {
+  if (typeof json === "string") {
+    return 32 + json.length * (/[\u0100-\uffff]/.test(json) ? 2 : 1);
+  }
+  return Object.entries(json ?? {}).reduce(
+    (sum, [key, value]) => sum + heapBytesOf(key) + heapBytesOf(value),
+    64,
+  );
 }

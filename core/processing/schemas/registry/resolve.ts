@@ -59,7 +59,7 @@ export interface Versions {
  *
  * @throws {SchemaError} If one does not exist, or there are too many.
  */
-function referencedTexts(
+export function referencedTexts(
   versions: Versions,
   json: SchemaJson,
 ): Map<string, string> {

@@ -34,7 +34,7 @@ export function guidOf(json: SchemaJson): string {
 function compactText({ schema, schemaType = "AVRO" }: SchemaJson): string {
   if (schemaType === "PROTOBUF") {
     return withoutComments(schema).match(
-      /"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[\w.]+|\S/g,
+      /"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'|[\w.]+|\S/g,
     )?.join(" ") ?? "";
   }
   try {
@@ -47,13 +47,22 @@ function compactText({ schema, schemaType = "AVRO" }: SchemaJson): string {
 
 const digest = (text: string) => encodeHex(hash("SHA-256", encodeUtf8(text)));
 
+const compactDigests = new WeakMap<SchemaJson, string>();
+
+function compactDigestOf(json: SchemaJson): string {
+  if (!compactDigests.has(json)) {
+    compactDigests.set(json, digest(compactText(json)));
+  }
+  return compactDigests.get(json)!;
+}
+
 interface ParsedForm {
   readonly normalForm: string;
   /** What the normal form of a .proto text leaves out. `null` for all other schemas. */
   readonly annotations: string | null;
 }
 
-const parsedForms = new WeakMap<SchemaJson, ParsedForm>();
+const parsedForms = new WeakMap<SchemaJson, ParsedForm | null>();
 
 /** `null` for a schema that cannot be parsed. The result is cached. */
 export function parsedFormOf(
@@ -71,6 +80,10 @@ export function parsedFormOf(
       });
     } catch (error) {
       if (error instanceof RegistryError || error instanceof SchemaError) {
+        // A missing reference may be registered later.
+        if (error instanceof SchemaError || !json.references?.length) {
+          parsedForms.set(json, null);
+        }
         return null;
       }
       throw error;
@@ -97,7 +110,7 @@ export function hasSameDefinition(
     return false;
   }
   if (!normalizes) {
-    if (kind === "JSON") return compactText(a) === compactText(b);
+    if (kind === "JSON") return compactDigestOf(a) === compactDigestOf(b);
     // Their custom options are not parsed, and may differ.
     if (
       kind === "PROTOBUF" && isSerialized(a.schema) && isSerialized(b.schema)

@@ -9,6 +9,7 @@ import type { ValidatorOptions } from "../schema.ts";
 import type { Registry } from "./registry.ts";
 import { schemaById } from "./resolve.ts";
 import { isSameSource, type RegisteredSchema } from "../store.ts";
+import type { TimeShare } from "./time_share.ts";
 
 /** After this time, a schema's subjects are fetched again in the background. */
 const REFRESH_MS = 30_000;
@@ -18,6 +19,18 @@ const STATE_BYTES = 100;
 
 /** The subject of a key or value; `recordName` gives the full name of its type. */
 export type SubjectOf = (recordName: () => string) => string;
+
+/** Whose records are validated. */
+export interface Sender {
+  readonly principal: string;
+  /** Only on the registry's thread. */
+  readonly share?: TimeShare;
+}
+
+export type FindSchema = (
+  id: number,
+  sender: Sender,
+) => Promise<FoundSchema | null>;
 
 export interface FoundSchema {
   readonly subjects: ReadonlySet<string>;
@@ -55,17 +68,17 @@ export class SubjectValidators {
   #sizeBytes = 0;
 
   constructor(
-    private readonly find: (id: number) => Promise<FoundSchema | null>,
+    private readonly find: FindSchema,
     private readonly clock: Clock,
     private readonly options: ValidatorOptions,
-    private readonly cacheBytes: number = 32_000_000,
+    private readonly cacheBytes: number,
   ) {}
 
   /**
    * Validates framed bytes whose schema id is `id`. Rejections are not cached, so a schema is
    * accepted as soon as it is registered.
    *
-   * @returns A promise only if the registry must be asked first.
+   * @returns A promise only if the registry must be asked first, or the sender must wait.
    * @throws {SchemaMismatchError | SchemaError} If the bytes are invalid. Any other error
    * except `CostlySchemaError` means that the registry is unavailable.
    */
@@ -73,6 +86,7 @@ export class SubjectValidators {
     id: number,
     bytes: Uint8Array,
     subjectOf: SubjectOf,
+    sender: Sender,
   ): Promise<void> | void {
     const payload = bytes.subarray(FRAME_BYTES);
     const subjectBy = (entry: Entry) =>
@@ -83,16 +97,18 @@ export class SubjectValidators {
       if (nowMs - cached.fetchedMs > REFRESH_MS) {
         cached.fetchedMs = nowMs;
         // If the registry is down, the cached schema stays in use.
-        this.fetch(id).catch(() => {});
+        this.fetch(id, sender).catch(() => {});
       }
-      return cached.validate(payload);
+      return step(sender, () => cached.validate(payload));
     }
-    return this.fetch(id).then((entry) => {
+    return this.fetch(id, sender).then((entry) => {
       if (entry === null) {
         throw new SchemaMismatchError(`the registry has no schema ${id}`);
       }
       const subject = subjectBy(entry);
-      if (entry.subjects.has(subject)) return entry.validate(payload);
+      if (entry.subjects.has(subject)) {
+        return step(sender, () => entry.validate(payload));
+      }
       throw new SchemaMismatchError(
         `schema ${id} is not a version of subject ${subject}`,
       );
@@ -100,14 +116,19 @@ export class SubjectValidators {
   }
 
   /** Looks a schema up again, and compiles it if it is new. */
-  async fetch(id: number): Promise<Entry | null> {
-    const found = await this.find(id);
+  async fetch(id: number, sender: Sender): Promise<Entry | null> {
+    const found = await this.find(id, sender);
     if (found === null) {
       this.#remove(id);
       return null;
     }
     const { source } = found;
     if (source) await loadFormat(source.kind, this.options, this.clock);
+    return await step(sender, () => this.#add(id, found));
+  }
+
+  #add(id: number, found: FoundSchema): Entry {
+    const { source } = found;
     // An external registry that was restored may give the id to another schema.
     const known = this.#entries.get(id);
     const isKnown = source && known?.source &&
@@ -167,6 +188,10 @@ export class SubjectValidators {
       );
     }
   }
+}
+
+function step<T>({ share }: Sender, work: () => T): T | Promise<T> {
+  return share ? share.step(work) : work();
 }
 
 /** A schema that failed to compile holds no code, and must not evict those that do. */
