@@ -3,7 +3,8 @@
 // A tenant sends each input while a light client sends ApiVersions every millisecond. The table has the most CPU time
 // that the broker's main thread used between two of them. It exits with 1 if one exceeds 100 ms. Linux only; the memory
 // limit needs the permission to create a cgroup. ONLY=REGEX selects inputs by their titles. Apply files and manifests are
-// read by commands: a second table has their whole CPU time under the same limit.
+// read by commands: a second table has their whole CPU time under the same limit. For schemas, another user calls the
+// registry meanwhile: the table adds the CPU time of the registry's thread, and the most of it that this user waited for.
 //
 // short: ONLY=schema scripts/bench limits
 
@@ -27,6 +28,7 @@ import {
 } from "./loads/large_schemas.ts";
 import { connectTo, longestWait } from "./loads/stall_probe.ts";
 import { wideRequests } from "./loads/wide_requests.ts";
+import { registryCost } from "./loads/registry_probe.ts";
 
 const LIMIT_MB = 512;
 const HOLD_MS_MAX = 100;
@@ -49,7 +51,7 @@ const broker = await startKq({
       `PLAINTEXT://127.0.0.1:${port},SASL_PLAINTEXT://127.0.0.1:${adminPort}`,
     "sasl.enabled.mechanisms": "PLAIN",
     "listener.name.sasl_plaintext.plain.sasl.jaas.config":
-      'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="admin";',
+      'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="admin" user_other="other";',
     "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
     "super.users": "User:admin",
     "audit.topic.enable": "true",
@@ -90,7 +92,12 @@ async function send(frame: Uint8Array): Promise<string> {
   return response === null ? "closed" : `${response.length} bytes`;
 }
 
-type Row = readonly [title: string, result: string, cpuMs: number];
+type Row = readonly [
+  title: string,
+  result: string,
+  cpuMs: number,
+  ...registryMs: number[],
+];
 
 async function measure(
   title: string,
@@ -109,17 +116,26 @@ async function measure(
 const print = (row: Row) => console.log(`| ${row.join(" | ")} |`);
 
 async function report(title: string, job: () => Promise<string>) {
-  if (only.test(title)) print(await measure(title, job));
+  if (!only.test(title)) return;
+  if (!title.startsWith("schema")) return print(await measure(title, job));
+  let row!: Row;
+  const costs = await registryCost(
+    pid,
+    () => callRegistry("/config", undefined, "other"),
+    async () => row = await measure(title, job),
+  );
+  print([...row, ...costs.map(Math.round)]);
 }
 
 /** @returns The HTTP status, and the id of the schema. */
 async function callRegistry(
   path: string,
   body?: object,
+  user = "admin",
 ): Promise<{ status: string; id: number }> {
   const response = await fetch(`http://127.0.0.1:${registryPort}${path}`, {
     method: body ? "POST" : "GET",
-    headers: { authorization: `Basic ${btoa("admin:admin")}` },
+    headers: { authorization: `Basic ${btoa(`${user}:${user}`)}` },
     body: JSON.stringify(body),
   });
   return { status: `${response.status}`, id: (await response.json()).id };
@@ -169,6 +185,16 @@ async function measureSchemas(): Promise<void> {
     const value = framed(id, Uint8Array.of(large.kind === "JSON" ? 49 : 0));
     await report(`${title}, first record`, () => produce(topic, [{ value }]));
   }
+  await report("schema, 8 compatibility checks at once", async () => {
+    const body = largeVersion(LARGE_SCHEMAS[0], 3);
+    const responses = await Promise.all(
+      Array.from(
+        { length: 8 },
+        () => callRegistry("/compatibility/subjects/a-s0-value/versions", body),
+      ),
+    );
+    return [...new Set(responses.map(({ status }) => status))].join();
+  });
   await report(
     "schema, all of them listed",
     async () => (await callRegistry("/schemas")).status,
@@ -219,6 +245,28 @@ async function measureValues(): Promise<void> {
       () => produce("a-values", Array(recordCount).fill({ value }), batchCount),
     );
   }
+}
+
+/** These may end the registry's thread, which then rejects the tenant for a while. */
+async function measureHeapLimit(): Promise<void> {
+  const title = "schema validation, the largest JSON values";
+  if (!only.test(title)) return;
+  const { id } = await callRegistry(await validatedTopic("a-heap"), {
+    schemaType: "JSON",
+    schema: '{"uniqueItems": true}',
+  });
+  const items = {
+    "10,000,000 objects": ["{},", 10_000_000],
+    "990,000 strings": [`"${"x".repeat(27)}€",`, 990_000],
+  } as const;
+  for (const [name, [item, count]] of Object.entries(items)) {
+    const value = framed(id, encodeUtf8(`[${item.repeat(count)}0]`));
+    await report(`${title}, ${name}`, () => produce("a-heap", [{ value }]));
+  }
+  await report(
+    `${title}, the next request`,
+    async () => (await callRegistry("/subjects")).status,
+  );
 }
 
 /** Runs a command that must reject its input. Bash's `times` prints the CPU time of its children last. */
@@ -281,13 +329,14 @@ try {
   await admin("offset seek a-g a-t 0 --execute");
   const [{ topicId }] = JSON.parse(await admin("topic describe a-t -o json"));
   console.log(
-    "| input | result | longest hold, CPU ms |\n| --- | --- | ---: |",
+    "| input | result | longest hold, CPU ms | registry, CPU ms | another user's wait, CPU ms |\n| --- | --- | ---: | ---: | ---: |",
   );
   await admin(`backup create --to ${work}/backup --topic a-t --new-location`);
   await admin("config set group a-share share.auto.offset.reset=earliest");
   await measureSchemas();
   await measureReplay();
   await measureValues();
+  await measureHeapLimit();
   for (const [title, send] of Object.entries(HEAVY_REQUESTS)) {
     await report(title, () => asTenant((client) => send(client, topicId)));
   }

@@ -71,6 +71,36 @@ export const LARGE_SCHEMAS: readonly LargeSchema[] = [{
     `syntax = "proto3"; ${
       [..."ABCDE"].map((name) => protoMessage(name, indexes)).join("\n")
     }`,
+}, {
+  title: "Protobuf messages that refer to each other",
+  kind: "PROTOBUF",
+  partCount: SCHEMA_PARTS_MAX,
+  text: (indexes) =>
+    `syntax = "proto3"; package a.b; ${
+      indexes.map((i) => `message M${i} { b.M${i >> 1} f = 1; }`).join("\n")
+    }`,
+}, {
+  title: "Avro union",
+  kind: "AVRO",
+  partCount: SCHEMA_PARTS_MAX,
+  text: (indexes) =>
+    JSON.stringify([
+      "null",
+      ...indexes.map((i) => ({ type: "fixed", name: `F${i}`, size: 1 })),
+    ]),
+}, {
+  title: "JSON Schema of 100 objects with 98 properties",
+  kind: "JSON",
+  partCount: 108,
+  text: (indexes) => {
+    const names = Array.from({ length: 98 }, (_, i) => `field${i}`);
+    return JSON.stringify(
+      objectOf(
+        indexes.map((i) => NAME + i),
+        objectOf(names, { type: "string", maxLength: 9 }),
+      ),
+    );
+  },
 }];
 
 /** The body of a request that registers a version. */
