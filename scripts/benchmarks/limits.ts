@@ -257,7 +257,7 @@ async function measureHeapLimit(): Promise<void> {
   });
   const items = {
     "10,000,000 objects": ["{},", 10_000_000],
-    "990,000 strings": [`"${"x".repeat(27)}€",`, 990_000],
+    "490,000 objects in 8 MB": ['{"a":"xxxxx€"},', 490_000],
   } as const;
   for (const [name, [item, count]] of Object.entries(items)) {
     const value = framed(id, encodeUtf8(`[${item.repeat(count)}0]`));

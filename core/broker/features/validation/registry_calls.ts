@@ -30,6 +30,8 @@ interface MemoryLimits {
   readonly cacheBytes: number;
   /** The bodies of one principal's requests in flight. */
   readonly bodyBytes: number;
+  /** One validated key or value. Its text and its parsed form are each allocated in one step. */
+  readonly valueBytes: number;
 }
 
 /** Divides the heap of the registry's thread. The rest is for the step in progress. */
@@ -38,6 +40,7 @@ export function memoryLimits(heapBytes: number = 1024 * MIB): MemoryLimits {
     stateBytes: heapBytes / 4,
     cacheBytes: heapBytes / 8,
     bodyBytes: heapBytes / 16,
+    valueBytes: Math.floor(heapBytes / 16),
   };
 }
 

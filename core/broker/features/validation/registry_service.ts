@@ -57,7 +57,8 @@ export function startRegistryService(
   clock: Clock,
   heapBytes?: number,
 ): Broker {
-  const { stateBytes, cacheBytes } = memoryLimits(heapBytes);
+  const { stateBytes, cacheBytes, valueBytes } = memoryLimits(heapBytes);
+  const limits = { ...THREAD_LIMITS, valueBytes };
   let current: string | null = null;
   const worksFor = (principal: string | null) => {
     if (principal !== current) notify(broker.call("worksFor", principal));
@@ -92,7 +93,7 @@ export function startRegistryService(
         findSchema(isExternal ? external : registry, id);
       cache = {
         topicId,
-        validator: new RecordValidator(find, clock, THREAD_LIMITS, cacheBytes),
+        validator: new RecordValidator(find, clock, limits, cacheBytes),
       };
     }
     return cache.validator;

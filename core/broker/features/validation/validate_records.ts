@@ -45,9 +45,8 @@ export const MAIN_THREAD_LIMITS: Limits = {
   totalMs: 5000,
 };
 
-export const THREAD_LIMITS: Limits = {
+export const THREAD_LIMITS: Omit<Limits, "valueBytes"> = {
   batchBytes: 32 * MIB,
-  valueBytes: Infinity,
   totalMs: 30_000,
 };
 
@@ -128,7 +127,10 @@ export class RecordValidator {
             const framed = record[part];
             if (framed === null) continue;
             if (framed.length > limits.valueBytes) {
-              return KafkaError.withoutStack("MESSAGE_TOO_LARGE");
+              return KafkaError.withoutStack(
+                "MESSAGE_TOO_LARGE",
+                `A validated ${part} has at most ${limits.valueBytes} bytes; send a smaller one, or give the broker more memory.`,
+              );
             }
             currentPart = part;
             const id = schemaIdOf(framed);

@@ -1,6 +1,6 @@
 // The registry over HTTP: the default context, listings and errors.
 
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, rejects } from "node:assert/strict";
 import { denoHost } from "../../../platform/host/deno_host.ts";
 import { httpClient } from "../../../platform/http/http_client.ts";
 import { TopicRegistry } from "../../sql/registry/topic_registry.ts";
