@@ -17,9 +17,33 @@ export function boundCompiler(ajv: Ajv): void {
     if (code === undefined) continue;
     definition.code = (context, ruleType) => {
       if (!context.it.schemaEnv.root.meta) spend(stepsOf(context));
+      renderSubschemasEarly(context);
       code(context, ruleType);
     };
   }
+}
+
+/** The private members of ajv's code generator. */
+interface CodeTree {
+  readonly opts: object;
+  readonly _currNode: { readonly nodes: { render(opts: object): string }[] };
+}
+
+/** Replaces the tree of each finished subschema's code with its text, which is far smaller. */
+function renderSubschemasEarly(context: KeywordCxt): void {
+  const tree = context.gen as unknown as CodeTree;
+  const subschema = context.subschema.bind(context);
+  context.subschema = (...args) => {
+    const { nodes } = tree._currNode;
+    const start = nodes.length;
+    const result = subschema(...args);
+    if (tree._currNode.nodes !== nodes) return result;
+    const text = nodes.splice(start).map((each) => each.render(tree.opts)).join(
+      "",
+    );
+    nodes.push({ render: () => text });
+    return result;
+  };
 }
 
 function stepsOf({ keyword, schema }: KeywordCxt): number {
