@@ -89,9 +89,9 @@ export const LARGE_SCHEMAS: readonly LargeSchema[] = [{
       ...indexes.map((i) => ({ type: "fixed", name: `F${i}`, size: 1 })),
     ]),
 }, {
-  title: "JSON Schema of 100 objects with 98 properties",
+  title: "JSON Schema of 99 objects with 98 properties",
   kind: "JSON",
-  partCount: 108,
+  partCount: 107,
   text: (indexes) => {
     const names = Array.from({ length: 98 }, (_, i) => `field${i}`);
     return JSON.stringify(
