@@ -7,7 +7,7 @@ import { RunningKq } from "../../core/testing/running_kq.ts";
 
 Deno.test("two brokers run as one service, and the number is lowered only after a drain", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-machine-" });
-  const port = freePorts(101);
+  const port = freePorts(3, [0, 100]);
   const argv = (count: number) => [
     "broker",
     "start",
@@ -67,7 +67,7 @@ Deno.test("two brokers run as one service, and the number is lowered only after 
 
 Deno.test("two brokers from one file join an external ensemble, and share one metrics endpoint", async () => {
   const folder = await Deno.makeTempDir({ prefix: "kq-machine-" });
-  const port = freePorts(101);
+  const port = freePorts(3, [0, 100]);
   const ensemble = new RunningKq([
     ...["coordinator", "start", "--data", `${folder}/ensemble`],
     ...["--client-port", String(port + 1), "admin.enableServer=false"],
