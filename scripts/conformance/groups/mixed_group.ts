@@ -3,9 +3,12 @@
 // Every record is read exactly once, no two members own the same partition in a
 // generation, and the group coordinator agrees with the members.
 
-import { fileURLToPath } from "node:url";
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
+import {
+  kafkaClassPath,
+  SMALL_JVM,
+  toolArgs,
+} from "../../harness/java/apache_kafka.ts";
 import type { Cell, Outcome } from "../report/cell.ts";
 import { UnsupportedError } from "../suite/client.ts";
 import { Feeder, type Ledger } from "../suite/feeder.ts";
@@ -13,6 +16,7 @@ import { WorkerClient } from "../suite/worker_client.ts";
 import type { GroupClient, MemberOptions } from "./group_client.ts";
 import { holdAll } from "./group_suite.ts";
 import { KqMembers } from "./kq_member.ts";
+import { withProgram } from "../suite/java_program.ts";
 
 const PARTITIONS = 12;
 const FEED_PAUSE_MS = 20;
@@ -190,9 +194,9 @@ async function javaMember(bootstrap: string): Promise<WorkerClient> {
   if (classPath === null) {
     throw new UnsupportedError("needs Java 17, and Maven for the first run");
   }
-  const source = new URL("../clients/GroupMember.java", import.meta.url);
-  const args = toolArgs(classPath, fileURLToPath(source), [bootstrap]);
-  return new WorkerClient("Java", "java", args);
+  const programPath = await withProgram(classPath, "GroupMember");
+  const args = toolArgs(programPath, "GroupMember", [bootstrap]);
+  return new WorkerClient("Java", "java", [...SMALL_JVM, ...args]);
 }
 
 /** The rows of the mixed group; skipped if one of the clients is unavailable. */

@@ -8,7 +8,7 @@
 
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
-import { KAFKA_4, SMALL_JVM } from "../../harness/java/apache_kafka.ts";
+import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
 import { JavaTools, type ToolResult } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import { CASES, type ScriptCase, TOOLS } from "./cases.ts";
@@ -144,7 +144,7 @@ async function compare(tools: JavaTools, directory: string): Promise<number> {
 
 const directory = Deno.makeTempDirSync({ prefix: "kq-kafka-scripts-" });
 try {
-  const tools = await JavaTools.open(KAFKA_4, SMALL_JVM);
+  const tools = await JavaTools.open(KAFKA_4);
   const failedCount = await compare(tools, directory).finally(() =>
     tools.close()
   );

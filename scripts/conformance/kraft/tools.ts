@@ -11,7 +11,7 @@ import {
   KRAFT_CLUSTER_ID,
   KraftCluster,
 } from "../../harness/brokers/kraft_cluster.ts";
-import { KAFKA_4, SMALL_JVM } from "../../harness/java/apache_kafka.ts";
+import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { writeProperties } from "../../harness/properties.ts";
 
@@ -67,7 +67,7 @@ const [first, , third] = cluster.nodes;
 const controllers = cluster.nodes.map(({ controllerPort }) =>
   `127.0.0.1:${controllerPort}`
 );
-const tools = await JavaTools.open(KAFKA_4, SMALL_JVM);
+const tools = await JavaTools.open(KAFKA_4);
 let passed = 0;
 let failed = 0;
 

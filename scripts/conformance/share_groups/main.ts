@@ -9,7 +9,7 @@
 
 import { BrokerProcess } from "../../harness/brokers/broker_process.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
-import { KAFKA_4, SMALL_JVM } from "../../harness/java/apache_kafka.ts";
+import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { kqClients } from "./kq_clients.ts";
 import { otherClients } from "./other_clients.ts";
@@ -47,7 +47,7 @@ const scenarios = [...kqClients, ...otherClients].filter(({ name }) =>
 );
 const work = await Deno.makeTempDir({ prefix: "kq-share-groups-" });
 const opened: Promise<JavaTools>[] = [];
-const tools = () => opened[0] ??= JavaTools.open(KAFKA_4, SMALL_JVM);
+const tools = () => opened[0] ??= JavaTools.open(KAFKA_4);
 const counts = { passed: 0, failed: 0 };
 for (const [name, start] of Object.entries(BROKERS)) {
   if (first in BROKERS && first !== name) continue;

@@ -14,7 +14,11 @@ import {
   type Streams,
   streamsBuilder,
 } from "../../../library.ts";
-import { kafkaClassPath, toolArgs } from "../../harness/java/apache_kafka.ts";
+import {
+  kafkaClassPath,
+  SMALL_JVM,
+  toolArgs,
+} from "../../harness/java/apache_kafka.ts";
 import type { Cell } from "../report/cell.ts";
 import { Feeder, type Ledger } from "../suite/feeder.ts";
 import { withProgram } from "../suite/java_program.ts";
@@ -115,7 +119,7 @@ class Application {
   constructor(programPath: string, bootstrap: string, state: string) {
     const args = [bootstrap, APPLICATION, INPUT, OUTPUT, state];
     this.#child = new Deno.Command("java", {
-      args: toolArgs(programPath, PROGRAM, args),
+      args: [...SMALL_JVM, ...toolArgs(programPath, PROGRAM, args)],
       stdin: "piped",
       stdout: "piped",
       stderr: "null",

@@ -34,7 +34,7 @@ const clientPath = await compileProgram(
   await requireKafkaClassPath(KAFKA_4),
   new URL("./TieredClient.java", import.meta.url),
 );
-const tools = await JavaTools.open(KAFKA_4, SMALL_JVM);
+const tools = await JavaTools.open(KAFKA_4);
 
 /** What the tools and clients see, by name. */
 async function observe(

@@ -11,6 +11,7 @@ import {
   kafkaClassPath,
   NEWER_CLIENTS_VERSION,
   newerClientsClassPath,
+  SMALL_JVM,
   toolArgs,
 } from "../../harness/java/apache_kafka.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
@@ -64,7 +65,7 @@ export async function javaTransactions(
   const program = "Transactions";
   const programPath = await withProgram(classPath, program);
   const args = toolArgs(programPath, program, [bootstrap]);
-  return new WorkerClient(name, "java", args);
+  return new WorkerClient(name, "java", [...SMALL_JVM, ...args]);
 }
 
 /** Java's clients, which the suite's other features use only through their tools. */

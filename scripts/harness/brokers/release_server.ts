@@ -2,7 +2,11 @@
 // one, and kq. All are on loopback and keep their data in a directory of their own.
 
 import { freePorts } from "../../../core/testing/free_ports.ts";
-import { kafkaClassPath, olderKafkaClassPath } from "../java/apache_kafka.ts";
+import {
+  kafkaClassPath,
+  olderKafkaClassPath,
+  SMALL_JVM,
+} from "../java/apache_kafka.ts";
 import { ManagedProcess } from "../process.ts";
 import { writeProperties } from "../properties.ts";
 import { isOlder } from "./release_order.ts";
@@ -134,6 +138,7 @@ async function startOlder(
     const log = `${work}/${name}.log`;
     return new ManagedProcess([
       "java",
+      ...SMALL_JVM,
       "-Xmx400m",
       `-Dlog4j.configuration=file:${work}/log4j.properties`,
       ...OPENED.map((each) => `--add-opens=java.base/${each}=ALL-UNNAMED`),

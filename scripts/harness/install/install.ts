@@ -26,7 +26,7 @@ async function run(command: string, args: readonly string[]): Promise<string> {
 
 /** Runs `make` once; a marker file in `directory` records that it is done. */
 function once(directory: string, make: () => Promise<void>): Promise<void> {
-  return whileAlone(cacheDirectory(), async () => {
+  return whileAlone(directory, async () => {
     const marker = `${directory}/.done`;
     if (await Deno.stat(marker).catch(() => null) !== null) return;
     await Deno.remove(directory, { recursive: true }).catch(() => {});
@@ -34,6 +34,11 @@ function once(directory: string, make: () => Promise<void>): Promise<void> {
     await make();
     await Deno.writeTextFile(marker, "");
   });
+}
+
+/** apt-get fails instead of waiting if another one is running. */
+function withApt<T>(use: () => Promise<T>): Promise<T> {
+  return whileAlone(`${cacheDirectory()}/apt`, use);
 }
 
 /**
@@ -46,10 +51,12 @@ export async function debianTool(name: string): Promise<string> {
   const found = await find();
   if (found !== null) return found;
   const install = ["install", "-y", "-q", "--no-install-recommends", name];
-  await run("apt-get", install).catch(async () => {
-    await run("apt-get", ["update", "-q"]);
-    await run("apt-get", install);
-  });
+  await withApt(() =>
+    run("apt-get", install).catch(async () => {
+      await run("apt-get", ["update", "-q"]);
+      await run("apt-get", install);
+    })
+  );
   const installed = await find();
   if (installed === null) throw new UnavailableError(`cannot install ${name}`);
   return installed;
@@ -141,7 +148,7 @@ export async function unpackedTool(
     `cd "$0" && { ${get} || { apt-get update -q; ${get}; }; } && dpkg -x ./*.deb .`;
   await once(
     directory,
-    async () => void await run("sh", ["-c", script, directory]),
+    async () => void await withApt(() => run("sh", ["-c", script, directory])),
   );
   return `${directory}/usr/bin/${name}`;
 }

@@ -1,17 +1,19 @@
 // Serializes installs across concurrent runs, so that none sees another's partial
 // download.
 
+import { dirname } from "node:path";
+
 /**
- * Runs `install` while no other process installs into `cache`.
+ * Runs `install` while no other process installs `target`. Other installs do not wait.
  *
- * @param cache A directory, created if it is missing.
+ * @param target A path in the cache; the lock file is created beside it.
  */
 export async function whileAlone<T>(
-  cache: string,
+  target: string,
   install: () => Promise<T>,
 ): Promise<T> {
-  await Deno.mkdir(cache, { recursive: true });
-  const file = await Deno.open(`${cache}/.install-lock`, {
+  await Deno.mkdir(dirname(target), { recursive: true });
+  const file = await Deno.open(`${target}.lock`, {
     create: true,
     write: true,
   });

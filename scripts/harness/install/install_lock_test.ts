@@ -5,7 +5,7 @@ Deno.test("whileAlone() runs one install at a time", async () => {
   const cache = `${await Deno.makeTempDir()}/new`;
   const logger: string[] = [];
   const install = (name: string) =>
-    whileAlone(cache, async () => {
+    whileAlone(`${cache}/tool`, async () => {
       logger.push(`${name} begins`);
       await new Promise((done) => setTimeout(done, 20));
       logger.push(`${name} ends`);

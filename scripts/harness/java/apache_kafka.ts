@@ -132,7 +132,10 @@ async function fetchedJars(
   words: Readonly<Record<string, string>> = {},
 ): Promise<string | null> {
   if (!await succeeds("java", ["-version"])) return null;
-  return whileAlone(cacheDirectory(), () => fetchJars(name, pomName, words));
+  return whileAlone(
+    `${cacheDirectory()}/${name}`,
+    () => fetchJars(name, pomName, words),
+  );
 }
 
 async function fetchJars(
@@ -152,14 +155,19 @@ async function fetchJars(
   if (done !== pom) {
     await Deno.mkdir(directory, { recursive: true });
     await Deno.writeTextFile(`${directory}/pom.xml`, pom);
-    const fetched = await succeeds("mvn", [
-      "-q",
-      "-B",
-      "-f",
-      `${directory}/pom.xml`,
-      "dependency:copy-dependencies",
-      `-DoutputDirectory=${libs}`,
-    ]);
+    // Runs of Maven share its local repository.
+    const fetched = await whileAlone(
+      `${cacheDirectory()}/maven`,
+      () =>
+        succeeds("mvn", [
+          "-q",
+          "-B",
+          "-f",
+          `${directory}/pom.xml`,
+          "dependency:copy-dependencies",
+          `-DoutputDirectory=${libs}`,
+        ]),
+    );
     if (!fetched) return null;
     // Two loggers on one class path conflict; keep the simple one.
     for await (const entry of Deno.readDir(libs)) {
@@ -255,14 +263,17 @@ export async function startApacheKafka(
   const file = `${directory}/server.properties`;
   writeProperties(file, properties);
   const format = await new Deno.Command("java", {
-    args: toolArgs(classPath, "kafka.tools.StorageTool", [
-      "format",
-      "--ignore-formatted",
-      "-t",
-      CLUSTER_ID.padEnd(22, "A"),
-      "-c",
-      file,
-    ]),
+    args: [
+      ...SMALL_JVM,
+      ...toolArgs(classPath, "kafka.tools.StorageTool", [
+        "format",
+        "--ignore-formatted",
+        "-t",
+        CLUSTER_ID.padEnd(22, "A"),
+        "-c",
+        file,
+      ]),
+    ],
     stdout: "piped",
     stderr: "piped",
   }).output();

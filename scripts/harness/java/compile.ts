@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cacheDirectory } from "./apache_kafka.ts";
+import { cacheDirectory, SMALL_JVM } from "./apache_kafka.ts";
 
 /**
  * Compiles `NAME.java` and returns the class path with class `NAME` in front.
@@ -45,7 +45,15 @@ async function compile(
   const file = `${target}/${name}.java`;
   await Deno.writeTextFile(file, source);
   const { success, stderr } = await new Deno.Command("javac", {
-    args: ["-encoding", "UTF-8", "-cp", classPath, "-d", target, file],
+    args: [...SMALL_JVM.map((flag) => `-J${flag}`), ...[
+      "-encoding",
+      "UTF-8",
+      "-cp",
+      classPath,
+      "-d",
+      target,
+      file,
+    ]],
     stdin: "null",
     stdout: "null",
     stderr: "piped",

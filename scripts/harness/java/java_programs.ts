@@ -3,7 +3,7 @@
 
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { ManagedProcess, type OutputFiles } from "../process.ts";
-import { toolArgs } from "./apache_kafka.ts";
+import { SMALL_JVM, toolArgs } from "./apache_kafka.ts";
 
 /** Runs main classes of a class path. */
 export class JavaPrograms {
@@ -26,8 +26,7 @@ export class JavaPrograms {
   ): ManagedProcess {
     return new ManagedProcess([
       "java",
-      "-XX:+UseSerialGC",
-      "-XX:TieredStopAtLevel=1",
+      ...SMALL_JVM,
       // The last of these flags wins.
       ...toolArgs(this.#classPath, mainClass, args).map((arg) =>
         arg.startsWith("-Xmx") ? heap : arg
@@ -38,7 +37,7 @@ export class JavaPrograms {
   /** Runs a tool to completion, and returns its output. @throws {Error} If it fails. */
   async run(mainClass: string, args: readonly string[]): Promise<string> {
     const { stdout, stderr, success } = await new Deno.Command("java", {
-      args: toolArgs(this.#classPath, mainClass, args),
+      args: [...SMALL_JVM, ...toolArgs(this.#classPath, mainClass, args)],
       stdout: "piped",
       stderr: "piped",
     }).output();

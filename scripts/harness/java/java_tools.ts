@@ -1,7 +1,12 @@
 // Runs Apache Kafka's command line tools in one long-lived JVM (see JavaTools.java).
 
 import { LineProcess } from "../line_process.ts";
-import { KAFKA_3, KAFKA_4, requireKafkaClassPath } from "./apache_kafka.ts";
+import {
+  KAFKA_3,
+  KAFKA_4,
+  requireKafkaClassPath,
+  SMALL_JVM,
+} from "./apache_kafka.ts";
 import { compileProgram } from "./compile.ts";
 
 /** The result of a tool's run. */
@@ -24,12 +29,10 @@ export class JavaTools {
 
   /**
    * @param version The release of Apache Kafka whose tools run.
-   * @param jvmFlags For example `SMALL_JVM`.
    * @throws {UnavailableError}
    */
   static async open(
     version: string = KAFKA_3,
-    jvmFlags: readonly string[] = [],
   ): Promise<JavaTools> {
     const classPath = await requireKafkaClassPath(version);
     const programPath = await compileProgram(
@@ -42,8 +45,8 @@ export class JavaTools {
     );
     return new JavaTools(
       new LineProcess("Java", "java", [
+        ...SMALL_JVM,
         "-Xmx1g",
-        ...jvmFlags,
         "-Dfile.encoding=UTF-8",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
         "-cp",
