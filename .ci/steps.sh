@@ -14,7 +14,7 @@ failure() {
   local line
   problems+=("$1")
   while IFS= read -r line; do problems+=("  $line"); done < <(
-    sed 's/\x1b\[[0-9;]*m//g' "$2" | grep -E '^seed [0-9]|^FAIL |^FAILED  |\.\.\. FAILED|PROBLEM|^error' | grep -v 'Uncaught (in worker' | head -n 5 | cut -c 1-400
+    sed 's/\x1b\[[0-9;]*m//g' "$2" | grep -E '^seed [0-9]|^FAIL |^FAILED  |\.\.\. FAILED| => \./.*:[0-9]+$|PROBLEM|^error' | grep -v 'Uncaught (in worker' | head -n 5 | cut -c 1-400
   )
 }
 
