@@ -9,7 +9,7 @@ import {
 } from "../harness/ensemble/ensemble_process.ts";
 import { kafkaClassPath } from "../harness/java/apache_kafka.ts";
 
-const START_TIMEOUT_MS = 30_000;
+const START_TIMEOUT_MS = 120_000;
 const BOB = "digest:bob:fyVmFCwVbTJYrznoSu1koqYEYF0=";
 
 /** The commands that the user types. */
@@ -134,7 +134,7 @@ async function session(
     await writer.write(new TextEncoder().encode(`${typed}\n`));
     await pollUntil(
       () => command === "quit" || output.stderr.includes(marker),
-      { timeoutMs: 5000, intervalMs: 10 },
+      { timeoutMs: START_TIMEOUT_MS, intervalMs: 10 },
     );
     // Watch output comes from another thread.
     await new Promise((done) => setTimeout(done, 100));

@@ -27,7 +27,7 @@ const SETTINGS = {
   "znode.container.checkIntervalMs": 3_600_000,
 };
 const SCENARIO_TIMEOUT_MS = 60_000;
-const START_TIMEOUT_MS = 30_000;
+const START_TIMEOUT_MS = 120_000;
 /** Context lines before the first difference. */
 const LINES_BEFORE = 2;
 

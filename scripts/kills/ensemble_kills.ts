@@ -48,8 +48,6 @@ const SETTINGS = {
   snapCount: 2000,
 };
 const SESSION_TIMEOUT_MS = 15_000;
-/** Within this many rounds every server has been leader. */
-const LEADERSHIP_ROUNDS = 8;
 /** Time for abandoned sessions to expire, so that the trees can be compared. */
 const REST_MS = 30_000;
 /** Longer than an ensemble waits for a silent server. */
@@ -264,11 +262,38 @@ async function checkDigests(servers: readonly ServerProcess[]): Promise<void> {
   }
 }
 
-/** In a mixed ensemble, each kind must have led the other. */
-function checkLeaderships(): void {
-  const isMixed = flags.kq > 0 && flags.zookeeper > 0;
-  if (!isMixed || flags.rounds < LEADERSHIP_ROUNDS) return;
-  for (const pair of ["kq leads zookeeper", "zookeeper leads kq"]) {
+/** Makes a server the leader: it wins an election against one that lacks its last changes. Needs an odd number of voters. */
+async function elect(server: ServerProcess): Promise<void> {
+  const others = ensemble.servers.slice(0, kinds.length).filter((each) =>
+    each !== server
+  );
+  const behind = others.splice(0, others.length / 2);
+  await Promise.all(behind.map((each) => each.end("SIGKILL")));
+  // Opening a session is a change.
+  const session = new ZnodeSession({
+    ports: [server.clientPort],
+    timeoutMs: 4000,
+    problem,
+  });
+  await session.ready;
+  await session.abandon();
+  await Promise.all(others.map((each) => each.end("SIGKILL")));
+  for (const each of behind) each.spawn();
+  await Promise.all(behind.map((each) => each.untilServes(60_000)));
+  await ensemble.start();
+  await noteLeader();
+  await load.untilAcknowledged(30_000);
+}
+
+/** In a mixed ensemble, each kind must lead the other, even if no round has led to that. */
+async function completeLeaderships(): Promise<void> {
+  if (flags.kq === 0 || flags.zookeeper === 0) return;
+  for (const [kind, other] of [["kq", "zookeeper"], ["zookeeper", "kq"]]) {
+    const pair = `${kind} leads ${other}`;
+    if (leaderships.has(pair)) continue;
+    if (kinds.length % 2 === 1) {
+      await elect(ensemble.servers.find((each) => each.kind === kind)!);
+    }
     if (!leaderships.has(pair)) problem(`${pair} is not seen`);
   }
 }
@@ -282,6 +307,7 @@ try {
   await ensemble.start();
   await load.start();
   for (let round = 0; round < flags.rounds; round++) await runRound(round);
+  await completeLeaderships();
   await load.stop();
   const compared = comparable();
   const trees = await dumpTrees(
@@ -296,7 +322,6 @@ try {
   }
   load.judge(trees[0]);
   await checkDigests(compared);
-  checkLeaderships();
   await load.close();
   console.log(`${trees[0].size} znodes; ${countSteps()}`);
 } catch (error) {

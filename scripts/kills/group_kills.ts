@@ -33,10 +33,10 @@ const flags = numberFlags(Deno.args, {
   members: 2,
   partitions: 6,
   session: 3000,
+  /** Milliseconds for the others to start, rejoin and get their assignments. */
+  rebalance: 3000,
 });
 const HEARTBEAT_MS = 500;
-/** Time for the others to rejoin and get their assignments, on a busy machine. */
-const REBALANCE_MS = 3000;
 const TOPIC = "numbers";
 const GROUP = "readers";
 /** Records sent between two clock checks. */
@@ -174,7 +174,7 @@ async function untilTakenOver(admin: Admin): Promise<number> {
         flags.partitions;
     const tookMs = performance.now() - beganMs;
     if (isOver) return tookMs;
-    if (tookMs > 10 * (flags.session + REBALANCE_MS)) {
+    if (tookMs > 10 * (flags.session + flags.rebalance)) {
       throw new Error(`The partitions were not taken over in ${tookMs} ms`);
     }
     await pause(20);
@@ -212,7 +212,7 @@ async function killMembers(admin: Admin): Promise<void> {
     const tookMs = await untilTakenOver(admin);
     takeoverMaxMs = Math.max(takeoverMaxMs, tookMs);
     say(`${victim.name} killed, taken over in ${Math.round(tookMs)} ms`);
-    if (tookMs > flags.session + HEARTBEAT_MS + REBALANCE_MS) {
+    if (tookMs > flags.session + HEARTBEAT_MS + flags.rebalance) {
       problems.push(`${victim.name} was taken over after ${tookMs} ms only`);
     }
     if (random.chance(0.3)) await pause(random.between(0, 1000));

@@ -64,6 +64,8 @@ const flags = numberFlags(Deno.args, {
   /** The percentage of copier requests that are delayed, and the maximum delay. */
   hold: 0,
   "hold-max": 30_000,
+  /** Milliseconds that a transaction may stay open beyond its timeout, including restarts of the broker. */
+  grace: 10_000,
   /** 1 for Apache Kafka instead of kq. */
   "apache-kafka": 0,
   /** 1 to keep the files in any case. */
@@ -74,8 +76,6 @@ const INPUT = "numbers";
 const OUTPUT = "copies";
 const GROUP = "copiers";
 const TRANSACTION_TIMEOUT_MS = 5000;
-/** The transaction coordinator's grace period beyond that. */
-const GRACE_MS = 10_000;
 /** Records sent between two clock checks. */
 const CHUNK_COUNT = 1000;
 const LAST_RECORDS_MS = 180_000;
@@ -302,7 +302,7 @@ try {
   // The transaction coordinator ends the transactions that the last copiers left open.
   await pause(1000);
   await pollUntil(() => watch.isSettled, {
-    timeoutMs: TRANSACTION_TIMEOUT_MS + GRACE_MS - 1000,
+    timeoutMs: TRANSACTION_TIMEOUT_MS + flags.grace - 1000,
   });
   if (!watch.isSettled) problems.push("a transaction hangs at the end");
   isOver = true;
@@ -316,7 +316,7 @@ try {
   proxy?.close();
   if (!isDone) say(`files are in ${work}`);
 }
-const standstillMaxMs = TRANSACTION_TIMEOUT_MS + GRACE_MS;
+const standstillMaxMs = TRANSACTION_TIMEOUT_MS + flags.grace;
 if (watch.longestMs > standstillMaxMs) {
   problems.push(
     `a last stable offset stood still for ${watch.longestMs} ms: ${watch.longestPlace}`,

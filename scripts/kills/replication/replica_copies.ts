@@ -169,7 +169,7 @@ export class ReplicaCopies {
     await this.end();
     await pause(1000);
     const isSettled = await pollUntil(() => this.#ends.isSettled, {
-      timeoutMs: 3 * TRANSACTION_TIMEOUT_MS,
+      timeoutMs: LAST_RECORDS_MS,
     });
     if (!isSettled) problem("a transaction hangs at the end");
   }

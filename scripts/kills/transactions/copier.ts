@@ -7,6 +7,7 @@
 // It runs until it is killed. After a fatal producer error it exits with 3, so that
 // another one takes its place.
 
+import { existsSync } from "node:fs";
 import { decodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { RecordChunk } from "../../../core/client/consumer.ts";
 import {
@@ -126,7 +127,10 @@ class Copier {
 
   async #copy(chunks: readonly RecordChunk[]): Promise<void> {
     const transaction = `${this.#orders.name}/${this.#nextNumber++}`;
-    const isCommit = !this.#random.chance(ABORT_CHANCE);
+    // Even the shortest run needs an aborted transaction, so all abort until there is one.
+    const abortMarker = `${this.#orders.directory}/has-aborted`;
+    const isCommit = !this.#random.chance(ABORT_CHANCE) &&
+      existsSync(abortMarker);
     const group = this.#consumer.groupMetadata();
     let endId: string | null = null;
     try {
@@ -149,7 +153,9 @@ class Copier {
       this.#rewind(chunks);
       return;
     }
-    if (!isCommit) this.#rewind(chunks);
+    if (isCommit) return;
+    Deno.writeTextFileSync(abortMarker, "");
+    this.#rewind(chunks);
   }
 
   #linger(): Promise<void> {
