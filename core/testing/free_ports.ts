@@ -3,8 +3,8 @@
 
 import { tmpdir } from "node:os";
 
-/** The port range; `KQ_PORTS=24000-24499` selects another. */
-const [FIRST, LAST] = (Deno.env.get("KQ_PORTS") ?? "20000-31999").split("-")
+/** Below 20000, where kq itself looks for free ports and knows nothing of the locks. `KQ_PORTS=24000-24499` selects another range. */
+const [FIRST, LAST] = (Deno.env.get("KQ_PORTS") ?? "10000-13999").split("-")
   .map(Number);
 
 /** Holds a lock file for each port, shared by all tests and scripts of this user. */
