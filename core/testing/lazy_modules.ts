@@ -14,7 +14,7 @@ const FOLDERS = [
 
 let loading: Promise<void> | undefined;
 
-/** Preloads all lazy imports of commands, clients and brokers, once per process. */
+/** Preloads all lazy imports of commands, clients and brokers, once per isolate. */
 export function loadLazyModules(): Promise<void> {
   return loading ??= loadAll();
 }
@@ -23,17 +23,19 @@ async function loadAll(): Promise<void> {
   const found = new Set<string>();
   const folders = FOLDERS.map((folder) => new URL(`${folder}/`, ROOT));
   for (const at of folders) {
-    for await (const { name, isFile, isDirectory } of Deno.readDir(at)) {
+    for (const { name, isFile, isDirectory } of Deno.readDirSync(at)) {
       if (isDirectory) folders.push(new URL(`${name}/`, at));
       if (!isFile || !name.endsWith(".ts") || name.endsWith("_test.ts")) {
         continue;
       }
       const file = new URL(name, at);
-      const text = await Deno.readTextFile(file);
+      const text = Deno.readTextFileSync(file);
       for (const [, path] of text.matchAll(/\bimport\(\s*"(\.[^"]+)"/g)) {
         found.add(new URL(path, file).href);
       }
     }
   }
-  await Promise.all([...found].map((href) => import(href)));
+  // One module imports them all, because Deno walks the module graph for each dynamic import.
+  const source = [...found].sort().map((href) => `import "${href}";`).join("");
+  await import(`data:text/javascript,${encodeURIComponent(source)}`);
 }
