@@ -4,7 +4,6 @@ import { type Logger, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { isJournal } from "../../core/platform/host/deno/journal.ts";
-import { watchStalls } from "../../core/platform/host/deno/stalls.ts";
 import { denoVitals } from "../../core/platform/host/deno/vitals.ts";
 import type { SendSpan } from "../../core/platform/host/spans.ts";
 import {
@@ -14,8 +13,8 @@ import {
 import type { Program } from "../../core/platform/monitor/process_mbeans.ts";
 
 /** Describes this process, and starts to log its stalls and slow disk calls. */
-export function thisProgram({ host, note }: ServerContext): Program {
-  watchStalls((line) => note(line, WARN));
+export function thisProgram({ host, process, note }: ServerContext): Program {
+  process.watchStalls?.((line) => note(line, WARN));
   return {
     ...buildInfo(),
     startedMs: host.clock.wallMs(),

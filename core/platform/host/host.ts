@@ -361,6 +361,8 @@ export interface Process {
   onSignal(name: SignalName, run: () => void): () => void;
   /** Runs a step that blocks the event loop. Meanwhile, a signal terminates the process at once. */
   withoutSignalHandlers?(step: () => void): void;
+  /** Starts to report event loop stalls and slow disk calls; absent if other programs share the event loop. */
+  watchStalls?(onWarning: (line: string) => void): void;
   /** Resident memory in bytes. */
   residentBytes(): number;
   /**

@@ -9,6 +9,7 @@ import {
   type Process,
   type SignalName,
 } from "../host.ts";
+import { watchStalls } from "./stalls.ts";
 
 const STDOUT_FD = 1;
 
@@ -114,6 +115,10 @@ class DenoProcess implements Process {
     } finally {
       for (const handler of this.#handlers) Deno.addSignalListener(...handler);
     }
+  }
+
+  watchStalls(onWarning: (line: string) => void): void {
+    watchStalls(onWarning);
   }
 
   residentBytes(): number {
