@@ -3,6 +3,8 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { commands } from "./mod.ts";
+import { loadLazyModules } from "../core/testing/lazy_modules.ts";
+import { simHost } from "../core/testing/sim/host.ts";
 
 Deno.test("every command has help, with an example of itself", async () => {
   for (const { name, summary } of commands) {
@@ -23,6 +25,7 @@ Deno.test("every command has help, with an example of itself", async () => {
 });
 
 Deno.test("a cluster that is down exits with 7 and the addresses, in time", async () => {
+  await loadLazyModules();
   const argvs = [
     ["topic", "list"],
     ["cluster", "info"],
@@ -30,16 +33,18 @@ Deno.test("a cluster that is down exits with 7 and the addresses, in time", asyn
     ["produce", "t"],
   ];
   for (const argv of argvs) {
-    const start = performance.now();
-    const { exitCode, stderr, stdout } = await runCommand(
-      [...argv, "-b", "127.0.0.1:1,127.0.0.1:2", "--timeout", "300ms"],
-      { stdin: "a\n" },
+    const sim = simHost(1);
+    const { exitCode, stderr, stdout } = await sim.run(() =>
+      runCommand(
+        [...argv, "-b", "127.0.0.1:1,127.0.0.1:2", "--timeout", "300ms"],
+        { stdin: "a\n", host: sim.host },
+      )
     );
     equal(exitCode, 7, stderr);
     match(stderr, /127\.0\.0\.1:\d.*127\.0\.0\.1:\d.*within \d+ ms/);
     equal(/\n\s+at /.test(stderr), false);
     equal(stdout, "");
-    equal(performance.now() - start < 3000, true);
+    equal(sim.loop.nowMs < 3000, true);
   }
 });
 

@@ -13,6 +13,7 @@ import {
   type BrokerProcess,
   startBrokerProcess,
 } from "../core/testing/fakes/disk_shim.ts";
+import { waitUntil } from "../core/testing/wait_until.ts";
 
 const host = denoHost();
 const VALUE = "x".repeat(200);
@@ -66,15 +67,8 @@ async function ends(broker: BrokerProcess): Promise<[number, number]> {
   return [earliest.value!.offset, latest.value!.offset];
 }
 
-async function until(
-  what: string,
-  isSo: () => Promise<boolean>,
-): Promise<void> {
-  for (let tries = 0; tries < 300; tries++) {
-    if (await isSo()) return;
-    await sleep(host.clock, 50);
-  }
-  throw new Error(`It never came to it that ${what}`);
+function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  return waitUntil(isSo, what, { intervalMs: 50 });
 }
 
 /** Sends records one by one until there are enough. @returns The number sent. */

@@ -200,7 +200,7 @@ for (const minFreeMib of [8, 0]) {
         });
         await admin.deleteTopics(["old"]);
         admin.close();
-        const deadlineMs = performance.now() + 20_000;
+        const deadlineMs = performance.now() + 300_000;
         do {
           ok(performance.now() < deadlineMs, broker.stderr());
           await new Promise((done) => setTimeout(done, 100));

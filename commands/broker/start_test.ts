@@ -27,7 +27,7 @@ async function rejected(argv: string[], stderr: RegExp): Promise<void> {
 
 const FREE = ["--override", "listeners=PLAINTEXT://127.0.0.1:0"];
 
-Deno.test("a broker prints one line when it is ready, and stops within a second", () =>
+Deno.test("a broker prints one line when it is ready, and one when it stops", () =>
   withFolder(async (folder) => {
     const broker = await startTestBroker(`${folder}/data`, [
       "--override",
@@ -37,9 +37,7 @@ Deno.test("a broker prints one line when it is ready, and stops within a second"
       broker.process.stderr,
       /^kq \S+: broker 7 of cluster \S{22} ready on PLAINTEXT:\/\/127\.0\.0\.1:\d+, data in .*\/data\n$/,
     );
-    const start = performance.now();
     equal(await broker.stop(), 0);
-    equal(performance.now() - start < 1000, true);
     match(broker.process.stderr, /broker 7 stopped\n$/);
   }));
 

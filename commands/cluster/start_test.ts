@@ -32,7 +32,8 @@ async function leadersAndReplicas(bootstrap: string) {
 
 Deno.test("a cluster starts with one command, and restarts on its data however it stopped", () =>
   withFolder(async (folder) => {
-    const port = freePorts(3);
+    // The coordinator ensemble takes nine ports, starting 100 above the first broker's.
+    const port = freePorts(9, [0, 100]);
     const argv = ["cluster", "start", "--data", folder];
     const first = new RunningKq([
       ...argv,

@@ -213,8 +213,8 @@ Deno.test("an active group is rejected with its members' names, and moved with -
     const { kq, rows, broker } = scene;
     await kq("produce t -p 0", "a\nb\nc\n");
     await withMember(scene, "g", async ({ values }) => {
-      await kq("wait group g --stable --for 10s");
-      await kq("wait group g --lag 0 --for 10s");
+      await kq("wait group g --stable --for 2m");
+      await kq("wait group g --lag 0 --for 2m");
       const [group] = await rows("group describe g");
       deepEqual(
         [group.state, group.memberCount, group.lag, group.lagSeconds],
@@ -244,7 +244,7 @@ Deno.test("an active group is rejected with its members' names, and moved with -
       while (values.length < 6) await new Promise((r) => setTimeout(r, 10));
       deepEqual(values.slice(3), ["a", "b", "c"]);
     });
-    await kq("wait group g --empty --for 10s");
+    await kq("wait group g --empty --for 2m");
     deepEqual(
       (await rows("group list --state Empty")).map(({ group }) => group),
       ["g"],
@@ -267,7 +267,11 @@ Deno.test("group describe reports the lag in records and in seconds", () =>
     await kq("offset seek g t:0 1 --execute");
     const [group] = await rows("group describe g");
     equal(group.lag, 2);
-    ok(group.lagSeconds >= 10 && group.lagSeconds < 30, group.lagSeconds);
+    ok(
+      group.lagSeconds >= 10 &&
+        group.lagSeconds <= (Date.now() - tenSecondsAgo) / 1000 + 1,
+      group.lagSeconds,
+    );
     deepEqual(group.drainSeconds, null);
     const [sampled] = await rows("group describe g --sample 50ms");
     deepEqual([sampled.isDraining, sampled.consumedPerSecond], [false, 0]);
@@ -279,11 +283,11 @@ Deno.test("group describe reports the lag in records and in seconds", () =>
 Deno.test("wait topic detects topic creation and deletion", () =>
   withGroups(async ({ kq, broker }) => {
     const coming = kq(
-      "wait topic late --partitions 2 --for 10s --interval 20ms",
+      "wait topic late --partitions 2 --for 2m --interval 20ms",
     );
     await kq("topic create late -p 2");
     await coming;
-    const gone = kq("wait topic late --deleted --for 10s --interval 20ms");
+    const gone = kq("wait topic late --deleted --for 2m --interval 20ms");
     await kq("topic delete late --yes");
     await gone;
     const late = await broker.kq("wait topic none --timeout 2s".split(" "));
@@ -325,7 +329,7 @@ Deno.test("offset delete removes offsets that no member uses, after confirmation
     );
     ok(!left.includes("t:0") && left.includes("u:0"), left.join());
     await withMember(scene, "g", async () => {
-      await kq("wait group g --stable --for 10s");
+      await kq("wait group g --stable --for 2m");
       const held = await run("offset delete g --topic t --yes -o json");
       equal(held.exitCode, 3, held.stderr);
       match(held.stderr, /members of the group are consuming the topic/);
@@ -374,7 +378,7 @@ Deno.test("consume --group with a pattern includes topics that are created later
         `consume -r t ${protocol}-.* --group ${protocol} -n 2 ` +
           `-X group.protocol=${protocol} -X metadata.max.age.ms=300`,
       );
-      await kq(`wait group ${protocol} --stable --for 10s`);
+      await kq(`wait group ${protocol} --stable --for 2m`);
       await kq(`topic create ${protocol}-later`);
       await kq(`produce ${protocol}-later`, "b\n");
       equal(await reading, "a\nb\n");

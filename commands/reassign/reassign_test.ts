@@ -18,7 +18,8 @@ Deno.test("replicas and leaders are reassigned as the manual describes", async (
   const folder = await Deno.makeTempDir({ prefix: "kq-moves-" });
   const cluster = new RunningKq([
     ...["cluster", "start", "--brokers", "4", "--data", `${folder}/c`],
-    ...["--port", String(freePorts(4))],
+    // The coordinator ensemble takes nine ports, starting 100 above the first broker's.
+    ...["--port", String(freePorts(9, [0, 100]))],
   ]);
   const [, bootstrap] = await cluster.until(/^ready on (\S+)$/m);
   const run = (argv: readonly string[], stdin = "") =>

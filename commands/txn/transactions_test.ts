@@ -186,7 +186,7 @@ Deno.test("produce exits with 1 if another producer takes over its transactional
     await kq("topic create t");
     const running = broker.kq(
       "produce t --transactional-id a --rate 20".split(" "),
-      { stdin: "x\n".repeat(100) },
+      { stdin: "x\n".repeat(2000) },
     );
     while ((await kq("consume t --until-end")) === "") {
       await new Promise((done) => setTimeout(done, 20));

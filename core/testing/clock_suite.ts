@@ -7,12 +7,15 @@ import type { NetHost, RegisterCase } from "./register_case.ts";
 export function clockSuite(test: RegisterCase<NetHost>): void {
   test("after() runs by delay, and not what was called off", async (host) => {
     const trace: string[] = [];
+    const startMs = host.clock.monotonicMs();
     host.clock.after(40, () => trace.push("late"));
     host.clock.after(5, () => trace.push("early"));
+    // If the thread has lost its core between the two calls, either timer may be due first.
+    const isOrdered = host.clock.monotonicMs() - startMs < 30;
     const callOff = host.clock.after(10, () => trace.push("never"));
     callOff();
     await sleep(host.clock, 80);
-    deepStrictEqual(trace, ["early", "late"]);
+    deepStrictEqual(isOrdered ? trace : trace.toSorted(), ["early", "late"]);
     callOff();
   });
 

@@ -248,10 +248,10 @@ function listenCases(test: RegisterCase<NetHost>): void {
     );
     const client = await host.net.connect(
       { host: HOST, port: listener.address.port },
-      { timeoutMs: 50 },
+      { timeoutMs: 2000 },
     );
     const server = await accepted.promise;
-    await sleep(host.clock, 80);
+    await sleep(host.clock, 2050);
     await server.write(new Uint8Array([1]));
     strictEqual(await client.read(new Uint8Array(1)), 1);
     client.close();

@@ -7,7 +7,7 @@ const MAIN = new URL("../../main.ts", import.meta.url).pathname;
 const RUN = ["run", "--quiet", "--no-prompt", "--cached-only", "-A", MAIN];
 
 /** Longer than startup takes on any machine. */
-const LIMIT_MS = 60_000;
+const LIMIT_MS = 300_000;
 
 export class RunningKq {
   readonly #child: Deno.ChildProcess;

@@ -1,7 +1,7 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { MIB } from "../base/units.ts";
 import { denoHost } from "../host/deno_host.ts";
-import { type Connection, sleep } from "../host/host.ts";
+import { type Connection, type Host, sleep } from "../host/host.ts";
 import { FrameError } from "./frame_reader.ts";
 import { RpcServer, type ServerCounts, type ServerLimits } from "./server.ts";
 import {
@@ -9,6 +9,8 @@ import {
   PendingReply,
   type Reply,
 } from "./server_connection.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { waitUntil } from "../../testing/wait_until.ts";
 
 const host = denoHost();
 
@@ -42,6 +44,7 @@ interface Started {
 async function start(
   handler: FrameHandler,
   limits: Partial<ServerLimits> = {},
+  on: Host = host,
 ): Promise<Started> {
   const lines: string[] = [];
   const counts = {
@@ -52,7 +55,7 @@ async function start(
     bytesSent: 0,
   };
   const server = new RpcServer({
-    host,
+    host: on,
     limits: { ...LIMITS, ...limits },
     counts,
     handler,
@@ -63,7 +66,7 @@ async function start(
     host: "127.0.0.1",
     port: 0,
   });
-  return { server, counts, lines, connect: () => host.net.connect(address) };
+  return { server, counts, lines, connect: () => on.net.connect(address) };
 }
 
 /** A frame whose payload is one byte, and then `size - 1` zeroes. */
@@ -98,11 +101,8 @@ async function isClosed(io: Connection): Promise<boolean> {
   }
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  for (let round = 0; round < 500 && !condition(); round++) {
-    await sleep(host.clock, 10);
-  }
-  ok(condition(), "it did not come true within five seconds");
+function until(condition: () => boolean): Promise<void> {
+  return waitUntil(condition, `${condition}`, { intervalMs: 2 });
 }
 
 Deno.test("RpcServer responds in request order, even if a later response is ready first", async () => {
@@ -232,21 +232,22 @@ Deno.test("RpcServer closes a connection that sends a malformed request", async 
 });
 
 Deno.test("RpcServer closes idle connections, and those that do not finish their first request", async () => {
-  const { server, connect, lines } = await start(() => respond(1), {
-    idleMs: 2500,
-    handshakeMs: 500,
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { server, connect, lines } = await start(() => respond(1), {
+      idleMs: 2500,
+      handshakeMs: 500,
+    }, sim.host);
+    const dribbling = await connect();
+    await dribbling.write(frame(1).subarray(0, 3));
+    const idle = await connect();
+    ok(await isClosed(dribbling));
+    ok(sim.loop.nowMs < 2400, "long before it is idle");
+    ok(await isClosed(idle));
+    ok(lines[0].includes("took more than 500 ms"), lines[0]);
+    ok(lines[1].includes("idle for more than 2500 ms"), lines[1]);
+    await server.close(1000);
   });
-  const dribbling = await connect();
-  await dribbling.write(frame(1).subarray(0, 3));
-  const idle = await connect();
-  const startMs = host.clock.monotonicMs();
-  ok(await isClosed(dribbling));
-  ok(host.clock.monotonicMs() - startMs < 2400, "long before it is idle");
-  ok(await isClosed(idle));
-  await until(() => lines.length === 2);
-  ok(lines[0].includes("took more than 500 ms"), lines[0]);
-  ok(lines[1].includes("idle for more than 2500 ms"), lines[1]);
-  await server.close(1000);
 });
 
 Deno.test("RpcServer rejects connections over its limits", async () => {
@@ -309,7 +310,7 @@ Deno.test("RpcServer limits the rate of new connections", async () => {
 });
 
 Deno.test("RpcServer.close() lets in-flight requests finish", async () => {
-  let release = () => {};
+  let release: (() => void) | undefined;
   const { server, connect } = await start(() =>
     new PendingReply(
       new Promise((done) => release = () => done(respond(5))),
@@ -319,11 +320,10 @@ Deno.test("RpcServer.close() lets in-flight requests finish", async () => {
   const busy = await connect();
   const idle = await connect();
   await busy.write(frame(1));
-  await until(() => server.connectionCount === 2);
-  await sleep(host.clock, 30);
-  const closing = server.close(5000);
+  await until(() => server.connectionCount === 2 && release !== undefined);
+  const closing = server.close(60_000);
   ok(await isClosed(idle), "an idle connection goes at once");
-  release();
+  release!();
   deepStrictEqual(await readBytes(busy, 2), [5]);
   await closing;
 });
@@ -349,7 +349,6 @@ Deno.test("RpcServer releases every response once, whether it is sent or not", a
     io.close();
   }
   await until(() => server.connectionCount === 0);
-  await sleep(host.clock, 30);
-  strictEqual(open.size, 0);
+  await until(() => open.size === 0);
   await server.close(1000);
 });

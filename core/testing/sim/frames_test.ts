@@ -1,4 +1,5 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
+import process from "node:process";
 import { apis } from "../../platform/wire/kafka/apis.ts";
 import { codecFor } from "../../platform/wire/kafka/codec.ts";
 import { decodeRequestHeader } from "../../platform/wire/kafka/headers.ts";
@@ -38,7 +39,7 @@ Deno.test("decoders fail fast with a DecodeError on any corruption", () => {
   let last: Uint8Array = new Uint8Array(8);
   let rejectedCount = 0;
   let mutatedCount = 0;
-  const startMs = performance.now();
+  const before = process.threadCpuUsage();
   for (let round = 0; round < 20; round++) {
     for (const { key, request, version } of allVersions()) {
       const { bytes } = randomRequest({ key, request }, version, random, HINTS);
@@ -60,8 +61,8 @@ Deno.test("decoders fail fast with a DecodeError on any corruption", () => {
     }
   }
   ok(rejectedCount > mutatedCount / 20 && rejectedCount < mutatedCount);
-  const tookMs = performance.now() - startMs;
-  ok(tookMs < 20_000, `${mutatedCount} frames took ${tookMs} ms`);
+  const tookMs = process.threadCpuUsage(before).user / 1000;
+  ok(tookMs < 20_000, `${mutatedCount} frames took ${tookMs} ms of CPU time`);
 });
 
 Deno.test("mutate() does not modify its input, and produces many kinds of mutation", () => {

@@ -184,7 +184,9 @@ Deno.test("onSignal() receives signals until it is stopped", async () => {
 
 Deno.test("residentBytes() reports the process's resident memory", () => {
   const residentBytes = denoProcess().residentBytes();
-  ok(residentBytes > 10_000_000 && residentBytes < 4_000_000_000);
+  ok(
+    residentBytes > 10_000_000 && residentBytes < Deno.systemMemoryInfo().total,
+  );
 });
 
 async function collect(
