@@ -152,6 +152,7 @@ export async function joinCluster(
         logDirs,
         brokerId: cluster.brokerId,
         image: cluster.image,
+        savedTopics: joined.copy?.snapshot.topics,
         losses: instance.metrics.replication.losses,
         logger,
       });

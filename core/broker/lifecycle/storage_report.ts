@@ -7,6 +7,7 @@ import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { partitionName } from "../../log/partition_files.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
 import { endedRegistration } from "./last_registration.ts";
 
@@ -15,6 +16,8 @@ interface StorageCheck {
   readonly logDirs: LogDirs;
   readonly brokerId: number;
   readonly image: ClusterImage;
+  /** The topics in the copy of the metadata that the broker saved before this start. */
+  readonly savedTopics: ReadonlyMap<string, SavedTopic> | undefined;
   readonly losses: DataLosses;
   readonly logger: Logger;
 }
@@ -82,7 +85,8 @@ function reportLostLogs(check: StorageCheck): void {
   // A missing log may be in an offline directory.
   if (directories.some(({ state }) => !state.isOnline)) return;
   const isWiped = directories.some(({ wasUnused }) => wasUnused);
-  for (const { name: topic, partitions } of image.topics.values()) {
+  for (const { name: topic, topicId, partitions } of image.topics.values()) {
+    const saved = check.savedTopics?.get(topic);
     for (const { index, replicas, isr, partitionEpoch } of partitions) {
       // A partition that never had a leader has no records to lose.
       const isLost = partitionEpoch >= 0 && replicas.length === 1 &&
@@ -93,11 +97,16 @@ function reportLostLogs(check: StorageCheck): void {
       const owner = directories.find(({ missingLogs }) =>
         missingLogs.has(name)
       );
-      // On a used disk, a log that no checkpoint lists may never have been created.
-      if (owner === undefined && !isWiped) continue;
-      const cause = owner === undefined
+      const wasInSync = saved?.topicId === topicId &&
+        saved.partitions[index]?.isr.includes(brokerId) &&
+        saved.partitions[index].leaderEpoch >= 0;
+      // On a used disk, a log that the broker has no record of may never have been created.
+      if (owner === undefined && !isWiped && !wasInSync) continue;
+      const cause = owner !== undefined
+        ? `its folder was missing from "${owner.path}"`
+        : isWiped
         ? "the broker started with an empty log directory"
-        : `its folder was missing from "${owner.path}"`;
+        : "its folder is in none of log.dirs";
       const message =
         `${name} starts again empty, and any records that it had are lost: ` +
         `${cause}, and the partition has no other replica`;
