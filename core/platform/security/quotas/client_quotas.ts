@@ -85,10 +85,14 @@ export class ClientQuotas {
     return this.#rateOf(key, quota).takeBack(byteCount) > 0 ? waitMs : 0;
   }
 
-  /** The current usage and throttle times of the clients that have a quota. */
+  /** The current usage and throttle times of the clients that have a quota. Expired ones are removed. */
   *usage() {
     const { nowMs, windows } = this.#options;
     for (const [name, rate] of this.#rates) {
+      if (rate.isExpired(nowMs(), windows())) {
+        this.#rates.delete(name);
+        continue;
+      }
       const [key] = name.split(" ", 1) as [QuotaKey];
       yield {
         key,

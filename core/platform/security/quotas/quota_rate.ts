@@ -7,6 +7,11 @@
 //
 // Source: Kafka documentation, "Enforcement" of quotas; observed: Apache Kafka 3.9.1.
 
+import { HOUR_MS } from "../../base/units.ts";
+
+/** As for Kafka's inactive quota sensors. */
+const EXPIRY_MS = HOUR_MS;
+
 export interface QuotaWindows {
   readonly count: number;
   readonly sizeMs: number;
@@ -24,6 +29,7 @@ interface Sample {
 /** The recent usage of one quota entity, and its throttle time. */
 export class QuotaRate {
   #samples: Sample[] = [];
+  #lastUseMs = -Infinity;
 
   /**
    * Counts an amount.
@@ -39,7 +45,7 @@ export class QuotaRate {
   ): number {
     const sample = this.#current(nowMs, windows);
     sample.amount += amount;
-    sample.lastMs = nowMs;
+    sample.lastMs = this.#lastUseMs = nowMs;
     // (total / span - limit) / limit * span
     const waitMs = Math.round(
       this.#sum("amount") * 1000 / perSecond - this.#spanMs(nowMs, windows),
@@ -64,6 +70,11 @@ export class QuotaRate {
         (this.#spanMs(nowMs, windows) || 1),
       waitMs: this.#sum("waitedMs") / (this.#sum("waitCount") || 1),
     };
+  }
+
+  /** Whether it has been unused for so long that its metrics are removed. */
+  isExpired(nowMs: number, { count, sizeMs }: QuotaWindows): boolean {
+    return nowMs - this.#lastUseMs >= Math.max(EXPIRY_MS, count * sizeMs);
   }
 
   #current(nowMs: number, windows: QuotaWindows): Sample {

@@ -1,4 +1,4 @@
-import { equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { ClientQuotas } from "./client_quotas.ts";
 import {
   QuotaBook,
@@ -131,4 +131,23 @@ Deno.test("the brokers of a machine share a quota, except that of topic changes"
   const book = new QuotaBook([{ entity: { user: "a" }, config }], 4);
   equal(book.ofClient("producer_byte_rate", "a", "c")?.limit, 250);
   equal(book.ofClient("controller_mutation_rate", "a", "c")?.limit, 8);
+});
+
+Deno.test("the metrics of a client expire an hour after its last request", () => {
+  let nowMs = 0;
+  const windows = () => WINDOWS;
+  const quotas = new ClientQuotas({
+    nowMs: () => nowMs,
+    windows,
+    mutationWindows: windows,
+  });
+  const users = () => [...quotas.usage()].map(({ user }) => user);
+  quotas.set([entry({ user: null }, 1000)]);
+  quotas.use(KEY, { user: "active", clientId: "c" }, 1);
+  quotas.use(KEY, { user: "departed", clientId: "c" }, 1);
+  nowMs = 3_599_000;
+  quotas.use(KEY, { user: "active", clientId: "c" }, 1);
+  deepEqual(users(), ["active", "departed"]);
+  nowMs = 3_600_000;
+  deepEqual(users(), ["active"]);
 });
