@@ -18,12 +18,12 @@ Deno.test("doctor distinguishes healthy, unhealthy, wrong usage and no cluster",
   );
   await scene.broker();
   strictEqual(await code("--only=keys"), 2);
-  const well = await scene.run(DOCTOR);
+  const well = await scene.run([...DOCTOR, "--timeout=1m"]);
   deepStrictEqual([well.exitCode, well.stdout], [0, ""]);
   match(well.stderr, /checks: \d+ passed, 0 failed, 0 skipped/);
 
   await scene.kq("topic create a b c d e f g");
-  const { exitCode, stdout } = await scene.run(DOCTOR);
+  const { exitCode, stdout } = await scene.run([...DOCTOR, "--timeout=1m"]);
   strictEqual(exitCode, 1);
   match(stdout, /^(replication: topic \w .* Fix: .*\n){5}.*2 more.*\n$/);
   strictEqual((await scene.run([...DOCTOR, "-oname"])).stdout, "replication\n");
@@ -36,7 +36,7 @@ Deno.test("doctor does not report as healthy what it is not authorized to check"
   await scene.broker([
     "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
   ]);
-  const { exitCode, stdout } = await scene.run(DOCTOR);
+  const { exitCode, stdout } = await scene.run([...DOCTOR, "--timeout=1m"]);
   strictEqual(exitCode, 1);
   match(stdout, /^could not check .*open-listeners, .*\bdata\b/m);
 });

@@ -12,6 +12,9 @@ import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { leaveHanging } from "../../core/testing/hanging_transaction.ts";
 import { commands } from "../mod.ts";
 import { sleep } from "../../core/platform/host/host.ts";
+import { simHost } from "../../core/testing/sim/host.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+import { waitUntil } from "../../core/testing/wait_until.ts";
 
 interface Scene {
   readonly broker: TestBroker;
@@ -168,9 +171,10 @@ Deno.test("Ctrl-C aborts the transaction that produce has open", () =>
     });
     const words = "produce t --transactional-id a --commit-every 2".split(" ");
     const running = run(words, { host: denoHost(), process, table: commands });
-    while (!(await kq(`${COMMITTED} --allow-partial`)).includes("b")) {
-      await new Promise((done) => setTimeout(done, 20));
-    }
+    await waitUntil(
+      async () => (await kq(`${COMMITTED} --allow-partial`)).includes("b"),
+      "the first commit",
+    );
     process.signal("SIGINT");
     equal(await running, 130);
     equal(
@@ -188,9 +192,10 @@ Deno.test("produce exits with 1 if another producer takes over its transactional
       "produce t --transactional-id a --rate 20".split(" "),
       { stdin: "x\n".repeat(2000) },
     );
-    while ((await kq("consume t --until-end")) === "") {
-      await new Promise((done) => setTimeout(done, 20));
-    }
+    await waitUntil(
+      async () => await kq("consume t --until-end") !== "",
+      "the first record",
+    );
     await withProducer(scene, "a", async () => {
       const { exitCode, stderr } = await running;
       equal(exitCode, 1, stderr);
@@ -199,19 +204,22 @@ Deno.test("produce exits with 1 if another producer takes over its transactional
     equal(await kq(COMMITTED), "");
   }));
 
-Deno.test("produce reports it if the broker goes down before the commit response", () =>
-  withBroker(async ({ broker, kq }) => {
-    await kq("topic create t");
+Deno.test("produce reports it if the broker goes down before the commit response", async () => {
+  await loadLazyModules();
+  const sim = simHost(1);
+  const { host } = sim;
+  await sim.run(async () => {
+    const broker = await startTestBroker("/data", [], "PLAINTEXT", { host });
+    await broker.kq(["topic", "create", "t"]);
     const process = new FakeProcess({
       stdin: "x\n".repeat(10),
       stdinStaysOpen: true,
       env: { KQ_BOOTSTRAP_SERVER: broker.address },
     });
     const words = "produce t --transactional-id a --timeout 3s".split(" ");
-    const running = run(words, { host: denoHost(), process, table: commands });
-    while ((await kq("consume t --until-end")).length < 20) {
-      await new Promise((done) => setTimeout(done, 20));
-    }
+    const running = run(words, { host, process, table: commands });
+    await sleep(host.clock, 2000);
+    equal((await broker.kq(["consume", "t", "--until-end"])).stdout.length, 20);
     await broker.stop();
     process.endStdin();
     equal(await running, 1, process.stderr);
@@ -219,7 +227,8 @@ Deno.test("produce reports it if the broker goes down before the commit response
       process.stderr,
       /timed out .*\n0 records sent, 10 in a transaction whose outcome is unknown\n$/,
     );
-  }));
+  });
+});
 
 Deno.test("consume read_committed --until-end fails behind a transaction that stays open", () =>
   withBroker(async (scene) => {

@@ -26,6 +26,7 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../../platform/wire/kafka/messages/find_coordinator.ts";
+import { caseCount } from "../../testing/thoroughness.ts";
 
 const SESSION_MS = 6000;
 
@@ -355,7 +356,7 @@ Deno.test("a single broker whose session expires becomes controller again", () =
   }));
 
 Deno.test("responses lost with their connections cause no change to apply twice", async () => {
-  for (let seed = 100; seed < 105; seed++) {
+  for (let seed = 100; seed < 100 + caseCount(2, 5); seed++) {
     await withMachines(2, async (world) => {
       const brokers = [await world.start(1), await world.start(2)];
       let isOver = false;

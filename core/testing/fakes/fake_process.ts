@@ -146,9 +146,10 @@ export class FakeProcess implements Process {
     return joined(this.#stdout);
   }
 
-  /** What was written to standard error. */
+  /** Standard error, without the notes about slow responses, which a busy machine can cause in any command. */
   get stderr(): string {
-    return new TextDecoder().decode(joined(this.#stderr));
+    return new TextDecoder().decode(joined(this.#stderr))
+      .replace(/^waiting: .* has not answered yet\n/gm, "");
   }
 }
 
