@@ -11,7 +11,10 @@ async function withBroker(
   use: (broker: TestBroker, directory: string) => Promise<void>,
 ): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "kq-typed-" });
-  const broker = await startTestBroker(`${directory}/data`);
+  const broker = await startTestBroker(`${directory}/data`, [
+    "--override",
+    "offsets.topic.num.partitions=1",
+  ]);
   try {
     await use(broker, directory);
   } finally {
