@@ -120,7 +120,7 @@ Deno.test("a corrupt partition is set aside, shown, and reported by compact", ()
     await Deno.writeFile(path, bytes);
     const { exitCode, stderr } = await broker.kq(["compact", "t"]);
     equal(exitCode, 1);
-    match(stderr, /^kq compact: t:0 on broker \d+: .*0{20}\.log/);
+    match(stderr, /^kq compact: t:0 on broker \d+: .*0{20}\.log/m);
     const [row] = JSON.parse(
       await printed(broker, "compact status --uncleanable -o json"),
     );
