@@ -32,7 +32,8 @@ export default command({
     "match the log.\n" +
     "Reports how to fix each fault, and how much the next start must " +
     "recover. Changes\n" +
-    "nothing; stop the broker first, or the newest files may look torn.\n\n" +
+    "nothing; stop the broker first, or the newest files may look torn.\n" +
+    "A gap between segments is only a warning, because compaction leaves gaps too.\n\n" +
     "--repair rebuilds what can be derived from the log, completes or " +
     "removes the files\n" +
     "of interrupted operations, and marks the directory as cleanly shut down " +
@@ -118,6 +119,7 @@ export default command({
       nameField: "path",
       rows: rows.map((row) => ({ ...row })),
     });
+    for (const warning of found.flatMap(gapWarnings)) context.note(warning);
     const { partitions, cost } = summary(found, rate);
     const deletedCount = found.flatMap(({ deleted }) => deleted).length;
     const waiting = deletedCount === 0
@@ -144,6 +146,19 @@ export default command({
 interface FindingRow extends Finding {
   /** Set only if a repair was attempted. */
   readonly isRepaired?: boolean;
+}
+
+/** One line for each partition with gaps between its segments. */
+function gapWarnings({ directory, partitions }: VerifiedDirectory): string[] {
+  return [...partitions].flatMap(([name, { gaps }]) => {
+    if (gaps.length === 0) return [];
+    const ranges = gaps.map((gap) => `${gap.firstOffset} to ${gap.lastOffset}`)
+      .join(", ");
+    return [
+      `warning: ${directory}/${name} has no segment for offsets ${ranges}: ` +
+      "unless compaction, a mirror or a restore left the gap, a file is lost; compare with another replica or a backup",
+    ];
+  });
 }
 
 /** Leaves out the temporary files that a running broker was just writing. */

@@ -192,3 +192,31 @@ Deno.test("log verify --repair does not take a folder with server.log for a part
   );
   deepEqual(sim.host.disk.list("/var"), names);
 });
+
+Deno.test("log verify names the offsets of a missing segment", async () => {
+  const sim = simHost(1);
+  const { host } = sim;
+  for (const { path, bytes } of readTar(gunzipSync(Deno.readFileSync(TAR)))) {
+    writeFile(host.disk, `/${path}`, bytes);
+  }
+  const [, second] = sim.disk.paths()
+    .filter((path) => /\/rolled-0\/\d+\.log$/.test(path)).sort();
+  const verify = () =>
+    sim.run(async () => {
+      const process = new FakeProcess();
+      const argv = ["log", "verify", second.slice(0, second.lastIndexOf("/"))];
+      await run(argv, { host, process, table: commands });
+      return process.stderr;
+    });
+  match(await verify(), /^1 partition, no faults/);
+  for (const path of sim.disk.paths()) {
+    if (path.startsWith(second.slice(0, -3))) host.disk.remove(path);
+  }
+  const third = second.slice(0, -24) + "00000000000001000000.log";
+  writeFile(host.disk, third, new Uint8Array(0));
+  const from = parseInt(second.slice(-24));
+  match(
+    await verify(),
+    new RegExp(`rolled-0 has no segment for offsets ${from} to 999999:`),
+  );
+});

@@ -66,11 +66,18 @@ interface VerifyOptions {
   readonly recoveryPoint?: number;
 }
 
+interface OffsetGap {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+}
+
 /** The result of verifying a folder. */
 export interface Verified {
   readonly findings: readonly Finding[];
   /** Files that were deleted and are still to be removed, by path: a start does that. */
   readonly deleted: readonly string[];
+  /** Offsets between two segments. Not findings: an intact log can have such gaps too. */
+  readonly gaps: readonly OffsetGap[];
   /** Base offset of the first segment; 0 without any. */
   readonly startOffset: number;
   /** The offset after the last batch. */
@@ -115,6 +122,16 @@ interface SeenSegment {
   readonly endOffset: number;
 }
 
+function gapsBetween(segments: readonly SeenSegment[]): OffsetGap[] {
+  return segments.slice(1).flatMap(({ base }, index) => {
+    const { endOffset, endPosition, sizeBytes } = segments[index];
+    // The end offset of a corrupt segment is unknown.
+    return endPosition === sizeBytes && endOffset < base
+      ? [{ firstOffset: endOffset, lastOffset: base - 1 }]
+      : [];
+  });
+}
+
 class Verifier {
   readonly #disk: Disk;
   readonly #folder: string;
@@ -152,6 +169,7 @@ class Verifier {
     return {
       findings: this.#findings,
       deleted: this.#deleted,
+      gaps: gapsBetween(this.#segments),
       startOffset: bases[0] ?? 0,
       endOffset: this.#endOffset,
       logBytes,
