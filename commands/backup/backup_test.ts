@@ -1051,3 +1051,25 @@ test(
   },
   { brokerCount: 2 },
 );
+
+test("--until names an older record that it leaves out", async (world) => {
+  const { a, b } = world;
+  await a.kq("topic create skewed ordered");
+  await a.kq(CREATE);
+  await world.sleep(1000);
+  const untilMs = now(world);
+  const write = (topic: string, shiftsMs: number[]) =>
+    a.write(
+      topic,
+      shiftsMs.map((ms) => `${untilMs + ms} v`),
+      "-f %d\\x20%v\\n",
+    );
+  await write("skewed", [-2, 600_000, 1, 0]);
+  await write("ordered", [-2, 0, 1, 600_000]);
+  await world.sleep(1000);
+  await a.kq(CREATE);
+  const { stderr } = await b.attempt(`${RESTORE} --until ${untilMs}`);
+  match(stderr, /warning: skewed-0 .* offset 1 is after .* from offset 3 /);
+  ok(!stderr.includes("ordered-0"), stderr);
+  deepEqual(await b.read("skewed"), ["v"]);
+});

@@ -26,13 +26,18 @@ import {
   type SnapshotTopic,
 } from "./snapshot.ts";
 import { openTieredSnapshot } from "./tiered_snapshot.ts";
-import { HOUR_MS } from "../../platform/base/units.ts";
+import { splitBatches } from "../../client/batches/batch_views.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
+import { HOUR_MS, MIB } from "../../platform/base/units.ts";
 import { ReadAhead } from "./format/read_ahead.ts";
 
 const PARTITIONS_AT_ONCE = 4;
 /** A backup that is this much older than the requested time gets a warning. */
 const FAR_MS = HOUR_MS;
 const SEARCHED_BACKUPS_MAX = 30;
+/** How much of a partition is searched for older records after a cut. */
+const SEARCHED_BYTES_MAX = 4 * MIB;
+const SEARCHED_EXTENTS_MAX = 16;
 
 interface SnapshotChoice {
   /** The newest backup if omitted. */
@@ -257,9 +262,10 @@ class TimeCut {
       return keepEarlier("the next backup does not continue it");
     }
     const partitions = await mapConcurrently(
-      pairs,
+      [...pairs.entries()],
       PARTITIONS_AT_ONCE,
-      ([first, second]) => this.#partition(first, second),
+      ([index, [first, second]]) =>
+        this.#partition(`${later.name}-${index}`, first, second),
     );
     if (base === undefined && isEmpty(partitions) && before !== null) {
       return earlier ? keepEarlier("it was recreated later") : null;
@@ -282,6 +288,7 @@ class TimeCut {
   }
 
   async #partition(
+    name: string,
     first: PartitionState | undefined,
     second: PartitionState,
   ): Promise<SnapshotPartition> {
@@ -290,10 +297,44 @@ class TimeCut {
     const from = Math.max(first?.endOffset ?? 0, second.startOffset);
     const late = await firstRecordAt(open(second), this.untilMs + 1, from);
     const endOffset = late?.offset ?? second.endOffset;
+    const older = await olderOffsetAfter(open(second), endOffset, this.untilMs);
+    if (older !== null) {
+      this.source.job.note(
+        `warning: ${name} has timestamps out of order: offset ${endOffset} is after the time, ` +
+          `so older records from offset ${older} on are left out; a later --until includes them`,
+      );
+    }
     if (first === undefined) return open(second, endOffset);
     if (endOffset === from) return open(first);
     return joined(open(first), open(second, endOffset));
   }
+}
+
+/** The first offset soon after a cut whose record is not after the time; `null` if none is found. */
+async function olderOffsetAfter(
+  partition: SnapshotPartition,
+  cutOffset: number,
+  untilMs: number,
+): Promise<number | null> {
+  let readBytes = 0;
+  let extentCount = 0;
+  try {
+    for await (const bytes of partition.read(cutOffset)) {
+      for (const batch of splitBatches(bytes)) {
+        const found = decodeBatch(batch).find(({ offset, timestampMs }) =>
+          offset > cutOffset && timestampMs <= untilMs
+        );
+        if (found !== undefined) return found.offset;
+        readBytes += batch.length;
+        if (readBytes > SEARCHED_BYTES_MAX) return null;
+      }
+      if (++extentCount === SEARCHED_EXTENTS_MAX) break;
+    }
+  } catch (error) {
+    // The restore does not need the objects after the cut.
+    if (!(error instanceof CorruptBackupError)) throw error;
+  }
+  return null;
 }
 
 function isEmpty(
