@@ -240,7 +240,14 @@ async function askOnce<T>(
       for (const result of await responses) {
         const { group, errorCode, errorMessage, value } = result;
         const error = errorOfCode(errorCode, errorMessage);
-        if (error !== null) failures.set(group, error);
+        if (error?.errorName === "UNKNOWN_SERVER_ERROR") {
+          // Only that broker's log has the cause.
+          const place = `${nounOf(call.keyType)} ${group} on broker ${nodeId}`;
+          failures.set(
+            group,
+            new KafkaError(error.errorName, `${place}: ${error.message}`),
+          );
+        } else if (error !== null) failures.set(group, error);
         else results.set(group, { group, error: null, value });
       }
     } catch (error) {

@@ -112,3 +112,16 @@ Deno.test("brokers that support only one group per request get a request for eac
     );
     deepStrictEqual(await offsets(admin, ["a", "b"]), [["a", 7], ["b", 8]]);
   }));
+
+Deno.test("an unexpected error of a coordinator names the group, the broker and the error", () =>
+  withAdmin(async (admin, fake) => {
+    const errorCode = ErrorCode.UNKNOWN_SERVER_ERROR;
+    fake.broker(2).script(apiKeys.OffsetFetch, {
+      respond: () => ({ groups: [{ groupId: "a", topics: [], errorCode }] }),
+    });
+    const [[, message]] = await offsets(admin, ["a"]);
+    strictEqual(
+      message,
+      "Group a on broker 2: The broker had an unexpected error (UNKNOWN_SERVER_ERROR): see its log.",
+    );
+  }));

@@ -22,7 +22,7 @@ function retriable<const C extends number>(code: C, text: string) {
 export const errorTable = {
   UNKNOWN_SERVER_ERROR: fatal(
     -1,
-    "The server met something that it has no code for.",
+    "The broker had an unexpected error (UNKNOWN_SERVER_ERROR): see its log.",
   ),
   NONE: fatal(0, "No error."),
   OFFSET_OUT_OF_RANGE: fatal(
