@@ -170,7 +170,8 @@ export default withBackupSource(command({
     "A condition compares key, value, header.NAME, their JSON fields " +
     "(value.items[0].sku),\n" +
     "partition, offset or timestamp with == != < <= > >= contains, combined " +
-    "by and, or, not.\n\n" +
+    "by and, or, not.\n" +
+    'Quote a number to compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not.\n\n' +
     "With --group, offsets are committed after their records are written, " +
     "so\n" +
     "that each is printed at least once. TOPIC:N reads for a group without " +

@@ -30,7 +30,9 @@ import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 export default command({
   details: "Deletes the records before an offset; the topic is kept. Prints " +
     "how it interpreted a\n" +
-    "time. Asks for confirmation on a terminal; otherwise needs --yes.",
+    "time. Asks for confirmation on a terminal; otherwise needs --yes.\n\n" +
+    "A time means the offset of the first record at or after it. If timestamps are out of\n" +
+    "order, older records after that offset are kept.",
   args: [{
     name: "TOPIC",
     flag: "topic",
