@@ -51,7 +51,7 @@ Deno.test("a time without separators moves offsets and deletes records by its da
     const right = await purge("@20240501110000");
     equal(
       right.stderr,
-      "records before 2024-05-01T11:00:00Z will be deleted\n",
+      "records before 2024-05-01T11:00:00Z will be deleted, except any that follow a newer record\n",
     );
     const left = await broker.kq(["consume", "t", "--until-end", "-f", "%o "]);
     equal(left.stdout, "1 2 ");

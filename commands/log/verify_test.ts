@@ -1,6 +1,8 @@
 // kq log verify --repair, on what Apache Kafka wrote and under a running broker.
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { RETIRED_FILE } from "../../core/log/directories/retired_logs.ts";
 import { gunzipSync } from "node:zlib";
 import { run } from "../../core/tools/cli/run.ts";
 import type { Disk } from "../../core/platform/host/host.ts";
@@ -132,9 +134,10 @@ Deno.test("log verify finds nothing wrong after topics were deleted", async () =
       await waitUntil(
         () =>
           [...Deno.readDirSync(directory)].some(({ name }) =>
-            name.endsWith("-delete")
+            name.endsWith("-delete") &&
+            !existsSync(`${directory}/${name}/${RETIRED_FILE}`)
           ),
-        "the folder of the deleted topic",
+        "the deleted topic's folder to leave the trash",
       );
       const trash = await broker.kq([
         "topic",

@@ -191,7 +191,9 @@ function noteMoment(
         "delete all records",
     );
   }
-  context.note(`records before ${moment} will be deleted`);
+  context.note(
+    `records before ${moment} will be deleted, except any that follow a newer record`,
+  );
 }
 
 // {"version":1,"partitions":[{"topic":"orders","partition":0,"offset":100}]}
