@@ -131,15 +131,23 @@ const bytes: Serde<Uint8Array> = {
   decode: (value) => value,
 };
 
+/** Rejects a part of a value whose content JSON would drop. */
+function checkJsonPart(_name: string, part: unknown): unknown {
+  if ((part instanceof Map || part instanceof Set) && part.size > 0) {
+    throw new TypeError(
+      "a Map or Set would lose its entries in JSON: use an object or an array",
+    );
+  }
+  return settled(part);
+}
+
 /** Any value that JSON can hold. */
 function json<T>(): Serde<T> {
   return {
     encode(value) {
       const text = JSON.stringify(value);
-      // A promise at any depth is written as {}.
-      if (text?.includes("{}")) {
-        JSON.stringify(value, (_, part) => settled(part));
-      }
+      // A promise, Map or Set at any depth is written as {}.
+      if (text?.includes("{}")) JSON.stringify(value, checkJsonPart);
       return text === undefined
         ? reject("a value that JSON can hold", value)
         : encodeUtf8(text);

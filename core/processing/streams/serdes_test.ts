@@ -39,6 +39,9 @@ Deno.test("serdes reject values that they would change", () => {
   );
   throws(() => serdes.bigint.encode(2n ** 63n, "t"), /64 bits/);
   throws(() => serdes.json().encode(undefined, "t"), /JSON can hold/);
+  for (const value of [new Set([1]), { a: [new Map([[1, 2]])] }]) {
+    throws(() => serdes.json().encode(value, "t"), /would lose its entries/);
+  }
   throws(() => serdes.int32.decode(decodeHex("00"), "t"), /expected 4 bytes/);
   throws(() => serdes.string.decode(decodeHex("ff"), "t"), TypeError);
 });
