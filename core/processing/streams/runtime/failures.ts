@@ -17,6 +17,14 @@ export class LostPlace extends Error {
   }
 }
 
+/** A global table holds rows of a deleted topic. The next run loads the table again. */
+export class GlobalTopicRecreated extends Error {
+  override readonly name = "GlobalTopicRecreated";
+  constructor(topic: string) {
+    super(`Topic ${topic} of a global table was recreated`);
+  }
+}
+
 /** The group has rebalanced, or the transaction coordinator has ended the transaction. */
 const OF_LOST_PLACE: ReadonlySet<string> = new Set([
   "GROUP_ID_NOT_FOUND",

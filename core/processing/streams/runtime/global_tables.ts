@@ -2,7 +2,11 @@
 // starts and kept up to date afterwards. They share one file, so that a restart reads
 // only new records.
 
-import { type Consumer, createConsumer } from "../../../client/consumer.ts";
+import {
+  type Consumer,
+  createConsumer,
+  positionOf,
+} from "../../../client/consumer.ts";
 import { partitionCounts } from "../../../client/group/group_join.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import type { ClientHost } from "../../../platform/host/host.ts";
@@ -17,6 +21,7 @@ import {
   type DecodePreparer,
   decodePreparer,
 } from "../topology/prepare_serdes.ts";
+import { GlobalTopicRecreated } from "./failures.ts";
 import { topicIds } from "./internal_topics.ts";
 import type { StreamsSettings } from "./settings.ts";
 import { type Place, TopicsError } from "./work_plan.ts";
@@ -50,6 +55,7 @@ export class GlobalTables {
   #feeds: readonly Feed[] = [];
   #file: TaskState | null = null;
   #keepAtMs = 0;
+  #recreatedTopic: string | null = null;
   #isClosed = false;
 
   constructor(parts: GlobalTablesParts) {
@@ -78,6 +84,10 @@ export class GlobalTables {
       const known = feed.name === null ? null : file.progress(feed.name);
       if (known === null) consumer.seekToBeginning([feed]);
       else consumer.seek(feed, known.offset);
+      positionOf(consumer, feed).observer = {
+        onRecreated: () => void (this.#recreatedTopic = feed.topic),
+        onJump: () => {},
+      };
     }
     const isBehind = (feed: Feed) =>
       (consumer.currentPosition(feed) ?? 0) < feed.endOffset;
@@ -148,7 +158,11 @@ export class GlobalTables {
 
   async #read(state: GlobalState): Promise<void> {
     const chunks = await this.#consumer.poll(POLL_MS);
-    if (this.#isClosed || chunks.length === 0) return;
+    if (this.#isClosed) return;
+    if (this.#recreatedTopic !== null) {
+      throw new GlobalTopicRecreated(this.#recreatedTopic);
+    }
+    if (chunks.length === 0) return;
     for (const { topic, partition, records } of chunks) {
       await this.#prepareDecode(topic, records);
       if (this.#isClosed) return;

@@ -19,7 +19,8 @@ import type { TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface LocalTasksParts
-  extends Pick<TaskBeginningsParts, "plan" | "admin" | "settings"> {
+  extends
+    Pick<TaskBeginningsParts, "plan" | "admin" | "settings" | "onWarning"> {
   readonly plan: TopologyPlan;
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly instance: InstanceState;

@@ -8,9 +8,11 @@ import {
   throws,
 } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { createAdmin } from "../../../client/admin.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import { type Admin, createAdmin } from "../../../client/admin.ts";
 import { createProducer } from "../../../client/producer.ts";
 import { until } from "../../../testing/fixtures/broker_fixture.ts";
+import type { BrokerWorld } from "../../../testing/fixtures/broker_world.ts";
 import {
   metricOf,
   StreamsInstance,
@@ -224,4 +226,63 @@ Deno.test("a topology with only global tables runs", () =>
     );
     await streams.close();
     strictEqual(streams.failure, null);
+  }));
+
+function adminOf(world: BrokerWorld): Admin {
+  return createAdmin(world.zk.host, { "bootstrap.servers": world.bootstrap });
+}
+
+Deno.test("a global table forgets its rows when its topic is recreated", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const builder = streamsBuilder(TEXT);
+    builder.globalTable("counts", { store: "all" });
+    builder.stream("lines").forEach(() => {});
+    await scene.send({ topic: "counts", key: "old", value: "1" });
+    const streams = await instance.run(builder.build());
+    const admin = adminOf(world);
+    await admin.deleteTopics(["counts"]);
+    await sleep(world.zk.host.clock, 1000);
+    await admin.createTopics([{ name: "counts", partitionCount: 3 }]);
+    admin.close();
+    await scene.send({ topic: "counts", key: "new", value: "2" });
+    await sleep(world.zk.host.clock, 15_000);
+    const all = streams.store<KeyValueStore<string, string>>("all");
+    deepStrictEqual([all.get("old"), all.get("new")], [null, "2"]);
+    match(instance.warnings.join(), /counts of a global table was recreated/);
+    await streams.close();
+  }));
+
+Deno.test("state that is discarded with its changelog is reported", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    await scene.feed(1);
+    instance.start();
+    await scene.expectCounted();
+    await instance.streams!.close();
+    const admin = adminOf(world);
+    await admin.deleteTopics(["app-counts-changelog"]);
+    admin.close();
+    await sleep(world.zk.host.clock, 1000);
+    await instance.create().start();
+    match(
+      instance.warnings.join(),
+      /app-counts-changelog-\d was recreated, so task 1_\d discards its local state/,
+    );
+    await instance.streams!.close();
+  }));
+
+Deno.test("input that was deleted before it was processed is reported", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const place = { topic: "lines", partition: 0 };
+    await scene.feed(9);
+    const admin = adminOf(world);
+    await admin.alterGroupOffsets("app", [{ ...place, offset: 1 }]);
+    await admin.deleteRecords([{ ...place, beforeOffset: 3 }]);
+    admin.close();
+    await instance.create().start();
+    await sleep(world.zk.host.clock, 2000);
+    match(instance.warnings.join(), /Offset 1 of lines-0 .* skips to offset 3/);
+    await instance.streams!.close();
   }));

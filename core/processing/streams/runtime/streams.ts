@@ -18,7 +18,7 @@ import type { StreamsMetric } from "../metrics/meters.ts";
 import { MemoryDatabases } from "../state/memory_databases.ts";
 import { InstanceState } from "../state/instance_state.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
-import { isLossOfPlace, isOutage } from "./failures.ts";
+import { GlobalTopicRecreated, isLossOfPlace, isOutage } from "./failures.ts";
 import type { Decision, Hooks, StreamsState } from "./hooks.ts";
 import { claimName } from "./assignment/member_name.ts";
 import { storeView } from "./store_view.ts";
@@ -235,6 +235,7 @@ export class Streams {
   }
 
   #decide(error: Error): Decision {
+    if (error instanceof GlobalTopicRecreated) return "restart";
     if (isLossOfPlace(error) || isOutage(error) && this.#mayWait()) {
       return "restart";
     }
@@ -262,14 +263,16 @@ export class Streams {
     instance: InstanceState,
     leavesAfter: (error: Error) => boolean,
   ): Worker {
+    const onWarning = (message: string): void => this.#warn(message);
     return new Worker({
-      host: this.#host,
+      // The clients warn through the host, such as when they skip deleted input.
+      host: { ...this.#host, warn: onWarning },
       settings: this.#settings,
       plan: this.#plan,
       instance,
       memberName: this.#memberName ?? null,
       meters: this.#meters,
-      onWarning: (message) => this.#warn(message),
+      onWarning,
       leavesAfter,
       beforeRecords: this.#hooks.beforeRecords,
       onBadRecord: this.#hooks.onBadRecord,

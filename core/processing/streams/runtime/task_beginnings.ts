@@ -20,6 +20,7 @@ export interface TaskBeginningsParts {
   readonly consumer: GroupConsumer;
   readonly admin: Admin;
   readonly restorer: Restorer;
+  readonly onWarning: (message: string) => void;
   /** False once a task has been revoked. */
   readonly isHere: (task: LocalTask) => boolean;
   /** Gives a task a new, empty state. */
@@ -162,13 +163,25 @@ export class TaskBeginnings {
     ids: ReadonlyMap<string, string>,
   ): LocalTask {
     const idOf = (topic: string) => ids.get(topic) ?? "";
-    const isOther = given.changelogs.some((changelog) => {
+    const stale = given.changelogs.find((changelog) => {
       const { topic, topicId, nextOffset } = changelog;
       if (nextOffset === null) return false;
       return topicId !== idOf(topic) ||
         nextOffset > (ends.get(partitionKey(changelog)) ?? 0);
     });
-    const task = isOther ? this.#parts.renew(given) : given;
+    // A table that is restored from its own input loses nothing that the input has.
+    if (stale !== undefined && !stale.store.changelog!.isSource) {
+      const cause = stale.topicId === idOf(stale.topic)
+        ? "is behind its store"
+        : "was recreated";
+      this.#parts.onWarning(
+        `Changelog ${partitionKey(stale)} ${cause}, so task ${given.name} ` +
+          "discards its local state and keeps only what the changelog has. " +
+          "Unless the application was reset, results may lack earlier input: " +
+          "reset it to process the input again",
+      );
+    }
+    const task = stale === undefined ? given : this.#parts.renew(given);
     for (const changelog of task.changelogs) {
       changelog.topicId = idOf(changelog.topic);
     }
