@@ -125,8 +125,21 @@ function tellingHooks(
     logger: "streams",
     identity: () => ({}),
   });
+  let skippedCount = 0;
   return {
     ...own,
+    onBadRecord(step, error, from, raw) {
+      const decision = own.onBadRecord?.(step, error, from, raw) ?? "fail";
+      // Only the 1st, 10th, 100th and so on, since every record may be bad.
+      if (decision === "skip" && Number.isInteger(Math.log10(++skippedCount))) {
+        note(
+          `${application}: skipped a bad record (${skippedCount} so far): ` +
+            error.message,
+          WARN,
+        );
+      }
+      return decision;
+    },
     onState(now, before) {
       const state = `${application}: ${now.toLowerCase().replace("_", " ")}`;
       if (now === "RUNNING") note(ready, STATUS);

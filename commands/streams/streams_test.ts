@@ -60,6 +60,7 @@ Deno.test("an application is run, measured, inspected and reset", async () => {
   strictEqual(await get("/readyz"), "RUNNING\n");
   match(await ask("reset words --execute", 1), /stop its instances/);
   strictEqual(await words.stop(), 0);
+  match(words.output, /skipped a bad record \(1 so far\): .*lines-0, offset 0/);
 
   match(await ask("state words counts be"), /be\s+2/);
   const plan = await ask(
