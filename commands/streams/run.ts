@@ -3,6 +3,7 @@
 import { INFO, STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { withLog } from "../shared/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
+import { unknownStreamsSettings } from "../../core/client/library/unknown_settings.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
@@ -79,12 +80,16 @@ export default command({
     if (metrics) checkMetricsPort(context, "streams metrics port", metrics);
     const program = await loadProgram(context, file);
     const config = await configOf(context, file, program, flags, overrides);
+    const hooks = tellingHooks(context, config, program.hooks);
+    // The connection's settings have been checked already.
+    const own = new Map([...Object.entries(program.config), ...overrides]);
+    for (const line of unknownStreamsSettings(own)) hooks.onWarning?.(line);
     speedUpCrc32c(processorCrc32c());
     const streams = createStreams(
       { ...context.host, databases: nodeDatabases() },
       program.topology,
       config,
-      tellingHooks(context, config, program.hooks),
+      hooks,
     );
     const server = metrics &&
       await (await import("./_metrics.ts")).serveMetrics(

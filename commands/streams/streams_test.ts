@@ -42,7 +42,7 @@ Deno.test("an application is run, measured, inspected and reset", async () => {
   Deno.writeTextFileSync(
     `${folder}/words.ts`,
     `export { default } from ${JSON.stringify(EXAMPLE)};
-    export const config = { "state.dir": import.meta.dirname };
+    export const config = { "state.dir": import.meta.dirname, "processing.guarante": "x" };
     export const hooks = { onBadRecord: () => "skip" };`,
   );
   const port = freePorts();
@@ -60,6 +60,7 @@ Deno.test("an application is run, measured, inspected and reset", async () => {
   strictEqual(await get("/readyz"), "RUNNING\n");
   match(await ask("reset words --execute", 1), /stop its instances/);
   strictEqual(await words.stop(), 0);
+  match(words.output, /is ignored, did you mean "processing.guarantee"/);
   match(words.output, /skipped a bad record \(1 so far\): .*lines-0, offset 0/);
 
   match(await ask("state words counts be"), /be\s+2/);
