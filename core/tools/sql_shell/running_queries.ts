@@ -119,6 +119,7 @@ export class RunningQueries {
       {
         beforeRecords: (topic, records) =>
           schemas.beforeRecords(topic, records),
+        onWarning: (line) => context.note(`${id}: ${line}`),
       },
     );
     this.#running.set(query, streams);
