@@ -4,6 +4,7 @@ import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import {
   type MirrorWorld,
   testBothWays,
+  values,
   withSites,
 } from "../../core/testing/fixtures/mirror_world.ts";
 import { createProducer } from "../../core/client/producer.ts";
@@ -95,4 +96,31 @@ Deno.test("a setting that is removed at the source is removed at the target", ()
     await world.a.kq("config unset topic t segment.ms");
     await world.sleep(5000);
     doesNotMatch(await settings(), /123456789/);
+  }));
+
+Deno.test("status and check wait for records in tiered storage", () =>
+  withSites({
+    ...QUIET,
+    a: {
+      "remote.log.storage.url": "/remote",
+      "remote.log.manager.task.interval.ms": 500,
+      "log.retention.check.interval.ms": 1000,
+    },
+  }, async (world) => {
+    await world.a.kq(
+      "topic create t -c remote.storage.enable=true -c local.retention.ms=1000",
+    );
+    await world.a.write("t", values("v", 3));
+    await world.sleep(60_000);
+    const { stderr } = await world.mirror("status --max-lag 30s", 1);
+    match(stderr, /more than --max-lag/);
+    const mirror = world.start();
+    await world.caughtUp();
+    await mirror.stop();
+    // A restart empties the read cache.
+    world.a.kill();
+    await world.a.start();
+    await world.sleep(10_000);
+    const { rows } = await world.mirror("check");
+    deepEqual(rows.map(({ records }) => records), [3]);
   }));

@@ -5,6 +5,7 @@ import { byTopic } from "../../platform/base/by_topic.ts";
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import { MIB } from "../../platform/base/units.ts";
 import type { Admin } from "../admin.ts";
+import { isUnsupported } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
 import type {
   FetchPartition,
@@ -17,7 +18,8 @@ import {
   sizeOfCutBatch,
 } from "../consumer/fetched_data.ts";
 import { askLeaders } from "../leader_calls.ts";
-import { NO_TOPIC_ID, type TopicPartition } from "../metadata.ts";
+import { listOffsets, OffsetAt } from "../list_offsets.ts";
+import { NO_TOPIC_ID, partitionKey, type TopicPartition } from "../metadata.ts";
 import type { Record } from "../../platform/record/record.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -31,6 +33,7 @@ import { valuesOf } from "../results.ts";
 export const FETCH = exchange(fetchRequest, fetchResponse);
 /** The last version that names topics rather than their ids. */
 export const NAMES_VERSION_MAX = 12;
+const TIERED_WAIT_MS = 500;
 
 export interface FetchLimits {
   readonly maxWaitMs: number;
@@ -75,12 +78,57 @@ export interface Fetched {
   readonly readableEnd: number;
 }
 
-/** Fetches a partition from an offset on: at least one whole batch, if there is one. */
+/**
+ * Fetches a partition from an offset on: at least one whole batch, if there is one.
+ * A broker responds without records while it loads them from tiered storage, so this
+ * waits for them.
+ */
 export async function fetchAt(
   cluster: Cluster,
   place: Place,
   { maxBytes = MIB, isCommittedOnly = false } = {},
 ): Promise<Fetched> {
+  const deadlineMs = cluster.deadline();
+  for (let attempt = 1;; attempt++) {
+    const fetched = await fetchOnce(cluster, place, {
+      maxWaitMs: attempt === 1 ? 0 : TIERED_WAIT_MS,
+      maxBytes,
+      isCommittedOnly,
+    });
+    if (
+      fetched.bytes.length > 0 || place.offset >= fetched.readableEnd ||
+      !await isOnlyTiered(cluster, place)
+    ) return fetched;
+    if (attempt > 1 && !await cluster.pause(attempt, deadlineMs)) {
+      throw new KafkaError(
+        "REQUEST_TIMED_OUT",
+        `Offset ${place.offset} of ${partitionKey(place)} was not loaded ` +
+          "from tiered storage in time; check the store with kq doctor",
+      );
+    }
+  }
+}
+
+/** Whether an offset is before the leader's first local segment. */
+async function isOnlyTiered(
+  cluster: Cluster,
+  { topic, partition, offset }: Place,
+): Promise<boolean> {
+  const [{ error, value }] = await listOffsets(
+    cluster,
+    [{ topic, partition, timestampMs: OffsetAt.earliestLocal }],
+    { isolationLevel: "read_uncommitted", deadlineMs: cluster.deadline() },
+  );
+  if (error !== null && !isUnsupported(error)) throw error;
+  return value !== null && offset < value.offset;
+}
+
+async function fetchOnce(
+  cluster: Cluster,
+  place: Place,
+  limits: FetchLimits,
+): Promise<Fetched> {
+  const { maxBytes, isCommittedOnly } = limits;
   const { topic, partition, offset: fetchOffset } = place;
   const request = fetchRequestOf({
     sessionId: 0,
@@ -94,7 +142,7 @@ export async function fetchAt(
       leaderEpoch: -1,
     }],
     forgotten: [],
-  }, { maxWaitMs: 0, maxBytes, isCommittedOnly });
+  }, limits);
   const deadlineMs = cluster.deadline();
   const ask = async (nodeId: number) => {
     const { responses } = await cluster.callNode(nodeId, FETCH, request, {
@@ -115,7 +163,7 @@ export async function fetchAt(
   const bytes = data.records ?? NO_BYTES;
   const neededBytes = sizeOfCutBatch(bytes) ?? 0;
   if (neededBytes > maxBytes) {
-    return fetchAt(cluster, place, { maxBytes: neededBytes, isCommittedOnly });
+    return fetchOnce(cluster, place, { ...limits, maxBytes: neededBytes });
   }
   return {
     bytes,
