@@ -40,7 +40,7 @@ Deno.test("a plan may name log directories", async () => {
   equal(elsewhere.exitCode, 1);
   match(
     elsewhere.stderr,
-    /: t-0: no reassignment is in progress, and the replicas differ/,
+    /: t-0: no reassignment is in progress, and the log directories differ/,
   );
   const missing = await run("execute", `${folder}/c`);
   equal(missing.exitCode, 4);

@@ -79,11 +79,14 @@ export default command({
       );
       if (isMoving) return ExitCode.REFUSED;
       if (others.length === 0) return ExitCode.DONE;
+      const what = others[0].replicas?.join() === others[0].wanted.join()
+        ? "log directories"
+        : "replicas";
       context.fail(
         `${partitionKey(others[0])}: ${
           others[0].state === "missing"
             ? "the partition does not exist"
-            : "no reassignment is in progress, and the replicas differ from " +
+            : `no reassignment is in progress, and the ${what} differ from ` +
               "the plan"
         }${
           others.length === 1
