@@ -442,7 +442,8 @@ export class Partition {
       throw new KafkaError(
         "POLICY_VIOLATION",
         `Cannot truncate ${log.name} to offset ${offset}: those records may be in tiered storage. ` +
-          "Delete this copy of the topic and mirror it again.",
+          "To fail back, save the records that only the source has, delete the topic on the source, " +
+          "run kq mirror return again, and enable tiering again.",
       );
     }
     const leaderState = this.#leaderState;
