@@ -151,7 +151,14 @@ async function comeBack(
         "this without --copy-only",
     );
   }
-  await plan.finish();
+  const ahead = Map.groupBy(await plan.finish(), ({ group }) => group);
+  for (const [group, [{ topic, partition, offset, keptOffset }]] of ahead) {
+    context.note(printable(
+      `group ${group} is further ahead on ${flow.source.alias} and keeps ` +
+        `those offsets (${topic}:${partition} at ${keptOffset}, not ${offset}); ` +
+        `if you rewound it on ${flow.target.alias}, run kq offset reset again`,
+    ));
+  }
   context.note(`failed back: clients can continue on ${flow.source.alias}`);
 }
 

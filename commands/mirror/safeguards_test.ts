@@ -124,3 +124,30 @@ Deno.test("status and check wait for records in tiered storage", () =>
     const { rows } = await world.mirror("check");
     deepEqual(rows.map(({ records }) => records), [3]);
   }));
+
+Deno.test("status warns if the target's defaults delete records earlier", () =>
+  withSites({ ...QUIET, a: { "log.retention.ms": -1 } }, async (world) => {
+    await world.a.write("t", ["v"]);
+    const mirror = world.start();
+    await world.caughtUp();
+    match(
+      (await world.mirror("status")).stderr,
+      /t has retention.ms=604800000 on b, but -1 on a/,
+    );
+    await mirror.stop();
+    world.start("--set use.defaults.from=source");
+    await world.sleep(35_000);
+    doesNotMatch((await world.mirror("status")).stderr, /retention/);
+  }));
+
+testBothWays(
+  "failback reports a group that it does not rewind",
+  {},
+  async (world) => {
+    await failOver(world);
+    await world.a.kq("offset reset g --topic t --to-offset 1 --execute");
+    await world.b.kq("offset reset g --topic t --to-offset 0 --execute");
+    const { stderr } = await world.mirror("return --yes");
+    match(stderr, /group g is further ahead on a .*\(t:0 at 1, not 0\)/);
+  },
+);

@@ -90,6 +90,21 @@ export function isCompacted({ all }: Settings): boolean {
   return all.get("cleanup.policy")?.includes("compact") === true;
 }
 
+/** A retention setting that is lower on a mirror topic than on its source, if any. */
+export function shorterRetention(
+  original: Settings,
+  copy: Settings,
+): string | undefined {
+  const limitOf = ({ all }: Settings, key: string): number => {
+    const value = Number(all.get(key));
+    return value < 0 ? Infinity : value;
+  };
+  if (!copy.all.get("cleanup.policy")?.includes("delete")) return undefined;
+  return ["retention.ms", "retention.bytes"].find((key) =>
+    limitOf(copy, key) < limitOf(original, key)
+  );
+}
+
 /** The source's settings that a mirror topic lacks, among those that the target knows. */
 export function settingChanges(
   flow: Flow,

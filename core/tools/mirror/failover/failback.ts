@@ -111,8 +111,11 @@ export class Failback {
     );
   }
 
-  /** Call after `copyBack`. */
-  async finish(): Promise<void> {
+  /**
+   * Call after `copyBack`.
+   * @returns The target's offsets that are not committed, because the source's are higher.
+   */
+  async finish(): Promise<(GroupOffset & { readonly keptOffset: number })[]> {
     await this.#each((way) => way.close());
     await this.checkIdle("target", await this.offsets("target"));
     const ways = new Map(this.ways.map((way) => [way.mirrored.copyName, way]));
@@ -121,17 +124,24 @@ export class Failback {
         each,
       ) => [groupKey(each), each.offset]),
     );
-    const further = (await this.offsets("target")).map((each) => {
+    const translated = (await this.offsets("target")).map((each) => {
       const way = ways.get(each.topic)!;
       return {
         ...each,
         topic: way.mirrored.topic,
         offset: way.translate(each.partition, each.offset) ?? -1,
       };
-    }).filter((each) => each.offset > (present.get(groupKey(each)) ?? -1));
+    }).map((each) => ({
+      ...each,
+      keptOffset: present.get(groupKey(each)) ?? -1,
+    }));
+    const further = translated.filter((each) => each.offset > each.keptOffset);
     const [active] = await commitOffsets(this.#link.source, further);
     if (active !== undefined) throw this.#inUse(active, "source");
     await this.#each((way) => way.finish());
+    return translated.filter(({ offset, keptOffset }) =>
+      offset >= 0 && offset < keptOffset
+    );
   }
 
   /** Topics of one share use the same transactional id, so they run sequentially. */
