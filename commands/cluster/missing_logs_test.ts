@@ -1,6 +1,6 @@
 // Health reports an only replica whose log is missing from log directories that are in use.
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { sleep } from "../../core/platform/host/host.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import {
@@ -49,3 +49,27 @@ for (const [name, [change, lost]] of Object.entries(CASES)) {
       equal(exitCode, lost.length === 0 ? 0 : 1, stdout);
     }));
 }
+
+Deno.test("health names a log directory that has failed", () =>
+  withKraftWorld({ 1: "broker,controller", 2: "broker" }, async (world) => {
+    const kq = (line: string, stdin?: string) =>
+      runCommand([...line.split(" "), "-b", "n1:9092"], {
+        host: world.host,
+        stdin,
+      });
+    world.settingsOf = () => ({ "log.dirs": "/a,/b" });
+    await world.start();
+    await world.untilSettled();
+    await kq("topic create t --replica-assignment 1:2,1:2 -c flush.messages=1");
+    await sleep(world.host.clock, 1000);
+    world.machine(2).disk.failNthCall(
+      1,
+      "io",
+      ({ action, path }) => action === "sync" && path.startsWith("/b/t-1/"),
+    );
+    equal((await kq("produce t --partition 1", "v\n")).exitCode, 0);
+    await sleep(world.host.clock, 3000);
+    const { exitCode, stdout } = await kq("cluster health");
+    match(stdout, /broker 2: the log directory "\/b" is offline/);
+    equal(exitCode, 1);
+  }));

@@ -6,6 +6,7 @@ import { called, figureOf, mbeansOf } from "./broker_metrics.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
+  "kafka.log:type=LogManager,name=LogDirectoryOffline,*",
   "kq:type=SetAsideLogs",
   "kq:type=DataLoss,*",
   "kq:type=Recovery",
@@ -73,6 +74,12 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
     );
   }
   for (const { id, mbeans } of brokers) {
+    for (const { keys, attributes } of called(mbeans, "LogDirectoryOffline")) {
+      if (!Number(attributes.Value)) continue;
+      problems.push(
+        `broker ${id}: the log directory ${keys.logDirectory} is offline (repair it, then restart this broker)`,
+      );
+    }
     for (const { attributes } of called(mbeans, "LogDirectory")) {
       if (Number(attributes.Stalled)) {
         problems.push(
