@@ -434,6 +434,11 @@ export class LogRegistry implements Registry {
   async write(key: object, value: object | null): Promise<void> {
     const bytesOf = (json: object) => encodeUtf8(JSON.stringify(json));
     await this.#unmetered(async () => {
+      // Compaction compares bytes, so a key without its own tombstone would return.
+      for (const text of value === null ? this.#state.spellingsOf(key) : []) {
+        if (text === JSON.stringify(key)) continue;
+        await this.log.append(encodeUtf8(text), null);
+      }
       await this.log.append(bytesOf(key), value && bytesOf(value));
       await this.#catchUp();
     });

@@ -49,6 +49,8 @@ export class RegistryState {
   readonly problems = new Map<string, string>();
   readonly #subjects = new Map<string, Map<number, StoredVersion>>();
   readonly #spaces = new Map<string, IdSpace>();
+  /** The texts of the keys that have no tombstone, by `meaningOf`. */
+  readonly #keyTexts = new Map<string, string[]>();
   #versionBytes = 0;
 
   /** An estimate of the memory that the versions and settings hold. */
@@ -150,6 +152,11 @@ export class RegistryState {
       "READWRITE";
   }
 
+  /** The keys in the log that mean the same as `key`. Registries differ in field order and `magic`. */
+  spellingsOf(key: object): readonly string[] {
+    return this.#keyTexts.get(meaningOf(key)) ?? [];
+  }
+
   apply(key: Uint8Array | null, value: Uint8Array | null): void {
     const name = key === null ? "null" : decodeUtf8Lossy(key);
     const problem = this.#apply(key, value);
@@ -167,6 +174,11 @@ export class RegistryState {
   ): string | null {
     const key = keyBytes && membersOf(keyBytes)?.members;
     if (!key) return "is ignored: its key is not a JSON object";
+    const text = decodeUtf8Lossy(keyBytes!);
+    const texts = this.spellingsOf(key).filter((each) => each !== text);
+    if (valueBytes?.length) texts.push(text);
+    if (texts.length > 0) this.#keyTexts.set(meaningOf(key), texts);
+    else this.#keyTexts.delete(meaningOf(key));
     if (!valueBytes?.length) return this.#applyJson(key, null);
     const value = membersOf(valueBytes);
     if (value === null) return "is ignored: its value is not a JSON object";
@@ -294,6 +306,12 @@ export class RegistryState {
     ];
     return [context, ...shared].flatMap((each) => this.#spaces.get(each) ?? []);
   }
+}
+
+function meaningOf(key: object): string {
+  const { keytype, subject, version, context } = key as JsonMap;
+  const name = typeof subject === "string" ? unqualified(subject) : "";
+  return JSON.stringify([keytype, name, version, context]);
 }
 
 function heapBytesOf(json: unknown): number {

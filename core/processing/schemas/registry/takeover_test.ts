@@ -1,7 +1,7 @@
 // A `_schemas` topic that another registry has written, and other spellings of its schemas.
 
 import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
-import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { denoHost } from "../../../platform/host/deno_host.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { MemoryCluster } from "../../../testing/fixtures/sql_world.ts";
@@ -361,4 +361,26 @@ Deno.test("JSON Schema compatibility covers tuples, patterns, dependencies and c
       JSON.stringify(pair),
     );
   }
+});
+
+Deno.test("a permanent deletion also deletes the keys that another registry has written", async () => {
+  const { registry, call } = await registryOf(
+    [
+      { subject: "s", version: 1, magic: 0, keytype: "SCHEMA" },
+      version("s", 1, 1, record("R"))[1],
+    ],
+    [{ subject: "s", magic: 0, keytype: "CONFIG" }, {
+      compatibilityLevel: "NONE",
+    }],
+  );
+  await call("DELETE /subjects/s");
+  await call("DELETE /subjects/s?permanent=true");
+  const compacted = new Set<string>();
+  for await (const records of registry.log.read([])) {
+    for (const { key, value } of records) {
+      if (value === null) compacted.delete(decodeUtf8Lossy(key!));
+      else compacted.add(decodeUtf8Lossy(key!));
+    }
+  }
+  deepEqual([...compacted], ['{"keytype":"NOOP","magic":0}']);
 });
