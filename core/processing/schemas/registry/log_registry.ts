@@ -54,6 +54,9 @@ const WARNINGS_MAX = 5;
 /** An operation that has run this long lets the others run at its next pause. */
 const TURN_MS = 50;
 
+/** Above `start` of the capacity, a principal that has added `share` of it may add no more. */
+const RESERVE = { start: 0.8, share: 0.02 };
+
 /** The turn of the one operation that may use the state. */
 interface Holder {
   readonly share: TimeShare | undefined;
@@ -79,6 +82,8 @@ export class LogRegistry implements Registry {
   #nextOffsets: number[] = [];
   readonly #turns = new Serial();
   #holder: Holder | null = null;
+  /** By principal, since this instance started: the log does not record who wrote a schema. */
+  readonly #addedBytes = new Map<string, number>();
 
   /**
    * @param defaultLevel The compatibility level until one is set.
@@ -209,12 +214,18 @@ export class LogRegistry implements Registry {
   }
 
   checkCapacity(): void {
-    if (this.#state.sizeBytes < this.capacityBytes) return;
+    const used = this.#state.sizeBytes / this.capacityBytes;
+    const principal = this.#holder!.share?.principal ?? "";
+    const added = (this.#addedBytes.get(principal) ?? 0) / this.capacityBytes;
+    if (used < (added < RESERVE.share ? 1 : RESERVE.start)) return;
+    const rest = used < 1
+      ? `, except for space reserved for principals other than ${principal}`
+      : "";
     throw new RegistryError(
       42205,
       `the registry is full at ${
         Math.round(this.capacityBytes / MIB)
-      } MiB; delete schemas permanently, or give the broker more memory`,
+      } MiB${rest}; delete schemas with kq schema delete --permanent, or give the broker more memory`,
     );
   }
 
@@ -433,6 +444,7 @@ export class LogRegistry implements Registry {
 
   async write(key: object, value: object | null): Promise<void> {
     const bytesOf = (json: object) => encodeUtf8(JSON.stringify(json));
+    const beforeBytes = this.#state.sizeBytes;
     await this.#unmetered(async () => {
       // Compaction compares bytes, so a key without its own tombstone would return.
       for (const text of value === null ? this.#state.spellingsOf(key) : []) {
@@ -442,6 +454,11 @@ export class LogRegistry implements Registry {
       await this.log.append(bytesOf(key), value && bytesOf(value));
       await this.#catchUp();
     });
+    const principal = this.#holder!.share?.principal;
+    if (principal === undefined) return;
+    const addedBytes = (this.#addedBytes.get(principal) ?? 0) +
+      this.#state.sizeBytes - beforeBytes;
+    this.#addedBytes.set(principal, Math.max(0, addedBytes));
   }
 
   #store(stored: StoredVersion): Promise<void> {

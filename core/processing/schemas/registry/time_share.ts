@@ -15,6 +15,7 @@ export class TimeShare {
 
   /** @param onStep Called before each step. */
   constructor(
+    readonly principal: string,
     private readonly clock: Clock,
     private readonly onStep: () => void,
   ) {}
@@ -72,7 +73,11 @@ export class TimeShares {
   ): Promise<T> {
     const entry = this.#shares.get(principal) ??
       {
-        share: new TimeShare(this.clock, () => this.onStep(principal)),
+        share: new TimeShare(
+          principal,
+          this.clock,
+          () => this.onStep(principal),
+        ),
         jobCount: 0,
       };
     this.#shares.set(principal, entry);

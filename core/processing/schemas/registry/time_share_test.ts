@@ -121,3 +121,19 @@ Deno.test("a request is not audited for what another one changed during its paus
   );
   deepEqual(audited, ["a"]);
 });
+
+Deno.test("a principal that has registered much leaves a reserve for the others", async () => {
+  const { registry, shares } = scene({ capacityBytes: 100_000 });
+  const register = (principal: string, doc: string) =>
+    shares.use(
+      principal,
+      (share) =>
+        registry.withState(
+          () => registry.add(principal, record("int", doc), {}),
+          share,
+        ),
+    );
+  await register("a", "x".repeat(80_000));
+  await rejects(register("a", "more"), /reserved for principals other than a/);
+  equal((await register("b", "")).id, 2);
+});
