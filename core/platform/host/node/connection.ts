@@ -119,7 +119,9 @@ export function connected(
   return new Promise((resolve, reject) => {
     const timer = timeoutMs === undefined ? undefined : setTimeout(() => {
       socket.destroy();
-      const text = `Cannot ${action}: no answer within ${timeoutMs} ms`;
+      const text = `Cannot ${action}: no answer within ${
+        Math.round(timeoutMs)
+      } ms`;
       reject(new HostError("timedOut", text));
     }, timeoutMs);
     socket.once("error", (error) => {
