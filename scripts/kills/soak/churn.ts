@@ -75,8 +75,8 @@ export function startChurn(
     const file = `${cluster.directory}/churn.avsc`;
     await Deno.writeTextFile(file, JSON.stringify(schema));
     await kq(`schema register subject-${round} ${file}`);
-    await kq(`schema delete subject-${round} --yes`);
-    await kq(`schema delete subject-${round} --permanent --yes`);
+    await kq(`schema delete subject-${round}`);
+    await kq(`schema delete subject-${round} --permanent`);
   });
 
   activities.repeat("console", 15_000, async () => {
