@@ -195,8 +195,16 @@ class SqliteDatabase implements Database {
     this.#change(() => {
       const statements = this.#statements.get(table) ?? this.#create(table);
       let waiting: Uint8Array[] = [];
+      const putWaiting = (): void => {
+        for (let i = 0; i < waiting.length; i += 2) {
+          statements.put.run(waiting[i], waiting[i + 1]);
+        }
+        waiting = [];
+      };
       for (const [key, value] of changes) {
         if (value === null) {
+          // One of them may be an earlier value of this key.
+          putWaiting();
           statements.delete.run(blob(key));
           continue;
         }
@@ -205,9 +213,7 @@ class SqliteDatabase implements Database {
         statements.putMany.run(...waiting);
         waiting = [];
       }
-      for (let i = 0; i < waiting.length; i += 2) {
-        statements.put.run(waiting[i], waiting[i + 1]);
-      }
+      putWaiting();
     });
   }
 
