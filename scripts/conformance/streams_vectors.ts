@@ -7,7 +7,11 @@ import {
   toolArgs,
 } from "../harness/java/apache_kafka.ts";
 import { randomProgram } from "./streams/streams_random.ts";
-import { checkVector, type Vector } from "./streams/streams_vector.ts";
+import {
+  checkVector,
+  KEPT_WINDOWS,
+  type Vector,
+} from "./streams/streams_vector.ts";
 import { withProgram } from "./suite/java_program.ts";
 
 const PROGRAM = "StreamsVectors";
@@ -80,7 +84,7 @@ function check(paths: readonly string[]): number {
   for (const path of paths) {
     for (const [index, vector] of readVectors(path).entries()) {
       const difference = checkVector(vector);
-      if (difference === null) {
+      if (difference === null || difference === KEPT_WINDOWS) {
         passed++;
         continue;
       }

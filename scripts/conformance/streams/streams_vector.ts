@@ -46,6 +46,18 @@ function read(driver: TestDriver): VectorStep {
   return topics;
 }
 
+/** The intended difference. Later output cannot be compared; final_results_test.ts checks kq's. */
+export const KEPT_WINDOWS =
+  "kq emits final results that Kafka Streams lets expire";
+
+function emitsOnClose({ ops }: Program): boolean {
+  return ops.some((op) => "emit" in op && op.emit === "close");
+}
+
+function recordCount(step: VectorStep): number {
+  return Object.values(step).flat().length;
+}
+
 /** Describes the difference; `null` if there is none. */
 function differenceOf(vector: Vector): string | null {
   const topology = buildProgram(vector);
@@ -77,6 +89,9 @@ function differenceOf(vector: Vector): string | null {
     }
     const got = read(driver);
     const expected = vector.steps[index];
+    if (emitsOnClose(vector) && recordCount(got) > recordCount(expected)) {
+      return KEPT_WINDOWS;
+    }
     for (
       const topic of new Set([...Object.keys(expected), ...Object.keys(got)])
     ) {

@@ -71,6 +71,9 @@ class AggregateSessions<K, V, A>
     const { gapMs, graceMs } = this.#windows;
     this.#observedMs = Math.max(this.#observedMs, timeMs);
     const closeMs = this.#observedMs - graceMs - gapMs;
+    if (this.#emit === "close" && this.#closed.isDue(closeMs)) {
+      this.#giveOut(record, closeMs);
+    }
     let startMs = timeMs, endMs = timeMs;
     let aggregate = settled(this.#folding.from());
     const merged = this.#store.sessions(key, timeMs - gapMs, timeMs + gapMs);
@@ -92,9 +95,6 @@ class AggregateSessions<K, V, A>
       this.#store.put(session, next);
       this.#forward(session, next, null);
     } else this.#context.drop("late");
-    if (this.#emit === "close" && this.#closed.isDue(closeMs)) {
-      this.#giveOut(record, closeMs);
-    }
   }
 
   #forward(key: Windowed<K>, value: A | null, old: A | null): void {

@@ -86,10 +86,8 @@ class AggregateSliding<K, V, A>
       this.#addEarly(record, closeMs);
       return;
     }
+    if (this.#results.areDue(closeMs)) this.#giveOut(record, closeMs);
     this.#add(record, closeMs);
-    if (this.#results.areDue(closeMs)) {
-      this.#giveOut(record, closeMs);
-    }
   }
 
   #add(record: Message<K, V>, closeMs: number): void {

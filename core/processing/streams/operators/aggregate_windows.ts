@@ -70,12 +70,10 @@ class AggregateWindows<K, V, A>
     const { sizeMs, graceMs } = this.#windows;
     this.#observedMs = Math.max(this.#observedMs, record.timestampMs);
     const closeMs = this.#observedMs - graceMs;
+    if (this.#results.areDue(closeMs)) this.#giveOut(record, closeMs);
     for (const startMs of windowStarts(this.#windows, record.timestampMs)) {
       if (startMs + sizeMs > closeMs) this.#add(record, startMs);
       else this.#context.drop("late");
-    }
-    if (this.#results.areDue(closeMs)) {
-      this.#giveOut(record, closeMs);
     }
   }
 

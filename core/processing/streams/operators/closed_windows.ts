@@ -1,9 +1,10 @@
 // When to check for closed windows, for operators that emit final results.
 //
-// Only a record advances the stream time that closes windows, and each check costs a
-// search, so there is at most one check per second of wall-clock time.
+// Only a record advances the stream time that closes windows. Operators check before they
+// store that record, because storing it can expire the windows that it has closed.
 
 import type { OperatorContext } from "../operator_context.ts";
+import type { TaskStore } from "../stores/store_context.ts";
 
 /** When no more records will come, all windows have closed. */
 export const ALL_CLOSED_MS = Number.MAX_SAFE_INTEGER - 1;
@@ -12,7 +13,8 @@ export const ALL_CLOSED_MS = Number.MAX_SAFE_INTEGER - 1;
 export class ClosedWindows {
   readonly #context: OperatorContext<unknown, unknown>;
   readonly #store: string;
-  #nextMs = 0;
+  /** The wall-clock time of the last check. */
+  #checkedMs = -Infinity;
   /** The time up to which closed windows were emitted; -1 before the first. */
   lastCloseMs: number;
 
@@ -24,9 +26,6 @@ export class ClosedWindows {
 
   /** Whether to check now, given the time before which windows have closed. */
   isDue(closeMs: number): boolean {
-    const nowMs = this.#context.wallTimeMs;
-    if (nowMs < this.#nextMs) return false;
-    this.#nextMs = nowMs + this.#context.emitIntervalMs;
     return this.lastCloseMs === -1 || this.lastCloseMs < closeMs;
   }
 
@@ -35,5 +34,12 @@ export class ClosedWindows {
     this.lastCloseMs = closeMs;
     if (closeMs === ALL_CLOSED_MS) return;
     this.#context.setEmittedMs(this.#store, closeMs);
+    // Each check scans the store's cached changes, so frequent checks keep those few.
+    const { wallTimeMs, emitIntervalMs } = this.#context;
+    if (wallTimeMs - this.#checkedMs < emitIntervalMs) {
+      const store: TaskStore = this.#context.store(this.#store);
+      store.flush();
+    }
+    this.#checkedMs = wallTimeMs;
   }
 }
