@@ -8,7 +8,7 @@ import {
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 
-Deno.test("A missing folder of an only replica is a loss if it had records", async () => {
+Deno.test("A missing folder of an only replica is reported, even if no checkpoint shows records", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
     const first = await TestBroker.start(sim.host);
@@ -22,6 +22,7 @@ Deno.test("A missing folder of an only replica is a loss if it had records", asy
     await second.stop();
     deepEqual(second.lines.join("\n").match(/\S+(?= starts again empty)/g), [
       "used-0",
+      "empty-0",
     ]);
   });
 });
