@@ -1,6 +1,6 @@
 // Protobuf's zero values and unset fields, through `kq sql` and `kq consume --where`.
 
-import { equal, match } from "node:assert/strict";
+import { equal, match, rejects } from "node:assert/strict";
 import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
 
 const SCHEMA = `syntax = "proto3";
@@ -71,5 +71,29 @@ test("a field named key does not take the name of the record key's column", asyn
       "select rowkey, key from t where id = 2;",
     ),
     /ROWKEY,KEY\nb,k\n$/,
+  );
+});
+
+test("INSERT rejects a value that an unsigned field cannot hold", async (kq) => {
+  await kq("topic create u -p 1");
+  await kq(
+    "schema register u-value - --type PROTOBUF",
+    `syntax = "proto3"; message U { uint32 a = 1; uint64 b = 2; }`,
+  );
+  const insert = (values: string): Promise<string> =>
+    kq(
+      "sql --until-end",
+      `create stream u with (kafka_topic='u', value_format='protobuf'); insert into u values (${values});`,
+    );
+  await rejects(insert("-1, 0"), /-1 is out of range for uint32/);
+  await rejects(
+    insert("4294967296, 0"),
+    /4294967296 is out of range for uint32/,
+  );
+  await rejects(insert("0, -1"), /-1 is out of range for uint64/);
+  await insert("4294967295, 1");
+  equal(
+    await kq("consume u --until-end --decode value"),
+    `{"a":4294967295,"b":"1"}\n`,
   );
 });

@@ -63,8 +63,7 @@ export function toInteger(
     }
   }
   const fitted = (isSigned ? BigInt.asIntN : BigInt.asUintN)(bits, integer);
-  // SQL has no unsigned type: a negative BIGINT stands for the upper half of a uint64.
-  if (fitted === integer || (style === "sql" && !isSigned)) return fitted;
+  if (fitted === integer) return fitted;
   throw new SchemaMismatchError(
     `${shortened(String(integer), 40)} is out of range for ${name}`,
   );
