@@ -49,6 +49,12 @@ export interface SchemaLanguage {
     schema: Pick<RegisteredSchema, "text" | "references">,
     options: SchemaOptions,
   ): Field[];
+  /** Why the readers of `schema` would misread values written with `text`, a result of `schemaOf`. */
+  conflict?(
+    schema: Pick<RegisteredSchema, "text" | "references">,
+    text: string,
+    options: SchemaOptions,
+  ): string | null;
   codecOf(
     schema: Pick<RegisteredSchema, "text" | "references">,
     options: SchemaOptions,

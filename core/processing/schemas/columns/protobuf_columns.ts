@@ -14,6 +14,7 @@ import {
 } from "../../values/sql_type.ts";
 import type { Field as ProtoField, Type } from "protobufjs";
 import { parseSchema } from "../parse_schema.ts";
+import { fieldConflict } from "../protobuf/proto_compatibility.ts";
 import {
   DATE,
   DECIMAL,
@@ -28,6 +29,7 @@ import {
 } from "../protobuf/proto_json.ts";
 import type { ProtobufSchema } from "../protobuf/protobuf.ts";
 import type { SchemaSource } from "../schema.ts";
+import { NO_REFERENCES } from "../store.ts";
 import { sqlCodec } from "./codecs.ts";
 import type { SchemaLanguage, SchemaOptions } from "./language.ts";
 
@@ -40,6 +42,15 @@ export const protobuf: SchemaLanguage = {
   schemaOf: protoTextOf,
   columnsOf: (schema, { fullName, isExact = false }) =>
     columnsOfMessage(parseProtobuf(schema).message(fullName), [], isExact),
+  conflict(schema, text, { fullName }) {
+    const known = parseProtobuf(schema);
+    const hasName = fullName !== null &&
+      known.file.root.lookup(`.${fullName}`) !== null;
+    return fieldConflict(
+      known.message(hasName ? fullName : null),
+      parseProtobuf({ text, references: NO_REFERENCES }).message(),
+    );
+  },
   codecOf: (schema, options, reader) =>
     sqlCodec(
       parseProtobuf(schema),

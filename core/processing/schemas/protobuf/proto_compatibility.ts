@@ -6,7 +6,7 @@ import type { Field, MapField, Type } from "protobufjs";
 import { problem, under } from "../comparisons.ts";
 import type { Incompatibility } from "../schema.ts";
 import { allMessages, type ProtoFile } from "./proto_files.ts";
-import { isMessage, nameOf } from "./proto_json.ts";
+import { entryTypeOf, isMessage, nameOf } from "./proto_json.ts";
 
 /** Scalars in one group have the same encoding. */
 const GROUPS = [
@@ -132,13 +132,59 @@ function compareFields(
     : [];
 }
 
-function encodingOf(field: Field): string {
-  const groupOf = (name: string) =>
-    GROUPS.findIndex((group) => group.test(name));
-  const { resolvedType, type } = field;
-  const value = isMessage(resolvedType)
+/**
+ * Why `reader` would misread a message generated from SQL columns; `null` if each field keeps its
+ * number and encoding. Field names are compared in any case, and message names are ignored.
+ */
+export function fieldConflict(reader: Type, writer: Type): string | null {
+  for (const field of writer.fieldsArray) {
+    const { name, id } = field;
+    const known = reader.fieldsArray.find((each) =>
+      each.name.toUpperCase() === name.toUpperCase()
+    );
+    const owner = reader.fieldsById[id];
+    if (known !== owner) {
+      return known === undefined
+        ? `${name} would take number ${id} of field ${owner.name}`
+        : `field ${known.name} would change from number ${known.id} to ${id}`;
+    }
+    if (reader.isReservedId(id)) {
+      return `${name} would take the reserved number ${id}`;
+    }
+    const conflict = known === undefined ? null : typeConflict(known, field);
+    if (conflict !== null) return conflict;
+  }
+  return null;
+}
+
+function typeConflict(reader: Field, writer: Field): string | null {
+  const changed = `field ${reader.name} would change from ${
+    typeText(reader)
+  } to ${typeText(writer)}`;
+  // SQL writes a map as repeated entries with string keys.
+  const written = reader.map ? entryTypeOf(writer)?.fields.value : writer;
+  if (
+    written === undefined || written.repeated !== reader.repeated ||
+    reader.map && (reader as unknown as MapField).keyType !== "string"
+  ) return changed;
+  if (isMessage(reader.resolvedType) && isMessage(written.resolvedType)) {
+    return fieldConflict(reader.resolvedType, written.resolvedType);
+  }
+  return valueEncodingOf(reader) === valueEncodingOf(written) ? null : changed;
+}
+
+function groupOf(name: string): number {
+  return GROUPS.findIndex((group) => group.test(name));
+}
+
+function valueEncodingOf({ resolvedType, type }: Field): string | number {
+  return isMessage(resolvedType)
     ? resolvedType.fullName
     : groupOf(resolvedType ? "int32" : type);
+}
+
+function encodingOf(field: Field): string {
+  const value = valueEncodingOf(field);
   return field.map
     ? `${groupOf((field as unknown as MapField).keyType)}:${value}`
     : `${value}`;

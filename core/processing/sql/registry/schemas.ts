@@ -191,6 +191,14 @@ export class Schemas {
     if (schema === null || !holds(schema, columns, language, options)) {
       const { kind } = language;
       const text = language.schemaOf(columns, options);
+      const conflict = schema?.kind === kind
+        ? language.conflict?.(schema, text, options)
+        : null;
+      if (conflict) {
+        throw new SqlError(
+          `the columns do not fit the latest schema of ${schemas.subject}: ${conflict}; declare the columns of its message (KEY_ or VALUE_SCHEMA_FULL_NAME selects one), or register a version that has these columns`,
+        );
+      }
       const json = {
         ...kind === "AVRO" ? {} : { schemaType: kind },
         schema: text,

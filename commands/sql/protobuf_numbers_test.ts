@@ -1,0 +1,38 @@
+// INSERT into a Protobuf topic whose schema lacks a declared column.
+
+import { equal, rejects } from "node:assert/strict";
+import { withTerminal } from "../../core/testing/fixtures/sim_terminal.ts";
+
+const SCHEMA = `syntax = "proto3";
+message M { int32 id = 1; Item item = 2; map<string, int32> tags = 3; }
+message Item { int32 n = 1; reserved 2; }
+message Other { sint32 id = 1; }`;
+
+Deno.test("INSERT keeps the numbers and encodings of a topic's fields", () =>
+  withTerminal(async (kq) => {
+    await kq("topic create t -p 1");
+    await kq("schema register t-value - --type PROTOBUF", SCHEMA);
+    const insert = (columns: string, more = ""): Promise<string> =>
+      kq(
+        "sql --until-end",
+        `create stream s (${columns}) with (kafka_topic='t', value_format='protobuf'${more});
+       insert into s (id) values (3);`,
+      );
+    const conflicts = {
+      "extra int, id int": /EXTRA would take number 1 of field id/,
+      "item struct<n int>, id bigint": /item would change from number 2 to 1/,
+      "id int, item struct<x int, n int>": /X would take number 1 of field n/,
+      "id int, item struct<n int, x int>": /reserved number 2/,
+    };
+    for (const [columns, error] of Object.entries(conflicts)) {
+      await rejects(insert(columns), error);
+    }
+    await rejects(
+      insert("id int, extra int", ", value_schema_full_name='Other'"),
+      /from sint32 to int32/,
+    );
+    await insert(
+      "id bigint, item struct<n int>, tags map<string, int>, extra int",
+    );
+    equal(await kq("consume t --until-end -f %v{hex}"), "0000000002000803");
+  }));
