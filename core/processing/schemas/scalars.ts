@@ -63,7 +63,10 @@ export function toInteger(
     }
   }
   const fitted = (isSigned ? BigInt.asIntN : BigInt.asUintN)(bits, integer);
-  if (fitted === integer) return fitted;
+  // SQL has no unsigned type: a negative BIGINT stands for the upper half of a uint64.
+  const isUpperHalf = style === "sql" && !isSigned && bits === 64 &&
+    BigInt.asIntN(bits, integer) === integer;
+  if (fitted === integer || isUpperHalf) return fitted;
   throw new SchemaMismatchError(
     `${shortened(String(integer), 40)} is out of range for ${name}`,
   );
