@@ -1,4 +1,4 @@
-// How long the largest allowed input of each kind holds the event loop of a broker that is limited to 512 MB.
+// How long the largest allowed input of each kind holds the event loop of a broker that is limited to LIMIT_MB (1024).
 //
 // A tenant sends each input while a light client sends ApiVersions every millisecond. The table has the most CPU time
 // that the broker's main thread used between two of them. It exits with 1 if one exceeds 100 ms. Linux only; the memory
@@ -30,7 +30,8 @@ import { connectTo, longestWait } from "./loads/stall_probe.ts";
 import { wideRequests } from "./loads/wide_requests.ts";
 import { registryCost } from "./loads/registry_probe.ts";
 
-const LIMIT_MB = 512;
+/** As in the manual's sizing. 512 MB holds the largest schemas or the largest Produce request, but not both. */
+const LIMIT_MB = Number(Deno.env.get("LIMIT_MB") ?? 1024);
 const HOLD_MS_MAX = 100;
 /** Of the hundreds of wide requests, the table has the slowest. */
 const WIDE_ROWS = 8;
