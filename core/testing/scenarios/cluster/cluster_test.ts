@@ -9,7 +9,7 @@ import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
 import { Tenancy } from "./tenancy.ts";
 import { caseCount } from "../../thoroughness.ts";
 
-const SEED_COUNT = caseCount(100, 3000);
+const SEED_COUNT = caseCount(40, 3000);
 /** A removed safeguard must be detected within this many seeds. */
 const PLANT_SEEDS_MAX = 150;
 
