@@ -56,7 +56,8 @@ class KafkaPythonMember(Member):
         self.consumer.subscribe([self.topic], listener=Listener(self))
         # A leader of 3.0.12 that is elected before it knows the topic assigns nothing, and stays with that. Unless the
         # coordinator waits before the first rebalance, as it does by default, the topic may come too late.
-        self.consumer.partitions_for_topic(self.topic)
+        # This call always fetches metadata, and only that updates what the leader assigns from.
+        self.consumer.topics()
 
     def poll(self):
         for messages in self.consumer.poll(timeout_ms=50).values():
