@@ -14,9 +14,6 @@ Deno.test("topologies write the same bytes as those of Kafka Streams", () => {
   ok(vectors.length >= 2000);
   const differences = vectors.map(checkVector).filter((text) => text !== null);
   const others = differences.filter((text) => text !== KEPT_WINDOWS);
-  // In this one, a join of final results finds a window that Kafka Streams has already expired.
-  deepStrictEqual(others.map((text) => text.split("\n")[0]), [
-    'out4 after input 13, ["d","b",null,161]',
-  ], others.slice(0, 2).join("\n"));
+  deepStrictEqual(others.slice(0, 1), []);
   deepStrictEqual(differences.length, 64);
 });

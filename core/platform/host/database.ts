@@ -22,7 +22,7 @@ export interface Database {
   get(table: string, key: Uint8Array): Uint8Array | null;
   /** Entries in the order of their keys' bytes. */
   range(table: string, range: EntryRange): [Uint8Array, Uint8Array][];
-  /** Changes entries of a table in order. It is created if it is missing. */
+  /** Changes entries of a table in order, and creates the table if it is missing. */
   write(table: string, changes: readonly EntryChange[]): void;
   commit(): void;
   close(): void;

@@ -29,7 +29,7 @@ export interface OperatorContext<K, V> extends Context<K, V> {
   readonly partition: number;
   /** The origin of the current record; set while a buffered record is processed. */
   record: RecordContext;
-  /** The minimum time between two searches for a join's unmatched records, or through a full cache for closed windows. */
+  /** The minimum time between two searches for a join's unmatched records. More frequent checks for closed windows flush the cache. */
   readonly emitIntervalMs: number;
   /** The time up to which a store's closed windows were emitted; stored with committed offsets. */
   emittedMs(store: string): number | undefined;

@@ -29,7 +29,7 @@ export interface TaskHost {
   readonly stores: StoreFactory;
   /** The maximum bytes that this task's caches may hold before they flush; 0 for no cache. */
   readonly cacheBytesMax: number;
-  /** The minimum time between two searches for a join's unmatched records, or through a full cache for closed windows. */
+  /** The minimum time between two searches for a join's unmatched records. More frequent checks for closed windows flush the cache. */
   readonly emitIntervalMs: number;
   /** The largest record that can be written. */
   readonly recordBytesMax: number;
