@@ -60,7 +60,7 @@ export function startChurn(
         15_000 + round
       }`,
     );
-    await cluster.kq(user, "consume steady --from-offset @-10s --until-end");
+    await cluster.must(user, "consume steady --from-offset @-10s --until-end");
     await kq(`quota unset --user ${user} consume`);
     await kq(`acl remove ${user} read --topic steady --yes`);
     await kq(`user delete ${user} --yes`);
