@@ -207,10 +207,6 @@ async function runServers(
   const outcomes = await runAll(installed, files, {
     ...{ target, serverCount, work },
   });
-  const again = wanted.filter(([name, lack]) =>
-    lack === null && outcomes.get(name.split("/")[1])?.kind !== "pass"
-  );
-  if (again.length > 0) await runAgain(again, outcomes);
   const failures: string[] = [];
   const skips: string[] = [];
   let passed = 0;
@@ -224,29 +220,6 @@ async function runServers(
   }
   const zookeeperPassed = wanted.length;
   return { serverCount, passed, failures, skips, zookeeperPassed };
-
-  /** Some of its tests are timing-sensitive, so a failed file is rerun once by itself. */
-  async function runAgain(
-    failed: readonly (readonly [string, unknown])[],
-    outcomes: Map<string, JunitOutcome>,
-  ): Promise<void> {
-    const names = failed.map(([name]) => name.split("/")[1]);
-    const filesAgain = new Set(names.map((name) => name.split(".")[0]));
-    for (const file of filesAgain) {
-      console.error(
-        `again: ${
-          names.filter((name) => name.startsWith(`${file}.`)).join(" ")
-        }`,
-      );
-      const firstPort = freePorts(PORTS_EACH);
-      const seen = await runFile(installed, {
-        ...{ file, target, serverCount, firstPort, work: `${work}/again` },
-      });
-      for (const [name, outcome] of seen) {
-        if (outcomes.get(name)?.kind !== "pass") outcomes.set(name, outcome);
-      }
-    }
-  }
 }
 
 /** The feature that kq lacks for a test; `null` for none. */
@@ -278,12 +251,10 @@ async function main(): Promise<void> {
   const isQuick = values.quick || installed.classPath === null;
   const work = await Deno.makeTempDir({ prefix: "kq-kazoo-" });
   await Deno.mkdir(`${work}/bin`);
-  await Deno.mkdir(`${work}/again`);
   await Deno.symlink(
     fileURLToPath(new URL("kazoo_server", import.meta.url)),
     `${work}/bin/java`,
   );
-  await Deno.symlink(`${work}/bin`, `${work}/again/bin`);
   const files = values.file ?? await testFiles(installed.source);
   const results: Result[] = [];
   for (const count of values.servers) {
