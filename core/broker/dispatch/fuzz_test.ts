@@ -25,7 +25,7 @@ import {
   requestOfBody,
 } from "../../testing/sim/frames.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
-import { ownBytes } from "../../testing/own_memory.ts";
+import { retainedBytes } from "../../testing/own_memory.ts";
 import { mutate } from "../../testing/sim/mutations.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
@@ -64,7 +64,7 @@ const SILENT_APIS = new Set([0]);
 Deno.test(`a broker survives ${FRAME_COUNT} corrupt frames of every API (seed ${SEED})`, async () => {
   console.log(`FUZZ_SEED=${SEED}`);
   const sim = simHost(SEED);
-  const before = ownBytes();
+  const before = retainedBytes();
   await sim.run(async () => {
     const broker = await TestBroker.start(sim.host, CONFIG);
     const fuzzer = new Fuzzer(sim, broker);
@@ -81,7 +81,7 @@ Deno.test(`a broker survives ${FRAME_COUNT} corrupt frames of every API (seed ${
     await new Fuzzer(sim, again).checkHealth("the restart");
     strictEqual(await again.stop(), true);
   }, { limitMs: Infinity });
-  const grownBytes = ownBytes() - before;
+  const grownBytes = retainedBytes() - before;
   ok(grownBytes < GROWTH_MAX_BYTES, `grew by ${grownBytes} bytes`);
 });
 
@@ -200,8 +200,8 @@ class Fuzzer {
     strictEqual(errorCode, 0, `after ${when}`);
     strictEqual(baseOffset, 0);
     client.io.close();
-    const { heapUsed, external } = Deno.memoryUsage();
-    ok(heapUsed + external < 2 * GROWTH_MAX_BYTES, `${heapUsed + external}`);
+    const heldBytes = retainedBytes();
+    ok(heldBytes < 2 * GROWTH_MAX_BYTES, `holds ${heldBytes} bytes`);
   }
 
   /** Checks that the broker logged no unexpected error. */

@@ -8,6 +8,7 @@ import { writeInt32 } from "../../platform/base/big_endian.ts";
 import { crc32 } from "../../platform/base/crc32.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { compress } from "../../platform/compress/codecs.ts";
+import { LARGE_BUFFER_BYTES_MAX } from "../../platform/compress/output_buffer.ts";
 import {
   ATTRIBUTES_POSITION,
   BASE_SEQUENCE_POSITION,
@@ -28,7 +29,7 @@ import {
   type TestClient,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { ownBytes } from "../../testing/own_memory.ts";
+import { ownBytes, retainedBytes } from "../../testing/own_memory.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   listOffsetsRequest,
@@ -305,7 +306,7 @@ onTopic(
       ["lz4", 3, compress("lz4", zeroes)],
       ["zstd", 4, zstdCompressSync(zeroes)],
     ];
-    const beforeAll = ownBytes();
+    const beforeAll = retainedBytes();
     for (const [what, compressionId, data] of bombs) {
       const before = ownBytes();
       ok(data.length < MIB, `${what} bomb of ${data.length} bytes`);
@@ -316,8 +317,8 @@ onTopic(
       const grownBytes = ownBytes() - before;
       ok(grownBytes < 400 * MIB, `${what}: grew by ${grownBytes} bytes`);
     }
-    const grownBytes = ownBytes() - beforeAll;
-    ok(grownBytes < 500 * MIB, `grew by ${grownBytes} bytes`);
+    const grownBytes = retainedBytes() - beforeAll;
+    ok(grownBytes < 100 * MIB, `grew by ${grownBytes} bytes`);
   },
 );
 
@@ -408,8 +409,9 @@ onTopic(
     const value = "x".repeat(4 * MIB);
     const batch = batchOf([value, value], { compression: "gzip" });
     strictEqual((await produceOne(client, "t", batch)).errorCode, 0);
-    const before = ownBytes();
+    const beforeAll = retainedBytes();
     for (let i = 0; i < 20; i++) {
+      const before = ownBytes();
       const { topics } = await client.call(
         [listOffsetsRequest, listOffsetsResponse],
         7,
@@ -422,8 +424,15 @@ onTopic(
         },
       );
       strictEqual(topics[0].partitions[0].offset, 1);
+      const usedBytes = ownBytes() - before;
+      // A large output reserves one buffer, most of which is never touched.
+      ok(
+        usedBytes < LARGE_BUFFER_BYTES_MAX + 32 * MIB,
+        `one lookup used ${usedBytes} bytes`,
+      );
     }
-    ok(ownBytes() - before < 300 * MIB);
+    const grownBytes = retainedBytes() - beforeAll;
+    ok(grownBytes < 100 * MIB, `grew by ${grownBytes} bytes`);
   },
 );
 

@@ -243,22 +243,36 @@ function errorNameOf(
   }
 }
 
-/** Other tests share this process and its memory: growth seen in only some attempts is theirs. */
-const TRIES_MAX = 20;
-const TRY_PAUSE_MS = 500;
-
-for (const [name, make, errorName, options] of cases) {
-  Deno.test(`${name}: ${errorName ?? "let in"}, in bounded memory`, async () => {
+/** The growth of the peak memory for each case; 0 if the system does not report it. */
+function measureCases(): [name: string, grownBytes: number][] {
+  return cases.map(([name, make, , options]) => {
     const bytes = make();
-    let grown = Infinity;
-    for (let i = 0; i < TRIES_MAX && grown >= GROWTH_BYTES_MAX; i++) {
-      if (i > 0) await new Promise((done) => setTimeout(done, TRY_PAUSE_MS));
-      const isMeasured = resetPeak();
-      const before = isMeasured ? peakBytes() : 0;
-      strictEqual(errorNameOf(bytes, options), errorName);
-      if (!isMeasured) return;
-      grown = peakBytes() - before;
-    }
-    ok(grown < GROWTH_BYTES_MAX, `took ${grown / MIB} MiB`);
+    if (!resetPeak()) return [name, 0];
+    const before = peakBytes();
+    errorNameOf(bytes, options);
+    return [name, peakBytes() - before];
   });
 }
+
+if (Deno.args[0] === "--measure") console.log(JSON.stringify(measureCases()));
+
+for (const [name, make, errorName, options] of cases) {
+  Deno.test(`${name}: ${errorName ?? "accepted"}`, () => {
+    strictEqual(errorNameOf(make(), options), errorName);
+  });
+}
+
+// Other test files share this process and its peak, so the file measures in its own process.
+Deno.test("hostile records are validated in bounded memory", async () => {
+  const { stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", import.meta.url, "--measure"],
+    stderr: "inherit",
+  }).output();
+  const measured: ReturnType<typeof measureCases> = JSON.parse(
+    new TextDecoder().decode(stdout),
+  );
+  strictEqual(measured.length, cases.length);
+  for (const [name, grownBytes] of measured) {
+    ok(grownBytes < GROWTH_BYTES_MAX, `${name} took ${grownBytes / MIB} MiB`);
+  }
+});
