@@ -13,7 +13,8 @@ export default command({
   flags: {
     healthy: {
       kind: "switch",
-      doc: "Wait until kq cluster health passes: all replicas in sync",
+      doc:
+        "Wait until all replicas are in sync; only kq cluster health also reports lost data",
     },
     brokers: {
       kind: "whole",
