@@ -33,6 +33,7 @@ import type { HttpServer } from "../platform/http/http_server.ts";
 import { ClientService, type SaslUsers } from "./server/client_service.ts";
 import { startJmx, startMetricsProvider } from "./server/monitor_ports.ts";
 import type { ServerView } from "./server/server_view.ts";
+import { HistoryGuard } from "./quorum/history_guard.ts";
 import { StandaloneReplica } from "./server/standalone_replica.ts";
 import { wordGate } from "./server/word_gate.ts";
 import { ZnodeStore } from "./storage/znode_store.ts";
@@ -167,7 +168,7 @@ class Starting {
     }
     const store = await this.#openStore(config.dataDir);
     const peer = membership === null
-      ? this.#beAlone(store)
+      ? await this.#beAlone(store)
       : await this.#join(store, membership);
     const view = this.#viewOf(store, peer, clientAddress);
     this.#view = view;
@@ -221,8 +222,9 @@ class Starting {
     return store;
   }
 
-  #beAlone(store: ZnodeStore): null {
-    const { host, config } = this.#options;
+  async #beAlone(store: ZnodeStore): Promise<null> {
+    const { host, config, logger } = this.#options;
+    await new HistoryGuard(host, store, logger).enterStandalone();
     const replica = new StandaloneReplica({
       clock: host.clock,
       store,

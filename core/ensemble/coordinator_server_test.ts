@@ -22,6 +22,7 @@ import "./server/admin_commands.ts";
 import "./server/admin_json.ts";
 import "./server/admin_server.ts";
 import "./server/four_letter_words.ts";
+import { listSetAside } from "./storage/set_aside.ts";
 import { ensembleStatus, serverStatus } from "./server_status.ts";
 
 function configOf(keys: { [key: string]: string } = {}): CoordinatorConfig {
@@ -438,3 +439,80 @@ Deno.test("a disk failure stops the server and reports the cause", async () => {
     await lost;
   });
 });
+
+for (
+  const { name, wasMember, firstIds, setAsideCount } of [
+    {
+      name: "are set aside if empty servers form the quorum first",
+      wasMember: false,
+      firstIds: [2, 3],
+      setAsideCount: 1,
+    },
+    {
+      name: "are set aside if it returns to its ensemble",
+      wasMember: true,
+      firstIds: [],
+      setAsideCount: 1,
+    },
+    {
+      name: "are replicated if it is in the first quorum",
+      wasMember: false,
+      firstIds: [1, 2],
+      setAsideCount: 0,
+    },
+  ]
+) {
+  Deno.test(`the writes of a standalone server ${name}`, async () => {
+    const sim = simHost(9), { host } = sim, ids = [1, 2, 3];
+    const members = new QuorumConfig(
+      ids.map((id) =>
+        parseMember(String(id), `127.0.0.1:${2880 + id}:${3880 + id}`)
+      ),
+      0n,
+    );
+    const running = new Map<number, RunningCoordinator>();
+    const start = async (ids: readonly number[], isStandalone = false) => {
+      for (const id of ids.filter((id) => !running.has(id))) {
+        running.set(
+          id,
+          await startCoordinator({
+            host,
+            config: configOf({
+              dataDir: `/data/${id}`,
+              clientPort: String(2180 + id),
+              "admin.serverPort": "0",
+            }),
+            membership: isStandalone ? null : { selfId: id, members },
+            logger: () => {},
+          }),
+        );
+      }
+      await sleep(host.clock, 30_000);
+    };
+    const stop = async (id: number) => {
+      await running.get(id)!.shutdown();
+      running.delete(id);
+    };
+    await sim.run(async () => {
+      if (wasMember) {
+        await start(ids);
+        await stop(1);
+      }
+      await start([1], true);
+      await withClient(host, async (client) => {
+        await client.create({ path: "/a", data: null, mode: "persistent" });
+      });
+      await stop(1);
+      await start(firstIds);
+      await start(ids);
+      deepEqual(
+        ids.map((id) => listSetAside(host.disk, `/data/${id}`).length),
+        [setAsideCount, 0, 0],
+      );
+      await withClient(host, async (client) => {
+        equal(await client.exists("/a") !== null, setAsideCount === 0);
+      });
+      for (const id of ids) await stop(id);
+    });
+  });
+}

@@ -33,6 +33,9 @@ import { decodeInt, decodeLong, encodeInt, encodeLong } from "./packet_data.ts";
 /** For how long a leader relies on a check of its tree against its files. */
 const VERIFIED_MS = 60_000;
 
+/** As `committedZxid`: every transaction in the log is committed. */
+const WHOLE_LOG = 2n ** 63n - 1n;
+
 export class HistoryGuard {
   /** How many of the leaders' digests were compared with this server's. */
   comparisonCount = 0;
@@ -200,6 +203,30 @@ export class HistoryGuard {
       replaceFile(this.#host.disk, path, bytes)
     );
     this.#lineage = lineage;
+  }
+
+  /**
+   * Call before the server runs standalone, so that an ensemble that it joins later cannot drop
+   * its writes unnoticed. It commits all that it logs, and continues its last epoch without that
+   * epoch's leader, so the epoch gets a new id.
+   */
+  async enterStandalone(): Promise<void> {
+    if (this.#committedZxid === WHOLE_LOG) return;
+    const { files, lastLoggedZxid } = this.#store;
+    if (this.#lineage.length > 0) {
+      const id = decodeLong(this.#host.randomBytes(8)).value;
+      await this.enter(
+        this.#lineage.map((entry) =>
+          entry.epoch === lastLoggedZxid >> 32n ? { ...entry, id } : entry
+        ),
+      );
+    }
+    await replaceFile(
+      this.#host.disk,
+      `${files}/committedZxid`,
+      seal(encodeLong(WHOLE_LOG)),
+    );
+    this.#committedZxid = WHOLE_LOG;
   }
 
   /** This server leads, so its history is the quorum's. */
