@@ -7,6 +7,7 @@ import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import {
+  detachedText,
   type EnsembleStatus,
   ensembleStatus,
   type ServerStatus,
@@ -53,6 +54,13 @@ export default command({
       throw new ExitError(ExitCode.FAILED, "no quorum: no server is serving");
     }
     context.note(summary(status));
+    for (const server of status.detached) {
+      context.note(
+        `${
+          detachedText(server)
+        }, so its clients see other data; check its server.N lines`,
+      );
+    }
     for (const { address, setAsideCount } of servers) {
       if (!setAsideCount) continue;
       context.note(

@@ -142,7 +142,7 @@ export function planGrowth(
         }`,
     });
     if (isStatic) {
-      steps.push(...staticRound(status, lines));
+      steps.push(...staticRound(status, before, members, member.id));
       continue;
     }
     steps.push({
@@ -177,7 +177,7 @@ export function planShrinking(
     rejectQuorumLoss(status, new QuorumConfig(members, 0n));
     if (isStatic) {
       steps.push({ action: "stop", server: id, what: "and leave it stopped" });
-      steps.push(...staticRound(status, linesOf(members), id));
+      steps.push(...staticRound(status, before, members, id));
       continue;
     }
     steps.push(
@@ -234,20 +234,41 @@ function rejectKnown(before: QuorumConfig, member: Member): void {
   }
 }
 
-/** New configuration files for all servers, and a rolling restart. */
+/**
+ * New configuration files for all servers, and a rolling restart.
+ *
+ * @param members The ensemble after this round.
+ * @param changedId The server that this round adds or removes.
+ */
 function staticRound(
   status: EnsembleStatus,
-  lines: readonly string[],
-  gone: number | null = null,
+  before: QuorumConfig,
+  members: readonly Member[],
+  changedId: number,
 ): PlanStep[] {
-  const order = restartOrder(status).filter(({ id }) => id !== gone);
+  const order = restartOrder(status).filter(({ id }) =>
+    id === null ||
+    (before.members.has(id) && members.some((member) => member.id === id))
+  );
+  const addedEarlier = members.filter(({ id }) =>
+    !before.members.has(id) && id !== changedId
+  );
+  const hasSpare = spareCount(new QuorumConfig(members, 0n).voterCount) > 0;
   return [
     {
       action: "configure",
       server: null,
-      what: `in every server's zoo.cfg: ${lines.join(" ")}`,
+      what: `in every server's zoo.cfg: ${linesOf(members).join(" ")}`,
     },
-    ...restartSteps(order, ""),
+    ...addedEarlier.map(({ id, quorum }): PlanStep => ({
+      action: "restart",
+      server: id,
+      what: `on ${quorum.host}; then wait until it is in sync`,
+    })),
+    ...restartSteps(
+      order,
+      hasSpare ? "" : " (no quorum while a voter restarts)",
+    ),
   ];
 }
 

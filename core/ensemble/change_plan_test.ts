@@ -1,10 +1,11 @@
 // Plans for changing an ensemble: the order of steps, and which changes are rejected.
 
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { deepEqual, equal, match, throws } from "node:assert/strict";
 import {
   planGrowth,
   PlanRejectedError,
   planShrinking,
+  type PlanStep,
   restartOrder,
   spareCount,
 } from "./change_plan.ts";
@@ -177,4 +178,32 @@ Deno.test("ensembleStatus() infers a quorum from any serving server, and knows w
     ),
     ["zk2:2181", "zk3:2181"],
   );
+});
+
+Deno.test("a standalone server is not a voter, and a server with two names is one", () => {
+  const [one, two, three] = statusWith({ 1: F, 2: F, 3: L }).servers;
+  const standalone = { ...one, id: null, mode: "standalone", members: null };
+  const alias = { ...two, address: { host: "alias", port: 2181 } };
+  for (const extra of [standalone, alias]) {
+    const status = ensembleStatus([extra, two, three]);
+    deepEqual([status.servingVoterCount, status.leader], [2, three]);
+    deepEqual(status.detached, extra === alias ? [] : [standalone]);
+    rejected(() => restartOrder(status), /2 of 3 voters/);
+  }
+  deepEqual(ensembleStatus([standalone]).detached, []);
+});
+
+Deno.test("each round of a static plan restarts the members of that round", () => {
+  const restarted = (steps: readonly PlanStep[]) =>
+    steps.filter(({ action }) => action === "restart").map(({ server }) =>
+      server
+    ).join(" ");
+  const three = statusWith({ 1: F, 2: F, 3: L });
+  const five = statusWith({ 1: F, 2: F, 3: L, 4: F, 5: F });
+  equal(
+    restarted(planGrowth(three, [joiner(4), joiner(5)], true).steps),
+    "1 2 3 4 1 2 3",
+  );
+  equal(restarted(planShrinking(five, [4, 5], true).steps), "1 2 5 3 1 2 3");
+  match(planShrinking(three, [1], true).steps.at(-1)!.what, /no quorum/);
 });

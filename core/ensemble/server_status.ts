@@ -128,6 +128,8 @@ export interface EnsembleStatus {
   readonly voterCount: number | null;
   /** Voting servers that serve. */
   readonly servingVoterCount: number;
+  /** Standalone servers beside members of an ensemble: their clients see other data. */
+  readonly detached: readonly ServerStatus[];
 }
 
 /**
@@ -138,8 +140,15 @@ export function ensembleStatus(
   servers: readonly ServerStatus[],
 ): EnsembleStatus {
   const serves = new Set(["leader", "follower", "observer", "standalone"]);
-  const serving = servers.filter(({ mode }) =>
-    mode !== null && serves.has(mode)
+  const hasMembers = servers.some(({ mode }) =>
+    mode !== null && mode !== "standalone"
+  );
+  const detached = servers.filter(({ mode }) =>
+    hasMembers && mode === "standalone"
+  );
+  const serving = servers.filter((server) =>
+    server.mode !== null && serves.has(server.mode) &&
+    !detached.includes(server)
   );
   const members = newestMembers(serving);
   const voters = serving.filter(({ id, mode }) =>
@@ -152,8 +161,16 @@ export function ensembleStatus(
       serving.find(({ mode }) => mode === "leader" || mode === "standalone") ??
         null,
     voterCount: members?.voterCount ?? null,
-    servingVoterCount: voters.length,
+    // One server may be queried under two names.
+    servingVoterCount:
+      new Set(voters.map((server) => server.id ?? server)).size,
+    detached,
   };
+}
+
+/** Describes a server of `EnsembleStatus.detached`. */
+export function detachedText({ address }: ServerStatus): string {
+  return `${address.host}:${address.port} runs standalone, outside the ensemble`;
 }
 
 function newestMembers(
