@@ -13,7 +13,11 @@ import { parseProperties } from "../../platform/config/properties.ts";
 import { portsOf } from "../../ensemble/coordinator_server.ts";
 import { membershipOf } from "../../ensemble/membership.ts";
 import { openPorts } from "../../ensemble/open_ports.ts";
-import { ensembleStatus, serverStatus } from "../../ensemble/server_status.ts";
+import {
+  detachedText,
+  ensembleStatus,
+  serverStatus,
+} from "../../ensemble/server_status.ts";
 import type { Address, Host } from "../../platform/host/host.ts";
 import { isLoopback } from "../../platform/base/ip_network.ts";
 import {
@@ -24,7 +28,7 @@ import {
   openFindings,
 } from "./check.ts";
 import { divergenceFinding } from "./voter_check.ts";
-import type { Texts } from "./examined_cluster.ts";
+import { NotAvailableError, type Texts } from "./examined_cluster.ts";
 import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
 
@@ -95,8 +99,34 @@ async function ensembleFindings(host: Host, texts: Texts): Promise<Findings> {
   const statuses = await Promise.all(
     servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
   );
+  const { voterCount, hasQuorum, detached } = ensembleStatus(statuses);
+  const usesTls = /^true$/i.test(
+    texts.get("zookeeper.ssl.client.enable")?.trim() ?? "",
+  );
+  const statusCommand =
+    `kq coordinator status ${servers.map(serverText).join()}` +
+    (usesTls ? " --zk-tls-config-file FILE" : "");
   return [
-    ...even(ensembleStatus(statuses).voterCount ?? servers.length),
+    ...even(voterCount ?? servers.length),
+    ...statuses.filter(({ error }) => error !== null).map(({ address }) =>
+      // The ensemble may be closed to this machine, and doctor does not connect with TLS.
+      !hasQuorum || usesTls
+        ? new NotAvailableError(
+          `cannot query the coordinator ensemble from here; run ${statusCommand}`,
+        )
+        : {
+          what: `the coordinator ${
+            serverText(address)
+          } is unreachable or not serving`,
+          why: "the ensemble tolerates fewer failures",
+          mend: `start it, or remove it from ${CONNECT}`,
+        }
+    ),
+    ...detached.map((server) => ({
+      what: `the coordinator ${detachedText(server)}`,
+      why: "brokers that connect to it see other metadata",
+      mend: "restart it with the server.N lines of the ensemble",
+    })),
     ...statuses.filter(({ setAsideCount }) => setAsideCount).map((
       { address },
     ) =>
