@@ -190,7 +190,7 @@ async function openTls(instance: BrokerInstance, listener: BrokerListener) {
   if (keys !== null) {
     instance.monitoring.certificates.set(
       listener.name,
-      () => keys().identity.chain,
+      () => `${keys().identity.chain}\n${keys().authorities ?? ""}`,
     );
   }
   return keys;

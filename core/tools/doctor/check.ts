@@ -41,6 +41,7 @@ export interface ExaminedFile extends LoadedBrokerConfig {
 /** A coordinator's configuration. */
 export interface ExaminedZooCfg extends LoadedCoordinatorConfig {
   readonly path: string;
+  readonly host: Host;
   readonly membership: Membership | null;
 }
 
@@ -54,7 +55,7 @@ export interface Examined {
 export interface Check {
   readonly name: string;
   readonly ofFile?: (file: ExaminedFile) => Findings | Promise<Findings>;
-  readonly ofZooCfg?: (file: ExaminedZooCfg) => Findings;
+  readonly ofZooCfg?: (file: ExaminedZooCfg) => Findings | Promise<Findings>;
   readonly ofCluster?: (cluster: ExaminedCluster) => Promise<Findings>;
 }
 

@@ -69,7 +69,7 @@ export function readZooCfg(
     readDynamic: read,
   });
   const membership = membershipOf({ ...loaded, disk: context.host.disk });
-  return { ...loaded, path, membership };
+  return { ...loaded, path, membership, host: context.host };
 }
 
 /** One check for both a broker's file and a running broker; all brokers of a cluster use the same ensemble. */

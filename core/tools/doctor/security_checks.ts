@@ -31,6 +31,7 @@ import {
   type Check,
   DAY_MS,
   type ExaminedFile,
+  type ExaminedZooCfg,
   type Findings,
   ofEach,
   openFindings,
@@ -40,7 +41,17 @@ import {
   NotAvailableError,
   type Texts,
 } from "./examined_cluster.ts";
-import { certificatesIn, formProblem } from "../../platform/host/tls/chain.ts";
+import {
+  certificatesIn,
+  firstToExpire,
+  formProblem,
+} from "../../platform/host/tls/chain.ts";
+import { tlsClientOf } from "../../platform/security/tls/client_tls.ts";
+import { withNamesOf } from "../../platform/security/tls/ssl_names.ts";
+import {
+  brokerToEnsemble,
+  ensembleSsl,
+} from "../../platform/security/tls/zookeeper_ssl.ts";
 
 const SOON_MS = 30 * DAY_MS;
 const JWKS = "sasl.oauthbearer.jwks.endpoint.url";
@@ -55,7 +66,12 @@ export const securityChecks: readonly Check[] = [{
     ofEach(cluster.brokers, (node) => openOfBroker(cluster, node)),
 }, {
   name: "certificates",
-  ofFile: certificatesOfFile,
+  ofFile: (file) =>
+    ofEach(
+      [certificatesOfFile, ensembleClientCertificates],
+      (check) => check(file),
+    ),
+  ofZooCfg: certificatesOfZooCfg,
   ofCluster: (cluster) =>
     ofEach(cluster.brokers, async (node) =>
       ending(
@@ -157,8 +173,13 @@ function certificatesOfFile(
   return ofEach(brokerListeners(config), async ({ name, securityProtocol }) => {
     if (!securityProtocol.endsWith("SSL")) return [];
     const own = configOfListener(config, texts, name);
-    const { identity } = await tlsServerOf(name, own, "none", host);
-    const chain = pemBlocks(identity.chain).map(({ text }) => endOf(text));
+    const { identity, authorities } = await tlsServerOf(
+      name,
+      own,
+      "none",
+      host,
+    );
+    const chain = endsOf(identity.chain, authorities);
     const problem = formProblem(certificatesIn(identity.chain)[0]);
     return [
       ...ending(host, `listener ${name}`, chain),
@@ -169,6 +190,55 @@ function certificatesOfFile(
       }],
     ];
   });
+}
+
+/** The certificate with which a broker connects to its coordinator ensemble. */
+async function ensembleClientCertificates(
+  { host, config }: ExaminedFile,
+): Promise<Findings> {
+  if (!config["zookeeper.ssl.client.enable"]) return [];
+  const { identity, authorities } = await withNamesOf(
+    "zookeeper.ssl",
+    () => tlsClientOf(brokerToEnsemble(config), host),
+  );
+  if (identity === null) return [];
+  return ending(
+    host,
+    "zookeeper.ssl.keystore.location",
+    endsOf(identity.chain, authorities),
+    "replace its file",
+  );
+}
+
+function certificatesOfZooCfg(
+  { host, config }: ExaminedZooCfg,
+): Promise<Findings> {
+  const isUsed = {
+    "ssl": config.secureClientPort !== null || config["client.portUnification"],
+    "ssl.quorum": config.sslQuorum || config.portUnification,
+  };
+  return ofEach(["ssl", "ssl.quorum"] as const, async (prefix) => {
+    if (!isUsed[prefix]) return [];
+    const ssl = ensembleSsl(config, prefix, host);
+    const { identity, authorities } = await withNamesOf(
+      `ensemble ${prefix}`,
+      () => tlsServerOf("of the coordinator", ssl, "none", host),
+    );
+    return ending(
+      host,
+      `${prefix}.keyStore.location`,
+      endsOf(identity.chain, authorities),
+      "replace its file",
+    );
+  });
+}
+
+/** The certificates of a chain, and its CA in the trust store if that expires first. */
+function endsOf(chain: string, authorities: string | null): CertificateEnd[] {
+  return [
+    ...pemBlocks(chain).map(({ text }) => endOf(text)),
+    endOf(firstToExpire(`${chain}\n${authorities ?? ""}`).raw),
+  ];
 }
 
 /** The certificates of all listeners on kq; otherwise that of the listener this client uses. */
@@ -197,6 +267,7 @@ function ending(
   { clock }: Host,
   who: string,
   certificates: readonly CertificateEnd[],
+  fix = "replace its file, then kq broker reload",
 ): Findings {
   const nowMs = clock.wallMs();
   return certificates.filter(({ notAfterMs }) => notAfterMs < nowMs + SOON_MS)
@@ -205,7 +276,7 @@ function ending(
         `${notAfterMs < nowMs ? "ended" : "ends"} on ` +
         new Date(notAfterMs).toISOString().slice(0, 10),
       why: "after that, clients cannot connect",
-      mend: "replace its file, then kq broker reload",
+      mend: fix,
     }));
 }
 

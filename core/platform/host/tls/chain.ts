@@ -167,6 +167,30 @@ export function chainProblem(
   }
 }
 
+/**
+ * Among a certificate and its issuers, the one that expires first. The root counts too, because
+ * OpenSSL clients reject an expired one. Of several certificates of one CA, the latest counts.
+ *
+ * @param pem The certificate, followed by any CA certificates.
+ */
+export function firstToExpire(pem: string): Certificate {
+  const known = trustStoreOf(pem);
+  const path = [parseCertificate(certificatesIn(pem)[0])];
+  while (path.length < CHAIN_MAX) {
+    const last = path.at(-1)!;
+    if (isSelfIssued(last)) break;
+    const [issuer] = (known.get(nameKey(last.issuer)) ?? [])
+      .filter((ca) => signatureProblem(ca, last) === null)
+      .sort((a, b) => b.notAfterMs - a.notAfterMs);
+    if (issuer === undefined) break;
+    path.push(issuer);
+  }
+  // A CA that expires with the certificate does not replace it in reports.
+  return path.reduce((first, each) =>
+    each.notAfterMs < first.notAfterMs ? each : first
+  );
+}
+
 interface Search {
   readonly trusted: TrustStore;
   readonly untrusted: readonly Certificate[];
