@@ -18,7 +18,8 @@ import {
 import { flowConfig } from "../../core/tools/mirror/flow_config.ts";
 import { type Flow, readFlows } from "../../core/tools/mirror/flows.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
-
+import { retentionWarning } from "../../core/tools/mirror/topic_settings.ts";
+import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { provideValues } from "../../core/platform/config/providers.ts";
 import {
   checkNamed,
@@ -260,4 +261,19 @@ export function checkSources(
     ExitCode.NOT_FOUND,
     "the source has no topic that the mirror selects",
   );
+}
+
+/** Warns of mirror topics that delete records before their source does. */
+export function noteRetention(
+  context: CommandContext,
+  { link: { flow }, topics }: Surveyed,
+): void {
+  const found = topics.flatMap(({ topic, original, copy, state }) => {
+    if (original === null || copy === null || state !== "copy") return [];
+    return retentionWarning(flow, topic, original.settings, copy.settings) ??
+      [];
+  });
+  if (found.length === 0) return;
+  const more = found.length === 1 ? "" : ` (and ${found.length - 1} more)`;
+  context.note(printable(found[0] + more));
 }

@@ -18,6 +18,7 @@ import {
   fileArgument,
   flowsOf,
   lookFlags,
+  noteRetention,
   onlyFlow,
   type Surveyed,
   withSurveys,
@@ -78,6 +79,7 @@ async function promote(
   if (costs.length === 0) {
     return context.note("the mirror topics are already promoted");
   }
+  noteRetention(context, survey);
   context.note(warningOf(promotion, link.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
   if (flags["dry-run"]) {

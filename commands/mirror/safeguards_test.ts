@@ -125,15 +125,15 @@ Deno.test("status and check wait for records in tiered storage", () =>
     deepEqual(rows.map(({ records }) => records), [3]);
   }));
 
-Deno.test("status warns if the target's defaults delete records earlier", () =>
+Deno.test("start, status and promote warn if the target's defaults delete records earlier", () =>
   withSites({ ...QUIET, a: { "log.retention.ms": -1 } }, async (world) => {
     await world.a.write("t", ["v"]);
     const mirror = world.start();
     await world.caughtUp();
-    match(
-      (await world.mirror("status")).stderr,
-      /t has retention.ms=604800000 on b, but -1 on a/,
-    );
+    const warning = /t has retention.ms=604800000 on b, but -1 on a/;
+    match(mirror.process.stderr, warning);
+    match((await world.mirror("status")).stderr, warning);
+    match((await world.mirror("promote --dry-run")).stderr, warning);
     await mirror.stop();
     world.start("--set use.defaults.from=source");
     await world.sleep(35_000);

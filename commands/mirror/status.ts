@@ -13,13 +13,13 @@ import { isReturning } from "../../core/tools/mirror/failover/failback_by_trunca
 import { lagOf } from "../../core/tools/mirror/offsets/lag.ts";
 import { mapAtOnce } from "../../core/tools/mirror/link.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
-import { shorterRetention } from "../../core/tools/mirror/topic_settings.ts";
 import { errorField } from "../../core/tools/admin/connect.ts";
 import {
   checkSources,
   fileArgument,
   flowsOf,
   lookFlags,
+  noteRetention,
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
@@ -76,29 +76,6 @@ export default command({
       },
     ),
 });
-
-/** Warns of mirror topics that delete records before their source does. */
-function noteRetention(
-  context: CommandContext,
-  { link: { flow }, topics }: Surveyed,
-): void {
-  const found = topics.flatMap(({ topic, original, copy, state }) => {
-    if (original === null || copy === null || state !== "copy") return [];
-    const key = shorterRetention(original.settings, copy.settings);
-    if (key === undefined || original.settings.own.has(key)) return [];
-    return [
-      `${topic} has ${key}=${copy.settings.all.get(key)} on ` +
-      `${flow.target.alias}, but ${original.settings.all.get(key)} on ` +
-      flow.source.alias,
-    ];
-  });
-  if (found.length === 0) return;
-  const more = found.length === 1 ? "" : ` (and ${found.length - 1} more)`;
-  context.note(printable(
-    `${found[0]}${more}, so a failover loses older records; set it on the ` +
-      "source topic, or run the mirror with use.defaults.from=source",
-  ));
-}
 
 function judge(
   context: CommandContext,

@@ -20,12 +20,18 @@ import {
   syncSettings,
 } from "./described.ts";
 import { intervalMs } from "./flow_config.ts";
+import type { FlowLog } from "./flow_log.ts";
 import { Ledger } from "./offsets/ledger.ts";
 import { type Link, mapAtOnce } from "./link.ts";
 import { OWN_PREFIX } from "./names.ts";
 import { OffsetMap, subjectOf } from "./offsets/offset_map.ts";
 import { Resumption } from "./sink/resumption.ts";
-import { maxBatchBytes, orThrow, readSettings } from "./topic_settings.ts";
+import {
+  maxBatchBytes,
+  orThrow,
+  readSettings,
+  retentionWarning,
+} from "./topic_settings.ts";
 import type { Pair } from "./source/track.ts";
 import {
   DivergedError,
@@ -46,12 +52,14 @@ import { throwFirst } from "../../client/results.ts";
 export class Pairing {
   readonly #link: Link;
   readonly #ledger: Ledger;
+  readonly #log: FlowLog;
   /** Topics whose mirror topics were created, but are not being mirrored yet. */
   readonly #made = new Set<string>();
 
-  constructor(link: Link, ledger: Ledger) {
+  constructor(link: Link, ledger: Ledger, log: FlowLog) {
     this.#link = link;
     this.#ledger = ledger;
+    this.#log = log;
   }
 
   /** In the order of the topics. */
@@ -208,6 +216,15 @@ export class Pairing {
     if (intervalMs(flow.config, "sync.topic.configs") !== null) {
       // Records do not wait for this; a failure is reported at the next settings sync.
       await syncSettings(this.#link, original, copy).catch(() => {});
+    }
+    if (flow.config["use.defaults.from"] !== "source") {
+      const warning = retentionWarning(
+        flow,
+        original.name,
+        original.settings,
+        copy.settings,
+      );
+      if (warning !== null) this.#log.sayOnce(warning);
     }
     return { ...pair, mark };
   }

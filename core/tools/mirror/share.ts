@@ -65,7 +65,7 @@ export class Share {
     this.#index = index;
     this.#parts = parts;
     this.#ledger = new Ledger(link.target, link.flow.names.ledger, index);
-    this.#pairing = new Pairing(link, this.#ledger);
+    this.#pairing = new Pairing(link, this.#ledger, parts.voice);
     this.#alarm = new Alarm(link.host.clock);
     void this.#run();
   }

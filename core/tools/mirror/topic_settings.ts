@@ -90,8 +90,8 @@ export function isCompacted({ all }: Settings): boolean {
   return all.get("cleanup.policy")?.includes("compact") === true;
 }
 
-/** A retention setting that is lower on a mirror topic than on its source, if any. */
-export function shorterRetention(
+/** A retention setting that is lower on a mirror topic than the source's default, if any. */
+function shorterRetention(
   original: Settings,
   copy: Settings,
 ): string | undefined {
@@ -101,8 +101,24 @@ export function shorterRetention(
   };
   if (!copy.all.get("cleanup.policy")?.includes("delete")) return undefined;
   return ["retention.ms", "retention.bytes"].find((key) =>
-    limitOf(copy, key) < limitOf(original, key)
+    !original.own.has(key) && limitOf(copy, key) < limitOf(original, key)
   );
+}
+
+/** The warning for a mirror topic that deletes records before the source's defaults do. */
+export function retentionWarning(
+  flow: Flow,
+  topic: string,
+  original: Settings,
+  copy: Settings,
+): string | null {
+  const key = shorterRetention(original, copy);
+  if (key === undefined) return null;
+  return `${topic} has ${key}=${copy.all.get(key)} on ${flow.target.alias}, ` +
+    `but ${
+      original.all.get(key)
+    } on ${flow.source.alias}, so a failover loses older records; ` +
+    "set it on the source topic, or run the mirror with use.defaults.from=source";
 }
 
 /** The source's settings that a mirror topic lacks, among those that the target knows. */
