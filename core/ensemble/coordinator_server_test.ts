@@ -391,7 +391,10 @@ Deno.test("logs are written to dataLogDir, and read only from there at startup",
     const [snapshots, logs] = [keys.dataDir, keys.dataLogDir].map((folder) =>
       host.disk.list(`${folder}/version-2`)
     );
-    ok(snapshots.every((name) => name.startsWith("snapshot.")), `${snapshots}`);
+    ok(
+      snapshots.every((name) => /^(snapshot\.|committedZxid$)/.test(name)),
+      `${snapshots}`,
+    );
     ok(logs.every((name) => name.startsWith("log.")), `${logs}`);
     ok(snapshots.length > 1 && logs.length > 1, "it has gone on to newer ones");
   });
