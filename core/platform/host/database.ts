@@ -39,6 +39,8 @@ export interface Databases {
   open(path: string): Database;
   /** Names of the databases in a directory, sorted; nothing if there is none. */
   list(directory: string): readonly string[];
+  /** Moves a closed database to an unused path in the same directory. */
+  rename(path: string, to: string): void;
   /** Deletes a database; a missing one is fine. */
   remove(path: string): void;
 }

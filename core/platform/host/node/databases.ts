@@ -44,6 +44,15 @@ export function nodeDatabases(): Databases | null {
       return files.readdirSync(directory)
         .filter((name) => /\.db$/.test(name)).sort();
     },
+    rename(path, to) {
+      guarded(path, () => {
+        for (const end of FILES_OF_DATABASE) {
+          if (files.existsSync(path + end)) {
+            files.renameSync(path + end, to + end);
+          }
+        }
+      });
+    },
     remove(path) {
       guarded(path, () => {
         for (const end of FILES_OF_DATABASE) {

@@ -55,10 +55,10 @@ export class LocalTask {
   hasChanged = false;
   /** Topics that are paused because enough records are buffered. */
   readonly pausedTopics = new Set<string>();
+  /** Whether some of the state exists only on disk. */
+  readonly isOnlyHere: boolean;
   readonly #state: TaskState | null;
   readonly #nowMs: () => number;
-  /** Whether some of the state exists only on disk. */
-  readonly #isOnlyHere: boolean;
   #stateCommittedMs: number;
 
   constructor(parts: LocalTaskParts) {
@@ -75,7 +75,7 @@ export class LocalTask {
     this.#state = state;
     this.#nowMs = nowMs;
     this.#stateCommittedMs = nowMs();
-    this.#isOnlyHere = stores.some((store) =>
+    this.isOnlyHere = stores.some((store) =>
       store.isPersistent && store.changelog === null
     );
     this.engine = createTask(
@@ -187,7 +187,7 @@ export class LocalTask {
   commitStateWhenDue(): void {
     const dueMs = this.#stateCommittedMs + STATE_COMMIT_MS;
     if (
-      this.#isOnlyHere || this.#state?.hasMuchOpen || this.#nowMs() >= dueMs
+      this.isOnlyHere || this.#state?.hasMuchOpen || this.#nowMs() >= dueMs
     ) this.commitState();
   }
 

@@ -19,8 +19,7 @@ import type { TaskName } from "./task_name.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface LocalTasksParts
-  extends
-    Pick<TaskBeginningsParts, "plan" | "admin" | "settings" | "onWarning"> {
+  extends Pick<TaskBeginningsParts, "plan" | "admin" | "settings"> {
   readonly plan: TopologyPlan;
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly instance: InstanceState;
@@ -31,6 +30,7 @@ export interface LocalTasksParts
   /** How long the state of a task that has moved away is kept. */
   readonly cleanupMs: number;
   readonly nowMs: () => number;
+  readonly onWarning: (message: string) => void;
   readonly onFailure: (error: Error) => void;
 }
 
@@ -50,7 +50,7 @@ export class LocalTasks {
     this.#beginnings = new TaskBeginnings({
       ...parts,
       isHere: (task) => this.#tasks.get(task.name) === task,
-      renew: (task) => this.#renew(task),
+      renew: (task, lossCause) => this.#renew(task, lossCause),
     });
   }
 
@@ -212,10 +212,23 @@ export class LocalTasks {
     if (task.isKept) this.#dormant.add(task.name);
   }
 
-  #renew(task: LocalTask): LocalTask {
+  #renew(task: LocalTask, lossCause: string | null): LocalTask {
     const { name, inputs } = task;
     this.#close(task);
-    this.#parts.instance.remove(name);
+    const { instance, onWarning } = this.#parts;
+    if (lossCause === null) instance.remove(name);
+    else {
+      const kept = task.isKept
+        ? `. Its old state is kept as ${
+          instance.setAside(name)
+        } until you delete it`
+        : "";
+      onWarning(
+        `${lossCause}, so task ${name} continues with only what its changelogs have. ` +
+          "Unless the application was reset, results may lack earlier input: " +
+          `reset it to process the input again${kept}`,
+      );
+    }
     const fresh = this.#open(name);
     if (inputs !== null) this.#feed(fresh, inputs);
     this.#shareCache();

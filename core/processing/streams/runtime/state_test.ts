@@ -253,24 +253,48 @@ Deno.test("a global table forgets its rows when its topic is recreated", () =>
     await streams.close();
   }));
 
-Deno.test("state that is discarded with its changelog is reported", () =>
-  withWords(async (scene, world) => {
-    const instance = new StreamsInstance(world, "app1", 1);
-    await scene.feed(1);
-    instance.start();
-    await scene.expectCounted();
-    await instance.streams!.close();
-    const admin = adminOf(world);
-    await admin.deleteTopics(["app-counts-changelog"]);
-    admin.close();
-    await sleep(world.zk.host.clock, 1000);
-    await instance.create().start();
-    match(
-      instance.warnings.join(),
-      /app-counts-changelog-\d was recreated, so task 1_\d discards its local state/,
-    );
-    await instance.streams!.close();
-  }));
+for (
+  const [topics, changelog, isSetAside] of [
+    [["app-copy-changelog"], undefined, true],
+    [["lines", "app-copy-changelog"], undefined, true],
+    [["lines"], false, true],
+    [["lines"], undefined, false],
+  ] as const
+) {
+  Deno.test(`deleting ${topics} ${isSetAside ? "sets aside" : "rebuilds"} the state`, () =>
+    withWords(async (scene, world) => {
+      const instance = new StreamsInstance(world, "app1", 1);
+      const builder = streamsBuilder(TEXT);
+      builder.table("lines", { store: "all" }).filter(() => true, {
+        store: "copy",
+        changelog,
+      });
+      const topology = builder.build({ optimize: true });
+      await scene.send({ topic: "lines", partition: 0, key: "a", value: "b" });
+      const first = await instance.run(topology);
+      await until(
+        world.zk.host,
+        () => metricOf(first, "thread", "process-total") === 1,
+      );
+      await first.close();
+      const admin = adminOf(world);
+      await admin.deleteTopics(topics);
+      await sleep(world.zk.host.clock, 1000);
+      await admin.createTopics([{ name: "lines", partitionCount: 3 }]);
+      admin.close();
+      await (await instance.run(topology)).close();
+      const path = "/tmp/kafka-streams/app/kq/1/0_0.set-aside-1.db";
+      const value = instance.databases.open(path).get(
+        "store copy",
+        encodeUtf8("a"),
+      );
+      deepStrictEqual(
+        value?.slice(-1),
+        isSetAside ? encodeUtf8("b") : undefined,
+      );
+      strictEqual(instance.warnings.join().includes(path), isSetAside);
+    }));
+}
 
 Deno.test("input that was deleted before it was processed is reported", () =>
   withWords(async (scene, world) => {

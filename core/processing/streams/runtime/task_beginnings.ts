@@ -20,11 +20,15 @@ export interface TaskBeginningsParts {
   readonly consumer: GroupConsumer;
   readonly admin: Admin;
   readonly restorer: Restorer;
-  readonly onWarning: (message: string) => void;
   /** False once a task has been revoked. */
   readonly isHere: (task: LocalTask) => boolean;
-  /** Gives a task a new, empty state. */
-  readonly renew: (task: LocalTask) => LocalTask;
+  /**
+   * Gives a task a new, empty state.
+   *
+   * @param lossCause Why the old state cannot be rebuilt, and must be set aside; `null` if
+   * it can.
+   */
+  readonly renew: (task: LocalTask, lossCause: string | null) => LocalTask;
 }
 
 export class TaskBeginnings {
@@ -163,25 +167,25 @@ export class TaskBeginnings {
     ids: ReadonlyMap<string, string>,
   ): LocalTask {
     const idOf = (topic: string) => ids.get(topic) ?? "";
-    const stale = given.changelogs.find((changelog) => {
+    const stale = given.changelogs.filter((changelog) => {
       const { topic, topicId, nextOffset } = changelog;
       if (nextOffset === null) return false;
       return topicId !== idOf(topic) ||
         nextOffset > (ends.get(partitionKey(changelog)) ?? 0);
     });
     // A table that is restored from its own input loses nothing that the input has.
-    if (stale !== undefined && !stale.store.changelog!.isSource) {
-      const cause = stale.topicId === idOf(stale.topic)
-        ? "is behind its store"
-        : "was recreated";
-      this.#parts.onWarning(
-        `Changelog ${partitionKey(stale)} ${cause}, so task ${given.name} ` +
-          "discards its local state and keeps only what the changelog has. " +
-          "Unless the application was reset, results may lack earlier input: " +
-          "reset it to process the input again",
-      );
-    }
-    const task = stale === undefined ? given : this.#parts.renew(given);
+    const lost = stale.find(({ store }) =>
+      !store.changelog!.isSource || given.isOnlyHere
+    );
+    const lossCause = lost === undefined
+      ? null
+      : `Changelog ${partitionKey(lost)} ` +
+        (lost.topicId === idOf(lost.topic)
+          ? "is behind its store"
+          : "was recreated");
+    const task = stale.length === 0
+      ? given
+      : this.#parts.renew(given, lossCause);
     for (const changelog of task.changelogs) {
       changelog.topicId = idOf(changelog.topic);
     }

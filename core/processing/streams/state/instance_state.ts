@@ -75,8 +75,8 @@ export class InstanceState {
   }
 
   /**
-   * Opens the state of a task. One that cannot be read is recreated, as its changelogs
-   * have it all.
+   * Opens the state of a task. One that cannot be read is set aside and recreated: it may
+   * hold a store without a changelog.
    */
   open(task: StateName): TaskState {
     const path = `${this.directory}/${task}.db`;
@@ -84,8 +84,10 @@ export class InstanceState {
       return new TaskState(this.#databases.open(path), this.#room);
     } catch (error) {
       if (!(error instanceof HostError) || error.kind !== "io") throw error;
-      this.#databases.remove(path);
-      this.#parts.onWarning(`${error.message}; it is recreated`);
+      const kept = this.setAside(task);
+      this.#parts.onWarning(
+        `${error.message}; it is recreated, and the old file is kept as ${kept}`,
+      );
       return new TaskState(this.#databases.open(path), this.#room);
     }
   }
@@ -124,6 +126,23 @@ export class InstanceState {
     this.#own.write(TABLE, [[PROGRAM, encodeUtf8(program)]]);
     this.#own.commit();
     return known !== null;
+  }
+
+  /**
+   * Renames the state file of a task, which is not open, so that it is neither used nor
+   * cleaned up.
+   *
+   * @returns Its new path.
+   */
+  setAside(task: StateName): string {
+    const taken = this.#databases.list(this.directory);
+    for (let i = 1;; i++) {
+      const name = `${task}.set-aside-${i}.db`;
+      if (taken.includes(name)) continue;
+      const path = `${this.directory}/${name}`;
+      this.#databases.rename(`${this.directory}/${task}.db`, path);
+      return path;
+    }
   }
 
   /** Deletes the state of a task, which is not open. */

@@ -1,4 +1,5 @@
 import { deepEqual, notEqual } from "node:assert/strict";
+import { nodeDatabases } from "../../../platform/host/node/databases.ts";
 import { InstanceState } from "./instance_state.ts";
 import { MemoryDatabases } from "./memory_databases.ts";
 
@@ -9,6 +10,8 @@ Deno.test("applications whose ids differ only in case keep their own state on a 
       databases: {
         open: (path) => memory.open(path.toLowerCase()),
         list: (directory) => memory.list(directory.toLowerCase()),
+        rename: (path, to) =>
+          memory.rename(path.toLowerCase(), to.toLowerCase()),
         remove: (path) => memory.remove(path.toLowerCase()),
       },
       directory: "/state",
@@ -22,4 +25,29 @@ Deno.test("applications whose ids differ only in case keep their own state on a 
   const directories = ["orders", "Orders"].map(run);
   notEqual(directories[0], directories[1]);
   deepEqual(["Orders", "orders"].map(run), directories.toReversed());
+});
+
+Deno.test("each unreadable state file is set aside under a new name", () => {
+  const directory = Deno.makeTempDirSync();
+  const instance = new InstanceState({
+    databases: nodeDatabases()!,
+    directory,
+    applicationId: "app",
+    onWarning() {},
+    randomBytes: (count) => new Uint8Array(count),
+  });
+  const contents = ["first", "second"].map((text) => text.repeat(200));
+  for (const content of contents) {
+    Deno.writeTextFileSync(`${instance.directory}/0_0.db`, content);
+    instance.open("0_0").close();
+  }
+  deepEqual(
+    [1, 2].map((i) =>
+      Deno.readTextFileSync(`${instance.directory}/0_0.set-aside-${i}.db`)
+    ),
+    contents,
+  );
+  deepEqual(instance.tasks(), ["0_0"]);
+  instance.close();
+  Deno.removeSync(directory, { recursive: true });
 });

@@ -50,6 +50,12 @@ export class MemoryDatabases implements Databases {
       .filter((name) => !name.includes("/")).sort();
   }
 
+  rename(path: string, to: string): void {
+    const content = this.#contents.get(path);
+    if (content !== undefined) this.#contents.set(to, content);
+    this.#contents.delete(path);
+  }
+
   remove(path: string): void {
     this.#contents.delete(path);
   }
