@@ -7,6 +7,7 @@ import { passThrough } from "../operators/stateless.ts";
 import { storedValues } from "../operators/value_source.ts";
 import { serdes } from "../serdes.ts";
 import { originOf } from "./aggregations.ts";
+import { checkOptions, requireFunctions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { GraphNode } from "./graph.ts";
 import { type Any, groupOf, type GroupPart } from "./parts.ts";
@@ -62,6 +63,9 @@ class Cogroup implements Cogrouped<Any, Any> {
     windowing: Windowing | null,
     options: Omit<AnyAggregation, "add">,
   ): KTable<Any, Any> {
+    checkOptions("aggregate", options);
+    requireFunctions(options, "from");
+    if (windowing?.needs.of === "session") requireFunctions(options, "merge");
     const { graph } = this.#context;
     const store = options.store ?? graph.numberedStore(AGGREGATE);
     const key = options.key ??

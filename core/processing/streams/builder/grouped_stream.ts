@@ -14,6 +14,7 @@ import { storedValues } from "../operators/value_source.ts";
 import { serdes } from "../serdes.ts";
 import { addAggregate } from "./aggregations.ts";
 import { makeCogroup } from "./cogroup.ts";
+import { checkOptions, requireFunctions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { type Any, type GroupPart, keepPart } from "./parts.ts";
 import { describesStore, tableStore, windowedStore } from "./stored.ts";
@@ -45,6 +46,7 @@ class Folds implements Aggregations<Any, Any, Any> {
   }
 
   count(options: Stored<Any, number> = {}): KTable<Any, number> {
+    checkOptions("count", options);
     const takesNumber = this.#windowing?.countTakesNumber ?? true;
     if (takesNumber && describesStore(options) && options.store === undefined) {
       this.#context.graph.numberedStore(AGGREGATE);
@@ -62,6 +64,7 @@ class Folds implements Aggregations<Any, Any, Any> {
     add: Fold<Any, Any, Any>,
     options: Stored<Any, Any> = {},
   ): KTable<Any, Any> {
+    checkOptions("reduce", options);
     const fold = reducing(add);
     return this.#fold(REDUCE, {
       value: this.#group.value,
@@ -73,6 +76,11 @@ class Folds implements Aggregations<Any, Any, Any> {
   }
 
   aggregate(options: AnyAggregation): KTable<Any, Any> {
+    checkOptions("aggregate", options);
+    requireFunctions(options, "from", "add");
+    if (this.#windowing?.needs.of === "session") {
+      requireFunctions(options, "merge");
+    }
     return this.#fold(AGGREGATE, options);
   }
 

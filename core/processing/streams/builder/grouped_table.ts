@@ -14,6 +14,7 @@ import { storedValues } from "../operators/value_source.ts";
 import { serdes } from "../serdes.ts";
 import { REPARTITION_CONFIG } from "../topology/store_plans.ts";
 import { originOf } from "./aggregations.ts";
+import { checkOptions, requireFunctions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { type AnySerde, checkName, type Graph, GraphNode } from "./graph.ts";
 import type { Any } from "./parts.ts";
@@ -42,6 +43,7 @@ class GroupedTable implements KGroupedTable<Any, Any> {
   }
 
   count(options: Stored<Any, number> = {}): KTable<Any, number> {
+    checkOptions("count", options);
     return this.#fold(AGGREGATE, {
       value: serdes.long,
       ...options,
@@ -56,6 +58,7 @@ class GroupedTable implements KGroupedTable<Any, Any> {
     subtract: Fold<Any, Any, Any>,
     options: Stored<Any, Any> = {},
   ): KTable<Any, Any> {
+    checkOptions("reduce", options);
     return this.#fold(REDUCE, {
       value: this.#part.value,
       ...options,
@@ -66,6 +69,8 @@ class GroupedTable implements KGroupedTable<Any, Any> {
   }
 
   aggregate<A>(options: TableAggregation<Any, Any, A>): KTable<Any, A> {
+    checkOptions("aggregate", options);
+    requireFunctions(options, "from", "add", "subtract");
     return this.#fold(AGGREGATE, options);
   }
 

@@ -16,6 +16,11 @@ export function addJoin(
   options: Any,
 ): StreamPart {
   const otherKind = joinedWith(other);
+  if (otherKind !== "globalTable" && options?.on !== undefined) {
+    throw new TopologyError(
+      `join: a stream joins a ${otherKind} by record key, not by "on"; call selectKey first`,
+    );
+  }
   if (otherKind === "stream") {
     const sides = { left, right: streamOf(other) };
     return addStreamJoin(graph, kind, sides, join, options);

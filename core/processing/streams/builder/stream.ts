@@ -31,6 +31,7 @@ import {
 import type { Processor } from "../processor.ts";
 import type { Topology } from "../topology/topology.ts";
 import { addBranches } from "./branches.ts";
+import { checkOptions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { checkName, GraphNode, processorNode } from "./graph.ts";
 import { type Any, keepPart, streamOf, type StreamPart } from "./parts.ts";
@@ -58,19 +59,23 @@ class Stream implements KStream<Any, Any> {
   }
 
   filter(test: Fn<Any, Any, boolean>, options?: Named): AnyStream {
+    checkOptions("filter", options);
     return this.#step("KSTREAM-FILTER-", filter(test), options);
   }
 
   filterNot(test: Fn<Any, Any, boolean>, options?: Named): AnyStream {
+    checkOptions("filterNot", options);
     return this.#step("KSTREAM-FILTER-", filter(test, false), options);
   }
 
   map(to: Fn<Any, Any, readonly [Any, Any]>, options?: Named): AnyStream {
+    checkOptions("map", options);
     const effect = { changesKey: true, changesValue: true };
     return this.#step("KSTREAM-MAP-", map(to), options, effect);
   }
 
   mapValues(to: Fn<Any, Any, Any>, options?: Named): AnyStream {
+    checkOptions("mapValues", options);
     const effect = { changesValue: true };
     return this.#step("KSTREAM-MAPVALUES-", mapValues(to), options, effect);
   }
@@ -85,30 +90,36 @@ class Stream implements KStream<Any, Any> {
     to: Fn<Any, Any, Iterable<readonly [Any, Any]>>,
     options?: Named,
   ): AnyStream {
+    checkOptions("flatMap", options);
     const effect = { changesKey: true, changesValue: true };
     return this.#step("KSTREAM-FLATMAP-", flatMap(to), options, effect);
   }
 
   flatMapValues(to: Fn<Any, Any, Iterable<Any>>, options?: Named): AnyStream {
+    checkOptions("flatMapValues", options);
     const make = flatMapValues(to);
     const effect = { changesValue: true };
     return this.#step("KSTREAM-FLATMAPVALUES-", make, options, effect);
   }
 
   selectKey(to: Fn<Any, Any, Any>, options?: Named): AnyStream {
+    checkOptions("selectKey", options);
     const effect = { changesKey: true };
     return this.#step("KSTREAM-KEY-SELECT-", selectKey(to), options, effect);
   }
 
   peek(use: Fn<Any, Any, void>, options?: Named): AnyStream {
+    checkOptions("peek", options);
     return this.#step("KSTREAM-PEEK-", peek(use), options);
   }
 
   forEach(use: Fn<Any, Any, void>, options?: Named): void {
+    checkOptions("forEach", options);
     this.#step("KSTREAM-FOREACH-", forEach(use), options);
   }
 
   merge(other: AnyStream, options: Named = {}): AnyStream {
+    checkOptions("merge", options);
     const { graph } = this.#context;
     const [own, others] = [this.#part, streamOf(other)];
     const name = graph.named(options.name, "KSTREAM-MERGE-");
@@ -129,12 +140,14 @@ class Stream implements KStream<Any, Any> {
     branches: Branches<Any, Any, B>,
     options: Named = {},
   ): Record<B, AnyStream> {
+    checkOptions("split", options);
     return addBranches(this.#context, this.#part, branches, options);
   }
 
   repartition(
     options: Produced<Any, Any> & { readonly partitions?: number } = {},
   ): AnyStream {
+    checkOptions("repartition", options);
     const { graph } = this.#context;
     const base = options.name ?? graph.numbered("KSTREAM-REPARTITION-");
     const key = options.key ?? this.#part.key;
@@ -160,6 +173,7 @@ class Stream implements KStream<Any, Any> {
     topic: string | Fn<Any, Any, string>,
     options: Produced<Any, Any> = {},
   ): void {
+    checkOptions("to", options);
     const { graph } = this.#context;
     const name = graph.named(options.name, "KSTREAM-SINK-");
     const write = (topology: Topology, parents: readonly string[]) => {
@@ -173,11 +187,13 @@ class Stream implements KStream<Any, Any> {
   }
 
   toTable(options?: Stored<Any, Any>): KTable<Any, Any> {
+    checkOptions("toTable", options);
     const { graph } = this.#context;
     return this.#context.table(addStreamTable(graph, this.#part, options));
   }
 
   groupByKey(options: Serdes<Any, Any> = {}): KGroupedStream<Any, Any> {
+    checkOptions("groupByKey", options);
     const { key, value, repartition: _, ...part } = this.#part;
     return this.#context.group({
       ...part,
@@ -191,6 +207,7 @@ class Stream implements KStream<Any, Any> {
     to: Fn<Any, Any, Any>,
     options: Serdes<Any, Any> = {},
   ): KGroupedStream<Any, Any> {
+    checkOptions("groupBy", options);
     const { graph } = this.#context;
     const name = graph.named(options.name, "KSTREAM-KEY-SELECT-");
     const node = processorNode(name, selectKey(to));
@@ -208,6 +225,7 @@ class Stream implements KStream<Any, Any> {
   }
 
   join(other: Any, join: Joiner<Any, Any, Any, Any>, options?: Any): AnyStream {
+    checkOptions("join", options);
     return this.#join("inner", other, join, options);
   }
 
@@ -216,6 +234,7 @@ class Stream implements KStream<Any, Any> {
     join: Joiner<Any, Any, Any, Any>,
     options?: Any,
   ): AnyStream {
+    checkOptions("leftJoin", options);
     return this.#join("left", other, join, options);
   }
 
@@ -224,15 +243,18 @@ class Stream implements KStream<Any, Any> {
     join: Joiner<Any, Any, Any, Any>,
     options: StreamJoined<Any, Any, Any>,
   ): AnyStream {
+    checkOptions("outerJoin", options);
     return this.#join("outer", other, join, options);
   }
 
   process(make: Make, options?: ProcessorOptions): AnyStream {
+    checkOptions("process", options);
     const effect = { changesKey: true, changesValue: true };
     return this.#process("KSTREAM-PROCESSOR-", make, options, effect);
   }
 
   processValues(make: Make, options?: ProcessorOptions): AnyStream {
+    checkOptions("processValues", options);
     const effect = { changesValue: true };
     return this.#process("KSTREAM-PROCESSVALUES-", make, options, effect);
   }

@@ -13,6 +13,7 @@ import type {
 } from "../api.ts";
 import type { Topology } from "../topology/topology.ts";
 import { TopologyError } from "../topology/topology_error.ts";
+import { checkOptions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { checkName, Graph, GraphNode } from "./graph.ts";
 import { makeGroupedStream } from "./grouped_stream.ts";
@@ -48,6 +49,7 @@ class Builder implements StreamsBuilder<Any, Any> {
     topics: string | readonly string[] | RegExp,
     options: Consumed<Any, Any> = {},
   ): KStream<Any, Any> {
+    checkOptions("stream", options);
     const part = addStream(this.#graph, topics, this.#withDefaults(options));
     return this.#context.stream(part);
   }
@@ -56,6 +58,7 @@ class Builder implements StreamsBuilder<Any, Any> {
     topic: string,
     options: Consumed<Any, Any> & Stored<Any, Any> = {},
   ): KTable<Any, Any> {
+    checkOptions("table", options);
     const part = addTable(this.#graph, topic, this.#withDefaults(options));
     return this.#context.table(part);
   }
@@ -64,6 +67,7 @@ class Builder implements StreamsBuilder<Any, Any> {
     topic: string,
     options: Consumed<Any, Any> & Stored<Any, Any> = {},
   ): GlobalKTable<Any, Any> {
+    checkOptions("globalTable", options);
     const given = this.#withDefaults(options);
     const store = addGlobalTable(this.#graph, topic, given);
     const { key, value } = given;
@@ -71,6 +75,7 @@ class Builder implements StreamsBuilder<Any, Any> {
   }
 
   store(options: StoreOptions<Any, Any>): this {
+    checkOptions("store", options);
     const { store, of, sizeMs, retentionMs, kind, changelog } = options;
     const isTable = of === "keyValue";
     if (!isTable && retentionMs === undefined) {
@@ -105,6 +110,7 @@ class Builder implements StreamsBuilder<Any, Any> {
   }
 
   build(options: BuildOptions = {}): Topology {
+    checkOptions("build", options, ["optimize", "named"]);
     const { topology } = this.#graph;
     const asked = JSON.stringify([options.optimize ?? false]);
     const steps = this.#graph.nodes.size;
@@ -167,5 +173,6 @@ function rejectNumbered({ plan }: Topology): void {
 export function streamsBuilder<K, V>(
   defaults: Serdes<K, V> = {},
 ): StreamsBuilder<K, V> {
+  checkOptions("streamsBuilder", defaults);
   return new Builder(defaults) as StreamsBuilder<K, V>;
 }

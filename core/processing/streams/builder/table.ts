@@ -28,6 +28,7 @@ import {
   suppressedValues,
 } from "../operators/value_source.ts";
 import { TopologyError } from "../topology/topology_error.ts";
+import { checkOptions } from "./check_options.ts";
 import type { BuilderContext } from "./context.ts";
 import { addForeignJoin } from "./foreign_joins.ts";
 import { GraphNode } from "./graph.ts";
@@ -48,18 +49,22 @@ class Table implements KTable<Any, Any> {
   }
 
   filter(test: Fn<Any, Any, boolean>, options?: Stored<Any, Any>): AnyTable {
+    checkOptions("filter", options);
     return this.#step("KTABLE-FILTER-", filtering(test, true), options, true);
   }
 
   filterNot(test: Fn<Any, Any, boolean>, options?: Stored<Any, Any>): AnyTable {
+    checkOptions("filterNot", options);
     return this.#step("KTABLE-FILTER-", filtering(test, false), options, true);
   }
 
   mapValues(to: Fn<Any, Any, Any>, options?: Stored<Any, Any>): AnyTable {
+    checkOptions("mapValues", options);
     return this.#step("KTABLE-MAPVALUES-", mapping(to), options, false);
   }
 
   toStream(options: Named = {}): KStream<Any, Any> {
+    checkOptions("toStream", options);
     const { graph } = this.#context;
     const name = graph.named(options.name, "KTABLE-TOSTREAM-");
     const node = new GraphNode(name, (topology, parents) => {
@@ -75,6 +80,7 @@ class Table implements KTable<Any, Any> {
     to: Fn<Any, Any, readonly [Any, Any]>,
     options: Serdes<Any, Any> = {},
   ): KGroupedTable<Any, Any> {
+    checkOptions("groupBy", options);
     const { graph } = this.#context;
     const name = graph.named(options.name, "KTABLE-SELECT-");
     const state = { isVersioned: false };
@@ -94,6 +100,7 @@ class Table implements KTable<Any, Any> {
   }
 
   suppress(options: Suppression): AnyTable {
+    checkOptions("suppress", options);
     const { graph } = this.#context;
     const { maxRecords = Infinity, maxBytes = Infinity, changelog } = options;
     if (this.#part.node.isVersioned) {
@@ -103,6 +110,9 @@ class Table implements KTable<Any, Any> {
     }
     const byWindow = "until" in options;
     const waitMs = byWindow ? graceOf(this.#part.node) : options.waitMs;
+    if (waitMs === undefined) {
+      throw new TopologyError('suppress: expected until: "close" or waitMs');
+    }
     const name = options.name ?? graph.numbered("KTABLE-SUPPRESS-");
     const store = options.name === undefined
       ? graph.numberedStore("KTABLE-SUPPRESS-")
@@ -141,10 +151,12 @@ class Table implements KTable<Any, Any> {
   }
 
   join(other: AnyTable, join: Joiner<Any, Any, Any, Any>, options?: Any) {
+    checkOptions("join", options);
     return this.#join("inner", other, join, options);
   }
 
   leftJoin(other: AnyTable, join: Joiner<Any, Any, Any, Any>, options?: Any) {
+    checkOptions("leftJoin", options);
     return this.#join("left", other, join, options);
   }
 
@@ -153,6 +165,12 @@ class Table implements KTable<Any, Any> {
     join: Joiner<Any, Any, Any, Any>,
     options?: Stored<Any, Any>,
   ): AnyTable {
+    checkOptions("outerJoin", options);
+    if (options !== undefined && "on" in options) {
+      throw new TopologyError(
+        'outerJoin: a foreign key ("on") needs join or leftJoin',
+      );
+    }
     return this.#join("outer", other, join, options);
   }
 

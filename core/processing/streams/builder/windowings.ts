@@ -21,10 +21,19 @@ import type { Processor } from "../processor.ts";
 import type { Serde } from "../serde.ts";
 import { serdes } from "../serdes.ts";
 import { TopologyError } from "../topology/topology_error.ts";
+import { checkOptions } from "./check_options.ts";
 import type { Any } from "./parts.ts";
 import type { WindowNeeds } from "./stored.ts";
 
 export type AnyWindows = TimeWindows | SlidingWindows | SessionWindows;
+
+const WINDOW_OPTIONS = [
+  "sizeMs",
+  "advanceMs",
+  "differenceMs",
+  "gapMs",
+  "graceMs",
+];
 
 /** What an aggregate needs to know of its windows. */
 export interface Windowing {
@@ -56,6 +65,8 @@ export function windowingOf(
   windows: AnyWindows,
   emit: Emit = {},
 ): Windowing {
+  checkOptions("windowedBy", emit, ["emit", "name", "key", "value"]);
+  checkOptions("windowedBy", windows, WINDOW_OPTIONS);
   expectTime("graceMs", windows.graceMs, 0);
   const isFinal = emit.emit === "close";
   if ("sizeMs" in windows) return timeWindowing(windows, emit, isFinal);
