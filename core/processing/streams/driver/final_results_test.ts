@@ -13,12 +13,17 @@ const WINDOWS = {
   sliding: { differenceMs: 10, graceMs: 5 },
   session: { gapMs: 10, graceMs: 5 },
 };
-/** Keys, and the time since the previous record. */
+/** Keys, and the time relative to stream time: negative if the record is out of order. */
 const records = fc.array(
-  fc.tuple(fc.constantFrom("a", "b"), fc.oneof(fc.nat(30), fc.nat(200_000))),
+  fc.tuple(
+    fc.constantFrom("a", "b"),
+    fc.oneof(fc.integer({ min: -20, max: 0 }), fc.nat(30), fc.nat(200_000)),
+  ),
 );
 
 for (const [name, windows] of Object.entries(WINDOWS)) {
+  // After the grace period, a record can extend a session that has already been emitted.
+  const lateMaxMs = name === "session" ? windows.graceMs - 1 : Infinity;
   Deno.test(`each ${name} window is emitted once, with its last update`, () => {
     fc.assert(
       fc.property(
@@ -41,9 +46,14 @@ for (const [name, windows] of Object.entries(WINDOWS)) {
           const driver = testDriver(builder.build(), {
             "statestore.cache.max.bytes": cacheBytes,
           });
-          let timeMs = 100;
+          let timeMs = 1000;
           for (const [key, stepMs] of sent) {
-            driver.input("in", TEXT).send(key, "v", timeMs += stepMs);
+            driver.input("in", TEXT).send(
+              key,
+              "v",
+              timeMs + Math.max(stepMs, -lateMaxMs),
+            );
+            timeMs += Math.max(stepMs, 0);
           }
           driver.finish();
           const read = (topic: string) =>
