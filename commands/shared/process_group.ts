@@ -19,6 +19,8 @@ export interface GroupMember {
 interface GroupOptions {
   /** Also restarts a process that was stopped by a signal. */
   readonly restartsStopped?: boolean;
+  /** A process that exits with an error this soon after it was ready has failed to start. */
+  readonly stableMs?: number;
   /** How long `stop` waits before it kills. */
   readonly stopMs?: number;
 }
@@ -38,8 +40,9 @@ const STOPPED: readonly number[] = [ExitCode.DONE, ExitCode.INTERRUPTED, 143];
 interface Life {
   readonly child: ChildProcess;
   readonly isReady: boolean;
-  /** Its output before it was ready. */
-  readonly lines: readonly string[];
+  /** When it was first ready, on the monotonic clock. */
+  readonly readyMs: number;
+  readonly lastLine: string;
 }
 
 export class ProcessGroup {
@@ -108,7 +111,7 @@ export class ProcessGroup {
     member: GroupMember,
     onReady: (address: string) => void,
   ): Promise<void> {
-    const { note } = this.#context;
+    const { host, note } = this.#context;
     const { name, words } = member;
     for (let failures = 0; !this.#isStopping;) {
       const life = this.#launch(member, onReady);
@@ -122,31 +125,35 @@ export class ProcessGroup {
           `${name} was stopped; restart it with kq ${words.join(" ")}`,
         );
       }
-      failures = life.isReady ? 0 : failures + 1;
+      const isUnstable = code === ExitCode.FAILED &&
+        host.clock.monotonicMs() - life.readyMs < (this.#options.stableMs ?? 0);
+      failures = life.isReady && !isUnstable ? 0 : failures + 1;
       if (failures > 0 && (this.#isQuiet || failures === TRIES)) {
-        return this.#failure.reject(startFailure(name, code, life.lines));
+        return this.#failure.reject(startFailure(name, code, life.lastLine));
       }
       note(`${name} exited with ${code}; restarting it`);
     }
   }
 
   #launch(member: GroupMember, onReady: (address: string) => void): Life {
-    const lines: string[] = [];
     const { intercept = (line) => line } = member;
     const hear = (printed: string) => {
       const line = intercept(printed);
       if (line === null) return;
       const address = READY.exec(line)?.[1];
       if (address !== undefined) {
+        if (!life.isReady) {
+          life.readyMs = this.#context.host.clock.monotonicMs();
+        }
         life.isReady = true;
         onReady(address);
         return;
       }
-      if (!life.isReady) lines.push(line);
+      life.lastLine = line;
       if (!this.#isQuiet) this.#context.note(`${member.name}: ${line}`);
     };
     const child = this.#context.process.startAnother(member.words, hear);
-    const life = { child, isReady: false, lines };
+    const life = { child, isReady: false, readyMs: 0, lastLine: "" };
     this.#lives.set(member, life);
     return life;
   }
@@ -156,9 +163,9 @@ export class ProcessGroup {
 function startFailure(
   name: string,
   code: number,
-  lines: readonly string[],
+  lastLine: string,
 ): ExitError {
-  const reason = lines.at(-1)?.replace(/^kq [a-z -]+: /, "") ??
+  const reason = lastLine.replace(/^kq [a-z -]+: /, "") ||
     "it exited before it was ready";
   return new ExitError(
     code === ExitCode.USAGE ? code : ExitCode.FAILED,

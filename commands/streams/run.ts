@@ -33,6 +33,9 @@ const OF_SHORT_COMMANDS = [
   "max.block.ms",
 ];
 
+/** An instance is ready before it reads a record, so a bad record fails it only afterwards. */
+const STABLE_MS = 60_000;
+
 export default command({
   details: "FILE is a TypeScript or JavaScript module whose default export " +
     "is a topology. It may\n" +
@@ -186,7 +189,7 @@ async function runSeveral(
   metrics: Address | null,
   flags: ConnectionFlags & { readonly override: readonly string[] },
 ): Promise<number> {
-  const group = new ProcessGroup(context);
+  const group = new ProcessGroup(context, { stableMs: STABLE_MS });
   const words = ["streams", "run", file, ...wordsOf(flags)];
   const ready = Promise.all(
     Array.from(
