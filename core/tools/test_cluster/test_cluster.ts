@@ -89,6 +89,7 @@ export class TestCluster {
       this.injector = new FaultInjector(
         host,
         (...call) => this.#schedule(...call),
+        this.#nodes.map(({ id }) => id),
       );
     }
     this.#coordinator = await openEmbeddedCoordinator(

@@ -67,6 +67,8 @@ Deno.test("request faults affect what they select, and nothing else", async () =
   ok(row.bytesIn > 0 && row.bytesOut > 0);
   await producer.close();
   await rejects(faults.add({ api: "Prodce", drop: true }), /did you mean/);
+  await rejects(faults.add({ broker: 7, drop: true }), /no broker 7/);
+  await rejects(kq(broker, "fault add --broker 7 --drop"), /no broker 7/);
   await faults.restart();
   equal(await kq(broker, "consume a --until-end"), "1\n2\n");
   for (const protocol of ["classic", "consumer"]) {

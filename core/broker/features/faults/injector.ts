@@ -49,20 +49,34 @@ export class FaultInjector {
   readonly #dropped = new WeakSet<ClientConnection>();
   #apiNames: readonly string[] = [];
 
-  /** @param control Stops, starts and pauses brokers; only a test cluster has it. */
+  /**
+   * @param control Stops, starts and pauses brokers; only a test cluster has it.
+   * @param brokerIds The brokers of a test cluster, including stopped ones.
+   */
   constructor(
     private readonly host: Host,
     private readonly control?: (
       operation: BrokerOperation,
       validateOnly: boolean,
     ) => Promise<void>,
+    private readonly brokerIds?: readonly number[],
   ) {
     this.#id = encodeHex(host.randomBytes(8));
   }
 
   /** @throws {KafkaError} INVALID_REQUEST. */
   add(id: string, rule: FaultRule): void {
-    this.rules.add(id, checkRule(rule, this.#apiNames));
+    this.rules.add(id, this.#check(rule, this.brokerIds));
+  }
+
+  #check(given: FaultRule, brokerIds: readonly number[] | undefined) {
+    const rule = checkRule(given, this.#apiNames);
+    if (
+      rule.broker !== undefined && brokerIds?.includes(rule.broker) === false
+    ) {
+      invalid(`no broker ${rule.broker}: the ids are ${brokerIds?.join(", ")}`);
+    }
+    return rule;
   }
 
   /** Returns the API table with faults. */
@@ -87,8 +101,10 @@ export class FaultInjector {
     const validateOnly = parsed.kind === "validate";
     const operation = validateOnly ? parsed.operation : parsed;
     if (operation.kind === "add") {
-      if (validateOnly) checkRule(operation.rule, this.#apiNames);
-      else this.add(operation.id, operation.rule);
+      // An offline broker in another process would never receive the rule.
+      const ids = this.brokerIds ?? [...broker.cluster.image.brokers.keys()];
+      const rule = this.#check(operation.rule, ids);
+      if (!validateOnly) this.rules.add(operation.id, rule);
     } else if (operation.kind === "clear") {
       if (!validateOnly) this.rules.clear(operation.id);
     } else if (operation.kind === "rebalance") {
