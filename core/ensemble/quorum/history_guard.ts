@@ -221,10 +221,9 @@ export class HistoryGuard {
         ),
       );
     }
-    await replaceFile(
-      this.#host.disk,
-      `${files}/committedZxid`,
-      seal(encodeLong(WHOLE_LOG)),
+    const bytes = seal(encodeLong(WHOLE_LOG));
+    await this.#store.withReserve(() =>
+      replaceFile(this.#host.disk, `${files}/committedZxid`, bytes)
     );
     this.#committedZxid = WHOLE_LOG;
   }
