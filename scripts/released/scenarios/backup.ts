@@ -2,6 +2,7 @@
 // The cluster has one more record, which the next backup must add to the location.
 
 import { deepStrictEqual, equal } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { overrides, startBroker } from "../servers.ts";
 import {
   committedRecords,
@@ -78,7 +79,11 @@ function backupScenario(kind: string, key: string | null): Scenario {
       deepStrictEqual(await committedRecords(target, "orders"), THIRD);
 
       const source = await start(run, "source");
-      await source.fields(`backup create --to ${location}`);
+      // To a claimed location, the unpacked broker is a clone.
+      const claim = existsSync(`${run.folder}/backups/claims`)
+        ? " --new-cluster"
+        : "";
+      await source.fields(`backup create --to ${location}${claim}`);
       deepStrictEqual((await backupIds()).slice(0, -1), oldIds);
       deepStrictEqual(await read(` --backup-id ${oldIds[1]}`), SECOND);
       await offline.fields(

@@ -2,6 +2,7 @@
 // store. One of them is in the trash.
 
 import { deepStrictEqual, equal } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { KEEP_TRASH, overrides, startBroker } from "../servers.ts";
 import {
   committedRecords,
@@ -41,7 +42,10 @@ export const tiered: Scenario = {
     const store = run.offlineCli("--backup", `${run.folder}/store`);
     deepStrictEqual(await committedRecords(store, "orders"), RECORDS);
 
+    const isClaimed = existsSync(`${run.folder}/store/tiered/claims`);
     const { kq, broker } = await start(run);
+    // To a claimed store, the unpacked broker is a clone.
+    if (isClaimed) await kq.ok("cluster claim-store --yes");
     deepStrictEqual(await committedRecords(kq, "orders"), RECORDS);
     await kq.ok("topic undelete audit");
     deepStrictEqual(await committedRecords(kq, "audit"), ["0:0:x"]);
