@@ -38,6 +38,8 @@ export interface LoginRules {
 interface LoginEvents {
   /** The client has authenticated. */
   readonly onDone: () => void;
+  /** The token is rejected. `onFailed` follows only if the client acknowledges the error. */
+  readonly onTokenRejected: (reason: string) => void;
   /** The client must be disconnected after its response is sent. */
   readonly onFailed: (reason: string) => void;
 }
@@ -243,6 +245,9 @@ export class SaslAuthenticator {
     const phase = this.#phase;
     if (phase.name !== "tokens") throw new SaslError("no exchange has begun");
     const reply = await phase.exchange.server.respond(token);
+    if (reply.rejection !== undefined) {
+      this.#events.onTokenRejected(`authentication failed: ${reply.rejection}`);
+    }
     if (reply.login !== null) this.#finish(reply.login, phase.exchange);
     return reply;
   }

@@ -437,3 +437,17 @@ Deno.test("a listener with unusable SASL settings stops the start, and the error
     await rejects(withBroker(() => Promise.resolve(), keys), reason);
   }
 });
+
+Deno.test("a rejected token is audited once, whether or not the client acknowledges the error", () =>
+  withBroker(async (broker) => {
+    const actions: string[] = [];
+    broker.broker.log.onAudit = ({ action }) => actions.push(action);
+    const sasl = new BearerClient(new Secret("invalid"));
+    const client = await broker.connect(1);
+    await client.call(HANDSHAKE, 1, { mechanism: sasl.mechanism });
+    await client.call(AUTHENTICATE, 2, { authBytes: sasl.first() });
+    deepEqual(actions, ["authenticate"]);
+    match(broker.lines.join(), /Rejected .*: authentication failed/);
+    equal((await logIn(await broker.connect(1), sasl)).errorCode, 58);
+    deepEqual(actions, ["authenticate", "authenticate"]);
+  }, UNSECURED));

@@ -85,22 +85,26 @@ export class SaslListeners {
     const rules = this.#rules.get(connection.listenerName);
     if (rules === undefined) return null;
     const counts = this.#options.metrics.listener(connection.listenerName);
+    let hasFailed = false;
+    const recordFailure = (reason: string, level: "warn" | "debug") => {
+      if (hasFailed) return;
+      hasFailed = true;
+      counts.failedLogins.count++;
+      const { peerHost, listenerName } = connection;
+      this.#options.logger(`Rejected ${peerHost}: ${reason}`, {
+        level,
+        audit: failedAuthentication(peerHost, listenerName, reason),
+      });
+    };
     return new SaslAuthenticator(rules, this.#options.host.clock, {
       onDone: () => {
         counts.logins.count++;
         connection.admit();
       },
+      onTokenRejected: (reason) => recordFailure(reason, "warn"),
       onFailed: (reason) => {
-        counts.failedLogins.count++;
         // The connection logs the reason when it closes.
-        this.#options.logger(reason, {
-          level: "debug",
-          audit: failedAuthentication(
-            connection.peerHost,
-            connection.listenerName,
-            reason,
-          ),
-        });
+        recordFailure(reason, "debug");
         connection.finish(reason);
       },
     });

@@ -20,6 +20,8 @@ export interface SaslReply {
   readonly token: Uint8Array;
   /** `null` until authentication is complete. */
   readonly login: SaslLogin | null;
+  /** Why authentication has failed, if `token` is an error that the client should acknowledge. */
+  readonly rejection?: string;
 }
 
 /** The server's side of one exchange. */

@@ -74,7 +74,11 @@ export class BearerServer implements SaslServer {
         ? error.clientMessage
         : INVALID;
       this.#rejection = new SaslError(error.message, status);
-      return { token: encodeUtf8(status), login: null };
+      return {
+        token: encodeUtf8(status),
+        login: null,
+        rejection: error.message,
+      };
     }
   }
 
