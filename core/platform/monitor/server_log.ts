@@ -77,8 +77,11 @@ export class ServerLog {
       const facts = { logger, level, ...own };
       const { audit } = facts;
       if (audit) this.onAudit?.(audit);
-      if (!this.tells(facts.logger, facts.level)) return;
-      if (audit && !isRejection(audit)) this.#write(oneLine(line), facts);
+      const isChange = audit !== undefined && !isRejection(audit);
+      // A change of the levels must not hide its own audit line.
+      const changesLevels = isChange && audit.action === "logger.config";
+      if (!changesLevels && !this.tells(facts.logger, facts.level)) return;
+      if (isChange) this.#write(oneLine(line), facts);
       else this.#bounded(line, facts);
     };
   }

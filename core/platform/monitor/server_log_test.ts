@@ -1,4 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
+import { BROKER_ITSELF, logAudit } from "../base/audit.ts";
 import { ERROR, INFO, STATUS, WARN } from "../base/logger.ts";
 import { BrokerLogger, logLevels } from "../config/log_levels.ts";
 import type { Clock } from "../host/host.ts";
@@ -95,4 +96,18 @@ Deno.test("in a file, a line has a time and a level, unless scripts wait for it"
   loggerFor("slow");
   loggerFor("ready on", STATUS);
   deepEqual(lines, ["1970-01-01T00:00:00.000Z WARN slow", "ready on"]);
+});
+
+Deno.test("a change of log levels is logged even if it turns the audit lines off", () => {
+  const { lines, log, loggerFor } = scene("");
+  log.levels = new Map([["kafka.audit", "ERROR"]]);
+  for (const action of ["logger.config", "topic.create"] as const) {
+    logAudit(loggerFor, {
+      ...BROKER_ITSELF,
+      action,
+      resource: "7",
+      result: "ok",
+    });
+  }
+  deepEqual(lines, ['Audit: logger.config "7" by the broker: ok']);
 });
