@@ -31,7 +31,6 @@ interface Literal {
 type Comparison = (found: unknown, literal: Literal) => boolean;
 
 const COMPARISONS: Readonly<Record<string, Comparison>> = {
-  "==": (found, literal) => order(found, literal) === 0,
   "<": (found, literal) => order(found, literal) < 0,
   "<=": (found, literal) => order(found, literal) <= 0,
   ">": (found, literal) => order(found, literal) > 0,
@@ -64,6 +63,17 @@ function order(found: unknown, { text, value }: Literal): number {
   const number = typeof found === "string" ? exactNumber(found) : found;
   if (!isNumber(number) || !isNumber(value)) return NaN;
   return number < value ? -1 : number > value ? 1 : 0;
+}
+
+function isEqual(found: unknown, literal: Literal): boolean {
+  return order(found, literal) === 0;
+}
+
+/** Equality for identifiers: the strings "1000", "1000.0" and "1e3" are different keys. */
+function isIdentical(found: unknown, literal: Literal): boolean {
+  return typeof found === "string" && isNumber(literal.value)
+    ? found === literal.text
+    : isEqual(found, literal);
 }
 
 function isNumber(value: unknown): value is number | bigint {
@@ -111,7 +121,8 @@ class Parser {
       return (record) => record.at(field, path).some((found) => found !== null);
     }
     const literal = this.#literal(field === "timestamp");
-    const fits = COMPARISONS[operator] ?? COMPARISONS["=="];
+    const fits = COMPARISONS[operator] ??
+      (field === "key" || field === "header" ? isIdentical : isEqual);
     const wanted = operator !== "!=";
     return (record) =>
       record.atOrOmitted(field, path).some((found) => fits(found, literal)) ===

@@ -47,6 +47,9 @@ Deno.test("conditions select the matching records", () => {
       ["value.tags contains a", "value.tags contains b"],
       ['value["a.b"] contains öß', "value.a.b"],
       ["key == '42'", "key == null"],
+      ["key == 42", "key == 42.0"],
+      ["key != 4.2e1", "key != 42"],
+      ["key != 042", "key == 42.000000000000000001"],
       ["key < 100", "key < '100'"],
       ["header.x-via == web", "header.x-via != web"],
       ["headers.x-via.v == 3", "header.other"],
@@ -76,6 +79,7 @@ Deno.test("conditions distinguish null, empty and non-JSON values", () => {
   for (const value of [null, "", "text", '{"a":1']) {
     ok(!holds("value.a == 1", value));
   }
+  ok(holds("value.a == 12.5", '{"a":"12.50"}'));
   ok(holds("value.a == 1", '\0\0\0\0\x07{"a":1}'));
 });
 
