@@ -100,12 +100,13 @@ export default command({
           noteDryRun(context, `${verb} ACL "${ruleText(entry)}"`);
         }
       }
+      const hasErrorField = ["json", "ndjson", "yaml"].includes(flags.output);
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,
         rows: entries.map((entry, index) => ({
           ...ruleRow(entry),
           ...errorField(errors[index]),
-        })),
+        })).filter((_, index) => errors[index] === null || hasErrorField),
       });
       return reportItems(
         context,

@@ -491,3 +491,11 @@ Deno.test("kq doctor counts the checks that lack a permission as skipped, and fa
       stdout,
     );
   }));
+
+Deno.test("a denied ACL is printed only with its error", () =>
+  withTenants(1, {}, async (world) => {
+    const line = "acl add bob read --topic t";
+    const { exitCode, stdout } = await world.kq("alice", line);
+    deepEqual([exitCode, stdout], [1, ""]);
+    match((await world.kq("alice", `${line} -o json`)).stdout, DENIED);
+  }));
