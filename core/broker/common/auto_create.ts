@@ -32,9 +32,15 @@ export class AutoCreation {
    * Starts to create a missing topic, if that is allowed.
    *
    * @param mayCreate Whether the client allows auto-creation.
+   * @param takeQuota Counts the new partitions; `false` postpones the creation to a retry.
    * @returns The error code that the client gets for the topic now.
    */
-  start(name: string, mayCreate: boolean, actor: AuditActor): number {
+  start(
+    name: string,
+    mayCreate: boolean,
+    actor: AuditActor,
+    takeQuota: (partitionCount: number) => boolean,
+  ): number {
     if (topicNameProblem(name) !== null) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
@@ -50,7 +56,7 @@ export class AutoCreation {
     if (collidingNames(name, names, logDirs.ignoresCase).length > 0) {
       return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
-    if (!this.#creating.has(name)) {
+    if (!this.#creating.has(name) && takeQuota(config["num.partitions"])) {
       this.#creating.add(name);
       this.#create(name, actor).finally(() => this.#creating.delete(name));
     }

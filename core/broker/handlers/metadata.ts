@@ -37,8 +37,9 @@ import { type HandlerContext, serve } from "../api/context.ts";
 import { offlineReplicas } from "./offline_replicas.ts";
 import { mayCreateTopic } from "../auth/topic_creation.ts";
 import { actorOf } from "../auth/authorizer.ts";
+import { takeMutationQuota } from "../quotas/client_throttle.ts";
 
-type Uses = "autoCreation" | "logDirs";
+type Uses = "autoCreation" | "logDirs" | "quotas";
 
 type Response = InferInput<typeof metadataResponse>;
 type TopicResponse = Response["topics"][number];
@@ -174,6 +175,7 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
         name,
         mayCreate,
         actorOf(view.context.connection, view.context.clientId),
+        (count) => takeMutationQuota(view.context, count),
       ),
     ),
     ...operations(name, view),

@@ -157,3 +157,16 @@ export function countMutations(
   }
   quotas.mutate(who, partitionCount);
 }
+
+/** Counts partitions that are about to be auto-created; `false` if the quota is exhausted. */
+export function takeMutationQuota(
+  context: HandlerContext<"quotas">,
+  partitionCount: number,
+): boolean {
+  if (context.isFromBroker) return true;
+  const { quotas } = context.broker;
+  const who = quotaUserOf(context);
+  if (quotas.mutationWaitMs(who) > 0) return false;
+  quotas.mutate(who, partitionCount);
+  return true;
+}

@@ -4,12 +4,14 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import {
   batchOf,
+  METADATA,
   PRODUCE,
   TestBroker,
   type TestClient,
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
   createTopicsRequest,
@@ -216,3 +218,19 @@ Deno.test("a client that creates too many partitions is rejected, or throttled i
     ]);
     deepStrictEqual(await create(others[1], 5, "d"), [0, true]);
   }));
+
+Deno.test("auto-created topics count against the mutation quota, and a retry creates the rest", () =>
+  withQuota(async ({ sim, broker, client, limit }) => {
+    await limit("controller_mutation_rate", 1);
+    const names = ["a", "b", "c"];
+    for (const created of [["a", "b"], names]) {
+      const { topics } = await client.call(METADATA, 9, {
+        topics: names.map((name) => ({ name })),
+        allowAutoTopicCreation: true,
+      });
+      strictEqual(topics[2].errorCode, ErrorCode.LEADER_NOT_AVAILABLE);
+      await sleep(sim.host.clock, 10_000);
+      const { image } = broker.broker.cluster;
+      deepStrictEqual(names.filter((name) => image.topics.has(name)), created);
+    }
+  }, { "auto.create.topics.enable": true, "num.partitions": 8 }));
