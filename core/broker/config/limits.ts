@@ -16,6 +16,7 @@ import { brokerListeners } from "../../platform/config/broker/listeners.ts";
 import { shareOf } from "../../platform/config/broker/machine_brokers.ts";
 import type { Configuration } from "./configuration.ts";
 import { listenerBetweenBrokers } from "../auth/inter_broker_security.ts";
+import { plainAddress } from "../../platform/security/acl/address.ts";
 import { isLoopback } from "../../platform/base/ip_network.ts";
 
 /** The maximum number of connections if `max.connections` is not set. */
@@ -118,7 +119,7 @@ export class BrokerLimits implements ServerLimits {
   connectionsPerHostMax(host: string): number {
     const config = this.#config();
     const override = hostCounts(config["max.connections.per.ip.overrides"])
-      .get(host);
+      .get(plainAddress(host));
     if (override !== undefined) return shareOf(override, config);
     const count = config["max.connections.per.ip"];
     if (count !== INT_MAX) return count;
@@ -134,7 +135,8 @@ function hostCounts(text: string): Map<string, number> {
     if (separator < 1) continue;
     const count = Number(item.slice(separator + 1));
     if (Number.isInteger(count)) {
-      counts.set(item.slice(0, separator).trim(), count);
+      const host = item.slice(0, separator).trim().replace(/^\[|\]$/g, "");
+      counts.set(plainAddress(host), count);
     }
   }
   return counts;

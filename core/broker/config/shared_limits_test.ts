@@ -41,3 +41,18 @@ Deno.test("what is unlimited for a machine is unlimited for its brokers", () => 
   });
   deepEqual(four, one);
 });
+
+Deno.test("the connection limit of an address applies however the address is written", () => {
+  const limits = new BrokerLimits(
+    configured({
+      "max.connections.per.ip.overrides":
+        "[::1]:5,2001:DB8:0:0:0:0:0:1:6,::ffff:10.0.0.7:7",
+    }),
+  );
+  deepEqual(
+    ["::1", "2001:db8::1", "10.0.0.7"].map((host) =>
+      limits.connectionsPerHostMax(host)
+    ),
+    [5, 6, 7],
+  );
+});

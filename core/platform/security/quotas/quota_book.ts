@@ -7,6 +7,8 @@
 //
 // Source: Kafka documentation, "Quota Configuration"; KIP-55.
 
+import { plainAddress } from "../acl/address.ts";
+
 /** The kinds of quota. */
 export type QuotaKey =
   | "producer_byte_rate"
@@ -50,8 +52,10 @@ export class QuotaBook {
         : String(Number(text) / brokerCount),
     ];
     for (const { entity, config } of entries) {
+      // A removed quota leaves an empty entry, which must not hide another spelling of its address.
+      if (config.size === 0) continue;
       this.#limits.set(
-        nameOf(entity),
+        nameOf(entity.ip ? { ip: plainAddress(entity.ip) } : entity),
         brokerCount === 1 ? config : new Map([...config].map(shareOf)),
       );
       for (const key of config.keys()) this.#keys.add(key);
@@ -83,7 +87,10 @@ export class QuotaBook {
   ofAddress(key: QuotaKey, ip: string): Quota | null {
     if (!this.has(key)) return null;
     const bucket = nameOf({ ip });
-    return this.#first(key, [[{ ip }, bucket], [{ ip: null }, bucket]]);
+    return this.#first(key, [[{ ip: plainAddress(ip) }, bucket], [
+      { ip: null },
+      bucket,
+    ]]);
   }
 
   #first(

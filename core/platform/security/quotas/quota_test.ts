@@ -151,3 +151,20 @@ Deno.test("the metrics of a client expire an hour after its last request", () =>
   nowMs = 3_600_000;
   deepEqual(users(), ["active"]);
 });
+
+Deno.test("the quota of an address applies however the address is written", () => {
+  const key = "connection_creation_rate";
+  for (
+    const [ip, peer] of [["::ffff:10.0.0.7", "10.0.0.7"], [
+      "2001:DB8:0:0:0:0:0:1",
+      "2001:db8::1",
+    ]]
+  ) {
+    const book = new QuotaBook([{
+      entity: { ip },
+      config: new Map([[key, "5"]]),
+    }, { entity: { ip: peer }, config: new Map() }]);
+    equal(book.ofAddress(key, peer)?.limit, 5);
+    equal(book.ofAddress(key, "10.0.0.8"), null);
+  }
+});
