@@ -5,7 +5,7 @@ import type { Admin } from "../../core/client/admin.ts";
 import { REPLICAS_PER_BROKER_MAX } from "./_partition_plan.ts";
 
 /** The current distribution of replicas in a cluster. */
-interface ReplicaCounts {
+export interface ReplicaCounts {
   readonly brokerCount: number;
   /** Mean of all brokers, rounded up. */
   readonly perBroker: number;

@@ -125,6 +125,10 @@ export default command({
           // Added partitions cannot be removed, so an impossible factor must fail first.
           await planFactor(admin, names, factor);
         }
+        // Counted first, because a mutation quota throttles the requests after the change.
+        const perBroker = flags.partitions === undefined
+          ? null
+          : await replicasWith(admin, names, flags.partitions);
         const items = await alter(admin, names, {
           changes,
           partitionCount: flags.partitions,
@@ -139,15 +143,8 @@ export default command({
           });
           for (const item of rest) item.error = errors.get(item.name) ?? null;
         }
-        const altered = items.filter(({ error }) => error === null);
-        const perBroker = flags.partitions === undefined
-          ? null
-          : await replicasWith(
-            admin,
-            altered.map(({ name }) => name),
-            flags.partitions,
-          );
-        return { items, perBroker };
+        const isAltered = items.some(({ error }) => error === null);
+        return { items, perBroker: isAltered ? perBroker : null };
       },
     );
     await printRows(context.out, flags.output, {
@@ -202,7 +199,7 @@ async function alter(
   return names.map((name) => ({ name, error: errors.get(name) ?? null }));
 }
 
-/** Replicas per broker once these topics have the new partition count; `null` if none was altered. */
+/** Replicas per broker once these topics have the new partition count; `null` if there are none. */
 async function replicasWith(
   admin: Admin,
   names: readonly string[],

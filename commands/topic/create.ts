@@ -17,7 +17,11 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { configItems } from "../shared/config_items.ts";
-import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
+import {
+  type ReplicaCounts,
+  replicaCounts,
+  warnOfReplicas,
+} from "./_replica_counts.ts";
 
 export default command({
   args: [{
@@ -88,10 +92,12 @@ export default command({
       context,
       flags,
       async (admin) => {
+        // Counted first, because a mutation quota throttles the requests after the change.
+        const before = await replicaCounts(admin);
         const created = await admin.createTopics(topics, {
           validateOnly: flags["dry-run"],
         });
-        const perBroker = await replicasWith(admin, created);
+        const perBroker = replicasWith(before, created);
         const items = created.map((topic) =>
           flags["if-not-exists"] &&
             topic.error?.errorName === "TOPIC_ALREADY_EXISTS"
@@ -157,20 +163,16 @@ async function withCounts(
 }
 
 /** Replicas per broker with these topics; `null` if none is new or the count is unknown. */
-async function replicasWith(
-  admin: Admin,
+function replicasWith(
+  { brokerCount, perBroker }: ReplicaCounts,
   created: readonly CreatedTopic[],
-): Promise<number | null> {
+): number | null {
   let added = 0;
   const fresh = created.filter(({ error }) => error === null);
   for (const { partitionCount, replicationFactor } of fresh) {
     added += Math.max(0, partitionCount) * Math.max(1, replicationFactor);
   }
   if (added === 0) return null;
-  const { brokerCount, perBroker } = await replicaCounts(
-    admin,
-    new Set(fresh.map(({ name }) => name)),
-  );
   return perBroker + Math.ceil(added / brokerCount);
 }
 

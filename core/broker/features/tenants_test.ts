@@ -499,3 +499,19 @@ Deno.test("a denied ACL is printed only with its error", () =>
     deepEqual([exitCode, stdout], [1, ""]);
     match((await world.kq("alice", `${line} -o json`)).stdout, DENIED);
   }));
+
+Deno.test("a command that exhausts the mutation quota reports its success", () =>
+  withTenants(1, {}, async (world) => {
+    await world.setGrants("alice", tenantGrants("a-"));
+    await world.must("admin", "quota set --user alice mutations=0.1");
+    for (
+      const line of [
+        "topic create a-t --partitions 5",
+        "topic alter a-t --partitions 10",
+        "topic delete a-t --yes",
+      ]
+    ) {
+      await world.settle(60_000);
+      await world.must("alice", line);
+    }
+  }));
