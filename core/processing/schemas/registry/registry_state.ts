@@ -52,10 +52,16 @@ export class RegistryState {
   /** The texts of the keys that have no tombstone, by `meaningOf`. */
   readonly #keyTexts = new Map<string, string[]>();
   #versionBytes = 0;
+  #configBytes = 0;
 
   /** An estimate of the memory that the versions and settings hold. */
   get sizeBytes(): number {
-    return this.#versionBytes + heapBytesOf([...this.configs]);
+    return this.#versionBytes + this.#configBytes;
+  }
+
+  #configBytesOf(subject: string | null): number {
+    const config = this.configs.get(subject);
+    return config === undefined ? 0 : heapBytesOf([subject, config]);
   }
 
   get contexts(): string[] {
@@ -217,8 +223,10 @@ export class RegistryState {
         else this.declaredContexts.add(String(key.context));
         break;
       case "CONFIG":
+        this.#configBytes -= this.#configBytesOf(subject);
         if (value === null) this.configs.delete(subject);
         else this.configs.set(subject, value);
+        this.#configBytes += this.#configBytesOf(subject);
         break;
       case "MODE":
         if (value === null) this.modes.delete(subject);
