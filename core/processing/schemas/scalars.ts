@@ -28,7 +28,7 @@ function scalarText(value: unknown): string {
   return value instanceof ExactNumber ? value.text : String(value);
 }
 
-function isNumber(value: unknown): boolean {
+export function isNumber(value: unknown): boolean {
   return typeof value === "number" || typeof value === "bigint" ||
     value instanceof ExactNumber;
 }
@@ -76,7 +76,20 @@ export function toDouble(value: unknown, style: JsonStyle): number {
   const isAccepted = isNumber(value) || style === "sql" ||
     NOT_FINITE.includes(value as string);
   if (!isAccepted) throw mismatch("a number", value);
-  return Number(scalarText(value));
+  const double = Number(scalarText(value));
+  if (value instanceof ExactNumber && !Number.isFinite(double)) {
+    throw mismatch("a number in the range of double", value);
+  }
+  return double;
+}
+
+/** A 32-bit float may lose digits, but a finite number must not become infinite. */
+export function toFloat(value: unknown, style: JsonStyle): number {
+  const double = toDouble(value, style);
+  if (Number.isFinite(double) && !Number.isFinite(Math.fround(double))) {
+    throw mismatch("a number in the range of float", value);
+  }
+  return double;
 }
 
 export function toBoolean(value: unknown, style: JsonStyle): boolean {
@@ -128,13 +141,14 @@ export function memberLookup(
 
 /** The JSON of a double. JSON has no NaN or infinity, so those are strings. */
 export function doubleJson(value: number, style: JsonStyle): string {
+  if (Object.is(value, -0)) return "-0.0";
   const text = style === "sql" ? doubleText(value) : String(value);
   return Number.isFinite(value) ? text : `"${text}"`;
 }
 
 /** The JSON of a 32-bit float: `0.1`, where a double would print `0.10000000149011612`. */
 export function floatJson(value: number, style: JsonStyle): string {
-  if (style === "sql" || !Number.isFinite(value)) {
+  if (style === "sql" || value === 0 || !Number.isFinite(value)) {
     return doubleJson(value, style);
   }
   for (let digits = 6; digits < 9; digits++) {

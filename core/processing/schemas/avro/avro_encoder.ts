@@ -3,14 +3,17 @@
 
 import { encodeLatin1 } from "../../../platform/base/bytes.ts";
 import { SchemaMismatchError, shortened, within } from "../errors.ts";
-import { isJsonMap, type JsonMap } from "../exact_json.ts";
+import { ExactNumber, isJsonMap, type JsonMap } from "../exact_json.ts";
 import { VALUE_DEPTH_MAX } from "../limits.ts";
 import {
+  floatJson,
+  isNumber,
   memberLookup,
   mismatch,
   toBoolean,
   toBytes,
   toDouble,
+  toFloat,
   toInteger,
   toText,
 } from "../scalars.ts";
@@ -78,10 +81,13 @@ export class AvroEncoder {
       case "long":
         return integerOf(type, value, form);
       case "float":
+        return form === "default"
+          ? toDouble(value, style)
+          : toFloat(value, style);
       case "double":
         return toDouble(value, style);
       case "string":
-        return toText(value, style);
+        return wellFormed(toText(value, style), form);
       case "bytes":
       case "fixed":
         return Buffer.from(bytesOf(type, value, form));
@@ -101,7 +107,10 @@ export class AvroEncoder {
         return Object.fromEntries(
           (value instanceof Map ? [...value] : Object.entries(value)).map((
             [key, item],
-          ) => [key, this.#member(key, type.valuesType, item, form, depth)]),
+          ) => [
+            wellFormed(String(key), form),
+            this.#member(key, type.valuesType, item, form, depth),
+          ]),
         );
       case "record":
         if (!isJsonMap(value)) throw mismatch(`a record ${type.name}`, value);
@@ -174,7 +183,7 @@ export class AvroEncoder {
     const branches = type.types.filter((branch) => kindOf(branch) !== "null");
     const bare = branches.map((branch) => [branch, value] as const)
       // "12" is a string, if the union has strings and numbers.
-      .sort(([a], [b]) => rank(a, value) - rank(b, value));
+      .sort(([a], [b]) => rank(a, value, form) - rank(b, value, form));
     const labeled = form === "default" ? [] : labeledBranches(branches, value);
     // The order in which the decoder's own output is never ambiguous.
     const attempts = isLabeledUnion(type)
@@ -209,7 +218,29 @@ export class AvroEncoder {
   }
 }
 
-function rank(branch: AvroType, value: unknown): number {
+/** avsc writes an unpaired surrogate as invalid UTF-8. SQL replaces it, as in its other formats. */
+function wellFormed(text: string, form: Form): string {
+  if (text.isWellFormed()) return text;
+  if (form !== "plain") return text.toWellFormed();
+  throw mismatch("a string without unpaired surrogates", text);
+}
+
+/** Branches that may round a number come last, and float after double. */
+function numberRank(branch: AvroType, value: unknown): number {
+  const kind = kindOf(branch);
+  if (kind !== "float" && kind !== "double") return 0;
+  const text = value instanceof ExactNumber ? value.text : String(value);
+  const double = Number(text);
+  // A double holds any 15 digits.
+  const fitsDouble = typeof value === "number" || text.length <= 15;
+  if (kind === "double") return fitsDouble ? 0 : 1;
+  const printed = Number(floatJson(Math.fround(double), "plain"));
+  return fitsDouble && printed === double || !Number.isFinite(double) ? 0 : 2;
+}
+
+/** The branches of a union are tried from the lowest rank. */
+function rank(branch: AvroType, value: unknown, form: Form): number {
+  if (form === "plain" && isNumber(value)) return numberRank(branch, value);
   return typeof value === "string" && kindOf(branch) !== "string" &&
       kindOf(branch) !== "enum"
     ? 1

@@ -22,6 +22,7 @@ import {
   toBytes,
   toDecimal,
   toDouble,
+  toFloat,
   toInteger,
   toText,
   toTwosComplement,
@@ -372,7 +373,8 @@ function valueOfJson(
   if (type === "string") return toText(json, "sql");
   if (type === "bytes") return toBytes(json);
   if (type === "bool") return toBoolean(json, "sql");
-  if (type === "float" || type === "double") return toDouble(json, "sql");
+  if (type === "float") return toFloat(json, "sql");
+  if (type === "double") return toDouble(json, "sql");
   const bits = type.endsWith("64") ? 64 : 32;
   const integer = toInteger(json, {
     name: type,
