@@ -6,6 +6,7 @@ import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { exactJsonText, isJsonMap, jsonShape } from "../exact_json.ts";
 import libraries from "../libraries.cjs";
 import {
+  type CodecOptions,
   type Incompatibility,
   type ParseOptions,
   parseSchemaJson,
@@ -89,8 +90,9 @@ export class JsonSchema implements Schema {
     return ajv.compile(bare(this.json));
   }
 
-  decoder(): (payload: Uint8Array) => string {
-    return decodeUtf8;
+  decoder({ style }: CodecOptions): (payload: Uint8Array) => string {
+    // SQL checks the text while it reads the columns.
+    return style === "sql" ? decodeUtf8 : decodeJson;
   }
 
   encoder(): (value: unknown) => Uint8Array {
@@ -144,6 +146,17 @@ export class JsonSchema implements Schema {
   normalForm(): string {
     return exactJsonText(this.json, true);
   }
+}
+
+/** @throws {SchemaMismatchError} For other text, such as the rest of a binary key that begins like a schema id. */
+function decodeJson(payload: Uint8Array): string {
+  const text = decodeUtf8(payload);
+  try {
+    JSON.parse(text);
+  } catch {
+    throw new SchemaMismatchError("it is not valid JSON");
+  }
+  return text;
 }
 
 /** @throws {SchemaMismatchError} With the path of the first invalid field. */
