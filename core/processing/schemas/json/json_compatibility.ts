@@ -51,6 +51,9 @@ const READ_WHOLE = new Set([
   "dependencies",
   "dependentRequired",
 ]);
+/** Common keywords beside a `$ref` that restrict no value. */
+const ANNOTATION =
+  /^(\$(ref|schema|id|defs|comment)|definitions|title|description|default|examples)$/;
 const ANYTHING: JsonMap = {};
 
 export function jsonIncompatibilities(
@@ -59,7 +62,17 @@ export function jsonIncompatibilities(
 ): Incompatibility[] {
   const targets = new Map([...refTargets(reader), ...refTargets(writer)]);
   const steps = new Map<unknown, number>();
+  const siblings = refSiblings(targets.keys());
   return new Comparisons<unknown>((read, written, nested) => {
+    if (siblings.has(read)) {
+      return [targets.get(read), siblings.get(read)].flatMap((part) =>
+        nested.of(part, written)
+      );
+    }
+    if (siblings.has(written)) {
+      if (targets.has(read)) return nested.of(targets.get(read), written);
+      if (nested.of(read, siblings.get(written)).length === 0) return [];
+    }
     if (targets.has(read) || targets.has(written)) {
       return nested.of(
         targets.get(read) ?? read,
@@ -83,6 +96,20 @@ export function jsonIncompatibilities(
       nested,
     );
   }).of(reader.json, writer.json);
+}
+
+/** The other keywords of each subschema with a `$ref`. They apply in addition to its target. */
+function refSiblings(schemas: Iterable<unknown>): Map<unknown, JsonMap> {
+  const siblings = new Map<unknown, JsonMap>();
+  for (const schema of schemas) {
+    const entries = Object.entries(schema as JsonMap).filter(([keyword]) =>
+      !ANNOTATION.test(keyword)
+    );
+    if (entries.length === 0) continue;
+    // `allOf` takes the place of `$ref` as one of the `APPLICATORS`.
+    siblings.set(schema, { allOf: [], ...Object.fromEntries(entries) });
+  }
+  return siblings;
 }
 
 /** What comparing a subschema costs, without the subschemas inside it. */
@@ -119,7 +146,7 @@ function compare(
     ...compareConditions(reader, writer, nested),
   ];
   if (
-    own.length > 0 &&
+    (own.length > 0 || read !== undefined) &&
     listOf(writer.allOf)?.some((part) => nested.of(reader, part).length === 0)
   ) return [];
   if (written !== undefined && own.length > 0) {
@@ -179,6 +206,11 @@ function compareValues(reader: JsonMap, writer: JsonMap): Incompatibility[] {
       differs(name) && !(Number(writer[name]) <= Number(reader[name]))
     ),
     ...UNANALYZED.filter(differs),
+    // The default of `minContains` is 1.
+    ..."contains" in reader && !("minContains" in reader) &&
+        writer.minContains === 0
+      ? ["minContains"]
+      : [],
     ...reader.uniqueItems === true && writer.uniqueItems !== true
       ? ["uniqueItems"]
       : [],
@@ -245,7 +277,7 @@ function compareItems(
   );
 }
 
-/** Compares `not` and the dependencies between properties. */
+/** Compares `not`, conditions with a `$ref`, and the dependencies between properties. */
 function compareConditions(
   reader: JsonMap,
   writer: JsonMap,
@@ -264,9 +296,21 @@ function compareConditions(
             .length > 0;
       })
     );
-  return [...excludesMore ? ["not"] : [], ...dependencies].flatMap(
-    constraintAdded,
+  // The same text may refer to a definition that has changed.
+  const redefined = ["contains", "propertyNames", "if", "then", "else"].filter(
+    (keyword) => {
+      const [read, written] = [reader[keyword], writer[keyword]];
+      if (read === undefined) return false;
+      const text = exactJsonText(read, true);
+      return text.includes('"$ref"') && text === exactJsonText(written, true) &&
+        (nested.of(read, written).length > 0 ||
+          keyword === "if" && nested.of(written, read).length > 0);
+    },
   );
+  return [...excludesMore ? ["not"] : [], ...dependencies, ...redefined]
+    .flatMap(
+      constraintAdded,
+    );
 }
 
 /**

@@ -74,3 +74,37 @@ Deno.test("validation and compatibility follow every form of $ref", () => {
     equal(form("string").incompatibilities(integer)[0]?.path, "p", `${form}`);
   }
 });
+
+Deno.test("compatibility finds constraints beside and behind a $ref, and implied ones", () => {
+  const $schema = "https://json-schema.org/draft/2020-12/schema";
+  const $ref = "#/$defs/x";
+  const $defs = { x: { type: "number" } };
+  const oneOf = [{ type: "string" }, { type: "null" }];
+  const cases: [wide: object, narrow: object][] = [
+    [{ $ref }, { $ref, minimum: 2 }],
+    [{ $ref, minimum: 1 }, { $ref, minimum: 2 }],
+    [{ type: "number" }, { $ref, minimum: 2 }],
+    [{ contains: { $ref } }, {
+      contains: { $ref },
+      $defs: { x: { type: "integer" } },
+    }],
+    [{ allOf: [{ oneOf }] }, { allOf: [{ oneOf: oneOf.slice(1) }] }],
+  ];
+  const accepts = (reader: object, writer: object) =>
+    parse({ $schema, $defs, ...reader }).incompatibilities(
+      parse({ $schema, $defs, ...writer }),
+    ).length === 0;
+  for (const [wide, narrow] of cases) {
+    deepEqual(
+      [
+        accepts(wide, wide),
+        accepts(narrow, narrow),
+        accepts(wide, narrow),
+        accepts(narrow, wide),
+      ],
+      [true, true, true, false],
+      JSON.stringify(narrow),
+    );
+  }
+  equal(accepts({ contains: {} }, { contains: {}, minContains: 0 }), false);
+});
