@@ -81,6 +81,8 @@ const CALLS: readonly (readonly [expression: string, result: string])[] = [
   ["REGEXP_REPLACE('a.b axb a.b', '\\Qa.b\\E\\z', '-')", "a.b axb -"],
   ["MASK('Bob 42!')", "Xxx-nn-"],
   ["MASK('Bob 42', '*', NULL, '#')", "*ob-##"],
+  ["MASK_LEFT('😀ab', 1)", "-ab"],
+  ["MASK_KEEP_RIGHT('ab😀', 1)", "xx😀"],
   ["MASK_LEFT('secret', 3)", "xxxret"],
   ["MASK_RIGHT('secret', 3)", "secxxx"],
   ["MASK_KEEP_LEFT('secret', 2)", "sexxxx"],

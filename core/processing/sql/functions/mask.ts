@@ -47,7 +47,11 @@ function partly(
       if (count < 0) {
         throw new Error("a number of characters is not below zero");
       }
-      const at = place(text.length, Math.min(count, text.length));
+      const characters = [...text];
+      const { length } = characters;
+      const at =
+        characters.slice(0, place(length, Math.min(count, length))).join("")
+          .length;
       const [first, second] = [text.slice(0, at), text.slice(at)];
       return isFirst
         ? maskAll(first, masks) + second
