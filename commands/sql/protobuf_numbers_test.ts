@@ -36,3 +36,23 @@ Deno.test("INSERT keeps the numbers and encodings of a topic's fields", () =>
     );
     equal(await kq("consume t --until-end -f %v{hex}"), "0000000002000803");
   }));
+
+Deno.test("CREATE AS SELECT does not renumber the fields of an existing topic", () =>
+  withTerminal(async (kq) => {
+    await kq("topic create s t -p 1");
+    await kq("produce s", '{"a":1,"b":2,"c":3}\n');
+    const copy = (columns: string): Promise<string> =>
+      kq(
+        "sql --until-end",
+        `create stream u with (kafka_topic='t', value_format='protobuf') as select ${columns} from s;`,
+      );
+    await copy("a");
+    await copy("a, b");
+    await rejects(copy("b, a"), /B would change from number 2 to 1/);
+    await rejects(copy("a, c"), /C would take number 2 of field B/);
+    await kq(
+      "schema register t-value - --type PROTOBUF",
+      `syntax = "proto3"; message ConnectDefault1 { int64 renamed = 1; int64 B = 2; }`,
+    );
+    await copy("a, b");
+  }));

@@ -199,6 +199,9 @@ export class Schemas {
           `the columns do not fit the latest schema of ${schemas.subject}: ${conflict}; declare the columns of its message (KEY_ or VALUE_SCHEMA_FULL_NAME selects one), or register a version that has these columns`,
         );
       }
+      if (isQueried) {
+        await this.#checkSink(schemas.subject, columns, language, options);
+      }
       const json = {
         ...kind === "AVRO" ? {} : { schemaType: kind },
         schema: text,
@@ -208,6 +211,38 @@ export class Schemas {
       this.store.add(null, schema);
     }
     return { ...side, schemas: { ...schemas, writeId: schema.id } };
+  }
+
+  /**
+   * An earlier version with all the columns is enough, so that a running query survives a later one.
+   *
+   * @throws {SqlError} If the readers of a subject would misread a query's results.
+   */
+  async #checkSink(
+    subject: string,
+    columns: readonly Field[],
+    language: SchemaLanguage,
+    options: SchemaOptions,
+  ): Promise<void> {
+    if (language.conflict === undefined) return;
+    const registry = await this.registry();
+    const text = language.schemaOf(columns, options);
+    let latestConflict: string | null = null;
+    for (const id of (await registry.ids(subject)).toReversed()) {
+      const known = await schemaById(registry, id, subject);
+      if (known === null || known.kind !== language.kind) continue;
+      if (known.text === text) return;
+      const conflict = language.conflict(known, text, options);
+      if (
+        conflict === null &&
+        (latestConflict === null || holds(known, columns, language, options))
+      ) return;
+      latestConflict ??= conflict;
+    }
+    if (latestConflict === null) return;
+    throw new SqlError(
+      `the columns do not fit the latest schema of ${subject}: ${latestConflict}; select them in the order of its fields, set KEY_ or VALUE_SCHEMA_ID, or use another topic`,
+    );
   }
 
   /** @throws {SqlError} If an id that a statement names no longer has the schema that it had then. */
