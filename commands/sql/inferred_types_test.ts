@@ -173,6 +173,7 @@ Deno.test("a query that stops early counts each skipped record once", async () =
       stderr.match(/\d+ records? did not fit/g)?.join(),
       "1 record did not fit",
     );
+    match(stderr, /incomplete: 1 record was skipped/);
   }
 });
 

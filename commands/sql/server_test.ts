@@ -252,3 +252,20 @@ Deno.test("over TLS, each user has the permissions that the cluster grants", () 
       equal(exitCode, ExitCode.REFUSED, `${text}: ${stderr}`);
     }
   }));
+
+Deno.test("a pull query reports skipped records to kq sql", () =>
+  withScene([], async ({ broker, serve }) => {
+    const client = await serve();
+    await client.run(
+      "CREATE STREAM t (n INT) WITH (kafka_topic='t', value_format='JSON', partitions=1);",
+    );
+    await broker.kq(["produce", "t"], { stdin: 'oops\n{"n":1}\n' });
+    const query = "SELECT n FROM t;";
+    const words = ["sql", query, client.url, "-o", "csv"];
+    const { exitCode, stdout, stderr } = await runCommand(words);
+    equal(exitCode, 1);
+    equal(stdout, "N\n1\n");
+    match(stderr, /incomplete: 1 record was skipped/);
+    equal((await runCommand([...words, "--allow-partial"])).exitCode, 0);
+    equal(String(await client.rows(query)), "1");
+  }));

@@ -44,7 +44,7 @@ const MESSAGES: [query: string, exitCode: number, stderr: RegExp][] = [
     2,
     /AS OF needs record timestamps/,
   ],
-  [`select n from compacted ${asOf(2)}`, 0, /compacted is compacted/],
+  [`select n from compacted ${asOf(2)}`, 1, /compacted is compacted/],
   ["create stream twice as select * from t", 0, /3 records to TWICE\n$/],
   ["create stream twice as select * from t", 0, /TWICE already has records/],
 ];

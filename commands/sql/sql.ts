@@ -114,6 +114,10 @@ const FLAGS = {
     of: ["read_uncommitted", "read_committed"],
     doc: "Whether to read records of open and aborted transactions",
   },
+  "allow-partial": {
+    kind: "switch",
+    doc: "Exit with 0 even if a result is incomplete",
+  },
   ...connectionFlags,
 } as const;
 
@@ -175,11 +179,13 @@ export default withBackupSource(command({
             cluster: localCluster(own, flags),
             hasEnd,
             analyzes: flags.analyze,
+            allowsPartial: flags["allow-partial"],
             isShell: script === null,
             addFunctions,
           })
           : new RemoteBackend(own, {
             screen,
+            allowsPartial: flags["allow-partial"],
             url: serverUrl(own, flags, server),
             asker: async () => httpAsker(own, await clientConfig(own, flags)),
           }),

@@ -46,7 +46,11 @@ Deno.test("a query over an undeclared topic", () =>
       '{"id":3,"to":null,"km":"x","stops":null}',
       "no json",
     ]);
-    const guessed = await rowsOf(broker, "select id from trips");
+    const guessed = await rowsOf(
+      broker,
+      "select id from trips",
+      "--allow-partial",
+    );
     equal(guessed.rows.length, 3);
     match(guessed.stderr, /1 record did not fit/);
     const declared =
@@ -55,6 +59,7 @@ Deno.test("a query over an undeclared topic", () =>
     const { rows, stderr } = await rowsOf(
       broker,
       `${declared} select id, km from t`,
+      "--allow-partial",
     );
     deepEqual(rows, ['{"ID":9007199254740993,"KM":12.5}', '{"ID":2,"KM":3.0}']);
     match(stderr, /2 records did not fit the columns.*Trips:0 offset 3/);

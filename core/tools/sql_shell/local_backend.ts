@@ -2,6 +2,9 @@
 // and files, and those that write.
 
 import type { CommandContext } from "../cli/command.ts";
+import { ExitCode } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import type { Row } from "../../processing/values/sql_type.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { awaitAssertion } from "../../processing/sql/cluster/assertions.ts";
 import {
@@ -16,7 +19,10 @@ import {
   describeListing,
   showListing,
 } from "../../processing/sql/engine/listings.ts";
-import { faultLines } from "../../processing/sql/engine/misfits.ts";
+import {
+  faultLines,
+  skippedRecords,
+} from "../../processing/sql/engine/misfits.ts";
 import { StepTimes } from "../../processing/sql/engine/step_times.ts";
 import { printedLines } from "../../processing/sql/input/print_topic.ts";
 import { sourcesOf } from "../../processing/sql/plan/query_plan.ts";
@@ -46,6 +52,7 @@ interface LocalOptions {
   /** Whether input is bounded; `null` if each query decides by EMIT CHANGES. */
   readonly hasEnd: boolean | null;
   readonly analyzes: boolean;
+  readonly allowsPartial: boolean;
   readonly isShell: boolean;
   readonly addFunctions: (surroundings: Surroundings) => Surroundings;
 }
@@ -101,16 +108,19 @@ export class LocalBackend implements Backend {
   }
 
   run(statement: Statement): Promise<void> {
-    const { cluster, screen } = this.#options;
+    const { cluster, screen, allowsPartial } = this.#options;
     // An incomplete Parquet file would look like a complete one, and may replace one.
     return (statement.kind === "select" || statement.kind === "print") &&
         screen.output !== "parquet"
-      ? cluster.skipped.allowDuring(() => this.#run(statement))
+      ? cluster.skipped.allowDuring(() => this.#run(statement), allowsPartial)
       : this.#run(statement);
   }
 
   async #run(statement: Statement): Promise<void> {
-    const { screen, analyzes } = this.#options;
+    const { screen, analyzes, cluster } = this.#options;
+    // What persistent queries have skipped so far does not count for this statement.
+    this.#report();
+    cluster.skipped.compactedTopics.clear();
     try {
       const isComplete = await this.#inputs.prepare(
         statement,
@@ -118,10 +128,32 @@ export class LocalBackend implements Backend {
         analyzes ? undefined : screen,
       );
       if (!isComplete) await this.#respond(statement);
+      if ("query" in statement && this.#inputs.isBounded(statement.query)) {
+        this.#checkComplete();
+      }
     } finally {
       await this.#context.out.flush();
       this.#report();
     }
+  }
+
+  /** @throws {ExitError} If records are missing from the result of the current statement. */
+  #checkComplete(): void {
+    const { allowsPartial, cluster } = this.#options;
+    if (allowsPartial) return;
+    const { surroundings, catalog } = this.#inputs;
+    const message = cluster.skipped.compactedTopics.size > 0
+      ? "the result may be incomplete: AS OF read a compacted topic; --allow-partial accepts that"
+      : skippedRecords(surroundings.misfits.count, catalog.settingTexts);
+    if (message !== null) throw new ExitError(ExitCode.FAILED, message);
+  }
+
+  /** Fails before an incomplete Parquet file is kept. Other outputs print all their rows first. */
+  async *#checked(
+    rows: AsyncIterable<readonly Row[]>,
+  ): AsyncGenerator<readonly Row[]> {
+    yield* rows;
+    if (this.#options.screen.output === "parquet") this.#checkComplete();
   }
 
   async #respond(statement: Statement): Promise<void> {
@@ -200,7 +232,7 @@ export class LocalBackend implements Backend {
       : undefined;
     if (inputs.isBounded(query)) {
       const bounded = inputs.bounded(query, times);
-      const rows = boundedRows(bounded, inputs);
+      const rows = this.#checked(boundedRows(bounded, inputs));
       await screen.rows(bounded.columns, times?.computing(rows) ?? rows);
     } else {
       const plan = inputs.plan(query);

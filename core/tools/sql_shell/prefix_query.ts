@@ -16,7 +16,7 @@ import {
   withOwnCounts,
 } from "../../processing/sql/engine/apply.ts";
 import type { Catalog } from "../../processing/sql/engine/catalog.ts";
-import { faultLines } from "../../processing/sql/engine/misfits.ts";
+import { addCounts } from "../../processing/sql/engine/misfits.ts";
 import { RecordError } from "../../processing/sql/formats/format.ts";
 import { openArrivals } from "../../processing/sql/input/arrivals.ts";
 import { createStatement } from "../../processing/sql/input/infer_columns.ts";
@@ -76,13 +76,16 @@ export async function runOnPrefix(
           .then((file) => ({ ...file, open: file.openPrefix! }))
         : await topicInput(from, span, prefix, inputs);
       if (!prefix.isFull) return null;
-      const result = await run(query, input, span, inputs);
+      // An attempt that is discarded must not count its skipped records.
+      const surroundings = withOwnCounts(inputs.surroundings);
+      const result = await run(query, input, span, inputs, surroundings);
       if (result === null) return null;
       if (result.rows.length !== query.limit) continue;
       const note =
         `${from.name}: columns were inferred from the first ${prefix.recordCount} ` +
         "records, which satisfy the LIMIT; later records may add columns or widen types";
-      return { ...result, notes: [...input.notes, note, ...result.notes] };
+      addCounts(inputs.surroundings, surroundings);
+      return { ...result, notes: [...input.notes, note] };
     } catch (error) {
       // Later records may bring a missing column. A real error recurs on the whole source.
       if (!(error instanceof SqlError || error instanceof RecordError)) {
@@ -143,11 +146,9 @@ async function run(
   query: Query,
   { source, hasMetadata, open }: PrefixInput,
   span: Span,
-  inputs: Environment,
-): Promise<PrefixResult | null> {
-  const { context, catalog, schemas } = inputs;
-  // An attempt that is discarded must not count its skipped records.
-  const surroundings = withOwnCounts(inputs.surroundings);
+  { context, catalog, schemas }: Environment,
+  surroundings: Surroundings,
+): Promise<Omit<PrefixResult, "notes"> | null> {
   const bounded = new BoundedQuery(query, {
     scope: scopeOf(catalog, surroundings),
     aggregates: surroundings.aggregates,
@@ -175,6 +176,5 @@ async function run(
   return {
     columns: bounded.columns,
     rows: lists.flat(),
-    notes: faultLines(surroundings),
   };
 }

@@ -22,6 +22,7 @@ import type { Backend } from "./session.ts";
 
 interface RemoteOptions {
   readonly screen: SqlScreen;
+  readonly allowsPartial: boolean;
   readonly url: URL;
   asker(): Promise<AskHttp>;
 }
@@ -112,7 +113,7 @@ export class RemoteBackend implements Backend {
       warning?: string;
     } | null;
     if (head?.columnNames === undefined) throw this.#foreign();
-    const warning = head.warning && printable(head.warning);
+    let warning = head.warning && printable(head.warning);
     if (warning && !hasEnd) this.#context.note(warning);
     // Times arrive as text.
     const types = head.columnTypes.map((text) =>
@@ -129,8 +130,13 @@ export class RemoteBackend implements Backend {
       )
     );
     const serde = rowSerde(types);
-    const rowOf = (line: string) => {
-      if (line.startsWith("[")) return serde.decode(encodeUtf8(line), "");
+    const rowsOf = (line: string) => {
+      if (line.startsWith("[")) return [serde.decode(encodeUtf8(line), "")];
+      const last = jsonObject(line)?.warning;
+      if (typeof last === "string") {
+        warning ||= printable(last);
+        return [];
+      }
       throw new ExitError(
         ExitCode.FAILED,
         printable(String(jsonObject(line)?.message ?? line)),
@@ -138,8 +144,8 @@ export class RemoteBackend implements Backend {
     };
     async function* rows() {
       try {
-        yield first.map(rowOf);
-        for await (const lines of lists) yield lines.map(rowOf);
+        yield first.flatMap(rowsOf);
+        for await (const lines of lists) yield lines.flatMap(rowsOf);
       } finally {
         await lists.return(null);
       }
@@ -148,7 +154,11 @@ export class RemoteBackend implements Backend {
       head.columnNames.map((name, index) => ({ name, type: types[index] })),
       rows(),
     );
-    if (warning) throw new ExitError(ExitCode.FAILED, warning);
+    if (!warning) return;
+    if (!this.#options.allowsPartial) {
+      throw new ExitError(ExitCode.FAILED, warning);
+    }
+    if (hasEnd) this.#context.note(warning);
   }
 
   async #json(path: string, body: unknown): Promise<JsonObject> {
@@ -170,7 +180,10 @@ export class RemoteBackend implements Backend {
     const response = await (await asker())({
       method: body === null ? "GET" : "POST",
       url: new URL(path, url.href.replace(/\/*$/, "/")),
-      headers: { "content-type": "application/json" },
+      headers: {
+        "content-type": "application/json",
+        "kq-final-warning": "true",
+      },
       body: body === null ? null : JSON.stringify(body),
       signal,
     }).catch((error) => {

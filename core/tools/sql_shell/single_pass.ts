@@ -3,7 +3,6 @@
 // back until both are known to be equal. If they differ, the caller runs the query again.
 
 import type { CommandContext } from "../cli/command.ts";
-import { printable } from "../cli/formats/rows.ts";
 import { BoundedQuery } from "../../processing/sql/batch/bounded_query.ts";
 import { sourcesIn } from "../../processing/sql/batch/sources.ts";
 import type { Table } from "../../processing/sql/batch/table.ts";
@@ -13,7 +12,7 @@ import {
   withOwnCounts,
 } from "../../processing/sql/engine/apply.ts";
 import type { Catalog } from "../../processing/sql/engine/catalog.ts";
-import { faultLines } from "../../processing/sql/engine/misfits.ts";
+import { addCounts } from "../../processing/sql/engine/misfits.ts";
 import { RecordError } from "../../processing/sql/formats/format.ts";
 import { isCsvPath } from "../../processing/sql/input/file_records.ts";
 import { createStatement } from "../../processing/sql/input/infer_columns.ts";
@@ -101,12 +100,7 @@ export async function runInSinglePass(
     if (isConfirmed || !isRetried) throw error;
   } finally {
     held.discard();
-    if (isConfirmed) {
-      await context.out.flush();
-      for (const line of faultLines(surroundings)) {
-        context.note(printable(line));
-      }
-    }
+    if (isConfirmed) addCounts(inputs.surroundings, surroundings);
   }
   return isConfirmed;
 }

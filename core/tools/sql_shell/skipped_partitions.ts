@@ -13,6 +13,8 @@ const nameOf = ({ topic, partition }: TopicPartition) =>
 
 /** The offline partitions of the current statement. */
 export class SkippedPartitions {
+  /** The compacted topics that the statement has read with AS OF. */
+  readonly compactedTopics = new Set<string>();
   /** `null` while no partition may be skipped, as in statements that write to a topic. */
   #names: Set<string> | null;
 
@@ -24,16 +26,19 @@ export class SkippedPartitions {
   /**
    * Runs a statement that may skip partitions.
    *
-   * @throws {ExitError} After the statement, if it skipped any.
+   * @throws {ExitError} After the statement, if it skipped any, unless `allowsPartial`.
    */
-  async allowDuring(statement: () => Promise<void>): Promise<void> {
+  async allowDuring(
+    statement: () => Promise<void>,
+    allowsPartial = false,
+  ): Promise<void> {
     const names = this.#names = new Set<string>();
     try {
       await statement();
     } finally {
       this.#names = null;
     }
-    if (names.size === 0) return;
+    if (names.size === 0 || allowsPartial) return;
     throw new ExitError(ExitCode.FAILED, incompleteResult(names));
   }
 

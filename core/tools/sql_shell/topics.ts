@@ -156,8 +156,8 @@ export class SqlTopics implements UserCluster {
 
   /** Compaction removes the earlier values that AS OF would read. */
   async #warnIfCompacted(topic: string): Promise<void> {
-    if (this.#policyChecked.has(topic)) return;
-    this.#policyChecked.add(topic);
+    const { compactedTopics } = this.skipped;
+    if (this.#policyChecked.has(topic) || compactedTopics.has(topic)) return;
     const described = await this.#lookUp(() =>
       ifAvailable(
         this.admin.describeConfigs([{
@@ -169,6 +169,8 @@ export class SqlTopics implements UserCluster {
     const policy =
       described[0]?.entries.find(({ name }) => name === "cleanup.policy")
         ?.value ?? null;
+    if (policy?.includes("compact")) compactedTopics.add(topic);
+    else this.#policyChecked.add(topic);
     if (policy !== null && !policy.includes("compact")) return;
     const reason = policy === null
       ? `cannot read cleanup.policy of topic ${topic}; if it is compacted,`

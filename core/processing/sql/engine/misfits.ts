@@ -5,6 +5,8 @@ import { RecordError, UnresolvedRecordError } from "../formats/format.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import { SqlError } from "../sql_error.ts";
 
+type Counts = Pick<Scope, "misfits" | "faults" | "drops">;
+
 export interface RecordPlace {
   readonly topic: string;
   readonly partition: number;
@@ -41,9 +43,32 @@ export function leaveOut(
   }
 }
 
+/** Why a bounded result is incomplete; `null` if no record was skipped, or the user has allowed it. */
+export function skippedRecords(
+  count: number,
+  settings: ReadonlyMap<string, string>,
+): string | null {
+  const setting = "ksql.fail.on.deserialization.error";
+  if (count === 0 || settings.get(setting) === "false") return null;
+  return `the result is incomplete: ${count} ${
+    count === 1 ? "record was" : "records were"
+  } skipped; SET '${setting}'='false' allows that`;
+}
+
+/** Adds the counts of an attempt whose rows were used. */
+export function addCounts(total: Counts, own: Counts): void {
+  for (const name of ["misfits", "faults"] as const) {
+    total[name].count += own[name].count;
+    total[name].last = own[name].last ?? total[name].last;
+  }
+  for (const [reason, count] of own.drops ?? []) {
+    total.drops?.set(reason, (total.drops.get(reason) ?? 0) + count);
+  }
+}
+
 /** Human-readable lines on the skipped records and the expressions that became NULL. */
 export function faultLines(
-  { misfits, faults, drops }: Pick<Scope, "misfits" | "faults" | "drops">,
+  { misfits, faults, drops }: Counts,
 ): string[] {
   const line = ({ count, last }: Faults, one: string, many: string) =>
     count === 0 ? [] : [

@@ -2,7 +2,7 @@
 // they come.
 
 import { incompleteResult } from "../cluster/cluster.ts";
-import { faultLines } from "../engine/misfits.ts";
+import { faultLines, skippedRecords } from "../engine/misfits.ts";
 import { planFor } from "../engine/apply.ts";
 import { isRecordQuery } from "../engine/record_query.ts";
 import { openArrivals } from "../input/arrivals.ts";
@@ -248,14 +248,23 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
           ? [texts.join("")]
           : texts;
       }
+      const skipped = isPull
+        ? skippedRecords(scope.misfits.count, catalog.settingTexts)
+        : null;
+      // Only on request: in ksqlDB's protocol, an object after the header is an error.
+      if (
+        skipped !== null && form === "lines" &&
+        call.exchange.header("kq-final-warning") === "true"
+      ) {
+        yield `${JSON.stringify({ warning: skipped })}\n`;
+      }
       yield writer.end(
-        warning !== undefined
-          ? warning
-          : isStored
-          ? null
-          : count === plan.limit
-          ? "Limit Reached"
-          : "Query Completed",
+        warning ?? skipped ??
+          (isStored
+            ? null
+            : count === plan.limit
+            ? "Limit Reached"
+            : "Query Completed"),
       );
     } catch (error) {
       yield writer.failed(requestError(error).entity);
