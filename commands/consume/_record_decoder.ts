@@ -163,7 +163,11 @@ export class RecordDecoder {
     const key = `${id} ${subject}`;
     const untilMs = this.context.host.clock.monotonicMs() + FRESH_MS;
     try {
-      if (schema === null) throw new Error(`the registry has no schema ${id}`);
+      if (schema === null) {
+        throw new Error(
+          `the registry has no schema ${id}, or this user may not read it`,
+        );
+      }
       this.#decoders.set(key, {
         codec: codecOf(parseSchema(schema)),
         untilMs,
