@@ -10,6 +10,7 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, TransactionDescription } from "../../core/client/admin.ts";
+import { isUnsupported } from "../../core/client/client_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
@@ -207,6 +208,9 @@ async function planAbort(
   const transaction = flags["producer-epoch"] === undefined
     ? await lookUp(admin, place, flags)
     : given(place, flags);
+  if (flags["producer-epoch"] !== undefined && !flags.force) {
+    await requireOpen(admin, place, flags);
+  }
   const { producer } = transaction;
   const { currentTransactionStartOffset: startOffset } = producer;
   return {
@@ -255,6 +259,24 @@ async function lookUp(
   );
 }
 
+/**
+ * A broker accepts an abort marker for any producer id, so a wrong id would look like a
+ * success. The check needs Read on the topic, and a broker that describes its producers.
+ */
+async function requireOpen(
+  admin: Admin,
+  place: TopicPartition,
+  flags: IdentityFlags,
+): Promise<void> {
+  try {
+    await lookUp(admin, place, flags);
+  } catch (error) {
+    const isDenied = error instanceof KafkaError &&
+      error.errorName === "TOPIC_AUTHORIZATION_FAILED";
+    if (!isDenied && !isUnsupported(error)) throw error;
+  }
+}
+
 /** A transaction that the caller has fully specified. */
 function given(place: TopicPartition, flags: IdentityFlags): OpenTransaction {
   return {
@@ -278,9 +300,7 @@ async function ownerOf(
   try {
     return (await findOwners(admin, [transaction]))[0].owner;
   } catch (error) {
-    const isOld = error instanceof KafkaError &&
-      error.errorName === "UNSUPPORTED_VERSION";
-    if (isOld) return null;
+    if (isUnsupported(error)) return null;
     throw error;
   }
 }

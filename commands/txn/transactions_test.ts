@@ -398,6 +398,14 @@ Deno.test("txn find-hanging finds what no coordinator will end, and txn abort en
 
     await leaveHanging(scene, { producerId: producerId + 2, ageMs: 0 });
     equal(await found("--topic t"), "", "it is young yet");
+    match(
+      await fails(
+        `txn abort t:0 --producer-id ${producerId + 9} --producer-epoch 0 ` +
+          "--coordinator-epoch 0 --yes",
+        4,
+      ),
+      /no open transaction of producer \d+; open transactions start at/,
+    );
     const identity = `--producer-id ${producerId + 2}`;
     await kq(
       `txn abort --topic t --partition 0 ${identity} --producer-epoch 0 ` +
