@@ -6,7 +6,7 @@ import {
   dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   chosenPartitions,
   electionArguments,
@@ -18,6 +18,7 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
@@ -46,20 +47,46 @@ async function preview(
   context: CommandContext,
   admin: Admin,
   chosen: readonly TopicPartition[] | null,
-): Promise<void> {
+): Promise<number> {
   await requireAlterCluster(admin);
-  const wanted = chosen && new Set(chosen.map(partitionKey));
+  const { nodes } = await admin.describeCluster();
   const topics = await admin.listTopics({ includeInternal: true });
   const described = await admin.describeTopics(topics.map(({ name }) => name));
-  const due = described.flatMap(({ partitions }) => partitions).filter((each) =>
-    (wanted?.has(partitionKey(each)) ?? true) &&
-    each.leader !== each.replicas[0] && each.isr.includes(each.replicas[0])
+  const known = new Map(
+    described.flatMap(({ partitions }) => partitions).map((
+      each,
+    ) => [partitionKey(each), each]),
   );
-  for (const { topic, partition, replicas } of due) {
-    noteDryRun(
-      context,
-      `make broker ${replicas[0]} the leader of ${topic}:${partition}`,
+  const items: { name: string; error: Error | null }[] = [];
+  for (const name of chosen?.map(partitionKey) ?? known.keys()) {
+    const state = known.get(name);
+    if (state === undefined) {
+      const error = new KafkaError(
+        "UNKNOWN_TOPIC_OR_PARTITION",
+        "The partition does not exist, or is hidden from this user.",
+      );
+      items.push({ name, error });
+      continue;
+    }
+    const { topic, partition, leader, isr, replicas: [preferred] } = state;
+    if (leader === preferred) continue;
+    // The last member of an ISR stays in it while it is offline.
+    const canLead = isr.includes(preferred) &&
+      !state.offlineReplicas.includes(preferred) && nodes.some(({ id }) =>
+        id === preferred
+      );
+    if (canLead) {
+      noteDryRun(
+        context,
+        `make broker ${preferred} the leader of ${topic}:${partition}`,
+      );
+    }
+    const error = canLead ? null : new KafkaError(
+      "PREFERRED_LEADER_NOT_AVAILABLE",
+      `Broker ${preferred}, the preferred leader, is offline or not in the ISR.`,
     );
+    items.push({ name, error });
   }
-  if (due.length === 0) context.note("no partition needs an election");
+  if (items.length === 0) context.note("no partition needs an election");
+  return reportItems(context, items);
 }
