@@ -1,6 +1,6 @@
 // kq compact status
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   listingFlags,
@@ -13,9 +13,12 @@ import {
 } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
+import { asError, isUnsupported } from "../../core/client/client_error.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
 import type { PartitionResult } from "../../core/client/leader_calls.ts";
 import {
   errorField,
+  errorText,
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
@@ -60,7 +63,11 @@ export default command({
       if (specs.length === 0) {
         await incompleteIfHidden(context, admin, "topics");
       }
-      const all = servedByKq(await admin.describeCompaction(partitions));
+      const all = await withFollowers(
+        context,
+        admin,
+        servedByKq(await admin.describeCompaction(partitions)),
+      );
       // If no topics were named, show only those that compaction applies to.
       const shown = all.filter(({ value, error }) =>
         flags.uncleanable
@@ -96,6 +103,60 @@ export default command({
     }),
 });
 
+/** Each replica is compacted separately: adds the uncleanable online followers to the leaders' results. */
+async function withFollowers(
+  context: CommandContext,
+  admin: Admin,
+  results: readonly PartitionResult<CompactionDescription>[],
+): Promise<readonly PartitionResult<CompactionDescription>[]> {
+  const cleanable = results.filter(({ value }) =>
+    value?.isCompacted && value.uncleanableReason === null
+  );
+  if (cleanable.length === 0) return results;
+  const keys = new Set(cleanable.map(partitionKey));
+  const topics = await admin.describeTopics([
+    ...new Set(cleanable.map(({ topic }) => topic)),
+  ]);
+  const followers = topics.flatMap(({ partitions }) => partitions)
+    .filter((each) => keys.has(partitionKey(each)))
+    .flatMap(({ topic, partition, leader, replicas, offlineReplicas }) =>
+      replicas.filter((id) => id !== leader && !offlineReplicas.includes(id))
+        .map((brokerId) => ({ topic, partition, brokerId }))
+    );
+  const reasons = new Map<string, string>();
+  for (
+    const [brokerId, own] of Map.groupBy(followers, (each) => each.brokerId)
+  ) {
+    let failure: Error | null = null;
+    try {
+      for (const each of await admin.describeCompaction(own, { brokerId })) {
+        failure ??= each.error;
+        const reason = each.value?.uncleanableReason;
+        if (reason) {
+          reasons.set(
+            partitionKey(each),
+            `on broker ${brokerId}: ${reason}`,
+          );
+        }
+      }
+    } catch (error) {
+      failure = asError(error);
+    }
+    if (failure === null || isUnsupported(failure)) continue;
+    context.note(
+      `warning: cannot check the followers on broker ${brokerId}: ${
+        errorText(failure)
+      }`,
+    );
+  }
+  return results.map((result) => {
+    const uncleanableReason = reasons.get(partitionKey(result));
+    return uncleanableReason === undefined || result.value === null
+      ? result
+      : { ...result, value: { ...result.value, uncleanableReason } };
+  });
+}
+
 async function allTopics(admin: Admin): Promise<TopicSpec[]> {
   const topics = await admin.listTopics({ includeInternal: true });
   return topics.map(({ name }) => ({ topic: name, partitions: null }));
@@ -117,7 +178,7 @@ function rowOf(
     dirtyBytes: value.dirtyBytes,
     lastRun: lastRun === null ? null : new Date(lastRun.endedMs).toISOString(),
     ...runFields(lastRun),
-    reason: value.uncleanableReason,
+    reason: value.uncleanableReason ?? value.delayReason,
   };
 }
 

@@ -64,6 +64,7 @@ function describeOne(
       cleanBytes: range.cleanBytes,
       cleanOffset: range.firstDirtyOffset,
       dirtyBytes: range.dirtyBytes,
+      delayReason: broker.logDirs.cleaner.delayReason(log, range),
     };
   } catch (error) {
     const action = `describe the compaction of ${topic}-${partitionIndex}`;

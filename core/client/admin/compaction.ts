@@ -61,6 +61,8 @@ export interface CompactionDescription {
   readonly lastRun: CompactionOutcome | null;
   /** Why the cleaner skips the partition; `null` if it does not. */
   readonly uncleanableReason: string | null;
+  /** Why closed segments cannot be compacted yet, such as an open transaction; otherwise `null`. */
+  readonly delayReason: string | null;
   /** The request that is queued or in progress; 0 for none. */
   readonly openRequestId: number;
   /** The last request that has ended; 0 for none. */
@@ -206,6 +208,7 @@ function descriptionOf(response: Described): CompactionDescription {
       recordsAfter: response.recordsAfter,
     },
     uncleanableReason: response.uncleanableReason,
+    delayReason: response.delayReason,
     openRequestId: response.openRequestId,
     endedRequestId: response.endedRequestId,
     requestError: errorOfCode(

@@ -45,6 +45,8 @@ export interface DirtyRange {
   readonly isDue: boolean;
   /** Why the offset at which the last run ended is not trusted; `null` if it is. */
   readonly resetReason: string | null;
+  /** What excludes closed segments from the range; `null` if none is excluded. */
+  readonly limitedBy: "lastStableOffset" | "minCompactionLag" | null;
 }
 
 /** Finds the cleanable range of a log. */
@@ -86,6 +88,11 @@ export function dirtyRange(log: CompactedLog, nowMs: number): DirtyRange {
       ((overdueMs > 0 && dirtyBytes > 0) ||
         dirtyRatio > config["min.cleanable.dirty.ratio"]),
     resetReason,
+    limitedBy: limit >= log.segments.active.baseOffset
+      ? null
+      : limit >= log.lastStableOffset
+      ? "lastStableOffset"
+      : "minCompactionLag",
   };
 }
 

@@ -126,6 +126,20 @@ export class LogCleaner {
     return this.#states.get(log) ?? UNTOUCHED;
   }
 
+  /** Why closed segments of a log must wait, however dirty they are; `null` if none must. */
+  delayReason(log: PartitionLog, { limitedBy }: DirtyRange): string | null {
+    if (!this.#isEnabled()) {
+      return "the log cleaner is off (log.cleaner.enable, log.cleaner.threads)";
+    }
+    if (limitedBy === null) return null;
+    if (limitedBy === "minCompactionLag") {
+      return "a segment has records newer than min.compaction.lag.ms";
+    }
+    return log.lastStableOffset < log.highWatermark
+      ? `a transaction is open from offset ${log.lastStableOffset} (kq txn list, kq txn find-hanging)`
+      : `records from offset ${log.highWatermark} on are not replicated yet`;
+  }
+
   get metrics(): CleanerMetrics {
     let uncleanablePartitions = 0;
     for (const log of this.#options.logs()) {

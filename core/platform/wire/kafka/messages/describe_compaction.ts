@@ -68,6 +68,13 @@ export const describeCompactionResponse = message({
             },
             /** The log is compacted below this offset; -1 from a broker that does not report it. */
             cleanOffset: { type: "int64", default: -1, tag: 0 },
+            /** Why closed segments cannot be compacted yet; null if they can. */
+            delayReason: {
+              type: "string",
+              nullableSince: 0,
+              default: null,
+              tag: 1,
+            },
           },
         },
       },
