@@ -97,6 +97,11 @@ test(
       /1 offsets were deleted before group g read them/,
     );
     await expect("wait group g --lag 0 --allow-partial", 0, /were deleted/);
+    await expect(
+      "group list --lag",
+      0,
+      /1 offsets were deleted before group g/,
+    );
   },
 );
 

@@ -25,9 +25,9 @@ import {
   groupLags,
   isActive,
   memberLabel,
-  offsetPastEnd,
   totalLag,
   unknownLag,
+  warnOfSkippedRecords,
 } from "../../core/tools/admin/groups.ts";
 import { type GroupRate, groupRates, unreadAges } from "./_lag_seconds.ts";
 import {
@@ -110,16 +110,7 @@ export default command({
         for (const { group: { group }, partitions } of found) {
           const unknown = unknownLag(partitions);
           if (unknown !== null) context.incomplete(`${group}: ${unknown}`);
-          const pastEnd = offsetPastEnd(partitions);
-          if (pastEnd !== null) {
-            context.note(`warning: group ${group}: ${pastEnd}`);
-          }
-          const count = deletedUnread(partitions);
-          if (count > 0) {
-            context.note(
-              `warning: ${count} offsets were deleted before group ${group} read them`,
-            );
-          }
+          warnOfSkippedRecords(context, group, partitions);
         }
         return reportItems(context, [
           ...found.map(({ group }) => ({ name: group.group, error: null })),

@@ -19,6 +19,7 @@ import {
   groupLags,
   totalLag,
   unknownLag,
+  warnOfSkippedRecords,
 } from "../../core/tools/admin/groups.ts";
 import {
   checkListing,
@@ -158,6 +159,7 @@ async function withLags(
       topic === undefined || each.topic === topic
     );
     if (topic !== undefined && read.length === 0) return [];
+    warnOfSkippedRecords(context, groups[index].group, read);
     const unknown = unknownLag(read);
     if (unknown !== null) {
       context.incomplete(`${groups[index].group}: ${unknown}`);

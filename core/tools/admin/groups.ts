@@ -257,6 +257,22 @@ export function unknownLag(partitions: readonly PartitionLag[]): string | null {
   }`;
 }
 
+/** Warns of records that a group misses, and that its lag does not count. */
+export function warnOfSkippedRecords(
+  context: CommandContext,
+  group: string,
+  partitions: readonly PartitionLag[],
+): void {
+  const pastEnd = offsetPastEnd(partitions);
+  if (pastEnd !== null) context.note(`warning: group ${group}: ${pastEnd}`);
+  const count = deletedUnread(partitions);
+  if (count > 0) {
+    context.note(
+      `warning: ${count} offsets were deleted before group ${group} read them`,
+    );
+  }
+}
+
 /** How many offsets retention or a purge has deleted before the group read them. */
 export function deletedUnread(partitions: readonly PartitionLag[]): number {
   return partitions.reduce(
