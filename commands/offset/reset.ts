@@ -10,6 +10,7 @@ import {
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import type { TopicPartition } from "../../core/client/metadata.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import {
@@ -74,15 +75,11 @@ export default command({
     }
     const nowMs = context.host.clock.wallMs();
     if (flags["from-file"] !== undefined) {
-      if (flags.topic.length > 0) {
-        throw new UsageError(
-          "--from-file already lists the partitions: omit --topic",
-        );
-      }
       const offsets = await readOffsetFile(context, flags["from-file"], [
         ...args,
         ...flags.group,
       ]);
+      checkFileTopics(offsets, flags.topic);
       return await withAdmin(
         context,
         flags,
@@ -142,4 +139,19 @@ async function scopesOf(
     ? null
     : await partitionsOf(admin, specs);
   return groups.map((group) => ({ group, partitions }));
+}
+
+/** Kafka's tool accepts --topic with a file. It is not a filter, so the two must agree. */
+function checkFileTopics(
+  offsets: readonly TopicPartition[],
+  topics: readonly string[],
+): void {
+  if (topics.length === 0) return;
+  const listed = new Set(offsets.map(({ topic }) => topic));
+  if (listed.symmetricDifference(new Set(topics)).size === 0) return;
+  throw new UsageError(
+    `--from-file lists partitions of ${
+      [...listed].join(", ")
+    }: omit --topic, or name exactly these topics`,
+  );
 }
