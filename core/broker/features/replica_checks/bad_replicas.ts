@@ -9,8 +9,9 @@ import {
 } from "../../../replication/replicas/compare/check_replicas.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { BrokerView } from "../../api/broker.ts";
+import { readCorruptOffsets, saveCorruptOffset } from "./corrupt_offsets.ts";
 
-type Uses = "metrics" | "replicas";
+type Uses = "logDirs" | "metrics" | "replicas";
 
 export interface BadReplica {
   readonly topic: string;
@@ -28,6 +29,40 @@ export class BadReplicas {
 
   constructor(broker: BrokerView<Uses>) {
     this.#broker = broker;
+  }
+
+  /** Lists the replicas that were corrupt before this start, if they still are. */
+  reload(): void {
+    const { host, logDirs, logger } = this.#broker;
+    for (const { path, state, logs } of logDirs.directories) {
+      if (!state.isOnline) continue;
+      const offsets = readCorruptOffsets(host.disk, path);
+      for (const log of logs.values()) {
+        const offset = offsets.get(log.name);
+        if (offset === undefined) continue;
+        this.#recheck(log, offset).catch((error: Error) =>
+          logger(
+            `Cannot check whether ${log.name} is still corrupt: ${error.message}`,
+          )
+        );
+      }
+    }
+  }
+
+  async #recheck(log: PartitionLog, startOffset: number): Promise<void> {
+    const { isCorrupt, endOffset: offset } = await log.lookups.checksums({
+      startOffset,
+      endOffset: log.logEndOffset,
+      verifiesRecords: true,
+    });
+    if (!isCorrupt || this.#remaining.has(log)) return;
+    const { name, topic, partition } = log;
+    const fault = describeFault({ kind: "corrupt", offset });
+    const message =
+      `The replica of ${name} ${fault}; run kq cluster verify --repair`;
+    this.#broker.logger(message, ERROR);
+    this.faultCount++;
+    this.#remaining.set(log, { topic, partition, offset, message });
   }
 
   /** Those that are not rebuilt, and whose fault retention has not deleted. */
@@ -62,6 +97,9 @@ export class BadReplicas {
     const found = { topic: log.topic, partition: log.partition, message };
     if (obstacle !== null) {
       this.#remaining.set(log, { ...found, offset: fault.offset });
+      if (fault.kind === "corrupt") {
+        saveCorruptOffset(host.disk, log, fault.offset);
+      }
       return obstacle;
     }
     this.#remaining.delete(log);

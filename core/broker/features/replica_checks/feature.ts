@@ -26,6 +26,7 @@ export const replicaChecksFeature: BrokerFeature = {
       security: links,
     });
     const bad = new BadReplicas(broker);
+    bad.reload();
     const check = new BackgroundCheck(broker, peers);
     return {
       service: bad,

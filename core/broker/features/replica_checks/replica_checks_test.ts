@@ -304,3 +304,25 @@ Deno.test("replicas that have compacted to different degrees are equal", () =>
     );
     equal((await verify()).state, "equal");
   }, { "log.cleaner.backoff.ms": 500 }));
+
+Deno.test("health reports a corrupt replica after a restart, until it is repaired", () =>
+  withRecords(async ({ world, verify, dataProblems }) => {
+    const problemsAfterStart = async () => {
+      await world.start(2);
+      await world.untilAll(({ broker }) =>
+        broker.partitions.get("t", 0).leadership.isr.length === 3
+      );
+      return await dataProblems();
+    };
+    corrupt(world, 2, 5);
+    await verify();
+    await world.broker(2).stop();
+    match(
+      await problemsAfterStart(),
+      /^broker 2: The replica of t-0 is corrupt at offset 5;/,
+    );
+    await world.broker(2).stop();
+    // Flipping the bit again restores the batch.
+    corrupt(world, 2, 5);
+    equal(await problemsAfterStart(), "");
+  }));
