@@ -62,7 +62,7 @@ function section(
 /** The text of docs/reference/settings.md. */
 export function settingsPage(): string {
   return page("Settings reference", [
-    "[Configuration](configuration.md) explains where settings come from. A dynamic setting changes without a restart.",
+    "[Configuration](configuration.md) explains where settings come from. A dynamic setting changes without a restart, with [exceptions for listeners](configuration.md#dynamic-settings).",
     "An unused setting that asks for protection, such as a policy class, stops the start. Other unused settings are ignored.",
     ...Object.entries(SCOPES).flatMap(([title, settings]) =>
       section(title, settings)
