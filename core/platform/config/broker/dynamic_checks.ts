@@ -38,6 +38,8 @@ const OF_ONE_LISTENER = /^ssl\./;
 const BOUND: readonly string[] = [
   "listener.security.protocol.map",
   "listeners",
+  "sasl.enabled.mechanisms",
+  "sasl.mechanism.inter.broker.protocol",
 ];
 
 /** A change of the dynamic settings of one scope. */

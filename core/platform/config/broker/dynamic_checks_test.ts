@@ -54,6 +54,8 @@ Deno.test("checkDynamicConfig() rejects changes that a running broker cannot app
       { "listener.security.protocol.map": "A:PLAINTEXT" },
       /listeners are bound only at startup/,
     ],
+    [{ "sasl.enabled.mechanisms": "PLAIN" }, /only at startup/],
+    [{ "sasl.mechanism.inter.broker.protocol": "PLAIN" }, /only at startup/],
     [{ "advertised.listeners": "NO://a:1" }, /names from listeners/],
   ];
   for (const [wanted, message] of cases) {
