@@ -38,6 +38,8 @@ const HEARTBEAT = exchange(heartbeatRequest, heartbeatResponse);
 const LEAVE_GROUP = exchange(leaveGroupRequest, leaveGroupResponse);
 /** The first version that names members in a list. */
 const LEAVE_LIST_VERSION_MIN = 3;
+/** A retried join that is not rejected within this time is waiting for other members. */
+const JOIN_HELD_MS = 500;
 
 export interface GroupMemberParts {
   readonly cluster: Cluster;
@@ -63,6 +65,8 @@ export class ClassicMember implements Membership {
   #joinSinceMs = 0;
   /** Why the join in progress has not succeeded yet; `null` while it proceeds normally. */
   #joinFailure: Error | null = null;
+  /** When the last join was sent; `Infinity` once it has failed. */
+  #joinSentMs = Infinity;
   #lastPollMs = 0;
   #lastHeartbeatMs = 0;
   #isBeating = false;
@@ -103,7 +107,8 @@ export class ClassicMember implements Membership {
 
   get obstacle(): Obstacle | null {
     if (this.#joining === null) return null;
-    const failure = this.#joinFailure;
+    const isHeld = this.#nowMs() - this.#joinSentMs >= JOIN_HELD_MS;
+    const failure = isHeld ? null : this.#joinFailure;
     const { groupId } = this.#parts.settings;
     return {
       partition: null,
@@ -218,7 +223,7 @@ export class ClassicMember implements Membership {
       const deadlineMs = cluster.deadline();
       try {
         const nodeId = await this.coordinator(deadlineMs);
-        this.#joinFailure = null;
+        this.#joinSentMs = this.#nowMs();
         this.#stopBeating();
         const outcome = await sendJoin(cluster, {
           nodeId,
@@ -233,7 +238,9 @@ export class ClassicMember implements Membership {
         this.#beatLater();
         return;
       } catch (error) {
+        this.#joinSentMs = Infinity;
         if (error instanceof MemberIdRequired) {
+          this.#joinFailure = null;
           this.#identity = { memberId: error.memberId, generationId: -1 };
           continue;
         }
