@@ -331,6 +331,86 @@ Deno.test("two columns of ISO times are equal if their times are, in filters, jo
   }
 });
 
+const DAYS = [
+  { n: 1, d: "2024-05-01", t: "2024-05-01T02:00:00+02:00" },
+  { n: 2, d: "2024-05-02", t: "2024-05-02T09:30:00Z" },
+];
+const DAYS_JSON = DAYS.map((row) => `${JSON.stringify(row)}\n`).join("");
+const FIRST_DAY = "d between '2024-05-01 00:00:00' and '2024-05-01 23:59:59'";
+
+Deno.test("an inferred date is its midnight when it is compared with a timestamp", async () => {
+  const files = {
+    ".csv": ["n,d,t", ...DAYS.map((row) => Object.values(row))].join("\n"),
+    ".ndjson": DAYS_JSON,
+  };
+  const queries = [
+    `select n from @ where ${FIRST_DAY}`,
+    `select max(n) as n from @ group by d having ${FIRST_DAY}`,
+    "select n from @ where d < '2024-05-02T00:00:00Z'",
+    "select n from @ where d in ('2024-05-01 00:00:00', '2024-05-02 09:30:00')",
+    "select max(n) as n from @ group by d having d in ('2024-05-01 00:00:00')",
+    "select n from @ where d = '2024-05-01'",
+    "select n from @ where d = t",
+    "select n from @ where d in (select t from @)",
+    "select n from @ where t in (select d from @)",
+    "select x.n as n from @ x join @ y on x.t = y.d",
+    "select n from @ x where exists (select 1 from @ y where y.t = x.d)",
+  ];
+  for (const [suffix, text] of Object.entries(files)) {
+    for (const query of queries) {
+      const { stdout, stderr } = await queryFile(suffix, text, query);
+      equal(stdout, "N\n1\n", `${suffix}: ${query}: ${stdout}${stderr}`);
+    }
+  }
+});
+
+Deno.test("a date in the name of a Parquet folder is compared with a timestamp as its midnight", async () => {
+  const root = await Deno.makeTempDir();
+  try {
+    for (const { n, d } of DAYS) {
+      await runCommand([
+        "sql",
+        `select ${n} as n`,
+        "-o",
+        "parquet",
+        "--output-to",
+        `${root}/d=${d}/`,
+      ]);
+    }
+    const { stdout, stderr } = await runCommand([
+      "sql",
+      `select n from '${root}' where ${FIRST_DAY}`,
+      "-o",
+      "csv",
+    ]);
+    equal(stdout, "N\n1\n", stderr);
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+});
+
+Deno.test("unbounded queries compare an inferred date with a timestamp as its midnight", () =>
+  withTerminal(async (kq) => {
+    await kq("topic create a b -p 1");
+    await kq("produce a", DAYS_JSON);
+    await kq("produce b", DAYS_JSON);
+    const queries = [
+      "select n from a where d >= '2024-05-01 00:00:00'",
+      "select n from a where d in ('2024-05-01 00:00:00', '2024-05-02')",
+      "select a.n as n from a join b within 1 hour on a.d = b.t",
+    ];
+    for (const query of queries) {
+      equal(
+        await kq(
+          "sql -o csv",
+          `set 'auto.offset.reset'='earliest'; ${query} emit changes limit 1;`,
+        ),
+        "N\n1\n",
+        query,
+      );
+    }
+  }));
+
 Deno.test("groups, DISTINCT and set operations treat the spellings of an ISO time as one value", async () => {
   const [utc, berlin, later] = [
     "2024-05-01T09:30:00Z",

@@ -66,6 +66,11 @@ export function parseNanos(text: string): bigint | null {
     BigInt((/\.\d{3}(\d+)/.exec(text)?.[1] ?? "").padEnd(6, "0"));
 }
 
+/** Whether a text is a date without a time of day. */
+export function looksLikeDate(text: string): boolean {
+  return /^\d{4}-\d\d-\d\d$/.test(text);
+}
+
 /** Whether a text begins with a date and a time of day. */
 export function looksLikeTimestamp(text: string): boolean {
   return /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);

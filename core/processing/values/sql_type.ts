@@ -74,6 +74,12 @@ export const TIME_TEXT: SqlType = {
   time: { digits: null, isUtc: false },
 };
 
+/**
+ * An inferred STRING that holds ISO 8601 dates. It is plain text, except in a comparison with a
+ * timestamp, where a date is its midnight. Test for it by identity.
+ */
+export const DATE_TEXT: SqlType = { kind: "STRING" };
+
 export function preciseTimestamp(digits: 6 | 9, isUtc: boolean): SqlType {
   return { kind: "STRING", time: { digits, isUtc } };
 }

@@ -111,6 +111,11 @@ export class Planner {
       : expression;
   }
 
+  /** The `timeKey` of a date or timestamp that is text. */
+  timeKeyOf(expression: Expression): Expression {
+    return this.call(STRING, [expression], (text) => text && timeKey(text));
+  }
+
   /** Groups rows. A key that holds times as text has the spelling of its group's first row. */
   group(
     rows: Plan,
@@ -233,9 +238,7 @@ export class Planner {
     const type = a && b && commonType(a, b);
     if (type === null) return [plan, part];
     const [own, right] = sides.map((side) =>
-      needsTimeKeys(a, b)
-        ? this.call(STRING, [side], (text) => text && timeKey(text))
-        : this.cast(side, type)
+      needsTimeKeys(a, b) ? this.timeKeyOf(side) : this.cast(side, type)
     );
     const [keyed, [left]] = this.materialize(plan, [own]);
     return [keyed, { kind: "binary", operator: "=", left, right, at: part.at }];

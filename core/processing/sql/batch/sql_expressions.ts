@@ -13,6 +13,7 @@ import { compile } from "../plan/compile.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { everyExpression } from "../text/walk.ts";
 import {
+  DATE_TEXT,
   isTimeText,
   type Row,
   sameType,
@@ -117,7 +118,7 @@ export class SqlExpressions {
     if (operator === "AND" || operator === "OR") return infix(operator);
     if (!Object.hasOwn(OPERATORS, operator)) return null;
     const [a, b] = [left, right].map((side) => this.planner.typeOf(side));
-    if (isTimeText(a) || isTimeText(b)) {
+    if ([a, b].some((type) => isTimeText(type) || type === DATE_TEXT)) {
       const sides = [left, right].map((side) =>
         compile(side, this.planner.scope)
       );
@@ -135,7 +136,7 @@ export class SqlExpressions {
       const sides = [subquery.of, subquery.result];
       const [a, b] = sides.map((side) => this.planner.typeOf(side));
       const [of, item] = sides.map((side) =>
-        needsTimeKeys(a, b) ? this.key(side) : this.sql(side)
+        this.sql(needsTimeKeys(a, b) ? this.planner.timeKeyOf(side) : side)
       );
       return `(${of} IN (SELECT ${item} FROM (${rows})))`;
     }

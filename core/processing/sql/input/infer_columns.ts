@@ -18,6 +18,7 @@ import {
   BIGINT,
   BOOLEAN,
   BYTES,
+  DATE_TEXT,
   DOUBLE,
   type Field,
   INT,
@@ -27,7 +28,7 @@ import {
   TIME_TEXT,
   typeText,
 } from "../../values/sql_type.ts";
-import { looksLikeTimestamp } from "../../values/iso_time.ts";
+import { looksLikeDate, looksLikeTimestamp } from "../../values/iso_time.ts";
 
 export interface Sample {
   readonly key: Uint8Array | null;
@@ -187,12 +188,15 @@ function known(type: Guess): SqlType {
 
 function typeAt(bytes: Uint8Array, start: number): Guess {
   switch (String.fromCharCode(bytes[start])) {
-    case '"':
-      return looksLikeTimestamp(
-          String.fromCharCode(...bytes.subarray(start + 1, start + 17)),
-        )
-        ? TIME_TEXT
+    case '"': {
+      const text = String.fromCharCode(
+        ...bytes.subarray(start + 1, start + 17),
+      );
+      if (looksLikeTimestamp(text)) return TIME_TEXT;
+      return text[10] === '"' && looksLikeDate(text.slice(0, 10))
+        ? DATE_TEXT
         : STRING;
+    }
     case "t":
     case "f":
       return BOOLEAN;
@@ -250,7 +254,9 @@ function both(a: Guess, b: Guess): Guess {
     return { kind: "ARRAY", item: known(both(a.item, b.item)) };
   }
   if (isNumber(a) && isNumber(b)) return widerNumber(a, b);
-  if (a.kind === b.kind) return b === TIME_TEXT ? b : a;
+  if (a.kind === b.kind) {
+    return b === TIME_TEXT || b === DATE_TEXT && a === STRING ? b : a;
+  }
   return STRING;
 }
 

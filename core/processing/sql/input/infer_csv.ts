@@ -14,6 +14,7 @@ import { NEW_TOPIC, type Source } from "../plan/source.ts";
 import {
   BIGINT,
   BOOLEAN,
+  DATE_TEXT,
   DOUBLE,
   isNumber,
   type SqlType,
@@ -21,7 +22,7 @@ import {
   TIME_TEXT,
   type Value,
 } from "../../values/sql_type.ts";
-import { looksLikeTimestamp } from "../../values/iso_time.ts";
+import { looksLikeDate, looksLikeTimestamp } from "../../values/iso_time.ts";
 
 /** The most frequent delimiter in a file's first line. */
 export function delimiterOf(line: string): string {
@@ -48,6 +49,7 @@ export function inferCsv(
   const numbers = header.map(() => new ColumnNumbers(path));
   const cells = new CsvCells(delimiter, header.length, true);
   const hasTimes = header.map(() => false);
+  const hasDates = header.map(() => false);
   const points = header.map(() => new NumberPoints(path));
   // Files with decimal commas use another delimiter.
   const isPointUnclear = (index: number): boolean =>
@@ -79,6 +81,7 @@ export function inferCsv(
       if (type === BOOLEAN || type === STRING && !INTEGER.test(text)) {
         numbers[index].addText(text, record);
         hasTimes[index] ||= looksLikeTimestamp(text);
+        hasDates[index] ||= looksLikeDate(text);
       } else numbers[index].add(text, record);
       types[index] = widened(types[index], type);
     }
@@ -117,7 +120,8 @@ export function inferCsv(
     if (hasDecimalCommas && ambiguousCells[index] !== null) {
       return { name, type: STRING };
     }
-    return { name, type: hasTimes[index] ? TIME_TEXT : types[index] ?? STRING };
+    if (hasTimes[index]) return { name, type: TIME_TEXT };
+    return { name, type: hasDates[index] ? DATE_TEXT : types[index] ?? STRING };
   });
   const isSpaced = header.length > 1 &&
     header.slice(1).every((cell) => cell.startsWith(" "));

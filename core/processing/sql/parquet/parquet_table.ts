@@ -6,6 +6,7 @@ import {
   parquetSchema,
 } from "hyparquet";
 import { castTo } from "../../values/cast.ts";
+import { looksLikeDate } from "../../values/iso_time.ts";
 import { jsonWriter } from "../../values/json_text.ts";
 import {
   inUpperCase,
@@ -14,6 +15,7 @@ import {
 } from "../../values/merge_types.ts";
 import {
   BIGINT,
+  DATE_TEXT,
   type Field,
   hasType,
   type Row,
@@ -137,7 +139,11 @@ export async function openParquet(
     const isInteger = folders.every((own) =>
       /^(0|-?[1-9]\d{0,17})$/.test(own.get(name) ?? "0")
     );
-    columns.push({ name, type: isInteger ? BIGINT : STRING });
+    const hasDates = folders.some((own) => looksLikeDate(own.get(name) ?? ""));
+    columns.push({
+      name,
+      type: isInteger ? BIGINT : hasDates ? DATE_TEXT : STRING,
+    });
   }
   return {
     columns,

@@ -8,6 +8,7 @@ import type { BinaryOperator, Expression } from "../text/syntax.ts";
 import { castTo, commonType } from "../../values/cast.ts";
 import {
   BOOLEAN,
+  DATE_TEXT,
   isNumber,
   isTime,
   isTimeText,
@@ -22,6 +23,7 @@ import { compareCodePoints } from "../../values/code_points.ts";
 import { sameValue } from "../../values/same_value.ts";
 import type { Compiled, Evaluate } from "./scope.ts";
 import {
+  looksLikeTimestamp,
   parseNanos,
   preciseText,
   timeKey,
@@ -114,15 +116,25 @@ export function compare(
 
 /** Whether two columns hold times as text, and may spell the same time differently. */
 export function needsTimeKeys(a: SqlType | null, b: SqlType | null): boolean {
+  if (a === DATE_TEXT || b === DATE_TEXT) return isTimeText(a) || isTimeText(b);
   return isTimeText(a) && isTimeText(b) &&
     (preciseDigits(a) === null || preciseDigits(b) === null);
+}
+
+function isQuotedTimestamp({ type, isConstant, f }: Compiled): boolean {
+  return isConstant && type?.kind === "STRING" &&
+    looksLikeTimestamp(String(f([])));
 }
 
 /** A column of times equals a column of other text only if the texts are equal. */
 export function comparesAsTimes(
   operator: string,
-  ...sides: Pick<Compiled, "type" | "isConstant">[]
+  ...sides: Compiled[]
 ): boolean {
+  if (
+    sides.some(({ type }) => type === DATE_TEXT) &&
+    sides.some(isQuotedTimestamp)
+  ) return true;
   const kinds = sides.map(({ type }) => type?.kind ?? "");
   if (
     !sides.some(({ type }) => isTimeText(type)) ||

@@ -8,6 +8,7 @@ import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { castTo, checkedCast } from "../../values/cast.ts";
 import {
   BOOLEAN,
+  DATE_TEXT,
   isTimeText,
   type SqlType,
   STRING,
@@ -16,7 +17,12 @@ import {
 } from "../../values/sql_type.ts";
 import { calculate, negate } from "./arithmetic.ts";
 import { sameValue } from "../../values/same_value.ts";
-import { compare, type Comparison, type Side } from "./comparisons.ts";
+import {
+  compare,
+  comparesAsTimes,
+  type Comparison,
+  type Side,
+} from "./comparisons.ts";
 import { likeTest } from "./like.ts";
 import { inType, leadingType } from "./lists.ts";
 import {
@@ -280,6 +286,17 @@ function membership(
   const items = list.filter(({ kind }) => kind !== "null").map((item) =>
     inType(item, type, compileHere)
   );
+  const left = { compiled: compileHere(of), expression: of };
+  if (
+    left.compiled.type === DATE_TEXT &&
+    items.some((item) => comparesAsTimes("=", left.compiled, item))
+  ) {
+    const tests = items.map((compiled) =>
+      compare("=", left, { ...left, compiled }, of.at).f
+    );
+    const f: Evaluate = (row) => tests.some((test) => test(row) === true);
+    return { type: BOOLEAN, f, isConstant: false };
+  }
   const isSimple = !["ARRAY", "MAP", "STRUCT", "BYTES"].includes(type.kind);
   if (isSimple && items.every(({ isConstant }) => isConstant)) {
     const values = new Set(items.map(({ f }) => f([])));

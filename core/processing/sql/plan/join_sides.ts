@@ -10,7 +10,7 @@ import {
   withChildren,
 } from "../text/walk.ts";
 import { commonType } from "../../values/cast.ts";
-import { type SqlType, typeText } from "../../values/sql_type.ts";
+import { DATE_TEXT, type SqlType, typeText } from "../../values/sql_type.ts";
 import { needsTimeKeys } from "./comparisons.ts";
 import { compileTyped } from "./compile.ts";
 import type { PlanContext } from "./context.ts";
@@ -112,7 +112,9 @@ function sidesOf(
       at,
     );
   }
-  const hasTimeKeys = needsTimeKeys(leftType, rightType);
+  // The stored state of a persistent query has dates as they were written.
+  const hasTimeKeys = needsTimeKeys(leftType, rightType) &&
+    !(isPersistent && [leftType, rightType].includes(DATE_TEXT));
   return { left, right: moved(right, -width), keyType, hasTimeKeys };
 }
 

@@ -28,6 +28,7 @@ import {
 import { type Arithmetic, calculate } from "./arithmetic.ts";
 import {
   compare,
+  comparesAsTimes,
   type Comparison,
   preciseTextOf,
   type Side,
@@ -372,6 +373,9 @@ class StandardCompiler {
     });
     const isLookup = own !== null && isScalar(own) && own.kind !== "BYTES" &&
       !isTimeText(own) &&
+      !items.some(({ compiled }) =>
+        comparesAsTimes("=", value.compiled, compiled)
+      ) &&
       items.every(({ compiled: { type, isConstant } }) =>
         isConstant &&
         (type === null || sameType(commonType(own, type) ?? type, own))
