@@ -533,7 +533,8 @@ export class Consumer {
       // The loop receives its error.
       await this.#iterationPoll.catch(() => {});
     }
-    await this.#loop.ended(timeoutMs);
+    // `onRevoked` may commit the positions while the body still runs.
+    await this.#loop.ended(timeoutMs, () => this.#rewind());
   }
 
   /** As `positions`, but before the records that the application may not have finished. */

@@ -108,7 +108,7 @@ export class RecordLoop {
   }
 
   /** Waits until a loop that was told to stop has ended, unless its own body awaits this. */
-  async ended(timeoutMs: number): Promise<void> {
+  async ended(timeoutMs: number, onTimeout?: () => void): Promise<void> {
     if (!this.isRunning) return;
     await null;
     if (!this.isRunning || this.#reader?.awaitsCaller()) return;
@@ -119,6 +119,7 @@ export class RecordLoop {
           `close: the loop body did not finish within ${timeoutMs} ms, so its record ` +
             "counts as not processed. Pass a larger timeoutMs; in the body, do not await close()",
         );
+        onTimeout?.();
         resolve();
       });
       this.#onEnd = () => {

@@ -308,6 +308,19 @@ Deno.test("close waits for the loop body, within a limit", () =>
     }
   }));
 
+Deno.test("a commit in onRevoked excludes the record of a body that outlasts close", () =>
+  withScene(async ({ world, producer, member }) => {
+    await send(producer, 10);
+    const consumer = member(false);
+    consumer.subscribe("ab", { onRevoked: () => consumer.commitSync() });
+    for await (const { offset } of consumer) {
+      if (offset < 2) continue;
+      void consumer.close();
+      await sleep(world.zk.host.clock, 60_000);
+    }
+    strictEqual(await firstOffset(member()), 2);
+  }));
+
 Deno.test("close does not wait for a loop body that awaits it", () =>
   withScene(async function body({ world, producer, member }) {
     const { clock } = world.zk.host;
