@@ -113,6 +113,11 @@ export class AvroEncoder {
           ]),
         );
       case "record":
+        if (value instanceof Map) {
+          throw new SchemaMismatchError(
+            `expected a record ${type.name}, got a Map`,
+          );
+        }
         if (!isJsonMap(value)) throw mismatch(`a record ${type.name}`, value);
         return this.#record(type, value, form, depth);
       case "union":

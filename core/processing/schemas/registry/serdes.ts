@@ -8,6 +8,7 @@ import { parseSchema } from "../parse_schema.ts";
 import { SCHEMA_KINDS, type SchemaKind } from "../schema.ts";
 import type { RegisteredSchema } from "../store.ts";
 import { CachedSchema } from "./cached_schema.ts";
+import { plainValue } from "./plain_value.ts";
 import type { Registry, SchemaJson, SchemaReference } from "./registry.ts";
 import { latestSchema, schemaById, withReferences } from "./resolve.ts";
 
@@ -322,7 +323,8 @@ class Serde<T> implements RegistrySerde<T> {
     return {
       cached,
       schema,
-      encode: (value) => framed(schema.id, encode(value)),
+      encode: (value) =>
+        framed(schema.id, encode(plainValue(value, schema.kind))),
     };
   }
 

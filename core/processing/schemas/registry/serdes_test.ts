@@ -159,3 +159,67 @@ Deno.test("serdes follow a replaced registry, and outlast one that is offline or
     equal(await reader.deserialize(first), "A");
   });
 });
+
+Deno.test("a serde writes a Map and a Set, and rejects objects whose contents it cannot read", async () => {
+  class Hidden {
+    get a() {
+      return 1;
+    }
+  }
+  const circular: Record<string, unknown> = {};
+  circular.a = circular;
+  const optional = {
+    ...record({ name: "a", type: ["null", "int"] }),
+    name: "Optional",
+  };
+  const cases = [
+    {
+      schema: record({ name: "m", type: { type: "map", values: "int" } }, {
+        name: "s",
+        type: { type: "array", items: "string" },
+      }),
+    },
+    {
+      type: "PROTOBUF",
+      schema:
+        'syntax = "proto3"; message A { map<string, int32> m = 1; repeated string s = 2; }',
+    },
+    { type: "JSON", schema: { type: "object" } },
+  ] as const;
+  const map = new Map([["a", 1]]);
+  for (const options of cases) {
+    const serde = registries().connect().serde(options);
+    const bytes = await serde.serialize("t", {
+      m: map,
+      s: new Set(["x", new URL("file:///y")]),
+    });
+    deepEqual(await serde.deserialize(bytes), {
+      m: { a: 1 },
+      s: ["x", "file:///y"],
+    });
+    for (
+      const m of [
+        Promise.resolve({}),
+        new Hidden(),
+        map.keys(),
+        new Map([[{}, 1]]),
+        circular,
+      ]
+    ) {
+      await rejects(
+        serde.serialize("t", { m, s: [] }),
+        /^SchemaMismatchError: field m/,
+      );
+    }
+  }
+  const client = registries().connect();
+  await rejects(
+    client.serde({ schema: optional }).serialize("a", map),
+    /got a Map/,
+  );
+  const json = client.serde({ type: "JSON", schema: { type: "array" } });
+  deepEqual(await json.deserialize(await json.serialize("b", new Array(2))), [
+    null,
+    null,
+  ]);
+});
