@@ -19,11 +19,13 @@ const MARKER = "\0number";
  * Parses JSON as `JSON.parse` does, except for numbers that would change.
  *
  * @param exact Converts the text of such a number.
+ * @param isRounded Selects further numbers of 16 or more digits, although they print the same.
  * @throws {SyntaxError} If the text is not JSON.
  */
 export function parseExactJson(
   text: string,
   exact: (text: string) => unknown = (text) => new ExactNumber(text),
+  isRounded?: (text: string) => boolean,
 ): unknown {
   // First, so that a syntax error has its position in the original text.
   const parsed = JSON.parse(text);
@@ -31,7 +33,8 @@ export function parseExactJson(
   const marked = text.replace(
     STRING_OR_NUMBER,
     (token) =>
-      token[0] === '"' || String(Number(token)) === token
+      token[0] === '"' ||
+        (String(Number(token)) === token && !isRounded?.(token))
         ? token
         : `{${JSON.stringify(MARKER)}:"${token}"}`,
   );

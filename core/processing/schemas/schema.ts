@@ -46,6 +46,8 @@ export interface CodecOptions {
   readonly messageName?: string | null;
   /** The schema that decoded values are resolved to. The default is the writer's. Protobuf uses it only with `column`. */
   readonly reader?: Schema | null;
+  /** Avro: whether floats and doubles beyond 2^53 have an exponent, to distinguish them from longs. */
+  readonly usesExponent?: boolean;
   /** In the `sql` style: the type that decoded values are read as. */
   readonly column?: Column;
 }

@@ -35,10 +35,10 @@ export class AvroSchema implements Schema {
   }
 
   decoder(
-    { style, reader, column }: CodecOptions,
+    { style, reader, column, usesExponent }: CodecOptions,
   ): (payload: Uint8Array) => string {
     const { type } = reader instanceof AvroSchema ? reader : this;
-    return avroDecoder(this.type, type, style, column);
+    return avroDecoder(this.type, type, style, column, usesExponent);
   }
 
   encoder({ style }: CodecOptions): (value: unknown) => Uint8Array {

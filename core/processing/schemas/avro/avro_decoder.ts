@@ -42,12 +42,13 @@ export function avroDecoder(
   reader: AvroType,
   style: JsonStyle,
   column?: Column,
+  usesExponent = false,
 ): (payload: Uint8Array) => string {
   // A record of another event type must not get the reader's defaults.
   const isOtherType = style === "sql" &&
     [writer, reader].every((type) => kindOf(type) === "record") &&
     !namesMatch(reader, writer);
-  const read = new Compiler(style).compile(
+  const read = new Compiler(style, usesExponent).compile(
     writer,
     isOtherType ? writer : reader,
     column,
@@ -82,7 +83,10 @@ class Compiler {
     { reader: AvroType; column?: Column; read: Read }[]
   >();
 
-  constructor(private readonly style: JsonStyle) {}
+  constructor(
+    private readonly style: JsonStyle,
+    private readonly usesExponent: boolean,
+  ) {}
 
   compile(writer: AvroType, reader: AvroType, column?: Column): Read {
     if (kindOf(writer) === "union") {
@@ -127,9 +131,9 @@ class Compiler {
       case "boolean":
         return (input) => input.boolean() ? "true" : "false";
       case "float":
-        return (input) => floatJson(input.float(), style);
+        return (input) => this.#floating(floatJson(input.float(), style));
       case "double":
-        return (input) => doubleJson(input.double(), style);
+        return (input) => this.#floating(doubleJson(input.double(), style));
       case "int":
       case "long": {
         const time = style === "sql"
@@ -153,6 +157,12 @@ class Compiler {
     return kindOf(isPromoted ? reader : writer) === "string"
       ? (input) => quoted(input.string())
       : (input) => `"${encodeBase64(input.bytes(size))}"`;
+  }
+
+  #floating(json: string): string {
+    return this.usesExponent && Math.abs(Number(json)) > Number.MAX_SAFE_INTEGER
+      ? Number(json).toExponential()
+      : json;
   }
 
   #writerUnion(writer: AvroType, reader: AvroType, column?: Column): Read {
@@ -291,7 +301,9 @@ class Compiler {
         throw new SchemaMismatchError("was not written and has no default");
       }
       const bytes = new AvroEncoder().encode(type, field.default, "default");
-      return avroDecoder(type, type, this.style, column)(bytes);
+      return avroDecoder(type, type, this.style, column, this.usesExponent)(
+        bytes,
+      );
     } catch (error) {
       if (isSql && error instanceof SchemaMismatchError) return null;
       throw within(error, name);

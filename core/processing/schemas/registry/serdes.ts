@@ -339,10 +339,18 @@ class Serde<T> implements RegistrySerde<T> {
       }
       const { schema } = cached;
       if (this.#decoders.get(id)?.schema === schema) return;
-      const toJson = parseSchema(schema).decoder({ ...CODEC, reader });
+      const toJson = parseSchema(schema).decoder({
+        ...CODEC,
+        reader,
+        usesExponent: true,
+      });
       const exact = schema.kind === "AVRO" ? avroNumber : jsonNumber;
+      // Protobuf's 64-bit integers are strings, so its large numbers are doubles.
+      const isRounded = schema.kind === "PROTOBUF"
+        ? undefined
+        : isRoundedInteger;
       const decode: Decode = (payload) =>
-        parseExactJson(toJson(payload), exact);
+        parseExactJson(toJson(payload), exact, isRounded);
       this.#decoders.set(id, { cached, schema, decode });
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
@@ -361,6 +369,11 @@ class Serde<T> implements RegistrySerde<T> {
       async () => parseSchema(await withReferences(this.registry, 0, own)),
     );
   }
+}
+
+/** As a number, 1700000000123000000 prints the same, but its value is 1700000000123000064. */
+function isRoundedInteger(text: string): boolean {
+  return /^-?\d{16,21}$/.test(text) && BigInt(Number(text)) !== BigInt(text);
 }
 
 /** A number that a double would change: an integer becomes a bigint. */

@@ -223,3 +223,23 @@ Deno.test("a serde writes a Map and a Set, and rejects objects whose contents it
     null,
   ]);
 });
+
+Deno.test("an integer that a number would round is a bigint, even if it prints the same", async () => {
+  const id = 1700000000123000000n;
+  const d = Number(id);
+  const cases = [
+    [{ schema: record(ID, { name: "d", type: "double" }) }, { id, d }],
+    [{ type: "JSON", schema: { type: "object" } }, { id: -id, exact: 1e18 }],
+    [{
+      type: "PROTOBUF",
+      schema: 'syntax = "proto3"; message A { double d = 1; }',
+    }, { d }],
+  ] as const;
+  for (const [options, value] of cases) {
+    const serde = registries().connect().serde(options);
+    deepEqual(
+      await serde.deserialize(await serde.serialize("t", value)),
+      value,
+    );
+  }
+});
