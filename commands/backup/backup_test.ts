@@ -1011,6 +1011,21 @@ test(
   { a: ACLS, b: ACLS },
 );
 
+test("a restore adds the quotas that a user lacks, and keeps the others", async ({ a, b }) => {
+  await a.kq("quota set --user alice produce=1MB/s consume=3MB/s");
+  await b.kq("quota set --user alice produce=2MB/s");
+  await a.write("t", ["x"]);
+  await a.kq(CREATE);
+  await b.kq(RESTORE);
+  const rows = await b.kq("quota list -o ndjson");
+  deepEqual(
+    rows.map((row) => JSON.parse(row)).map(({ quota, value }) =>
+      `${quota}=${value}`
+    ).sort(),
+    ["consumer_byte_rate=3000000", "producer_byte_rate=2000000"],
+  );
+});
+
 test("--follow uploads a partition again if an increment is corrupt when it is merged", async (world) => {
   const { a } = world;
   await a.write("t", ["x"]);

@@ -51,13 +51,16 @@ export async function restoreAccessSettings(
   });
   await step("quotas", quotas.length, async () => {
     const existing = overwrites ? [] : await admin.describeQuotas();
-    const entities = new Set(existing.map(entityKey));
+    const valuesOf = new Map(
+      existing.map((quota) => [entityKey(quota), quota.values]),
+    );
     for (const quota of quotas) {
-      if (entities.has(entityKey(quota))) continue;
-      await admin.alterQuotas(
-        quota.entity,
-        new Map(Object.entries(quota.values)),
+      const kept = valuesOf.get(entityKey(quota)) ?? {};
+      const missing = Object.entries(quota.values).filter(([key]) =>
+        !(key in kept)
       );
+      if (missing.length === 0) continue;
+      await admin.alterQuotas(quota.entity, new Map(missing));
     }
   });
   await step("ACLs", acls.length, async () => {
