@@ -180,6 +180,38 @@ Deno.test("ACLs are mirrored on request, except Write ACLs", () => {
   });
 });
 
+Deno.test("a mirrored allow ACL keeps the prefixed and wildcard deny ACLs that limit it", () => {
+  const site = { ...GUARDED, "super.users": "User:ANONYMOUS" };
+  return withSites({
+    a: site,
+    b: site,
+    keys: [PREFIXED, "sync.topic.acls.interval.seconds=1"],
+  }, async (world) => {
+    for (const topic of ["pay", "hr"]) await world.a.write(topic, ["v"]);
+    for (
+      const acl of [
+        "* read --topic pay",
+        "ann read --topic hr",
+        "bob all --deny --topic p --prefix",
+        "eve read --deny --topic *",
+        "* read --deny --topic h --prefix",
+        "* write --deny --topic *",
+        "joe read --topic pay --prefix",
+      ]
+    ) await world.a.kq(`acl add ${acl}`);
+    world.start("--acls");
+    await world.caughtUp();
+    const rows = await world.b.kq("acl list -o csv");
+    deepEqual(rows.slice(1).sort(), [
+      "User:*,allow,read,topic,a.pay,literal,*",
+      "User:ann,allow,read,topic,a.hr,literal,*",
+      "User:ann,deny,read,topic,a.hr,literal,*",
+      "User:bob,deny,all,topic,a.pay,literal,*",
+      "User:eve,deny,read,topic,a.pay,literal,*",
+    ]);
+  });
+});
+
 testBothWays(
   "a topic without Write permission stops, and the others continue",
   { b: GUARDED },
