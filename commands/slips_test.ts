@@ -206,6 +206,9 @@ test(
         "user:eve read --topic pay",
         "eve read --topic * --prefix",
         "eve read --group g --host db1",
+        "eve read --group g --host 10.0.0.256",
+        "eve read --group g --host 10.0.0.0/99",
+        "eve read --group g --host 10.0.0.7:9092",
       ]
     ) {
       await expect(`acl add ${rest} --deny`, 2, /can never match/);

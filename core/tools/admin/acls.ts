@@ -5,6 +5,7 @@ import type {
   AclFilter,
 } from "../../client/admin/acls_and_quotas.ts";
 import { Admin } from "../../client/admin.ts";
+import { parseNetwork } from "../../platform/base/ip_network.ts";
 import { isTopicName } from "../cli/expressions/topic_spec.ts";
 import {
   operations,
@@ -91,11 +92,7 @@ function principalMistake(principal: string): string | null {
 }
 
 function hostMistake(host: string): string | null {
-  const isAddress =
-    /^(\d{1,3}(\.\d{1,3}){3}|[\da-f.]*:[\da-f:.]*(%\w+)?)(\/\d{1,3})?$/i.test(
-      host,
-    );
-  return host === "*" || isAddress
+  return host === "*" || parseNetwork(host) !== null
     ? null
     : `the host ${
       JSON.stringify(host)
