@@ -12,10 +12,10 @@ import {
 import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
 
 export default command({
-  details: "Deletes users' SCRAM credentials, so that they can no longer " +
-    "authenticate. Their\n" +
-    "quotas and ACLs are kept. Asks for confirmation on a terminal; " +
-    "otherwise needs --yes.",
+  details:
+    "Deletes users' SCRAM credentials. Their quotas and ACLs are kept, and their\n" +
+    "delegation tokens work until they expire: add deny ACLs to end all access.\n" +
+    "Asks for confirmation on a terminal; otherwise needs --yes.",
   args: [{ name: "USER", doc: "An existing user", many: true }],
   flags: {
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
