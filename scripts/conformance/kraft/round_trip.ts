@@ -183,6 +183,12 @@ async function roundTrip(directory: string, scenario: Scenario): Promise<void> {
     await compare("Kafka -> kq");
     await change();
     await cluster.stop(signal);
+    if (signal === "SIGKILL") {
+      // With logs in the trash, an export needs a clean shutdown.
+      await cluster.startKq();
+      await compare("kq after a kill");
+      await cluster.stop("SIGTERM");
+    }
 
     await rejects(cluster.startKafka([first]), /exited/);
     ok(Deno.readTextFileSync(first.logFile).includes("run_kq_kraft_export_"));
