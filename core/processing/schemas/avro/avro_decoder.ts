@@ -85,7 +85,7 @@ class Compiler {
 
   constructor(
     private readonly style: JsonStyle,
-    private readonly usesExponent: boolean,
+    private readonly usesExponent = false,
   ) {}
 
   compile(writer: AvroType, reader: AvroType, column?: Column): Read {
