@@ -22,6 +22,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { voterFindings } from "../../core/tools/admin/voters.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 
@@ -39,7 +40,9 @@ export default command({
     if (flags["dry-run"]) {
       await withAdmin(context, flags, async (admin) => {
         await requireAlterCluster(admin);
-        checkRemoval(await readVoters(admin), Number(id));
+        // The leader's report shows a stopped voter only after seconds.
+        const { absent } = await voterFindings(admin);
+        checkRemoval(await readVoters(admin), absent, Number(id));
       });
       return noteDryRun(context, `remove voter ${id}`);
     }
@@ -60,9 +63,15 @@ export default command({
 });
 
 /** For a dry run: RemoveRaftVoter cannot only validate. @throws {ExitError} */
-function checkRemoval(voters: readonly Voter[], id: number): void {
+function checkRemoval(
+  voters: readonly Voter[],
+  absent: readonly number[],
+  id: number,
+): void {
   const remaining = voters.filter((voter) => voter.id !== id);
-  const offline = remaining.filter(({ isOnline }) => !isOnline);
+  const offline = remaining.filter((voter) =>
+    !voter.isOnline || absent.includes(voter.id)
+  );
   const failure = (message: string) => new ExitError(ExitCode.FAILED, message);
   if (remaining.length === voters.length) {
     throw failure(`Node ${id} is not a voter.`);

@@ -439,6 +439,27 @@ Deno.test("a dry run of remove-voter fails where the removal would", () =>
     equal(world.controller(1)!.voters!.length, 3);
   }));
 
+Deno.test("a dry run of remove-voter counts a voter that has just stopped as offline", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    const leaderId = world.leaderId()!;
+    await world.stop(leaderId % 3 + 1);
+    const { exitCode, stderr } = await runCommand(
+      [
+        "kraft",
+        "remove-voter",
+        `${leaderId}`,
+        "--dry-run",
+        "-b",
+        `n${leaderId}:9092`,
+      ],
+      { host: world.host },
+    );
+    equal(exitCode, 1);
+    match(stderr, /majority of the remaining voters/);
+  }));
+
 for (const trigger of ["in the background", "on demand", "when it rejoins"]) {
   Deno.test(`a voter whose tree differs is found ${trigger}, and takes the leader's`, () =>
     withKraftWorld(THREE, async (world) => {
