@@ -8,6 +8,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
+import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import {
   type ClusterHealth,
@@ -36,7 +37,8 @@ export default command({
   run: async (context, { flags }) => {
     const health = await withAdmin(context, flags, async (admin) => {
       const health = await clusterHealth(admin);
-      if (health.problems.length > 0) return health;
+      const problems = [...await bootstrapProblems(admin), ...health.problems];
+      if (problems.length > 0) return { ...health, problems };
       if (!await describesCluster(admin)) {
         context.note(
           "warning: this user is not authorized to describe the cluster, so voters, " +

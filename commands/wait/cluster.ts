@@ -3,6 +3,7 @@
 import { command } from "../../core/tools/cli/command.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
@@ -57,6 +58,8 @@ async function missingBrokers(
 }
 
 async function problemsOf(admin: Admin): Promise<string | null> {
+  const [mismatch] = await bootstrapProblems(admin);
+  if (mismatch !== undefined) return mismatch;
   const { problems } = await clusterHealth(admin);
   return problems.length === 0 ? null : problems.join("; ");
 }

@@ -1,7 +1,6 @@
 // kq doctor checks that brokers are reachable at their advertised addresses.
 
 import { asError } from "../../client/client_error.ts";
-import { Cluster } from "../../client/cluster.ts";
 import type { ClusterMetadata } from "../../client/metadata.ts";
 import { brokerListeners } from "../../platform/config/broker/listeners.ts";
 import type { Address } from "../../platform/host/host.ts";
@@ -10,6 +9,7 @@ import {
   type NameService,
 } from "../../platform/host/name_service.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
+import { metadataAt } from "../admin/bootstrap_clusters.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 
@@ -58,29 +58,18 @@ export const networkChecks: readonly Check[] = [addressCheck, {
     ),
 }];
 
-/** Sends one request with a separate client, because a response from another cluster must not be trusted. */
 async function wrongAt(
-  { admin, host, metadata }: ExaminedCluster,
+  { admin, metadata }: ExaminedCluster,
   address: Address,
 ): Promise<string | null> {
-  const { settings } = admin.cluster;
-  const neverMs = 2 * settings.apiTimeoutMs;
-  const there = new Cluster(host, {
-    ...settings,
-    bootstrap: [address],
-    retryBackoff: { firstMs: neverMs, maxMs: neverMs },
-  });
   try {
-    await there.refreshNodes(there.deadline());
-    const found = identityOf(there.metadata);
+    const found = identityOf(await metadataAt(admin, address));
     return found === identityOf(metadata)
       ? null
       : `where another cluster responds (${found})`;
   } catch (error) {
     const { message } = asError(asError(error).cause ?? error);
     return `which is unreachable from here (${message})`;
-  } finally {
-    there.close();
   }
 }
 
