@@ -95,12 +95,32 @@ Deno.test("an empty disk never ends the wait; an unclean election does, and the 
     await cluster.electLeader({ topic: "t", index: 0, election: "unclean" });
     match(
       controller.lines.join("\n"),
-      /from offset 0 on that only brokers 3, 2 had are lost/,
+      /from offset 0 on that only brokers 1, 3, 2 had are lost/,
     );
     await world.start(3);
     const { losses } = (await world.start(2)).broker.metrics.replication;
     await until(world.zk.host, () => losses.lostRecordCount === 2);
   }));
+
+for (const how of ["wipe", "power"] as const) {
+  Deno.test(`the controller reports a loss only if the last ISR member lost its disk: ${how}`, () =>
+    withLastReplica(1, async (world) => {
+      await produceOne(await world.broker(1).connect(), "t", batchOf(["b"]));
+      await world.broker(1).broker.logDirs.log("t", 0)!.flush();
+      await stopLeader(world, how);
+      for (const id of [3, 2, 1]) await world.start(id);
+      await until(world.zk.host, () => stateOf(world).isr.length === 3);
+      const { metrics } = world.broker(imageOf(world).controllerId).broker;
+      const losses = [...metrics.replication.losses.all()];
+      equal(losses.length, how === "wipe" ? 1 : 0);
+      for (const { message } of losses) {
+        match(
+          message,
+          /empty disk, so records from offset 2 on that only broker 1 had/,
+        );
+      }
+    }));
+}
 
 Deno.test("an unclean election takes the longest log, not the first replica", () =>
   withLastReplica(1, async (world) => {

@@ -265,18 +265,24 @@ export class UncleanRecovery {
       ...recoveredState(partition, elected.brokerId, { isUnclean }),
       isrEpochs: [brokers.get(elected.brokerId)!.epoch],
     };
+    const wiped = wipedMembers(brokers, partition, missing);
     const announce = () => {
       const compared = logs.map((log) =>
         `broker ${log.brokerId}: epoch ${
           lastEpochOf(log)
         }, end offset ${log.logEndOffset}`
       ).join("; ");
+      const cause = wiped.length === 0
+        ? ""
+        : `${
+          brokerList(wiped)
+        } of the last ISR started with an empty disk, so `;
       const message =
-        `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${
-          describeLoss(elected, logs, missing)
+        `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${cause}${
+          describeLoss(elected, logs, [...wiped, ...missing])
         }`;
-      logger(message, isUnclean ? ERROR : WARN);
-      if (recordCount === 0) return;
+      logger(message, isUnclean || wiped.length > 0 ? ERROR : WARN);
+      if (recordCount === 0 && wiped.length === 0) return;
       const facts = { recordCount, timeMs: clock.wallMs(), message };
       onLoss({ topic, partition: index, kind: "missing", ...facts });
     };
@@ -319,6 +325,25 @@ export class UncleanRecovery {
     const topic = this.#options.image().topicsById.get(topicId);
     return topic?.partitions[index]?.leaderEpoch === leaderEpoch;
   }
+}
+
+/**
+ * The compared members of the last ISR and ELR, if all of them have lost their disks.
+ * Their high watermarks are gone too, so the logs cannot show the loss.
+ */
+function wipedMembers(
+  brokers: ClusterImage["brokers"],
+  partition: PartitionImage,
+  missing: readonly number[],
+): number[] {
+  // A partition's only replica reports the loss itself when it starts.
+  if (partition.replicas.length === 1) return [];
+  const compared = lastKnownMembers(partition)
+    .filter(({ id }) => brokers.has(id) && !missing.includes(id));
+  const areAllWiped = compared.every(({ id, epoch }) =>
+    hasNewDiskSince(brokers.get(id)!, epoch)
+  );
+  return areAllWiped ? compared.map(({ id }) => id) : [];
 }
 
 function needsRecovery(
