@@ -311,6 +311,9 @@ Deno.test("offset delete removes offsets that no member uses, after confirmation
         ["offset delete g", 2, /specify topics/],
         ["offset delete g --topic t", 2, /--yes/],
         ["offset delete g --topic none --yes", 4, /no offset is committed/],
+        ["offset delete g --topic t:0,7 --yes", 4, /t:7: no offset/],
+        ["offset export g --topic t:0,7", 4, /t:7: no offset/],
+        ["offset copy --from g --to h --topic t:0,7", 4, /t:7: no offset/],
         ["offset delete none --topic t --yes", 4, /the group does not exist/],
       ] as const
     ) {

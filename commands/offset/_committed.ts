@@ -28,7 +28,7 @@ type GroupCommitted =
 
 interface Committed {
   readonly offsets: GroupCommitted[];
-  /** The `topics` in which no group has an offset. */
+  /** The `topics`, or the partitions that they name, in which no group has an offset. */
   readonly unmatched: readonly string[];
   readonly items: readonly { readonly name: string; error: Error | null }[];
 }
@@ -63,12 +63,26 @@ export async function committedOf(
     offsets,
     unmatched: found.some(({ error }) => error !== null) || reasons.size > 0
       ? []
-      : topics.filter((text) => !offsets.some(topicFilter([text]))),
+      : topics.flatMap((text) => withoutOffset(text, offsets)),
     items: found.map(({ group, error }) => ({
       name: group,
       error: error ?? reasons.get(group) ?? null,
     })),
   };
+}
+
+/** The part of a `TOPIC[:PARTITIONS]` item that has no offset, in the same syntax. */
+function withoutOffset(
+  text: string,
+  offsets: readonly TopicPartition[],
+): string[] {
+  const found = new Set(
+    offsets.filter(topicFilter([text])).map(({ partition }) => partition),
+  );
+  if (found.size === 0) return [text];
+  const { topic, partitions } = parseTopicSpec(text);
+  const missing = partitions?.filter((index) => !found.has(index)) ?? [];
+  return missing.length === 0 ? [] : [`${topic}:${missing.join(",")}`];
 }
 
 /** The argument and flags with which commands select committed offsets. */
