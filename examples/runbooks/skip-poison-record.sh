@@ -9,6 +9,11 @@ group=$1 partition=$2
 
 kq wait group "$group" --empty --for 1m
 committed=$(kq offset export "$group" --topic "$partition" | cut -d, -f3)
+earliest=$(kq offset reset "$group" --topic "$partition" --to-earliest --dry-run --export | cut -d, -f3)
+if [ "$committed" -lt "$earliest" ]; then
+  echo "offset $committed of $partition is already deleted; to resume at $earliest, use kq offset reset --to-earliest" >&2
+  exit 3
+fi
 # After a transaction marker or compaction, the next record has a higher offset.
 next_offset() { kq consume "$partition" --from-offset "$committed" --until-end -n 1 -f '%o' --isolation-level "$@"; }
 offset=$(next_offset "${3-read_uncommitted}")
