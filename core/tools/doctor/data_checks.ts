@@ -22,7 +22,7 @@ export const dataChecks: readonly Check[] = [{
     }
     return judgeDataHealth(reports.flat()).dataProblems.map((what) => ({
       what,
-      why: "consumers cannot read these records",
+      why: "consumers may miss records",
       mend: "see docs/operate/disaster-recovery.md",
     }));
   },
