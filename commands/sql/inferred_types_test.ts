@@ -364,6 +364,18 @@ Deno.test("an inferred date is its midnight when it is compared with a timestamp
   }
 });
 
+Deno.test("dates that begin after many nulls are compared as times", async () => {
+  const text =
+    '{"n": 0, "d": null, "t": "2024-01-01T00:00:00Z"}\n'.repeat(30_000) +
+    DAYS_JSON;
+  const { stdout, stderr } = await queryFile(
+    ".ndjson",
+    text,
+    `select n from @ where ${FIRST_DAY}`,
+  );
+  equal(stdout, "N\n1\n", stderr);
+});
+
 Deno.test("a date in the name of a Parquet folder is compared with a timestamp as its midnight", async () => {
   const root = await Deno.makeTempDir();
   try {

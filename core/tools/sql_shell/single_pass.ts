@@ -2,6 +2,7 @@
 // prefix, and infers the columns of the whole source in the same scan. The output is held
 // back until both are known to be equal. If they differ, the caller runs the query again.
 
+import { DATE_TEXT } from "../../processing/values/sql_type.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { BoundedQuery } from "../../processing/sql/batch/bounded_query.ts";
 import { sourcesIn } from "../../processing/sql/batch/sources.ts";
@@ -115,5 +116,8 @@ function traitsOf({ key, value, values }: Source): string {
   const readers = [key, value].map(({ schemas }) =>
     [...schemas?.readers ?? []].map(([id, reader]) => [id, reader.id])
   );
-  return JSON.stringify([values, readers]);
+  return JSON.stringify(
+    [values, readers],
+    (_, each) => each === DATE_TEXT ? "dates" : each,
+  );
 }

@@ -16,6 +16,7 @@ import {
   widerType,
 } from "../../values/merge_types.ts";
 import {
+  DATE_TEXT,
   type Field,
   isTime,
   isTimeText,
@@ -282,6 +283,7 @@ function evolvedType(newer: SqlType, older: SqlType): SqlType {
 /** A schema's type, unless the records hold longer integers or unannounced times. */
 function observedType(described: SqlType, seen: SqlType): SqlType {
   const isWider = described.kind === "BIGINT" && seen.kind === "DECIMAL" ||
-    described.kind === "STRING" && !isTimeText(described) && isTimeText(seen);
+    described.kind === "STRING" && !isTimeText(described) &&
+      (isTimeText(seen) || seen === DATE_TEXT);
   return isWider ? seen : described;
 }
