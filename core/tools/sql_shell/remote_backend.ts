@@ -142,23 +142,28 @@ export class RemoteBackend implements Backend {
         printable(String(jsonObject(line)?.message ?? line)),
       );
     };
+    const { screen, allowsPartial } = this.#options;
+    const checkComplete = () => {
+      if (warning && !allowsPartial) {
+        throw new ExitError(ExitCode.FAILED, warning);
+      }
+    };
     async function* rows() {
       try {
         yield first.flatMap(rowsOf);
         for await (const lines of lists) yield lines.flatMap(rowsOf);
+        // An incomplete Parquet file must not be kept.
+        if (screen.output === "parquet") checkComplete();
       } finally {
         await lists.return(null);
       }
     }
-    await this.#options.screen.rows(
+    await screen.rows(
       head.columnNames.map((name, index) => ({ name, type: types[index] })),
       rows(),
     );
-    if (!warning) return;
-    if (!this.#options.allowsPartial) {
-      throw new ExitError(ExitCode.FAILED, warning);
-    }
-    if (hasEnd) this.#context.note(warning);
+    checkComplete();
+    if (warning && hasEnd) this.#context.note(warning);
   }
 
   async #json(path: string, body: unknown): Promise<JsonObject> {
