@@ -196,6 +196,7 @@ Deno.test("a mirrored allow ACL keeps the prefixed and wildcard deny ACLs that l
         "eve read --deny --topic *",
         "* read --deny --topic h --prefix",
         "* write --deny --topic *",
+        "kim describe --deny --topic p --prefix",
         "joe read --topic pay --prefix",
       ]
     ) await world.a.kq(`acl add ${acl}`);
@@ -208,6 +209,7 @@ Deno.test("a mirrored allow ACL keeps the prefixed and wildcard deny ACLs that l
       "User:ann,deny,read,topic,a.hr,literal,*",
       "User:bob,deny,all,topic,a.pay,literal,*",
       "User:eve,deny,read,topic,a.pay,literal,*",
+      "User:kim,deny,describe,topic,a.pay,literal,*",
     ]);
   });
 });

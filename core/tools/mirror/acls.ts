@@ -17,7 +17,13 @@ const LITERAL = 3;
 const DENY = 2;
 const ALLOW = 3;
 const ALL_USERS = "User:*";
-const Operation = { all: 2, read: 3, write: 4 } as const;
+const Operation = {
+  all: 2,
+  read: 3,
+  write: 4,
+  describe: 8,
+  describeConfigs: 10,
+} as const;
 
 function topicRules(admin: Admin): Promise<AclEntry[]> {
   return admin.describeAcls({
@@ -50,9 +56,16 @@ function overridingPart(deny: AclEntry, allow: AclEntry): AclEntry[] {
   const principal = deny.principal === ALL_USERS
     ? allow.principal
     : deny.principal;
+  // Other operations imply Describe and DescribeConfigs.
+  const operations = [
+    allow.operation,
+    Operation.all,
+    Operation.describe,
+    Operation.describeConfigs,
+  ];
   const overrides = matchesTopic &&
     (allow.principal === ALL_USERS || allow.principal === principal) &&
-    (deny.operation === Operation.all || deny.operation === allow.operation);
+    operations.includes(deny.operation);
   return overrides
     ? [{
       ...deny,
