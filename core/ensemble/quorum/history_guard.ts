@@ -203,6 +203,10 @@ export class HistoryGuard {
       replaceFile(this.#host.disk, path, bytes)
     );
     this.#lineage = lineage;
+    // From here on, the log may end with uncommitted proposals.
+    if (this.#committedZxid === WHOLE_LOG) {
+      await this.#saveCommitted(this.#store.lastLoggedZxid);
+    }
   }
 
   /**
@@ -212,7 +216,7 @@ export class HistoryGuard {
    */
   async enterStandalone(): Promise<void> {
     if (this.#committedZxid === WHOLE_LOG) return;
-    const { files, lastLoggedZxid } = this.#store;
+    const { lastLoggedZxid } = this.#store;
     if (this.#lineage.length > 0) {
       const id = decodeLong(this.#host.randomBytes(8)).value;
       await this.enter(
@@ -221,11 +225,15 @@ export class HistoryGuard {
         ),
       );
     }
-    const bytes = seal(encodeLong(WHOLE_LOG));
+    await this.#saveCommitted(WHOLE_LOG);
+  }
+
+  async #saveCommitted(zxid: bigint): Promise<void> {
+    const path = `${this.#store.files}/committedZxid`;
     await this.#store.withReserve(() =>
-      replaceFile(this.#host.disk, `${files}/committedZxid`, bytes)
+      replaceFile(this.#host.disk, path, seal(encodeLong(zxid)))
     );
-    this.#committedZxid = WHOLE_LOG;
+    this.#committedZxid = zxid;
   }
 
   /** This server leads, so its history is the quorum's. */
