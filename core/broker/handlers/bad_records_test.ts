@@ -404,7 +404,7 @@ onTopic(
 );
 
 onTopic(
-  "19: the lookup of a timestamp inflates no more than it must",
+  "19: a timestamp lookup uses one buffer, and does not keep it",
   async ({ client }) => {
     const value = "x".repeat(4 * MIB);
     const batch = batchOf([value, value], { compression: "gzip" });

@@ -101,8 +101,8 @@ function checkKey(scope: DynamicScope, key: string, text: string): void {
   if (BOUND.includes(key)) {
     throw new ConfigError(
       `${key}: expected no change while this broker runs, because its ` +
-        "listeners are bound only at startup. Set it in server.properties; " +
-        "advertised.listeners can change",
+        "listeners are bound only at startup. Set it in server.properties" +
+        (key === "listeners" ? "; advertised.listeners can change" : ""),
       { key },
     );
   }
