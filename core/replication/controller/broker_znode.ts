@@ -15,6 +15,7 @@ export class BrokerZnode {
   readonly timeoutMs: number;
   readonly #options: ClusterOptions;
   readonly #brokerId: number;
+  readonly #startedMs: number;
   #endpoints: readonly BrokerEndpoint[];
   #start: BrokerStart | undefined;
   /** The epoch of this process's latest registration. */
@@ -24,6 +25,7 @@ export class BrokerZnode {
     this.timeoutMs = options.registrationTimeoutMs ?? REGISTRATION_TIMEOUT_MS;
     this.#options = options;
     this.#brokerId = brokerId;
+    this.#startedMs = options.host.clock.wallMs();
     this.#endpoints = options.endpoints;
   }
 
@@ -59,6 +61,7 @@ export class BrokerZnode {
       znodes,
       this.#brokerId,
       report,
+      { startedMs: this.#startedMs, hasRegistered: this.#epoch !== null },
     );
     this.#start = { ...epochs, minIsr: storage.minIsr };
     return [write];

@@ -1,11 +1,12 @@
 // Tracks whether a broker has lost data between its registrations (KIP-966).
 //
-//   /admin/kq_broker_start_ID   {"version":1,"intact_since":N,"disk_since":N}
+//   /admin/kq_broker_start_ID   {"version":1,"intact_since":N,"disk_since":N,"started_ms":N}
 //
 // The znode is written in the same multi as the registration, so its mzxid is the
 // broker's latest epoch. A broker that starts compares that epoch with the one that its
 // log directories were last used under. They differ after a power cut, on an empty
-// disk, and on an old copy of a directory.
+// disk, and on an old copy of a directory. Two diverged histories of the metadata can
+// assign the same epoch, so a running broker also compares the time at which it started.
 
 import type {
   ZnodeClient,
@@ -38,19 +39,30 @@ type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
 /** The previous registration of a broker. */
 interface PreviousStart extends StartEpochs {
   readonly epoch: number;
+  /** When its process started; earlier versions do not record it. */
+  readonly startedMs: unknown;
+}
+
+/** The process that registers. */
+interface BrokerProcess {
+  readonly startedMs: number;
+  readonly hasRegistered: boolean;
 }
 
 /** Decides what the next registration reports. `previous` is `null` after an upgrade. */
 function decideStart(
   { kind, lastEpoch }: StorageReport,
+  { startedMs, hasRegistered }: BrokerProcess,
   previous: PreviousStart | null,
 ): StartEpochs {
   if (kind === "empty") {
     return { intactSince: THIS_EPOCH, diskSince: THIS_EPOCH };
   }
   const { intactSince = FIRST_EPOCH, diskSince = FIRST_EPOCH } = previous ?? {};
-  const isIntact = kind === "intact" &&
-    (previous === null || previous.epoch === lastEpoch);
+  const isOwn = previous === null ||
+    previous.epoch === lastEpoch &&
+      (!hasRegistered || previous.startedMs === startedMs);
+  const isIntact = kind === "intact" && isOwn;
   return { intactSince: isIntact ? intactSince : THIS_EPOCH, diskSince };
 }
 
@@ -59,13 +71,15 @@ export async function prepareStart(
   znodes: ZnodeClient,
   brokerId: number,
   report: StorageReport,
+  own: BrokerProcess,
 ): Promise<{ readonly epochs: StartEpochs; readonly write: ZnodeOperation }> {
   const path = `/admin/kq_broker_start_${brokerId}`;
-  const epochs = decideStart(report, await readPrevious(znodes, path));
+  const epochs = decideStart(report, own, await readPrevious(znodes, path));
   const data = encodeJson({
     version: 1,
     intact_since: epochs.intactSince,
     disk_since: epochs.diskSince,
+    started_ms: own.startedMs,
   });
   return { epochs, write: { kind: "set", path, data, version: -1 } };
 }
@@ -97,6 +111,7 @@ async function readPrevious(
     typeof value === "number" && value !== THIS_EPOCH ? value : epoch;
   return {
     epoch,
+    startedMs: json.started_ms,
     intactSince: epochIn(json.intact_since),
     diskSince: epochIn(json.disk_since),
   };
