@@ -32,13 +32,12 @@ export class BrokerZnode {
   /** @returns The broker's epoch. */
   async create(): Promise<number> {
     const { host, znodes, logger } = this.#options;
-    const writes = await this.#prepareStart();
     return this.#epoch = await registerBroker(
       { host, znodes },
       this.#brokerId,
       this.#content,
       {
-        writes,
+        prepare: () => this.#prepareStart(),
         timeoutMs: this.timeoutMs,
         endedEpoch: this.#options.endedEpoch?.() ?? null,
         onWait: (address) =>
@@ -50,9 +49,11 @@ export class BrokerZnode {
     );
   }
 
-  async #prepareStart(): Promise<ZnodeOperation[]> {
+  async #prepareStart(): Promise<
+    { start: BrokerStart; write: ZnodeOperation } | null
+  > {
     const { znodes, storage } = this.#options;
-    if (storage === undefined) return [];
+    if (storage === undefined) return null;
     // A running process loses nothing between two of its sessions.
     const report: StorageReport = this.#epoch === null
       ? storage.report()
@@ -64,7 +65,7 @@ export class BrokerZnode {
       { startedMs: this.#startedMs, hasRegistered: this.#epoch !== null },
     );
     this.#start = { ...epochs, minIsr: storage.minIsr };
-    return [write];
+    return { start: this.#start, write };
   }
 
   async setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void> {

@@ -8,6 +8,7 @@ import type {
   ZnodeOperation,
   ZnodeStat,
 } from "../../platform/coordination/znode_client.ts";
+import type { BrokerStart } from "./cluster_image.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { isZkError } from "../../platform/wire/zookeeper/errors.ts";
 import { randomUuid } from "./uuid.ts";
@@ -156,8 +157,13 @@ export async function registerBroker(
     readonly timeoutMs: number;
     /** A previous registration whose process has ended. */
     readonly endedEpoch?: number | null;
-    /** Written in the same multi as the registration. */
-    readonly writes?: readonly ZnodeOperation[];
+    /**
+     * Returns the start to report, and a write for the same multi. It is called before each
+     * attempt, because the metadata can change or be replaced during the wait.
+     */
+    readonly prepare?: () => Promise<
+      { start: BrokerStart; write: ZnodeOperation } | null
+    >;
     /** Receives the other broker's address. */
     readonly onWait?: (address: string) => void;
   },
@@ -165,12 +171,16 @@ export async function registerBroker(
   const path = brokerPath(id);
   const deadlineMs = host.clock.monotonicMs() + wait.timeoutMs;
   for (let round = 0;; round++) {
-    const data = encodeBroker(registration, host.clock.wallMs());
+    const prepared = await wait.prepare?.();
+    const data = encodeBroker(
+      prepared ? { ...registration, start: prepared.start } : registration,
+      host.clock.wallMs(),
+    );
     try {
       const [created] = await znodes.multi([
         { kind: "create", path, data: null, mode: "ephemeral" },
         { kind: "set", path, data, version: 0 },
-        ...wait.writes ?? [],
+        ...prepared ? [prepared.write] : [],
       ]);
       return Number(created.stat?.czxid ?? 0n);
     } catch (error) {
