@@ -1,6 +1,7 @@
 // Other operations on a log during and around a cleaner run.
 
 import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
+import { readWhole } from "../replace_file.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
   allRecords,
@@ -135,6 +136,21 @@ Deno.test("a run ends if its log is deleted and restored during the first flush"
     strictEqual((await run)?.isDone, false);
     ok(restored.isOnline);
     deepEqual(shown(restored), before);
+  }));
+
+Deno.test("a log has its kq-retired file before its folder is set aside", () =>
+  inWorld(({ sim: { host: { disk } }, dirs }) => {
+    const rename = disk.rename.bind(disk);
+    let markBytes = 0;
+    disk.rename = (from, to) => {
+      if (to.endsWith("-stray")) {
+        markBytes = readWhole(disk, `${from}/kq-retired`)?.length ?? 0;
+      }
+      rename(from, to);
+    };
+    dirs.retire("t", 0);
+    ok(markBytes > 0);
+    return Promise.resolve();
   }));
 
 function shown(log: PartitionLog): string[] {

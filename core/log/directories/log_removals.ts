@@ -91,8 +91,9 @@ export class LogRemovals {
    */
   retire(log: PartitionLog): void {
     const { clock, disk } = this.#options.host;
-    this.#rename(log, strayName);
+    // Marked first: after a kill in between, a stray folder without its facts would go unreported.
     const retired = markRetired(disk, log, clock.wallMs());
+    this.#rename(log, strayName);
     this.retired.add(retired);
     const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
       this.#removals.delete(log.place);
