@@ -16,6 +16,7 @@
 // Source: Kafka protocol guide; KIP-79, KIP-207, KIP-734, KIP-405, KIP-1005, KIP-1023,
 // KIP-1075.
 
+import { CLUSTER_NAME } from "../../platform/security/acl/rule.ts";
 import type { Int64 } from "../../platform/base/int64.ts";
 import { JobTurn } from "../../platform/host/job_turns.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -202,7 +203,10 @@ function respondToOne(
     );
   };
   try {
-    authorizer.need("Describe", "Topic", topic);
+    // A follower whose offset is out of range asks for the leader's offsets.
+    const isFollower = request.replicaId >= 0 &&
+      authorizer.sees("ClusterAction", "Cluster", CLUSTER_NAME);
+    if (!isFollower) authorizer.need("Describe", "Topic", topic);
     const partition = broker.partitions.get(topic, partitionIndex);
     if (apiVersion === 0) {
       return {
