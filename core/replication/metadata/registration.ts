@@ -169,7 +169,6 @@ export async function registerBroker(
   },
 ): Promise<number> {
   const path = brokerPath(id);
-  const deadlineMs = host.clock.monotonicMs() + wait.timeoutMs;
   for (let round = 0;; round++) {
     const prepared = await wait.prepare?.();
     const data = encodeBroker(
@@ -197,8 +196,8 @@ export async function registerBroker(
       continue;
     }
     if (round === 0) wait.onWait?.(await addressOf(znodes, path));
-    const remainingMs = deadlineMs - host.clock.monotonicMs();
-    if (!await waitUntilGone(host, znodes, { path, timeoutMs: remainingMs })) {
+    const { timeoutMs } = wait;
+    if (!await waitUntilGone(host, znodes, { path, timeoutMs })) {
       throw new KafkaError(
         "DUPLICATE_BROKER_REGISTRATION",
         `Cannot register broker ${id}: another live broker has this id, at ${await addressOf(
@@ -245,20 +244,25 @@ async function addressOf(znodes: ZnodeClient, path: string): Promise<string> {
   }
 }
 
-/** @returns Whether the znode was deleted in time. */
+/**
+ * The timeout starts again after each reconnect, because no session expires while the
+ * ensemble has no leader, and a new leader gives every session its full timeout.
+ *
+ * @returns Whether the znode was deleted in time.
+ */
 function waitUntilGone(
   host: Host,
   znodes: ZnodeClient,
   { path, timeoutMs }: { path: string; timeoutMs: number },
 ): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const cancel = host.clock.after(
-      Math.max(0, timeoutMs),
-      () => settle(false),
-    );
-    // A new session does not have the watch of the expired one.
+    const startTimer = () => host.clock.after(timeoutMs, () => settle(false));
+    let cancel = startTimer();
     const stopListening = znodes.onState((state) => {
-      if (state === "connected") look();
+      cancel();
+      if (state === "connected") cancel = startTimer();
+      // A new session does not have the watch of the expired one, and a closed one fails.
+      if (state !== "disconnected") look();
     });
     const stop = () => {
       cancel();

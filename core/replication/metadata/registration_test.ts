@@ -150,3 +150,27 @@ Deno.test("a broker still notices that its old registration is gone after its ow
     strictEqual(registered?.ephemeralOwner, znodes.sessionId);
     await znodes.close();
   }));
+
+for (const outageMs of [100, 5000]) {
+  Deno.test(`the wait for an old registration starts again after an outage of the ensemble of ${outageMs} ms`, () =>
+    withCoordinator(async (host, coordinator, former) => {
+      await ensureCluster(host, former, null);
+      const register = (znodes: ZnodeClient) =>
+        registerBroker({ host, znodes }, 1, REGISTRATION, { timeoutMs: 1000 });
+      await register(former);
+      const { clock } = host;
+      let openMs = 0;
+      const znodes = await lastingZnodes({
+        clock,
+        open: () => sleep(clock, openMs).then(() => coordinator.connect()),
+        logger: () => {},
+      });
+      openMs = outageMs;
+      clock.after(800, () => void coordinator.expireSession(znodes.sessionId));
+      clock.after(800 + outageMs + 900, () => void former.close());
+      await register(znodes);
+      const registered = await znodes.exists("/brokers/ids/1");
+      strictEqual(registered?.ephemeralOwner, znodes.sessionId);
+      await znodes.close();
+    }));
+}
