@@ -367,6 +367,51 @@ Deno.test("a restored voter's old registrations do not keep the newer replicas o
     }
   }));
 
+for (const end of ["kill", "stop"] as const) {
+  Deno.test(`a restored broker does not lead with its old log if it restarts after a ${end} as the newer voter returns`, () =>
+    withKraftWorld(
+      {
+        1: "controller",
+        2: "controller",
+        3: "controller",
+        4: "broker",
+        5: "broker",
+      },
+      async (world) => {
+        await world.start([1, 2, 3]);
+        await startWithTopic(world, [4, 5]);
+        for (const id of [5, 4]) await world.stop(id);
+        const restored = [1, 2, 4];
+        const volumes = restored.map((id) => world.snapshot(id));
+        // The same order of starts gives the same broker epoch in both histories.
+        const startRestored = async (): Promise<number> => {
+          await world.start([1, 2]);
+          await world.start([4]);
+          return world.broker(4).cluster.brokerEpoch;
+        };
+        for (const id of world.ids) world.kill(id);
+        const epoch = await startRestored();
+        await world.start([3, 5]);
+        await sleep(world.host.clock, 3000);
+        await produceOne(await world.connect(4), "t", batchOf(["a"]));
+        await world.stop(5);
+        await sleep(world.host.clock, 1500);
+
+        for (const id of world.ids) world.kill(id);
+        restored.forEach((id, place) => world.restore(id, volumes[place]));
+        equal(await startRestored(), epoch);
+        await world[end](4);
+        world.kill(1);
+        await world.start([3]);
+        await world.start([1, 4, 5]);
+        await sleep(world.host.clock, 10_000);
+        for (const id of [4, 5]) {
+          equal(world.broker(id).logDirs.log("t", 0)!.logEndOffset, 1);
+        }
+      },
+    ));
+}
+
 Deno.test("a node that was restored from a snapshot starts after a power cut", () =>
   withKraftWorld(THREE, async (world) => {
     await startWithTopic(world);

@@ -277,8 +277,8 @@ function trackRegistration(
   const note = () => {
     if (cluster.brokerEpoch === epoch) return;
     epoch = cluster.brokerEpoch;
-    const { brokerId } = cluster;
-    noteRegistration(host.disk, directory, { brokerId, epoch });
+    const { brokerId, startedMs } = cluster;
+    noteRegistration(host.disk, directory, { brokerId, epoch, startedMs });
   };
   note();
   cluster.onChange(note);

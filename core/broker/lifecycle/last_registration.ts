@@ -2,15 +2,20 @@
 // so that its next start need not wait for the old session to expire.
 //
 //   0 LF
-//   <what Disk.cacheId says: boot, device and inode> LF
+//   <what Disk.cacheId says: boot, device and inode; empty if unknown> LF
 //   <broker id> <broker epoch> LF
+//   <when the broker started, in milliseconds since 1970> LF
 //
 // Why this is safe: the reader holds the directory lock, so the process that wrote the
 // file has ended. It is the same directory under the same running kernel, so it is not
 // a copy of a directory whose process still runs elsewhere. If any of this cannot be
 // verified, startup waits for the session to expire.
 
-import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
+import {
+  decodeUtf8,
+  decodeUtf8Lossy,
+  encodeUtf8,
+} from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { readWhole, writeFileUnsynced } from "../../log/replace_file.ts";
 
@@ -20,19 +25,34 @@ const NAME = ".kq-registration";
 export function noteRegistration(
   disk: Disk,
   directory: string,
-  { brokerId, epoch }: { readonly brokerId: number; readonly epoch: number },
+  { brokerId, epoch, startedMs }: {
+    readonly brokerId: number;
+    readonly epoch: number;
+    readonly startedMs: number;
+  },
 ): void {
-  const life = disk.cacheId(directory);
-  if (life === null) return;
+  const life = disk.cacheId(directory) ?? "";
   try {
     writeFileUnsynced(
       disk,
       `${directory}/${NAME}`,
-      encodeUtf8(`0\n${life}\n${brokerId} ${epoch}\n`),
+      encodeUtf8(`0\n${life}\n${brokerId} ${epoch}\n${startedMs}\n`),
     );
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
   }
+}
+
+/** When the broker that registered under `epoch` started. Earlier releases do not record it. */
+export function startTimeOf(
+  disk: Disk,
+  directory: string,
+  epoch: number,
+): number | undefined {
+  const found = readWhole(disk, `${directory}/${NAME}`);
+  const match = found &&
+    /^0\n.*\n\d+ (\d+)\n([\d.]+)\n/.exec(decodeUtf8Lossy(found));
+  return match && Number(match[1]) === epoch ? Number(match[2]) : undefined;
 }
 
 /** The broker epoch of the last run on this directory, if that run has certainly ended. */

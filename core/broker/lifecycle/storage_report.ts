@@ -9,7 +9,7 @@ import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
 import type { DataLosses } from "../../platform/metrics/data_loss.ts";
-import { endedRegistration } from "./last_registration.ts";
+import { endedRegistration, startTimeOf } from "./last_registration.ts";
 
 interface StorageCheck {
   readonly host: Host;
@@ -37,7 +37,14 @@ export function checkStorage(check: StorageCheck): StorageReport {
   });
   const isIntact = lastEpoch !== null &&
     others.every((epoch) => epoch === lastEpoch) && hasCompleteLogs(check);
-  if (isIntact) return { kind: "intact", lastEpoch };
+  if (isIntact) {
+    const lastStartedMs = startTimeOf(
+      host.disk,
+      directories[0].path,
+      lastEpoch,
+    );
+    return { kind: "intact", lastEpoch, lastStartedMs };
+  }
   const isEmpty = logDirs.logs().next().done === true;
   return { kind: isEmpty ? "empty" : "unclean", lastEpoch: -1 };
 }

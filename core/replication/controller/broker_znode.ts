@@ -13,9 +13,10 @@ const REGISTRATION_TIMEOUT_MS = 30_000;
 export class BrokerZnode {
   /** How long joining the cluster may take. */
   readonly timeoutMs: number;
+  /** Distinguishes this start from another one that got the same epoch. */
+  readonly startedMs: number;
   readonly #options: ClusterOptions;
   readonly #brokerId: number;
-  readonly #startedMs: number;
   #endpoints: readonly BrokerEndpoint[];
   #start: BrokerStart | undefined;
   /** The epoch of this process's latest registration. */
@@ -25,7 +26,7 @@ export class BrokerZnode {
     this.timeoutMs = options.registrationTimeoutMs ?? REGISTRATION_TIMEOUT_MS;
     this.#options = options;
     this.#brokerId = brokerId;
-    this.#startedMs = options.host.clock.wallMs();
+    this.startedMs = options.host.clock.wallMs();
     this.#endpoints = options.endpoints;
   }
 
@@ -55,14 +56,16 @@ export class BrokerZnode {
     const { znodes, storage } = this.#options;
     if (storage === undefined) return null;
     // A running process loses nothing between two of its sessions.
-    const report: StorageReport = this.#epoch === null
-      ? storage.report()
-      : { kind: "intact", lastEpoch: this.#epoch };
+    const report: StorageReport = this.#epoch === null ? storage.report() : {
+      kind: "intact",
+      lastEpoch: this.#epoch,
+      lastStartedMs: this.startedMs,
+    };
     const { epochs, write } = await prepareStart(
       znodes,
       this.#brokerId,
       report,
-      { startedMs: this.#startedMs, hasRegistered: this.#epoch !== null },
+      this.startedMs,
     );
     this.#start = { ...epochs, minIsr: storage.minIsr };
     return { start: this.#start, write };

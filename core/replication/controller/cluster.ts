@@ -183,6 +183,8 @@ export interface ClusterMembership {
   readonly brokerId: number;
   /** czxid of the registration. */
   readonly brokerEpoch: number;
+  /** When this member started, since 1970. It is stored with each registration. */
+  readonly startedMs: number;
   readonly clusterId: string;
   readonly isController: boolean;
   /** Whether Apache Kafka brokers are registered, or may return to their replicas. */

@@ -238,6 +238,10 @@ class ClusterMember implements ClusterMembership {
     return this.#brokerEpoch;
   }
 
+  get startedMs(): number {
+    return this.#znode.startedMs;
+  }
+
   get isController(): boolean {
     return this.#controller.isActive;
   }

@@ -6,7 +6,7 @@
 // broker's latest epoch. A broker that starts compares that epoch with the one that its
 // log directories were last used under. They differ after a power cut, on an empty
 // disk, and on an old copy of a directory. Two diverged histories of the metadata can
-// assign the same epoch, so a running broker also compares the time at which it started.
+// assign the same epoch, so the broker also compares the start time of the process that got it.
 
 import type {
   ZnodeClient,
@@ -32,6 +32,8 @@ export interface StorageReport {
   readonly kind: "intact" | "unclean" | "empty";
   /** The broker epoch that the directories were last used under; -1 if unknown. */
   readonly lastEpoch: number;
+  /** When the process that had `lastEpoch` started, if that is known. */
+  readonly lastStartedMs?: number;
 }
 
 type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
@@ -43,16 +45,9 @@ interface PreviousStart extends StartEpochs {
   readonly startedMs: unknown;
 }
 
-/** The process that registers. */
-interface BrokerProcess {
-  readonly startedMs: number;
-  readonly hasRegistered: boolean;
-}
-
 /** Decides what the next registration reports. `previous` is `null` after an upgrade. */
 function decideStart(
-  { kind, lastEpoch }: StorageReport,
-  { startedMs, hasRegistered }: BrokerProcess,
+  { kind, lastEpoch, lastStartedMs }: StorageReport,
   previous: PreviousStart | null,
 ): StartEpochs {
   if (kind === "empty") {
@@ -61,7 +56,7 @@ function decideStart(
   const { intactSince = FIRST_EPOCH, diskSince = FIRST_EPOCH } = previous ?? {};
   const isOwn = previous === null ||
     previous.epoch === lastEpoch &&
-      (!hasRegistered || previous.startedMs === startedMs);
+      (lastStartedMs === undefined || previous.startedMs === lastStartedMs);
   const isIntact = kind === "intact" && isOwn;
   return { intactSince: isIntact ? intactSince : THIS_EPOCH, diskSince };
 }
@@ -71,15 +66,15 @@ export async function prepareStart(
   znodes: ZnodeClient,
   brokerId: number,
   report: StorageReport,
-  own: BrokerProcess,
+  startedMs: number,
 ): Promise<{ readonly epochs: StartEpochs; readonly write: ZnodeOperation }> {
   const path = `/admin/kq_broker_start_${brokerId}`;
-  const epochs = decideStart(report, own, await readPrevious(znodes, path));
+  const epochs = decideStart(report, await readPrevious(znodes, path));
   const data = encodeJson({
     version: 1,
     intact_since: epochs.intactSince,
     disk_since: epochs.diskSince,
-    started_ms: own.startedMs,
+    started_ms: startedMs,
   });
   return { epochs, write: { kind: "set", path, data, version: -1 } };
 }

@@ -5,34 +5,25 @@ import { prepareStart } from "./broker_start.ts";
 const EPOCH = 7;
 
 /** A broker with an intact disk registers after a process that started at 1000 got `EPOCH`. */
-async function staysIntact(
-  startedMs: number,
-  hasRegistered: boolean,
-): Promise<boolean> {
+async function staysIntact(lastStartedMs?: number): Promise<boolean> {
   const stat = { mzxid: BigInt(EPOCH) };
   let data: Uint8Array = new Uint8Array();
   const znodes = {
     exists: () => Promise.resolve(stat),
     get: () => Promise.resolve({ data, stat }),
   } as unknown as ZnodeClient;
-  const report = { kind: "intact", lastEpoch: EPOCH } as const;
-  const first = await prepareStart(znodes, 1, report, {
-    startedMs: 1000,
-    hasRegistered: false,
-  });
+  const report = { kind: "intact", lastEpoch: EPOCH, lastStartedMs } as const;
+  const first = await prepareStart(znodes, 1, report, 1000);
   if (first.write.kind === "set") data = first.write.data!;
-  const { epochs } = await prepareStart(znodes, 1, report, {
-    startedMs,
-    hasRegistered,
-  });
+  const { epochs } = await prepareStart(znodes, 1, report, 3000);
   return epochs.intactSince === first.epochs.intactSince;
 }
 
-Deno.test("a broker stays intact through a new session and a clean restart", async () => {
-  equal(await staysIntact(1000, true), true);
-  equal(await staysIntact(2000, false), true);
+Deno.test("a broker stays intact if it had the latest epoch, also after an upgrade", async () => {
+  equal(await staysIntact(1000), true);
+  equal(await staysIntact(undefined), true);
 });
 
-Deno.test("a running broker is not intact if another history gave its epoch to another process", async () => {
-  equal(await staysIntact(2000, true), false);
+Deno.test("a broker is not intact if another history gave its epoch to another process", async () => {
+  equal(await staysIntact(2000), false);
 });
