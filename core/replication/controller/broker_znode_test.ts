@@ -44,3 +44,38 @@ for (const isNewer of [false, true]) {
     });
   });
 }
+
+Deno.test("a broker is not intact if a later start appears while its registration is in flight", () => {
+  const sim = simHost(1), { host } = sim;
+  return sim.run(async () => {
+    const coordinator = await openEmbeddedCoordinator(host, "/data");
+    const znodes = await coordinator.connect();
+    await ensureCluster(host, znodes, null);
+    const brokerWith = (lastEpoch: number): BrokerZnode =>
+      new BrokerZnode({
+        host,
+        znodes,
+        brokerId: 1,
+        endpoints: [],
+        storage: { minIsr: 1, report: () => ({ kind: "intact", lastEpoch }) },
+      }, 1);
+    const old = brokerWith(-1);
+    const oldEpoch = await old.create();
+    await old.remove();
+    // A request is retried on the next session, whose servers may have newer metadata.
+    const multi = znodes.multi.bind(znodes);
+    znodes.multi = async (operations) => {
+      znodes.multi = multi;
+      await brokerWith(oldEpoch).create();
+      await old.remove();
+      return await multi(operations);
+    };
+    const epoch = await brokerWith(oldEpoch).create();
+    const { start } = parseBroker(
+      brokerPath(1),
+      (await znodes.get(brokerPath(1))).data,
+    );
+    equal(isIntactSince({ epoch, start }, oldEpoch), false);
+    await coordinator.close();
+  });
+});

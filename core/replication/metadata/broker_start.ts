@@ -38,6 +38,8 @@ export interface StorageReport {
 
 type StartEpochs = Pick<BrokerStart, "intactSince" | "diskSince">;
 
+type StoredStart = Awaited<ReturnType<ZnodeClient["get"]>>;
+
 /** The previous registration of a broker. */
 interface PreviousStart extends StartEpochs {
   readonly epoch: number;
@@ -61,7 +63,10 @@ function decideStart(
   return { intactSince: isIntact ? intactSince : THIS_EPOCH, diskSince };
 }
 
-/** Returns what to report, and the write that must go with the registration. */
+/**
+ * Returns what to report, and the write that must go with the registration. The write fails
+ * with BAD_VERSION if another start has been recorded since.
+ */
 export async function prepareStart(
   znodes: ZnodeClient,
   brokerId: number,
@@ -69,21 +74,23 @@ export async function prepareStart(
   startedMs: number,
 ): Promise<{ readonly epochs: StartEpochs; readonly write: ZnodeOperation }> {
   const path = `/admin/kq_broker_start_${brokerId}`;
-  const epochs = decideStart(report, await readPrevious(znodes, path));
+  const stored = await readOrCreate(znodes, path);
+  const epochs = decideStart(report, parsePrevious(path, stored));
   const data = encodeJson({
     version: 1,
     intact_since: epochs.intactSince,
     disk_since: epochs.diskSince,
     started_ms: startedMs,
   });
-  return { epochs, write: { kind: "set", path, data, version: -1 } };
+  const { version } = stored.stat;
+  return { epochs, write: { kind: "set", path, data, version } };
 }
 
 /** Creates the znode, empty, if it is missing. */
-async function readPrevious(
+async function readOrCreate(
   znodes: ZnodeClient,
   path: string,
-): Promise<PreviousStart | null> {
+): Promise<StoredStart> {
   if (await znodes.exists(path) === null) {
     try {
       await znodes.multi([
@@ -93,7 +100,13 @@ async function readPrevious(
       if (!isZkError(error, "NODE_EXISTS")) throw error;
     }
   }
-  const { data, stat } = await znodes.get(path);
+  return await znodes.get(path);
+}
+
+function parsePrevious(
+  path: string,
+  { data, stat }: StoredStart,
+): PreviousStart | null {
   if (data.length === 0) return null;
   const epoch = Number(stat.mzxid);
   let json: Record<string, unknown> = {};

@@ -183,7 +183,7 @@ export async function registerBroker(
       ]);
       return Number(created.stat?.czxid ?? 0n);
     } catch (error) {
-      if (!isZkError(error, "NODE_EXISTS")) throw error;
+      if (!isZkError(error, "NODE_EXISTS", "BAD_VERSION")) throw error;
     }
     // The response to an earlier attempt may have been lost with its connection.
     const present = await znodes.exists(path);
