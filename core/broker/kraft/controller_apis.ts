@@ -55,7 +55,10 @@ import {
 } from "./controller_api.ts";
 import { isOtherOrigin, twoClustersText } from "./controller_report.ts";
 import { describeController } from "./describe_controller.ts";
-import { rejectSecondCluster } from "./quorum_watch.ts";
+import {
+  rejectLoneSecondCluster,
+  rejectSecondCluster,
+} from "./quorum_watch.ts";
 import { quorumApis } from "./quorum_apis.ts";
 import { ANY_NODE } from "./quorum_net.ts";
 
@@ -148,6 +151,14 @@ function checkChannelRequest(
 ): void {
   const { net, isReady, context: { settings } } = controller;
   const name = `controller ${settings.nodeId}`;
+  // Only a voter is addressed by its id. A second cluster usually has another cluster id.
+  if (nodeId === settings.nodeId) {
+    try {
+      rejectLoneSecondCluster(controller, { nodeId: sender.id, originMs });
+    } catch (error) {
+      controller.fail(error);
+    }
+  }
   if (
     clusterId !== null && net.clusterId !== null && clusterId !== net.clusterId
   ) {

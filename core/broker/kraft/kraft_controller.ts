@@ -77,7 +77,7 @@ import { WaitLog } from "./wait_log.ts";
 const POLL_MS = 25;
 /** How often a controller without a leader queries the others for their state. */
 const SURVEY_INTERVAL_MS = 1000;
-/** The same for a leader that some bootstrap server does not follow. */
+/** The same for a leader that some bootstrap server or voter does not follow. */
 const LEADER_SURVEY_INTERVAL_MS = 10_000;
 const SESSION_TIMEOUT_MS = 30_000;
 
@@ -206,9 +206,7 @@ export class KraftController implements ControllerState {
     await this.#unlessStopped(this.#followClusterId());
     this.access = await this.#unlessStopped(this.#loadAcls());
     this.isReady = true;
-    if (staticVoters === null && !isSingleNode(config)) {
-      this.#watchOtherQuorums();
-    }
+    if (staticVoters === null) this.#watchOtherQuorums();
   }
 
   #startEnsemble(): Promise<RunningCoordinator> {
@@ -231,14 +229,16 @@ export class KraftController implements ControllerState {
     });
   }
 
-  /** Voters that returned from old snapshots may be a majority that has been replaced since. */
+  /**
+   * Voters that returned from old snapshots may be a majority that has been replaced since.
+   * A missing voter may have created a second cluster, and learns that from the survey.
+   */
   #watchOtherQuorums(): void {
     const { host: { clock }, settings: { servers } } = this.context;
     this.#stopWatching = repeatEvery(clock, LEADER_SURVEY_INTERVAL_MS, () => {
       const role = leaderRoleOf(this.view!);
-      if (role === null || [...role.links()].length + 1 >= servers.length) {
-        return;
-      }
+      const knownCount = Math.max(servers.length, this.voters!.length);
+      if (role === null || [...role.links()].length + 1 >= knownCount) return;
       surveyControllers(this).then((reports) => {
         if (!this.#isClosed) learnFrom(this, reports);
       }).catch(this.fail);

@@ -11,6 +11,7 @@ import {
 import { runCommand } from "../../testing/fixtures/command_world.ts";
 import {
   type KraftWorld,
+  type Settings,
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
 import { clusterHealth } from "../../tools/admin/cluster_health.ts";
@@ -191,11 +192,63 @@ Deno.test("a voter that has founded a second cluster stops when the first reache
     const started = world.start([2, 3]);
     match(
       (await failed).message,
-      /two clusters have the same id: that of node [23] was created/,
+      /controller [23] counts it as a voter of an older cluster/,
     );
     world.kill(1);
     await started;
     ok(hasTopic(world, 2));
+  }));
+
+for (const [name, clusterId] of [["another", ""], ["the same", "same"]]) {
+  for (const servers of [["n1:9093"], ["n1:9093", "n2:9093", "n3:9093"]]) {
+    Deno.test(`a voter with a new disk stops if it creates a cluster with ${name} id, and the others bootstrap from ${servers}`, () =>
+      withKraftWorld(THREE, async (world) => {
+        const settings = (list: readonly string[]): Settings => ({
+          ...dynamic(...list),
+          "cluster.id": clusterId,
+          "controller.quorum.auto.join.enable": "true",
+        });
+        world.settingsOf = (id) => settings(id === 1 ? ["n1:9093"] : servers);
+        await startWithTopic(world, [1]);
+        for (const id of [2, 3]) await world.start([id]);
+        world.kill(1);
+        await sleep(world.host.clock, 20_000);
+        world.wipe(1);
+        await world.start([1]);
+        const failure = await Promise.race([
+          world.nodes.get(1)!.node.failed,
+          sleep(world.host.clock, 11_000),
+        ]);
+        match(
+          String(failure),
+          /Node 1 stops.* controller [23] counts it as a voter/,
+        );
+
+        // The error's advice.
+        world.kill(1);
+        world.wipe(1);
+        world.settingsOf = () => settings(["n1:9093", "n2:9093"]);
+        await world.start([1]);
+        ok(hasTopic(world, 1));
+      }));
+  }
+}
+
+Deno.test("a removed voter can start a cluster of its own at the same address", () =>
+  withKraftWorld(THREE, async (world) => {
+    world.settingsOf = () => DYNAMIC;
+    await startWithTopic(world);
+    await world.removeVoter(2, 1);
+    world.kill(1);
+    world.wipe(1);
+    await sleep(world.host.clock, 20_000);
+    world.settingsOf = () => ({ ...dynamic("n1:9093"), "cluster.id": "" });
+    await world.start([1]);
+    const failure = await Promise.race([
+      world.nodes.get(1)!.node.failed,
+      sleep(world.host.clock, 30_000),
+    ]);
+    equal(failure, undefined);
   }));
 
 Deno.test("a voter that missed a rollback of the majority sets its history aside, and health reports it", () =>

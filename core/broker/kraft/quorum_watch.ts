@@ -78,6 +78,32 @@ export function rejectSecondCluster(
   );
 }
 
+/**
+ * Stops the only voter of a cluster if an older cluster, with any id, has this node as a
+ * voter. A new disk and no other bootstrap server cause that, and the node cannot tell by
+ * itself: its start looks like the first start of a single node.
+ *
+ * @param other A controller that counts this node among its voters.
+ * @throws {ConfigError}
+ */
+export function rejectLoneSecondCluster(
+  { net, voters, context: { settings: { nodeId } } }: ControllerState,
+  other: { readonly nodeId: number; readonly originMs: number },
+): void {
+  const originMs = net.originMs();
+  const isOnlyVoter = voters?.length === 1 && hasVoter(voters, nodeId);
+  const isNewer = other.originMs !== 0 && originMs > other.originMs;
+  if (!isOnlyVoter || !isNewer || other.nodeId === nodeId) return;
+  throw new ConfigError(
+    `Node ${nodeId} stops: it created a cluster of its own at ${
+      new Date(originMs).toISOString()
+    }, but controller ${other.nodeId} counts it as a voter of an older cluster. ` +
+      "Nothing was deleted. To rejoin that cluster, move this node's data directories aside and list all voters in " +
+      `controller.quorum.bootstrap.servers; to keep the new cluster, stop the older one or run kq kraft remove-voter ${nodeId} there`,
+    { key: "log.dirs" },
+  );
+}
+
 /** Why there is no leader, and what to do about it. */
 export function waitReason(
   { net, view, voters, context: { settings } }: ControllerState,
