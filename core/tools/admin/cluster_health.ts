@@ -44,13 +44,17 @@ export interface ClusterHealth {
 export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const topics = await admin.listTopics({ includeInternal: true });
   const names = topics.map(({ name }) => name);
-  const [described, facts, { nodes: brokers }] = await Promise.all([
+  const [described, { nodes: brokers }] = await Promise.all([
     admin.describeTopics(names),
-    replicaFacts(admin, names),
     admin.describeCluster(),
   ]);
+  const facts = await replicaFacts(admin, names);
   // A topic that was deleted in the meantime has none.
-  const partitions = described.flatMap((topic) => topic.partitions);
+  const partitions = await refreshUnderReplicated(
+    admin,
+    described.flatMap((topic) => topic.partitions),
+    facts,
+  );
   const { liveBrokers } = facts;
   const hidden = await hiddenByAcls(admin, "topics");
   const [{ differences, absent }, data] = await Promise.all([
@@ -104,6 +108,31 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     dataProblems: [...data.dataProblems, ...differences],
     badReplicas: data.badReplicas,
   };
+}
+
+/**
+ * Describes under-replicated partitions again. A reassignment may have completed before
+ * `facts` were read, and its new replicas would then seem to be out of sync.
+ */
+async function refreshUnderReplicated(
+  admin: Admin,
+  partitions: readonly DescribedPartition[],
+  facts: ReplicaFacts,
+): Promise<DescribedPartition[]> {
+  const suspects = new Set(
+    partitions.filter((each) => troublesOf(each, facts).has("underReplicated")),
+  );
+  if (suspects.size === 0) return [...partitions];
+  const names = new Set(suspects.values().map(({ topic }) => topic));
+  const keyOf = ({ topic, partition }: DescribedPartition): string =>
+    `${topic}:${partition}`;
+  const latest = new Map(
+    (await admin.describeTopics([...names]))
+      .flatMap((topic) => topic.partitions).map((each) => [keyOf(each), each]),
+  );
+  return partitions.map((each) =>
+    suspects.has(each) ? latest.get(keyOf(each)) ?? each : each
+  );
 }
 
 function sharedAddresses(brokers: readonly ClusterNode[]): string[] {

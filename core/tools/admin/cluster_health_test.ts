@@ -2,6 +2,11 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { createAdmin } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
 import { sleep } from "../../platform/host/host.ts";
+import {
+  batchOf,
+  produceOne,
+  until,
+} from "../../testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../testing/fixtures/command_world.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
@@ -166,6 +171,32 @@ Deno.test("health names offline voters that hold no replica, and a quorum withou
     },
   );
 });
+
+Deno.test("a reassignment that completes during a health check is not reported as under-replicated", () =>
+  withKraftWorld({ 1: "broker,controller", 2: "broker" }, async (world) => {
+    for (const id of world.ids) await world.start([id]);
+    await world.untilSettled();
+    const { cluster } = world.broker(1);
+    await cluster.createTopic({ name: "t", assignments: new Map([[0, [1]]]) });
+    const client = await world.connect(1);
+    await produceOne(client, "t", batchOf(["a".repeat(100_000)]));
+    await produceOne(client, "t", batchOf(["b".repeat(950_000)]));
+    const moves = new Map([["t", [{ index: 0, replicas: [1, 2] }]]]);
+    await cluster.moveReplicas(moves, 1);
+    await sleep(world.host.clock, 1000);
+    const addingCount = (): number =>
+      cluster.image.topics.get("t")!.partitions[0].addingReplicas.length;
+    const admin = createAdmin(world.host, { "bootstrap.servers": "n1:9092" });
+    const list = admin.listPartitionReassignments.bind(admin);
+    admin.listPartitionReassignments = async () => {
+      equal(addingCount(), 1);
+      await cluster.throttleMoves(null);
+      await until(world.host, () => addingCount() === 0);
+      return await list();
+    };
+    deepEqual((await clusterHealth(admin)).problems, []);
+    admin.close();
+  }));
 
 Deno.test("health reports a voter as soon as it has stopped", () =>
   withKraftWorld(
