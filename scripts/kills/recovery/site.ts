@@ -117,11 +117,8 @@ export class Site {
       "",
     );
     match(await this.kq("user list"), /alice/);
-    // On a busy machine, a node may miss one of health's deadlines. Lost data stays reported.
-    await this.kq("cluster health").catch(async () => {
-      await this.untilHealthy(brokerCount);
-      await this.kq("cluster health");
-    });
+    // Unlike the wait, this also fails if lost data is reported.
+    await this.kq("cluster health");
     console.log(`ok: ${this.name}: ${procedure}`);
   }
 }
