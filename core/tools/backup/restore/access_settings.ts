@@ -1,15 +1,25 @@
 // Restores users, quotas and ACLs. ACLs are only added.
 
 import type { Admin } from "../../../client/admin.ts";
-import type { QuotaDescription } from "../../../client/admin/acls_and_quotas.ts";
+import type {
+  AclEntry,
+  QuotaDescription,
+} from "../../../client/admin/acls_and_quotas.ts";
 import { errorOfCode, isUnsupported } from "../../../client/client_error.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
+import {
+  permissions,
+  resourceTypes,
+} from "../../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   importScramCredentialsRequest,
   importScramCredentialsResponse,
 } from "../../../platform/wire/kafka/messages/backup.ts";
-import { type Job, retrying } from "../errors.ts";
+import { aclName } from "../../admin/acls.ts";
+import { ExitCode } from "../../cli/exit_code.ts";
+import { ExitError } from "../../cli/usage_error.ts";
+import { isTransient, type Job, retrying } from "../errors.ts";
 import type { AccessSettings } from "../snapshot.ts";
 
 const IMPORT_CREDENTIALS = exchange(
@@ -17,11 +27,59 @@ const IMPORT_CREDENTIALS = exchange(
   importScramCredentialsResponse,
 );
 
-/** Returns false if the cluster has rejected a part; the job's notes say which. */
-export async function restoreAccessSettings(
+/**
+ * Adds ACLs in an order in which a failure grants nothing extra: deny ACLs first. Those on the
+ * cluster are in the last request, because they may take away the permission to add more.
+ *
+ * @returns False if the cluster has rejected an ACL; the job's notes say which.
+ * @throws {ExitError} If it has rejected one that protects records: on a topic or the cluster.
+ */
+export async function restoreAcls(
   job: Job,
   admin: Admin,
-  { users, quotas, acls }: AccessSettings,
+  acls: readonly AclEntry[],
+): Promise<boolean> {
+  const isFirst = ({ permissionType, resourceType }: AclEntry): boolean =>
+    permissionType === permissions.Deny &&
+    resourceType !== resourceTypes.Cluster;
+  let isComplete = true;
+  for (
+    const batch of [
+      acls.filter(isFirst),
+      acls.filter((acl) => !isFirst(acl)),
+    ]
+  ) {
+    if (batch.length === 0) continue;
+    const errors = await retrying(job, async () => {
+      const errors = await admin.createAcls(batch);
+      for (const error of errors) if (isTransient(error)) throw error;
+      return errors;
+    });
+    for (const [index, acl] of batch.entries()) {
+      const error = errors[index];
+      if (error === null) continue;
+      const text = `cannot restore the ACL ${aclName(acl)}: ${error.message}`;
+      if (
+        acl.resourceType === resourceTypes.Topic ||
+        acl.resourceType === resourceTypes.Cluster
+      ) {
+        throw new ExitError(
+          ExitCode.FAILED,
+          `${text}; correct that, or restore without ACLs, users and quotas with --skip-access`,
+        );
+      }
+      job.note(text);
+      isComplete = false;
+    }
+  }
+  return isComplete;
+}
+
+/** Returns false if the cluster has rejected a part; the job's notes say which. */
+export async function restoreUsersAndQuotas(
+  job: Job,
+  admin: Admin,
+  { users, quotas }: AccessSettings,
   overwrites: boolean,
 ): Promise<boolean> {
   let isComplete = true;
@@ -62,9 +120,6 @@ export async function restoreAccessSettings(
       if (missing.length === 0) continue;
       await admin.alterQuotas(quota.entity, new Map(missing));
     }
-  });
-  await step("ACLs", acls.length, async () => {
-    for (const error of await admin.createAcls(acls)) if (error) throw error;
   });
   return isComplete;
 }

@@ -1,5 +1,5 @@
-// Restores a snapshot into a cluster: topics, then groups, then users, quotas and
-// ACLs. Everything that can be checked is checked before the first change.
+// Restores a snapshot into a cluster: ACLs, topics, groups, and then users and
+// quotas. Everything that can be checked is checked before the first change.
 //
 // The progress is kept in the target cluster: each topic has a label that names its
 // source, and continues at its log end offset. So the same command resumes a restore.
@@ -16,7 +16,7 @@ import { canKeepOffsets } from "../../mirror/sink/mirror_calls.ts";
 import { hasName } from "../create/cluster_settings.ts";
 import { checkInterrupted, type Job, RetryError, retrying } from "../errors.ts";
 import type { GroupOffset, Snapshot, SnapshotTopic } from "../snapshot.ts";
-import { restoreAccessSettings } from "./access_settings.ts";
+import { restoreAcls, restoreUsersAndQuotas } from "./access_settings.ts";
 import { ExactTarget } from "./exact_target.ts";
 import { checkGroups, restoreGroupOffsets } from "./group_offsets.ts";
 import { restoreGroupSettings } from "./group_settings.ts";
@@ -39,6 +39,12 @@ import {
   selectingFlag,
   snapshotIdOf,
 } from "../../admin/unfinished_restores.ts";
+import {
+  requireAlterCluster,
+  requireOnGroups,
+  requireOnTopics,
+} from "../../admin/permissions.ts";
+import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 
@@ -163,6 +169,9 @@ export class Restore {
   async run(onProgress: (progress: RestoreProgress) => void): Promise<boolean> {
     const { job, admin, target, options } = this;
     const pending = this.topics.filter(({ action }) => action !== "done");
+    const acls = options.restoresAccess ? this.snapshot.acls : [];
+    const hasAllAcls = await restoreAcls(job, admin, acls);
+    if (acls.length > 0) await retrying(job, () => this.#checkPermissions());
     await mapConcurrently(
       pending,
       REQUESTS_AT_ONCE,
@@ -175,16 +184,42 @@ export class Restore {
       const groups = this.snapshot.groupSettings ?? [];
       await restoreGroupSettings(job, admin, groups, options.overwrites);
     }
-    // Before the topics are released, so that a restore that ends here can be resumed.
+    // After the records, because quotas would throttle the restore and a replaced password could
+    // end it. Before the topics are released, so that a restore that ends here can be resumed.
     const isComplete = !options.restoresAccess ||
-      await restoreAccessSettings(
+      await restoreUsersAndQuotas(
         job,
         admin,
         this.snapshot,
         options.overwrites,
       );
     await target.release(this.topics);
-    return isComplete && hasAllOffsets;
+    return isComplete && hasAllAcls && hasAllOffsets;
+  }
+
+  /** @throws {ExitError} If the restored ACLs deny this user a later step. */
+  async #checkPermissions(): Promise<void> {
+    const { admin, topics, offsets } = this;
+    const names = topics.map(({ name }) => name);
+    const replaced = topics.filter(({ replacedId }) =>
+      replacedId !== undefined
+    );
+    try {
+      await requireAlterCluster(admin);
+      await requireOnTopics(admin, "Write", names);
+      if (this.keepsOffsets) await requireOnTopics(admin, "Alter", names);
+      await requireOnTopics(admin, "Delete", replaced.map(({ name }) => name));
+      await requireOnTopics(admin, "Read", offsets.map(({ topic }) => topic));
+      await requireOnGroups(admin, "Read", offsets.map(({ group }) => group));
+    } catch (error) {
+      const isDenied = error instanceof KafkaError &&
+        error.errorName.endsWith("_AUTHORIZATION_FAILED");
+      if (!isDenied) throw error;
+      throw new ExitError(
+        ExitCode.REFUSED,
+        `the backup's ACLs are restored, and now ${error.message}, or restore as a super user`,
+      );
+    }
   }
 
   /** A running client may auto-create the topic first, so this can take several rounds. */
