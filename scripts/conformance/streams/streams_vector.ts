@@ -48,7 +48,7 @@ function read(driver: TestDriver): VectorStep {
 
 /** The intended difference. Later output cannot be compared; final_results_test.ts checks kq's. */
 export const KEPT_WINDOWS =
-  "kq emits final results that Kafka Streams lets expire";
+  "kq emits final results or session tombstones that Kafka Streams lets expire";
 
 /** In one stored vector, a join of final results finds such a window, so only values differ. */
 const KEPT_IN_JOIN = 'out4 after input 13, ["d","b",null,161]';
@@ -59,6 +59,15 @@ function emitsOnClose({ ops }: Program): boolean {
 
 function recordCount(step: VectorStep): number {
   return Object.values(step).flat().length;
+}
+
+function cachesSessions({ cache, ops }: Program): boolean {
+  return cache > 0 && JSON.stringify(ops).includes('"gapMs"');
+}
+
+function tombstoneCount(step: VectorStep): number {
+  return Object.values(step).flat().filter(([, value]) => value === null)
+    .length;
 }
 
 /** Describes the difference; `null` if there is none. */
@@ -93,6 +102,11 @@ function differenceOf(vector: Vector): string | null {
     const got = read(driver);
     const expected = vector.steps[index];
     if (emitsOnClose(vector) && recordCount(got) > recordCount(expected)) {
+      return KEPT_WINDOWS;
+    }
+    if (
+      cachesSessions(vector) && tombstoneCount(got) > tombstoneCount(expected)
+    ) {
       return KEPT_WINDOWS;
     }
     for (

@@ -68,6 +68,29 @@ Deno.test("window and session stores can be queried", () => {
   ]);
 });
 
+Deno.test("a cached session that is merged after it has expired gets a tombstone", () => {
+  // In the second case, the session's segment has been dropped too.
+  for (const lastMs of [1015, 70_000]) {
+    const builder = streamsBuilder(TEXT);
+    builder.stream("in").groupByKey().windowedBy({ gapMs: 10, graceMs: 5 })
+      .count().toStream()
+      .selectKey((_, { startMs, endMs }) => `${startMs}-${endMs}`)
+      .to("out", { value: serdes.long });
+    const driver = testDriver(builder.build());
+    const timesMs = [1000];
+    for (let ms = 1015; ms <= lastMs; ms += 10) timesMs.push(ms);
+    const mergedKey = `1000-${timesMs.at(-1)}`;
+    timesMs.push(1010);
+    for (const ms of timesMs) driver.input("in", TEXT).send("k", "", ms);
+    const latest = new Map(
+      driver.output("out", COUNTS).read().map(({ key, value }) => [key, value]),
+    );
+    deepStrictEqual([...latest].filter(([, count]) => count !== null), [
+      [mergedKey, timesMs.length],
+    ]);
+  }
+});
+
 Deno.test("a promise is rejected with the operator's name and the record's position", () => {
   const builder = streamsBuilder(TEXT);
   builder.stream("in")

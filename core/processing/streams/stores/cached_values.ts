@@ -22,6 +22,8 @@ export interface Backing<K> {
   idOf(key: K): string;
   bytesOf(key: K): Uint8Array;
   get(key: Uint8Array): Uint8Array | null;
+  /** As `get`, including expired entries; `undefined` if the key's segment has been dropped. */
+  getKept?(key: Uint8Array): Uint8Array | null | undefined;
   /** `null` deletes. */
   put(key: Uint8Array, value: Uint8Array | null): void;
 }
@@ -127,16 +129,24 @@ export class CachedValues<K, V> {
     const stamped = this.#release(entry);
     const listener = this.#listener;
     const asksOld = listener !== null && (stamped === null || this.#wantsOld);
-    const old = asksOld ? this.#read(key) : null;
+    const old = asksOld ? this.#readOld(key) : null;
+    // Deleting what was never forwarded needs no tombstone.
     if (listener !== null && stamped === null && old === null) return;
     const present = this.#context.record;
     this.#context.record = by;
     try {
       this.#write(key, stamped);
-      listener?.(entry.key, stamped, this.#wantsOld ? old : null, by);
+      listener?.(entry.key, stamped, this.#wantsOld ? old ?? null : null, by);
     } finally {
       this.#context.record = present;
     }
+  }
+
+  /** The value that was last forwarded, even if it has expired; `undefined` if that is unknown. */
+  #readOld(key: Uint8Array): Stamped<V> | null | undefined {
+    if (this.#backing.getKept === undefined) return this.#read(key);
+    const bytes = this.#backing.getKept(key);
+    return bytes && this.format.unwrap(bytes);
   }
 
   #read(key: Uint8Array): Stamped<V> | null {

@@ -63,6 +63,12 @@ export class SegmentedTable {
     return this.#segments.get(this.#idOf(timeMs))?.get(key) ?? null;
   }
 
+  /** Whether the segment of a time is too old to be kept. */
+  isDropped(timeMs: number): boolean {
+    return this.#idOf(timeMs) <
+      this.#idOf(this.#observedMs - this.#retentionMs);
+  }
+
   put(key: Uint8Array, timeMs: number, value: Uint8Array | null): void {
     this.#observedMs = Math.max(this.#observedMs, timeMs);
     const id = this.#idOf(timeMs);

@@ -56,6 +56,13 @@ class TimedTable implements Backing<Uint8Array> {
     return this.byKey.get(key, this.#timeOf(key));
   }
 
+  getKept(key: Uint8Array): Uint8Array | null | undefined {
+    const timeMs = this.#timeOf(key);
+    return this.byKey.isDropped(timeMs)
+      ? undefined
+      : this.byKey.getKept(key, timeMs);
+  }
+
   put(key: Uint8Array, value: Uint8Array | null): void {
     if (value === null && this.#hasDuplicates) return;
     const timeMs = this.#timeOf(key);
