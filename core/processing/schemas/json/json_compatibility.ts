@@ -4,6 +4,7 @@
 import { Comparisons, problem, under } from "../comparisons.ts";
 import { exactJsonText, isJsonMap, type JsonMap } from "../exact_json.ts";
 import type { Incompatibility } from "../schema.ts";
+import { OneOfRules } from "./one_of.ts";
 import { type Document, refTargets } from "./ref_targets.ts";
 import { isMultipleOf } from "./standard_keywords.ts";
 
@@ -61,6 +62,15 @@ export function jsonIncompatibilities(
   writer: Document,
 ): Incompatibility[] {
   const targets = new Map([...refTargets(reader), ...refTargets(writer)]);
+  const oneOfRules = new OneOfRules(comparisons(targets, null));
+  return comparisons(targets, oneOfRules).of(reader.json, writer.json);
+}
+
+/** @param oneOfRules `null` for the exact comparison that these rules use. */
+function comparisons(
+  targets: ReadonlyMap<unknown, unknown>,
+  oneOfRules: OneOfRules | null,
+): Comparisons<unknown> {
   const steps = new Map<unknown, number>();
   const siblings = refSiblings(targets.keys());
   return new Comparisons<unknown>((read, written, nested) => {
@@ -94,8 +104,9 @@ export function jsonIncompatibilities(
       read as JsonMap,
       isJsonMap(written) ? written : ANYTHING,
       nested,
+      oneOfRules,
     );
-  }).of(reader.json, writer.json);
+  });
 }
 
 /** The other keywords of each subschema with a `$ref`. They apply in addition to its target. */
@@ -133,6 +144,7 @@ function compare(
   reader: JsonMap,
   writer: JsonMap,
   nested: Comparisons<unknown>,
+  oneOfRules: OneOfRules | null,
 ): Incompatibility[] {
   const written = listOf(writer.oneOf ?? writer.anyOf);
   const read = listOf(reader.oneOf ?? reader.anyOf);
@@ -144,6 +156,7 @@ function compare(
     ...compareMembers(reader, writer, nested),
     ...compareItems(reader, writer, nested),
     ...compareConditions(reader, writer, nested),
+    ...oneOfRules === null ? compareTolerated(reader, writer) : [],
   ];
   if (
     (own.length > 0 || read !== undefined) &&
@@ -162,7 +175,7 @@ function compare(
     }
     return false;
   };
-  return own.concat(
+  const all = own.concat(
     (written ?? [writer]).flatMap((branch) =>
       isAccepted(branch) ? [] : problem(
         "COMBINED_TYPE_SUBSCHEMAS_CHANGED",
@@ -170,6 +183,18 @@ function compare(
       )
     ),
   );
+  return all.length > 0 ? all : oneOfRules?.check(reader, writer, nested) ?? [];
+}
+
+/** What may reject a value, but is no incompatibility: a format, or a required property with a default. */
+function compareTolerated(reader: JsonMap, writer: JsonMap): Incompatibility[] {
+  const alwaysWritten = new Set(listOf(writer.required));
+  return [
+    ..."format" in reader && reader.format !== writer.format ? ["format"] : [],
+    ...listOf(reader.required)?.some((name) => !alwaysWritten.has(name))
+      ? ["required"]
+      : [],
+  ].flatMap(constraintAdded);
 }
 
 function compareValues(reader: JsonMap, writer: JsonMap): Incompatibility[] {

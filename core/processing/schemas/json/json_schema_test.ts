@@ -108,3 +108,66 @@ Deno.test("compatibility finds constraints beside and behind a $ref, and implied
   }
   equal(accepts({ contains: {} }, { contains: {}, minContains: 0 }), false);
 });
+
+const STRING = { type: "string" }, NULL = { type: "null" };
+const INTEGER = { type: "integer" }, NUMBER = { type: "number" };
+
+function codesOf(reader: object, writer: object): string[] {
+  return parse(reader).incompatibilities(parse(writer)).map(({ code }) => code);
+}
+
+function event(kind: string, more: object = {}): object {
+  return {
+    type: "object",
+    properties: { kind: { const: kind }, ...more },
+    required: ["kind"],
+    additionalProperties: false,
+  };
+}
+
+Deno.test("compatibility rejects a oneOf in which old values match two alternatives", () => {
+  const natural = { ...INTEGER, minimum: 0 },
+    short = { ...STRING, maxLength: 3 };
+  const cases: [writer: object, reader: object, value: unknown][] = [
+    [{ oneOf: [INTEGER, NULL] }, { oneOf: [INTEGER, NULL, NUMBER] }, 1],
+    [STRING, { oneOf: [STRING, short] }, "a"],
+    [{ oneOf: [NUMBER, natural] }, { oneOf: [NUMBER, INTEGER] }, -1],
+    [event("a"), { oneOf: [event("a"), { type: "object" }] }, { kind: "a" }],
+    [{ anyOf: [INTEGER, NUMBER] }, { oneOf: [INTEGER, NUMBER] }, 1],
+    [
+      { oneOf: [{ ...INTEGER, maximum: -1 }, natural] },
+      { oneOf: [INTEGER, { ...NUMBER, minimum: 5 }] },
+      5,
+    ],
+  ];
+  for (const [writer, reader, value] of cases) {
+    parse(writer).encoder(PLAIN)(value);
+    throws(() => parse(reader).encoder(PLAIN)(value), /SchemaMismatchError/);
+    equal(codesOf(reader, writer).length, 1, JSON.stringify(reader));
+    deepEqual(codesOf(reader, reader), []);
+  }
+});
+
+Deno.test("compatibility accepts changes of a oneOf that are not known to add an overlap", () => {
+  const open = (name: string, more: object = {}): object => ({
+    type: "object",
+    properties: { [name]: { ...STRING, ...more } },
+    required: [name],
+  });
+  const date = { ...STRING, format: "date" };
+  const kinds = Array.from({ length: 300 }, (_, index) => `k${index}`);
+  const cases: [writer: object, reader: object][] = [
+    [STRING, { oneOf: [NULL, STRING] }],
+    [{ oneOf: [INTEGER, NUMBER] }, { oneOf: [NUMBER, NULL, INTEGER] }],
+    [{ oneOf: [open("a")] }, { oneOf: [open("a"), open("b")] }],
+    [event("a"), { oneOf: [event("a"), open("b", { default: "" })] }],
+    [date, { oneOf: [date, { ...STRING, format: "email" }] }],
+    [
+      { oneOf: kinds.map((kind) => event(kind)) },
+      { oneOf: [...kinds, "new"].map((kind) => event(kind, { note: STRING })) },
+    ],
+  ];
+  for (const [writer, reader] of cases) {
+    deepEqual(codesOf(reader, writer), [], JSON.stringify(reader));
+  }
+});
