@@ -39,6 +39,9 @@ import {
 } from "./row_writer.ts";
 
 const PUSHES_MAX = 100;
+/** Limits on holding back a pull query's rows, so that its header can warn of skipped records. */
+const HELD_LENGTH_MAX = 2 ** 20;
+const HELD_MS_MAX = 1000;
 
 /** A streaming response whose inputs are open. */
 interface Stream {
@@ -231,32 +234,59 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
   const scope = call.engine.queries.scopeFor(queryId, settings);
   const rows = await openRows(opening, plan, scope, { isPull, isStored });
   const warning = offline.size > 0 ? incompleteResult(offline) : undefined;
-  const writer = rowWriter(form, plan.columns, {
-    queryId,
-    isPull,
-    keys: isStored ? keys : [],
-    warning,
-  });
+  const head = { queryId, isPull, keys: isStored ? keys : [], warning };
+  const writer = rowWriter(form, plan.columns, head);
+  // These forms have no final message: in ksqlDB's protocol, an object after the header is an error.
+  const hasOnlyRows = form === "lines" || form === "array";
+  const wantsFinalWarning = hasOnlyRows &&
+    call.exchange.header("kq-final-warning") === "true";
   async function* pieces() {
-    yield writer.head;
+    const { clock } = call.engine.world;
+    const heldUntilMs = clock.monotonicMs() + HELD_MS_MAX;
+    /** The rows that wait for the header; `null` once it has been sent. */
+    let held: string[] | null = isPull && hasOnlyRows && !wantsFinalWarning
+      ? []
+      : null;
+    let heldLength = 0;
+    const skippedSoFar = (): string | null =>
+      isPull ? skippedRecords(scope.misfits.count, catalog.settingTexts) : null;
+    const release = (): string[] => {
+      if (held === null) return [];
+      const texts = form === "lines" ? held : [held.join("")];
+      held = null;
+      const warned = {
+        ...head,
+        warning: warning ?? skippedSoFar() ?? undefined,
+      };
+      return [rowWriter(form, plan.columns, warned).head, ...texts];
+    };
+    if (held === null) yield writer.head;
     try {
       let count = 0;
       for await (const list of plan.limit === 0 ? [] : rows) {
         count += list.length;
         const texts = list.map(writer.row);
-        yield* isPull && form !== "lines" && form !== "messages"
-          ? [texts.join("")]
-          : texts;
+        if (held === null) {
+          yield* isPull && form !== "lines" && form !== "messages"
+            ? [texts.join("")]
+            : texts;
+          continue;
+        }
+        for (const text of texts) {
+          held.push(text);
+          heldLength += text.length;
+        }
+        if (
+          heldLength >= HELD_LENGTH_MAX || clock.monotonicMs() >= heldUntilMs
+        ) {
+          yield* release();
+        }
       }
-      const skipped = isPull
-        ? skippedRecords(scope.misfits.count, catalog.settingTexts)
-        : null;
-      // Only on request: in ksqlDB's protocol, an object after the header is an error.
-      if (
-        skipped !== null && form === "lines" &&
-        call.exchange.header("kq-final-warning") === "true"
-      ) {
-        yield `${JSON.stringify({ warning: skipped })}\n`;
+      yield* release();
+      const skipped = skippedSoFar();
+      if (skipped !== null && wantsFinalWarning) {
+        const text = JSON.stringify({ warning: skipped });
+        yield form === "lines" ? `${text}\n` : `,\n${text}`;
       }
       yield writer.end(
         warning ?? skipped ??
@@ -267,6 +297,7 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
             : "Query Completed"),
       );
     } catch (error) {
+      yield* release();
       yield writer.failed(requestError(error).entity);
     } finally {
       for (const line of isPull ? [] : faultLines(scope)) {

@@ -308,3 +308,36 @@ Deno.test("extended pull queries group, join and sort all their input, in ksqlDB
     );
   }
 });
+
+Deno.test("a pull query at /query-stream warns of skipped records", async () => {
+  const cluster = new MemoryCluster();
+  const { routes, run } = serverOn(cluster);
+  await run(
+    "CREATE STREAM t (n INT, s STRING) WITH (kafka_topic='t', value_format='JSON', partitions=1);",
+  );
+  const write = (value: object) =>
+    cluster.write("t", jsonRecord(null, value, 1));
+  const query = async (headers: Record<string, string>) => {
+    const body = JSON.stringify({ sql: "SELECT * FROM t;" });
+    const { text } = await request(routes, "/query-stream", body, headers);
+    return headers.accept
+      ? JSON.parse(text)
+      : text.trimEnd().split("\n").map((line) => JSON.parse(line));
+  };
+  const forms: Record<string, string>[] = [{}, { accept: "application/json" }];
+  await write({ n: 1, s: "a" });
+  equal((await query({}))[0].warning, undefined);
+  await write({ n: [], s: "b" });
+  for (const headers of forms) {
+    const [head, ...rows] = await query(headers);
+    match(head.warning, /incomplete: 1 record was skipped/);
+    deepStrictEqual(rows, [[1, "a"]]);
+  }
+  await write({ n: 2, s: "c".repeat(2 ** 20) });
+  for (const headers of forms) {
+    equal((await query(headers)).length, 3);
+    const parts = await query({ ...headers, "kq-final-warning": "true" });
+    equal(parts.length, 4);
+    match(parts[3].warning, /incomplete: 1 record was skipped/);
+  }
+});
