@@ -6,7 +6,7 @@ import { KafkaError } from "../platform/wire/kafka/errors.ts";
 /** No broker of the cluster could be reached in time. */
 export class ClusterUnreachableError extends HostError {
   constructor(
-    /** Everything that was tried, as `host:port`. */
+    /** The brokers that were tried, as `host:port`; all known ones if no time was left to try any. */
     readonly addresses: readonly string[],
     readonly timeoutMs: number,
     last: Error | null,

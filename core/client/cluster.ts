@@ -232,8 +232,15 @@ export class Cluster {
         wait.text = last.message;
       }
       if (await this.pause(round, options.deadlineMs)) continue;
-      const timeoutMs = options.deadlineMs - startMs;
-      throw new ClusterUnreachableError([...tried], timeoutMs, last);
+      // Earlier steps of the caller, or a stalled process, may have used up the deadline.
+      throw new ClusterUnreachableError(
+        tried.size > 0 ? [...tried] : candidates.map(formatAddress),
+        Math.max(0, options.deadlineMs - startMs),
+        last ?? new Error(
+          "the timeout expired before the request was sent; raise the " +
+            "timeout, or check the load of this machine",
+        ),
+      );
     }
   }
 

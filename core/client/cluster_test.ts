@@ -85,6 +85,19 @@ Deno.test("Cluster.callAny() fails within its timeout, and lists every address i
   });
 });
 
+Deno.test("Cluster.callAny() names the brokers if its deadline has already passed", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const cluster = clusterOf(sim, "localhost:1");
+    await rejects(cluster.refreshNodes(cluster.deadline(-25)), {
+      addresses: ["localhost:1"],
+      timeoutMs: 0,
+      message: /at localhost:1 within 0 ms: the timeout expired before/,
+    });
+    cluster.close();
+  });
+});
+
 Deno.test("Cluster.callAny() gives up in time if packets are lost", async () => {
   const sim = simHost(1);
   const fake = new FakeCluster(sim, 1);
