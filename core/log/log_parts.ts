@@ -1,5 +1,6 @@
 // The parts of a partition's log, and the result of an append.
 
+import type { MissingSegment } from "./log_recovery/missing_segments.ts";
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
 import type { Host } from "../platform/host/host.ts";
 import type { FreeSpace } from "./directories/free_space.ts";
@@ -58,6 +59,7 @@ export interface LogParts {
   readonly highWatermark: number;
   /** The checkpointed high watermark, if it is above the log end offset. */
   readonly lostEndOffset?: number;
+  readonly missingSegments?: readonly MissingSegment[];
   readonly epochs: LeaderEpochs;
   /** The content of the leader epoch checkpoint; `null` if there is no valid file. */
   readonly savedEpochs: readonly LeaderEpoch[] | null;

@@ -23,7 +23,7 @@ interface LogReadRequest extends ReadOptions {
 /**
  * The batches from an offset on, out of one segment.
  *
- * @throws {KafkaError} CORRUPT_MESSAGE if the offset is in corrupt bytes.
+ * @throws {KafkaError} CORRUPT_MESSAGE if the offset is in corrupt bytes, or in a missing file.
  */
 export function readLog(
   segments: SegmentList,
@@ -44,7 +44,10 @@ export function readLog(
     }
     const found = segment.find(offset);
     // Offsets may be missing at a segment's end, in a compacted log.
-    if (found === null) continue;
+    if (found === null) {
+      assertNotMissing(segment);
+      continue;
+    }
     const segmentEnd = segments.endOffset(i, logEndOffset);
     const end = endPosition(segment, found, Math.min(limit, segmentEnd), {
       isWhole: limit >= segmentEnd,
@@ -123,6 +126,15 @@ function assertReadable(segment: Segment, offset: number): void {
         `"${segment.log.path}" at position ${range.start}.`,
     );
   }
+}
+
+/** A file that is deleted before its first use has the size 0. */
+function assertNotMissing({ sizeBytes, log }: Segment): void {
+  if (sizeBytes > 0 || log.exists()) return;
+  throw new KafkaError(
+    "CORRUPT_MESSAGE",
+    `The segment file "${log.path}" is missing; restore it and restart the broker.`,
+  );
 }
 
 function nothing(request: LogReadRequest): LogRead {

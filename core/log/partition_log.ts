@@ -34,6 +34,7 @@ import {
 } from "./log_parts.ts";
 import { readLog } from "./log_read.ts";
 import type { LogRead, ReadOptions } from "./log_slice.ts";
+import type { MissingSegment } from "./log_recovery/missing_segments.ts";
 import { LogStorage } from "./log_storage.ts";
 import {
   type DeletedSegments,
@@ -77,6 +78,8 @@ export class PartitionLog {
   readonly remote: RemotePart;
   readonly lookups: LogLookups;
   readonly compaction: LogCompaction;
+  /** The segments whose `.log` file was missing when the log was opened. */
+  readonly missingSegments: readonly MissingSegment[];
   readonly #environment: LogEnvironment;
   readonly #guard: LogGuard;
   readonly #storage: LogStorage;
@@ -105,6 +108,7 @@ export class PartitionLog {
     this.#logStartOffset = parts.logStartOffset;
     this.#highWatermark = parts.highWatermark;
     this.#lostEndOffset = parts.lostEndOffset ?? -1;
+    this.missingSegments = parts.missingSegments ?? [];
     this.#storage.producers.highWatermarkMoved(this.#highWatermark);
     this.remote = new RemotePart({
       log: this,

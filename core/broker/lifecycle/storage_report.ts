@@ -5,10 +5,11 @@ import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { partitionName } from "../../log/partition_files.ts";
+import { LOG_SUFFIX, offsetName } from "../../log/segment/segment.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
-import type { DataLosses } from "../../platform/metrics/data_loss.ts";
+import type { DataLoss, DataLosses } from "../../platform/metrics/data_loss.ts";
 import { endedRegistration, startTimeOf } from "./last_registration.ts";
 
 interface StorageCheck {
@@ -65,29 +66,39 @@ function hasCompleteLogs({ logDirs, image, brokerId }: StorageCheck): boolean {
 
 /** A partition with one replica has no other copy of what its log lost. */
 function reportLostRecords(check: StorageCheck): void {
-  const { host, logDirs, image, losses, logger } = check;
-  for (const log of logDirs.logs()) {
+  for (const log of check.logDirs.logs()) {
     const { topic, partition, logEndOffset, lostEndOffset } = log;
-    const replicas = image.topics.get(topic)?.partitions[partition]?.replicas;
-    if (lostEndOffset === -1 || replicas?.length !== 1) continue;
-    const message = `${log.name} lost acknowledged offsets ${logEndOffset} to ${
-      lostEndOffset - 1
-    }: its log ends below the checkpointed high watermark, and it has no other replica`;
-    logger(message, ERROR);
-    losses.add({
+    const replicas = check.image.topics.get(topic)?.partitions[partition]
+      ?.replicas;
+    if (replicas?.length !== 1) continue;
+    for (const { baseOffset, endOffset } of log.missingSegments) {
+      const startOffset = Math.max(baseOffset, log.logStartOffset);
+      const path = `${log.place.path}/${offsetName(baseOffset)}${LOG_SUFFIX}`;
+      reportLoss(check, {
+        topic,
+        partition,
+        recordCount: endOffset - startOffset,
+        message:
+          `${log.name} lost offsets ${startOffset} to ${endOffset - 1}: ` +
+          `the segment file "${path}" is missing, and the partition has no other replica. ` +
+          "Consumers skip these offsets; if you have the file, stop the broker, put it back, and run kq log verify --repair",
+      });
+    }
+    if (lostEndOffset === -1) continue;
+    reportLoss(check, {
       topic,
       partition,
-      kind: "missing",
       recordCount: lostEndOffset - logEndOffset,
-      timeMs: host.clock.wallMs(),
-      message,
+      message: `${log.name} lost acknowledged offsets ${logEndOffset} to ${
+        lostEndOffset - 1
+      }: its log ends below the checkpointed high watermark, and it has no other replica`,
     });
   }
 }
 
 /** Reports the partitions whose only replica has lost its folder, or its whole disk. */
 function reportLostLogs(check: StorageCheck): void {
-  const { host, logDirs, image, brokerId, losses, logger } = check;
+  const { logDirs, image, brokerId } = check;
   const { directories } = logDirs;
   // A missing log may be in an offline directory.
   if (directories.some(({ state }) => !state.isOnline)) return;
@@ -117,15 +128,15 @@ function reportLostLogs(check: StorageCheck): void {
       const message =
         `${name} starts again empty, and any records that it had are lost: ` +
         `${cause}, and the partition has no other replica`;
-      logger(message, ERROR);
-      losses.add({
-        topic,
-        partition: index,
-        kind: "missing",
-        recordCount: 0,
-        timeMs: host.clock.wallMs(),
-        message,
-      });
+      reportLoss(check, { topic, partition: index, recordCount: 0, message });
     }
   }
+}
+
+function reportLoss(
+  { host, losses, logger }: StorageCheck,
+  loss: Omit<DataLoss, "kind" | "timeMs">,
+): void {
+  logger(loss.message, ERROR);
+  losses.add({ ...loss, kind: "missing", timeMs: host.clock.wallMs() });
 }

@@ -43,6 +43,7 @@ import {
 } from "../segment/segment.ts";
 import { SegmentList } from "../segment/segment_list.ts";
 import { newSegmentOptions } from "../segment/segment_writer.ts";
+import { findMissingSegments } from "./missing_segments.ts";
 import { isSmall, SMALL_LOG_BYTES } from "./small_log.ts";
 import { sweepFolder } from "./sweep_folder.ts";
 
@@ -141,6 +142,8 @@ class LogLoader {
   readonly #segments = new SegmentList();
   readonly #producers: ProducerState;
   readonly #recentStates: RecentStates;
+  /** The folder's content before and after the sweep. */
+  readonly #foundNames: string[];
   readonly #names: readonly string[];
   readonly #snapshots: ProducerSnapshots;
   #epochs = new LeaderEpochs();
@@ -158,7 +161,8 @@ class LogLoader {
     this.#recoveryPoint = this.#options.recoveryPoint;
     this.#producers = new ProducerState(nameOf(options));
     this.#recentStates = new RecentStates(this.#producers);
-    this.#names = sweepFolder(disk, options.place.path);
+    this.#foundNames = disk.list(options.place.path);
+    this.#names = sweepFolder(disk, options.place.path, this.#foundNames);
     this.#snapshots = new ProducerSnapshots(disk, options.place, this.#names);
   }
 
@@ -216,6 +220,10 @@ class LogLoader {
       lostEndOffset: highWatermark > this.#logEndOffset
         ? highWatermark
         : undefined,
+      missingSegments: findMissingSegments(this.#foundNames, this.#segments, {
+        logStartOffset,
+        recoveryPoint: options.recoveryPoint,
+      }),
       epochs: this.#epochs,
       savedEpochs: this.#savedEpochs,
       areEpochsSynced: options.isClean && !isSmall(this.#segments),

@@ -34,18 +34,20 @@ export function isLeftOver(name: string): boolean {
 /**
  * Cleans up a folder.
  *
+ * @param names Its content.
  * @returns The remaining names, sorted.
  * @throws {HostError} If the disk failed.
  */
-export function sweepFolder(disk: Disk, path: string): string[] {
-  let names = disk.list(path);
+export function sweepFolder(
+  disk: Disk,
+  path: string,
+  names: string[] = disk.list(path),
+): string[] {
   const remove = (isUnwanted: (name: string) => boolean) => {
     for (const name of names.filter(isUnwanted)) disk.remove(`${path}/${name}`);
     names = names.filter((name) => !isUnwanted(name));
   };
-  remove((name) =>
-    name.endsWith(TEMPORARY_SUFFIX) || name.endsWith(DELETED_SUFFIX)
-  );
+  remove((name) => name.endsWith(TEMPORARY_SUFFIX));
   if (names.some((name) => name.endsWith(CLEANED_SUFFIX))) {
     const lowest = Math.min(
       ...names.filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetOf),
@@ -67,6 +69,8 @@ export function sweepFolder(disk: Disk, path: string): string[] {
       return base !== null && !logs.has(base);
     })
   );
+  // Last: after another crash, indexes without any `.log` would look like a lost segment.
+  remove((name) => name.endsWith(DELETED_SUFFIX));
   return names;
 }
 
