@@ -32,7 +32,10 @@ import { beginRecovery } from "../../replication/controller/metadata_recovery/me
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { stalledError } from "../../log/directories/log_directory_state.ts";
 import { LogDirs } from "../../log/directories/log_dirs.ts";
-import type { StorageReport } from "../../replication/metadata/broker_start.ts";
+import {
+  readLatestEpoch,
+  type StorageReport,
+} from "../../replication/metadata/broker_start.ts";
 import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { LinkSecurity } from "../../platform/rpc/client.ts";
@@ -147,11 +150,13 @@ export async function joinCluster(
       instance.http.phase = "joining";
       // Nothing expires by time before it is known which logs this broker leads.
       for (const log of logDirs.logs()) log.leaderClock = () => null;
+      const latestEpoch = await readLatestEpoch(znodes, cluster.brokerId);
       storage = checkStorage({
         host,
         logDirs,
         brokerId: cluster.brokerId,
         image: cluster.image,
+        latestEpoch,
         savedTopics: joined.copy?.snapshot.topics,
         losses: instance.metrics.replication.losses,
         logger,

@@ -7,7 +7,10 @@ import type { LogDirs } from "../../log/directories/log_dirs.ts";
 import { partitionName } from "../../log/partition_files.ts";
 import { LOG_SUFFIX, offsetName } from "../../log/segment/segment.ts";
 import type { StorageReport } from "../../replication/metadata/broker_start.ts";
-import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
+import type {
+  ClusterImage,
+  PartitionImage,
+} from "../../replication/metadata/cluster_image.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
 import type { DataLoss, DataLosses } from "../../platform/metrics/data_loss.ts";
 import { endedRegistration, startTimeOf } from "./last_registration.ts";
@@ -17,6 +20,8 @@ interface StorageCheck {
   readonly logDirs: LogDirs;
   readonly brokerId: number;
   readonly image: ClusterImage;
+  /** The epoch of the broker's latest registration; -1 if it is unknown. */
+  readonly latestEpoch: number;
   /** The topics in the copy of the metadata that the broker saved before this start. */
   readonly savedTopics: ReadonlyMap<string, SavedTopic> | undefined;
   readonly losses: DataLosses;
@@ -96,22 +101,37 @@ function reportLostRecords(check: StorageCheck): void {
   }
 }
 
-/** Reports the partitions whose only replica has lost its folder, or its whole disk. */
+/** Reports the partitions whose last in-sync replica has lost its folder or its disk, or is back on a snapshot. */
 function reportLostLogs(check: StorageCheck): void {
   const { logDirs, image, brokerId } = check;
   const { directories } = logDirs;
   // A missing log may be in an offline directory.
   if (directories.some(({ state }) => !state.isOnline)) return;
   const isWiped = directories.some(({ wasUnused }) => wasUnused);
+  const isEmpty = logDirs.logs().next().done === true;
+  const isOld = isOldSnapshot(check);
   for (const { name: topic, topicId, partitions } of image.topics.values()) {
     const saved = check.savedTopics?.get(topic);
-    for (const { index, replicas, isr, partitionEpoch } of partitions) {
-      // A partition that never had a leader has no records to lose.
-      const isLost = partitionEpoch >= 0 && replicas.length === 1 &&
-        replicas[0] === brokerId && isr.includes(brokerId) &&
-        logDirs.log(topic, index) === undefined;
-      if (!isLost) continue;
+    for (const partition of partitions) {
+      const { index, replicas } = partition;
+      // The controller reports a replicated partition whose ISR has started without any log.
+      if (isEmpty && replicas.length > 1) continue;
+      if (!isLastInSync(partition, brokerId)) continue;
       const name = partitionName(topic, index);
+      const report = (message: string): void =>
+        reportLoss(check, { topic, partition: index, recordCount: 0, message });
+      const suspect = (cause: string): void =>
+        report(
+          `${name} may have lost acknowledged records: ${cause}, and no other replica was in sync. ` +
+            "Check its log end offset and its groups' offsets",
+        );
+      if (isOld) {
+        suspect(
+          "the broker started with a snapshot of its disk from before its last run",
+        );
+        continue;
+      }
+      if (logDirs.log(topic, index) !== undefined) continue;
       const owner = directories.find(({ missingLogs }) =>
         missingLogs.has(name)
       );
@@ -125,12 +145,39 @@ function reportLostLogs(check: StorageCheck): void {
         : isWiped
         ? "the broker started with an empty log directory"
         : "its folder is in none of log.dirs";
-      const message =
-        `${name} starts again empty, and any records that it had are lost: ` +
-        `${cause}, and the partition has no other replica`;
-      reportLoss(check, { topic, partition: index, recordCount: 0, message });
+      if (replicas.length > 1) suspect(cause);
+      else {
+        report(
+          `${name} starts again empty, and any records that it had are lost: ` +
+            `${cause}, and the partition has no other replica`,
+        );
+      }
     }
   }
+}
+
+/** Whether no other replica is known to have all committed records. */
+function isLastInSync(
+  { replicas, isr, elr = [], partitionEpoch }: PartitionImage,
+  brokerId: number,
+): boolean {
+  // A partition that never had a leader has no records to lose.
+  return partitionEpoch >= 0 && isr.length === 1 && isr[0] === brokerId &&
+    (replicas.length === 1 || elr.length === 0);
+}
+
+/**
+ * Whether the directories were shut down cleanly before the broker's latest registration.
+ * A snapshot of a running broker has no such marker, and looks like a power failure.
+ */
+function isOldSnapshot(
+  { logDirs, latestEpoch, savedTopics }: StorageCheck,
+): boolean {
+  // Without a current copy of the metadata, the epochs may be from another history.
+  return savedTopics !== undefined &&
+    logDirs.directories.every(({ previousBrokerEpoch: epoch }) =>
+      epoch !== null && epoch > 0 && epoch < latestEpoch
+    );
 }
 
 function reportLoss(

@@ -73,7 +73,7 @@ export async function prepareStart(
   report: StorageReport,
   startedMs: number,
 ): Promise<{ readonly epochs: StartEpochs; readonly write: ZnodeOperation }> {
-  const path = `/admin/kq_broker_start_${brokerId}`;
+  const path = startPath(brokerId);
   const stored = await readOrCreate(znodes, path);
   const epochs = decideStart(report, parsePrevious(path, stored));
   const data = encodeJson({
@@ -144,4 +144,17 @@ export function hasNewDiskSince(broker: Registered, epoch: number): boolean {
 
 function resolve(since: number, { epoch }: Registered): number {
   return since === THIS_EPOCH ? epoch : since;
+}
+
+/** The epoch of a broker's latest registration; -1 if none is recorded. */
+export async function readLatestEpoch(
+  znodes: ZnodeClient,
+  brokerId: number,
+): Promise<number> {
+  const stat = await znodes.exists(startPath(brokerId));
+  return stat === null || stat.dataLength === 0 ? -1 : Number(stat.mzxid);
+}
+
+function startPath(brokerId: number): string {
+  return `/admin/kq_broker_start_${brokerId}`;
 }
