@@ -142,6 +142,9 @@ export class DeletedTopics {
   /** Logs with records that are not served, although their topic was not deleted. */
   get setAsideLogs(): { readonly path: string; readonly sizeBytes: number }[] {
     const { logDirs, cluster } = this.#options;
+    const unmarked = logDirs.directories.flatMap(({ state, removals }) =>
+      state.isOnline ? removals.unmarked : []
+    );
     return [
       ...logDirs.retired().filter((log) =>
         this.#setAside.has(log) && !isInTrash(log)
@@ -150,7 +153,9 @@ export class DeletedTopics {
         !cluster.image.topics.has(topic)
       ),
     ].filter(({ sizeBytes }) => sizeBytes > 0)
-      .map(({ place: { path }, sizeBytes }) => ({ path, sizeBytes }));
+      .map(({ place: { path }, sizeBytes }) => ({ path, sizeBytes })).concat(
+        unmarked,
+      );
   }
 
   /** Whether a `-stray` log is on its way to the trash, or back into service. */

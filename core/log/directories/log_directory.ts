@@ -432,6 +432,7 @@ export class LogDirectory {
         const retired = readRetired(host.disk, this.path, name);
         if (retired !== null) this.removals.retired.add(retired);
         else if (name.endsWith(DELETE_SUFFIX)) host.disk.removeTree(path);
+        else this.removals.noteIfUnmarked(name);
         this.futures.found(name, offsets.logStart);
         continue;
       }

@@ -1,9 +1,10 @@
 // Takes logs of one log directory out of service: deleted, set aside, or retired so that
 // they can be restored. It owns the retired logs.
 
+import { ERROR, type Logger } from "../../platform/base/logger.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { noteFileChange } from "../../platform/host/file_changes.ts";
-import type { Disk, Host } from "../../platform/host/host.ts";
+import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
 import { JobTurn } from "../../platform/host/job_turns.ts";
 import type { Place } from "../segment/file_pool.ts";
 import { removeFolder } from "./remove_folder.ts";
@@ -12,9 +13,12 @@ import { deletedName, strayName } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import {
   markRetired,
+  readUnmarked,
   RETIRED_FILE,
   type RetiredLog,
+  retiredName,
   syncRetired,
+  type UnmarkedLog,
 } from "./retired_logs.ts";
 import { assert } from "../../platform/base/assert.ts";
 
@@ -24,6 +28,7 @@ interface LogRemovalsOptions {
   readonly state: LogDirectoryState;
   /** Orders the directory's background writes. */
   readonly writes: Serial;
+  readonly report: Logger;
   /** Whether this process holds the directory's lock. */
   isOpen(): boolean;
   /** Called when a log's folder no longer has its name. */
@@ -40,10 +45,36 @@ export class LogRemovals {
   readonly retired = new Set<RetiredLog>();
   /** Logs whose files stay open for `file.delete.delay.ms`, by their place. */
   readonly #removals = new Map<Place, { log: PartitionLog; cancel(): void }>();
+  readonly #unmarked: UnmarkedLog[] = [];
   readonly #options: LogRemovalsOptions;
 
   constructor(options: LogRemovalsOptions) {
     this.#options = options;
+  }
+
+  /** The retired logs that the start found without `kq-retired`, as long as their folders exist. */
+  get unmarked(): UnmarkedLog[] {
+    return this.#unmarked.filter(({ path }) => {
+      try {
+        return this.#options.host.disk.stat(path) !== null;
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+        return true;
+      }
+    });
+  }
+
+  /** Reports an entry of the directory if it is a retired log without `kq-retired`. */
+  noteIfUnmarked(name: string): void {
+    const { host, path, report } = this.#options;
+    const log = readUnmarked(host.disk, path, name);
+    if (log === null) return;
+    this.#unmarked.push(log);
+    report(
+      `The log that is set aside in "${log.path}" cannot be restored automatically: its ${RETIRED_FILE} file is missing or incomplete. ` +
+        "Read its records with kq log dump, or delete them with kq log purge",
+      ERROR,
+    );
   }
 
   /** Closes the files that are still open, and removes nothing. */
@@ -91,9 +122,9 @@ export class LogRemovals {
    */
   retire(log: PartitionLog): void {
     const { clock, disk } = this.#options.host;
-    // Marked first: after a kill in between, a stray folder without its facts would go unreported.
+    // Marked first: after a kill in between, a stray folder without its facts could not be restored.
     const retired = markRetired(disk, log, clock.wallMs());
-    this.#rename(log, strayName);
+    this.#rename(log, retiredName);
     this.retired.add(retired);
     const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
       this.#removals.delete(log.place);

@@ -4,14 +4,24 @@
 //
 // The file `kq-retired` in the folder holds what the checkpoints knew about the log, so
 // that it can be loaded again. A `-delete` folder without it is removed at the next start.
+// A full disk or a power failure can lose the file, so the name of a retired `-stray` folder
+// also tells it from that of a replaced replica: its hex digits have a fixed prefix.
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
-import { DELETE_SUFFIX, type TopicPartition } from "../partition_files.ts";
+import {
+  DELETE_SUFFIX,
+  parseFileOffset,
+  strayName,
+  type TopicPartition,
+} from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { readWhole, writeFileUnsynced } from "../replace_file.ts";
 
 export const RETIRED_FILE = "kq-retired";
+
+/** "kq-r" in ASCII. */
+const RETIRED_HEX_PREFIX = "6b712d72";
 
 /** The content of `kq-retired`. */
 interface RetiredFacts extends TopicPartition {
@@ -33,6 +43,20 @@ export interface RetiredLog extends RetiredFacts {
   readonly place: { path: string };
   /** True if this process served the log and found no corruption: no write was lost. */
   readonly isIntact: boolean;
+}
+
+/** The folder of a log that was retired and cannot be restored, because its `kq-retired` is lost. */
+export interface UnmarkedLog {
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+/** The name of a retired log's `-stray` folder. @param unique 32 hex digits. */
+export function retiredName(partition: TopicPartition, unique: string): string {
+  return strayName(
+    partition,
+    RETIRED_HEX_PREFIX + unique.slice(RETIRED_HEX_PREFIX.length),
+  );
 }
 
 export function isInTrash({ place }: RetiredLog): boolean {
@@ -89,6 +113,30 @@ export function readRetired(
     if (error instanceof SyntaxError) return null;
     throw error;
   }
+}
+
+/** Reads an entry that `readRetired` has rejected; `null` if it was never retired, or has no records. */
+export function readUnmarked(
+  disk: Disk,
+  directoryPath: string,
+  name: string,
+): UnmarkedLog | null {
+  const unique = /\.([0-9a-f]{32})-stray$/.exec(name)?.[1];
+  const path = `${directoryPath}/${name}`;
+  if (unique === undefined || disk.stat(path)?.isDirectory !== true) {
+    return null;
+  }
+  const files = disk.list(path);
+  // Earlier releases used no prefix, but usually left an empty or torn file.
+  const wasRetired = unique.startsWith(RETIRED_HEX_PREFIX) ||
+    files.includes(RETIRED_FILE);
+  if (!wasRetired) return null;
+  const sizeBytes = files.filter((file) => parseFileOffset(file) !== null)
+    .reduce(
+      (sum, file) => sum + (disk.stat(`${path}/${file}`)?.sizeBytes ?? 0),
+      0,
+    );
+  return sizeBytes === 0 ? null : { path, sizeBytes };
 }
 
 /** Makes `kq-retired` survive a crash, as far as the disk allows. */
