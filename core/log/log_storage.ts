@@ -121,6 +121,9 @@ export class LogStorage {
         this.#mayHoldEarlier = false;
         directory.guard(() => this.#keepSnapshotsOfSegments());
       },
+      onUnlinked: () => {
+        if (this.#snapshots.hasDeferred) this.flush().catch(() => {});
+      },
     });
     this.#mayHoldEarlier = parts.isStartSaved === true;
     this.#writer = new SegmentWriter(environment, {
@@ -128,8 +131,10 @@ export class LogStorage {
       segments: this.segments,
       config: identity.config,
       beforeRoll: () => this.unwritten.pin(),
-      onRoll: (baseOffset) =>
-        this.#snapshots.write(baseOffset, this.producers.snapshot()),
+      onRoll: (baseOffset, isExpired) =>
+        this.#snapshots.write(baseOffset, this.producers.snapshot(), {
+          mayDefer: isExpired,
+        }),
       afterRoll: () => {
         this.flush().catch(() => {});
       },
@@ -432,6 +437,18 @@ export class LogStorage {
   }
 
   /**
+   * As `roll`, for an active segment that is deleted next. It needs no free bytes: on a
+   * full disk, the producer snapshot is written once the segment's files are unlinked.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed, or cannot create empty files.
+   */
+  rollExpired(): void {
+    this.#environment.directory.guard(() =>
+      this.#writer.roll(this.#endOffset, { isExpired: true })
+    );
+  }
+
+  /**
    * Creates an empty segment that is not in the log, to replace others.
    *
    * @param first The first of the segments to replace.
@@ -514,7 +531,8 @@ export class LogStorage {
       directory.guard(() => this.stateFiles.writeEpochs());
     }
     const isReadWhole = isSmall(this.segments);
-    if (!this.#wasWritten && (isReadWhole || this.stateFiles.isSynced)) return;
+    const isChanged = this.#wasWritten || this.#snapshots.hasDeferred;
+    if (!isChanged && (isReadWhole || this.stateFiles.isSynced)) return;
     directory.guard(() => {
       this.segments.active.finish();
       if (!isReadWhole || this.producers.count > 0) {

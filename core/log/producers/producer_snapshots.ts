@@ -7,6 +7,7 @@
 
 import type { Disk } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
+import { mayPass } from "../directories/log_directory_state.ts";
 import { finalSync } from "../final_sync.ts";
 import type { Place } from "../segment/file_pool.ts";
 import { parseFileOffset } from "../partition_files.ts";
@@ -32,6 +33,8 @@ export class ProducerSnapshots {
   /** Ascending. */
   #offsets: number[];
   readonly #unsynced = new Set<number>();
+  /** The content of those that did not fit on the disk, by offset. */
+  readonly #deferred = new Map<number, Uint8Array>();
 
   /** @param names What is in the partition's folder. */
   constructor(disk: Disk, place: Place, names: readonly string[]) {
@@ -48,14 +51,29 @@ export class ProducerSnapshots {
     return this.#offsets.at(-1) ?? -1;
   }
 
-  /** Writes a snapshot, unless a newer one is there. */
-  write(offset: number, entries: readonly ProducerSnapshotEntry[]): void {
+  /** Whether a snapshot is only in memory. */
+  get hasDeferred(): boolean {
+    return this.#deferred.size > 0;
+  }
+
+  /**
+   * Writes a snapshot, unless a newer one is there.
+   *
+   * @param options `mayDefer`: on a full disk, leaves the write to the next `sync`.
+   */
+  write(
+    offset: number,
+    entries: readonly ProducerSnapshotEntry[],
+    { mayDefer = false }: { readonly mayDefer?: boolean } = {},
+  ): void {
     if (offset <= this.latestOffset) return;
-    writeFileUnsynced(
-      this.#disk,
-      this.#path(offset),
-      encodeProducerSnapshot(entries),
-    );
+    const bytes = encodeProducerSnapshot(entries);
+    try {
+      writeFileUnsynced(this.#disk, this.#path(offset), bytes);
+    } catch (error) {
+      if (!mayDefer || !mayPass(error)) throw error;
+      this.#deferred.set(offset, bytes);
+    }
     this.#offsets.push(offset);
     this.#unsynced.add(offset);
   }
@@ -66,6 +84,11 @@ export class ProducerSnapshots {
    * @returns Whether there were any: their names need a sync of the folder.
    */
   async sync(): Promise<boolean> {
+    for (const [offset, bytes] of this.#deferred) {
+      writeFileUnsynced(this.#disk, this.#path(offset), bytes);
+      this.#deferred.delete(offset);
+      this.#unsynced.add(offset);
+    }
     const isAnyUnsynced = this.#unsynced.size > 0;
     for (const offset of [...this.#unsynced]) {
       const path = this.#path(offset);
@@ -101,7 +124,8 @@ export class ProducerSnapshots {
       const candidate = this.#offsets[i];
       if (candidate > offset) continue;
       const path = this.#path(candidate);
-      const bytes = readWhole(this.#disk, path);
+      const bytes = this.#deferred.get(candidate) ??
+        readWhole(this.#disk, path);
       if (bytes === null) continue;
       try {
         return {
@@ -131,6 +155,7 @@ export class ProducerSnapshots {
 
   #removeWhere(isUnwanted: (offset: number) => boolean): void {
     for (const offset of this.#offsets.filter(isUnwanted)) {
+      this.#deferred.delete(offset);
       const path = this.#path(offset);
       if (this.#disk.stat(path) !== null) this.#disk.remove(path);
     }

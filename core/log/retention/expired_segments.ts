@@ -30,7 +30,7 @@ export interface DeletedSegments {
 /** The operations on the log's files that are needed here. */
 type OldSegmentsStorage = Pick<
   LogStorage,
-  "roll" | "modifiedMs" | "maintenance"
+  "roll" | "rollExpired" | "modifiedMs" | "maintenance"
 >;
 
 /** Advances the log start offset, if it is lower, and deletes the segments before it. */
@@ -104,7 +104,9 @@ function makeRoomForLast(
   storage: OldSegmentsStorage,
 ): number {
   try {
-    storage.roll();
+    // Without other segments to delete, a full disk would never get free space.
+    if (count === 1) storage.rollExpired();
+    else storage.roll();
     return count;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

@@ -2,6 +2,7 @@
 
 import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { sleep } from "../../platform/host/host.ts";
 import { encodeBatch } from "../../platform/record/record_batch.ts";
 import {
   appendTest,
@@ -385,6 +386,87 @@ Deno.test("old segments are deleted even on a full disk", () =>
       ok(sim.disk.usedBytes < sim.disk.capacityBytes);
     },
   ));
+
+/** Expires the only segment of a log with one producer, while no byte is free. */
+function withExpiredOnFullDisk(
+  run: (world: World) => Promise<void>,
+): Promise<void> {
+  const overrides = { "retention.ms": 1, "segment.bytes": 1_000_000 };
+  return withLog(overrides, async (world) => {
+    const { sim, log, now } = world;
+    for (let baseSequence = 0; baseSequence < 5; baseSequence++) {
+      const producer = { producerId: 7, producerEpoch: 0, baseSequence };
+      appendTest(log, ["x".repeat(10_000)], { ...producer, timestampMs: 5 });
+    }
+    await log.flush();
+    sim.disk.capacityBytes = sim.disk.usedBytes;
+    strictEqual(log.deleteOldSegments(now())[0]?.endOffset, 5);
+    await run(world);
+  });
+}
+
+Deno.test("the only segment is deleted on a full disk, and its producers survive a power failure", () =>
+  withExpiredOnFullDisk(async ({ sim, log, wait, files }) => {
+    await wait(2000);
+    deepEqual([files(), log.isOnline], [["5.log"], true]);
+    ok(sim.disk.usedBytes < sim.disk.capacityBytes - 30_000);
+    sim.disk.crash("lost");
+    sim.disk.restart();
+    const host = { ...sim.host, disk: sim.disk.mount() };
+    const again = await openTestLogs(host, { topicConfig: log.config });
+    const next = again.log("t", 0)!;
+    deepEqual([next.logStartOffset, next.logEndOffset], [5, 5]);
+    strictEqual(next.activeProducers()[0]?.lastSequence, 4);
+    again.abandon();
+  }));
+
+Deno.test("a shutdown right after the only segment has expired on a full disk is clean", () =>
+  withExpiredOnFullDisk(async ({ sim, dirs, log }) => {
+    strictEqual(await dirs.close(), true);
+    const again = await openTestLogs(sim.host, { topicConfig: log.config });
+    const next = again.log("t", 0)!;
+    deepEqual([next.logStartOffset, next.logEndOffset], [5, 5]);
+    strictEqual(next.activeProducers()[0]?.lastSequence, 4);
+    again.abandon();
+  }));
+
+Deno.test("a crash while the only segment is deleted on a full disk keeps the log end offset", async () => {
+  for (let call = 1, isSpent = true; isSpent; call++) {
+    const sim = simHost(call);
+    const config = testTopicConfig({
+      "retention.ms": 1,
+      "file.delete.delay.ms": 10,
+    });
+    await sim.run(async () => {
+      const dirs = await openTestLogs(sim.host, { topicConfig: config });
+      const log = dirs.createLog({
+        topic: "t",
+        partition: 0,
+        topicId: TOPIC_ID,
+        config,
+      });
+      appendTest(log, ["x".repeat(10_000)], { timestampMs: 5 });
+      await log.flush();
+      sim.disk.capacityBytes = sim.disk.usedBytes;
+      sim.disk.crashAtCall(call);
+      const { clock } = sim.host;
+      const expire = async (): Promise<void> => {
+        log.deleteOldSegments(clock.wallMs());
+        await sleep(clock, 100);
+      };
+      await Promise.race([expire().catch(() => {}), sim.crashed]);
+      isSpent = sim.disk.isFaultSpent;
+      sim.disk.clearFaults();
+      sim.restart();
+      sim.disk.capacityBytes = Infinity;
+      const again = await openTestLogs(sim.host, { topicConfig: config });
+      const next = again.log("t", 0)!;
+      deepEqual([next.logEndOffset, next.isCorrupt], [1, false]);
+      strictEqual(readAll(next).length, 1 - next.logStartOffset);
+      again.abandon();
+    });
+  }
+});
 
 Deno.test("segment.jitter.ms rolls earlier than segment.ms, by a different amount each time", () =>
   withLog({

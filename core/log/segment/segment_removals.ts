@@ -37,6 +37,8 @@ interface RemovalsOptions {
   readonly saveStart: () => Promise<void>;
   /** Called when segments that were removed from the front have been renamed. */
   readonly onRenamed: () => void;
+  /** Called when files have been unlinked after their delay. */
+  readonly onUnlinked: () => void;
 }
 
 /** The segments of one log that wait to be unlinked. */
@@ -150,7 +152,10 @@ export class SegmentRemovals {
 
   #unlinkLater(segments: readonly Segment[], delayMs: number): void {
     this.#after(delayMs, () => {
-      void this.#options.turns.run(() => this.#unlink(segments));
+      void this.#options.turns.run(async () => {
+        await this.#unlink(segments);
+        if (this.#goesOn) this.#options.onUnlinked();
+      });
     });
   }
 

@@ -6,6 +6,7 @@ import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { BatchSummary } from "./batch_summary.ts";
 import type { FilePool, Place } from "./file_pool.ts";
+import { mayPass } from "../directories/log_directory_state.ts";
 import type { LogEnvironment } from "../log_parts.ts";
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import { Segment, type SegmentOptions } from "./segment.ts";
@@ -20,7 +21,7 @@ interface WriterOptions {
   readonly config: TopicConfig;
   readonly beforeRoll: () => void;
   /** Called once a new segment is created and the old one finished; a throw undoes the roll. */
-  readonly onRoll: (baseOffset: number) => void;
+  readonly onRoll: (baseOffset: number, isExpired: boolean) => void;
   /** Called when the new segment is the active one. */
   readonly afterRoll: () => void;
 }
@@ -33,7 +34,7 @@ export class SegmentWriter {
   readonly #place: Place;
   readonly #segments: SegmentList;
   readonly #beforeRoll: () => void;
-  readonly #onRoll: (baseOffset: number) => void;
+  readonly #onRoll: WriterOptions["onRoll"];
   readonly #afterRoll: () => void;
 
   constructor(environment: LogEnvironment, options: WriterOptions) {
@@ -111,15 +112,23 @@ export class SegmentWriter {
       active.hasFullIndex(config);
   }
 
-  /** Closes the active segment and starts another; the old one is synced meanwhile. */
-  roll(baseOffset: number): void {
+  /**
+   * Closes the active segment and starts another; the old one is synced meanwhile.
+   *
+   * @param options `isExpired`: the old one is deleted next, so its indexes may stay incomplete.
+   */
+  roll(
+    baseOffset: number,
+    { isExpired = false }: { readonly isExpired?: boolean } = {},
+  ): void {
     const { active } = this.#segments;
     if (active.baseOffset === baseOffset && active.sizeBytes === 0) return;
     this.#beforeRoll();
     const next = this.create(baseOffset);
     try {
-      active.finish();
-      this.#onRoll(baseOffset);
+      if (isExpired) finishIfPossible(active);
+      else active.finish();
+      this.#onRoll(baseOffset, isExpired);
     } catch (error) {
       next.remove();
       throw error;
@@ -136,6 +145,14 @@ export class SegmentWriter {
       config: this.config,
       baseOffset,
     }));
+  }
+}
+
+function finishIfPossible(segment: Segment): void {
+  try {
+    segment.finish();
+  } catch (error) {
+    if (!mayPass(error)) throw error;
   }
 }
 
