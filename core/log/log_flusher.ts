@@ -104,17 +104,14 @@ export class LogFlusher {
     });
   }
 
-  /** The log was truncated: what is appended next has not been flushed. */
+  /**
+   * The log was truncated: what is appended next has not been flushed. If it continues at a
+   * higher offset, the recovery point stays, because a crash can bring back the old segments.
+   */
   truncated(endOffset: number): void {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
     this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
     this.#hasRemovedNames = true;
-  }
-
-  /** The log was emptied and continues at another offset, possibly a higher one. */
-  restarted(offset: number): void {
-    this.truncated(offset);
-    this.#recoveryPoint = offset;
   }
 
   stopTimer(): void {

@@ -383,7 +383,7 @@ export class LogStorage {
       this.producers.load(producers ?? []);
       this.#recentStates.truncate(-1);
       this.#lowerCleaned(offset);
-      this.#flusher.restarted(offset);
+      this.#flusher.truncated(offset);
       this.#recoveryPointMax = Infinity;
       this.#wasWritten = true;
     });

@@ -451,7 +451,10 @@ class LogLoader {
     }
   }
 
-  /** An empty log from an offset on. */
+  /**
+   * An empty log from an offset on. The recovery point stays until the next flush, because
+   * a crash can bring back the old segments with their torn tail.
+   */
   #startAt(offset: number): void {
     if (this.#segments.count > 0) {
       this.#options.report(
@@ -466,7 +469,6 @@ class LogLoader {
     this.#recentStates.truncate(-1);
     this.#epochs.clear();
     this.#logEndOffset = offset;
-    this.#recoveryPoint = offset;
   }
 
   #newSegment(baseOffset: number): Segment {

@@ -405,3 +405,32 @@ Deno.test("recovery rebuilds the aborted transactions", async () => {
     deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
   });
 });
+
+Deno.test("old segments that return after a restart at a higher offset are not reported as corrupt", async () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const sim = simHost(seed);
+    const open = () => openTestLogs(sim.host, { topicConfig: config });
+    await sim.run(async () => {
+      const dirs = await open();
+      const log = dirs.createLog({
+        topic: "t",
+        partition: 0,
+        topicId: TOPIC_ID,
+        config,
+      });
+      appendTest(log, ["flushed"]);
+      await log.flush();
+      appendTest(log, ["unflushed".repeat(20)]);
+      log.truncateFullyTo(100);
+      await dirs.checkpoint("recoveryPoint");
+      dirs.abandon();
+    });
+    sim.crash("power");
+    sim.restart();
+    await sim.run(async () => {
+      const dirs = await open();
+      ok(!dirs.log("t", 0)!.isCorrupt, `seed ${seed}`);
+      await dirs.close();
+    });
+  }
+});
