@@ -116,7 +116,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   },
   "leader-survey": {
     file: "broker/kraft/kraft_controller.ts",
-    expression: "[...role.links()].length + 1 >= servers.length",
+    expression: "[...role.links()].length + 1 >= knownCount",
     without: "true",
     caughtBy: {
       testFile: ONE_HISTORY_TEST,
