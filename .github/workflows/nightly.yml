@@ -27,7 +27,7 @@ jobs:
           - soak
           - soak_restarts
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:
