@@ -49,13 +49,12 @@ export async function readClientEntities(
     ...(await names(znodes, "clients")).map((clientId) => ({ clientId })),
     ...(await names(znodes, "ips")).map((ip) => ({ ip })),
   ];
-  for (const user of users) {
-    const path = `${entityPath({ user })}/clients`;
-    const clients = await names(znodes, path);
-    entities.push(...clients.map((clientId) => ({ user, clientId })));
-  }
+  const clientsOfUsers = await Promise.all(users.map(async (user) => {
+    const clients = await names(znodes, `${entityPath({ user })}/clients`);
+    return clients.map((clientId) => ({ user, clientId }));
+  }));
   const all = await Promise.all(
-    entities.map(async (entity) => ({
+    [...entities, ...clientsOfUsers.flat()].map(async (entity) => ({
       entity,
       config: await readClientEntity(znodes, entity),
     })),
@@ -75,7 +74,8 @@ export async function readClientEntity(
 
 /**
  * Changes the stored config of one entity and notifies all brokers. `change` is called
- * again after a concurrent change. If it throws, nothing changes.
+ * again after a concurrent change. If it throws, nothing changes. An empty config is
+ * removed with its znode, so that deleted users do not accumulate.
  */
 export async function changeClientEntity(
   znodes: ZnodeClient,
@@ -85,13 +85,20 @@ export async function changeClientEntity(
   const path = `/config/${entityPath(entity)}`;
   for (;;) {
     const kept = await find(znodes, path);
-    const data = encodeConfig(
-      change(kept === null ? new Map() : parseConfig(path, kept.data)),
+    const config = change(
+      kept === null ? new Map() : parseConfig(path, kept.data),
     );
+    if (kept === null && config.size === 0) return;
+    const data = encodeConfig(config);
     const steps: ZnodeOperation[] = kept === null
       ? [
         ...await missingParents(znodes, entity),
         { kind: "create", path, data, mode: "persistent" },
+      ]
+      : config.size === 0 && kept.stat.numChildren === 0
+      ? [
+        { kind: "delete", path, version: kept.stat.version },
+        ...await emptiedParents(znodes, entity),
       ]
       : [{ kind: "set", path, data, version: kept.stat.version }];
     try {
@@ -103,7 +110,9 @@ export async function changeClientEntity(
       }]);
       return;
     } catch (error) {
-      if (!isZkError(error, "BAD_VERSION", "NODE_EXISTS", "NO_NODE")) {
+      if (
+        !isZkError(error, "BAD_VERSION", "NODE_EXISTS", "NO_NODE", "NOT_EMPTY")
+      ) {
         throw error;
       }
     }
@@ -121,6 +130,23 @@ async function missingParents(
     const path = `/config/${parts.slice(0, count).join("/")}`;
     if (await znodes.exists(path) !== null) continue;
     steps.push({ kind: "create", path, data: null, mode: "persistent" });
+  }
+  return steps;
+}
+
+/** Deletes the znodes of a user that exist only for this client id. */
+async function emptiedParents(
+  znodes: ZnodeClient,
+  entity: ClientEntity,
+): Promise<ZnodeOperation[]> {
+  const parts = entityPath(entity).split("/");
+  const steps: ZnodeOperation[] = [];
+  for (let count = parts.length - 1; count >= 2; count--) {
+    const path = `/config/${parts.slice(0, count).join("/")}`;
+    const parent = await find(znodes, path);
+    if (parent?.stat.numChildren !== 1) break;
+    if (parseConfig(path, parent.data).size > 0) break;
+    steps.push({ kind: "delete", path, version: parent.stat.version });
   }
   return steps;
 }

@@ -63,12 +63,43 @@ Deno.test("configs of users, client ids and addresses are stored where Kafka loo
     strictEqual(names.length, places.length, "each was told of");
   }));
 
-Deno.test("an entity whose config is now empty is not listed", () =>
+const clear = (znodes: ZnodeClient, entity: ClientEntity) =>
+  changeClientEntity(znodes, entity, () => new Map());
+
+Deno.test("an entity whose config is empty leaves no znode", () =>
   withZnodes(async (znodes) => {
-    deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
+    const [user, app, web] = [
+      { user: "x" },
+      { user: "x", clientId: "app" },
+      { user: "x", clientId: "web" },
+    ];
+    for (const order of [[user, app, web], [app, web, user], [user]]) {
+      for (const entity of order) await set(znodes, entity, "1");
+      for (const [index, entity] of order.entries()) {
+        await clear(znodes, entity);
+        deepStrictEqual(
+          (await readClientEntities(znodes)).map((each) => each.entity),
+          [user, app, web].filter((each) => order.indexOf(each) > index),
+        );
+      }
+      await clear(znodes, { user: "unknown" });
+      deepStrictEqual((await znodes.children("/config/users")).names, []);
+    }
+  }));
+
+Deno.test("removing a user's config keeps a client id that is added meanwhile", () =>
+  withZnodes(async (znodes, other) => {
     await set(znodes, { user: "x" }, "1");
-    await changeClientEntity(znodes, { user: "x" }, () => new Map());
-    deepStrictEqual(await readClientEntities(znodes), []);
+    let created: Promise<unknown> | undefined;
+    await changeClientEntity(znodes, { user: "x" }, () => {
+      created ??= other.create("/config/users/x/clients", null, "persistent");
+      return new Map();
+    });
+    await created;
+    deepStrictEqual((await znodes.children("/config/users/x")).names, [
+      "clients",
+    ]);
+    deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
   }));
 
 Deno.test("a change sees a concurrent change, and may reject it", () =>
