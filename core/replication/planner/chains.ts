@@ -142,25 +142,26 @@ export class Chains {
     return this.#passAlong(chain, 1) === 1;
   }
 
-  /** The cheapest chain is still the cheapest, as long as it costs the same. */
+  /**
+   * The cheapest chain is still the cheapest, as long as it costs the same. Two of its
+   * steps may offer the same unit, so each step chooses after the previous one has moved.
+   */
   #passAlong(chain: readonly number[], countMax: number): number {
-    const costs = chain.slice(1).map((to, index) =>
-      this.#cheapest(chain[index], to)
-    );
+    const steps = chain.slice(1).map((to, index) => {
+      const from = chain[index];
+      return { from, to, cost: this.#cheapest(from, to) };
+    }).reverse();
+    const isOpen = ({ from, to, cost }: typeof steps[number]): boolean =>
+      this.#cheapest(from, to) === cost;
     for (let count = 0; count < countMax; count++) {
-      const units = costs.map((cost, index) => {
-        const [from, to] = [chain[index], chain[index + 1]];
-        if (this.#cheapest(from, to) !== cost) return -1;
-        return this.#offers[this.#placeOf(from, to)]![cost + 1].at(-1)!;
-      });
-      if (units.includes(-1) || new Set(units).size < units.length) {
-        return count;
-      }
-      for (let index = units.length - 1; index >= 0; index--) {
-        const [from, to] = [chain[index], chain[index + 1]];
-        this.#units.pass(units[index], from, to);
-        this.#held[to]?.push(units[index]);
-        this.#offerAgain(units[index]);
+      if (!steps.every(isOpen)) return count;
+      for (const { from, to } of steps) {
+        const cost = this.#cheapest(from, to);
+        if (cost === BARRED) return count;
+        const unit = this.#offers[this.#placeOf(from, to)]![cost + 1].at(-1)!;
+        this.#units.pass(unit, from, to);
+        this.#held[to]?.push(unit);
+        this.#offerAgain(unit);
       }
     }
     return countMax;

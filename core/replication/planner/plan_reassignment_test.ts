@@ -211,6 +211,16 @@ function isWhole(
   );
 }
 
+/** The cheapest chain begins and ends with a move of the same partition. */
+const CROSSING: TestCluster = {
+  brokers: [1, 2, 0, 0, 1, 1, 0].map((rack, index) =>
+    broker(index + 1, `r${rack}`)
+  ),
+  partitions: [[5, 4], [2, 5], [5, 3], [3, 4], [3, 5]].map((replicas, index) =>
+    partition(index, replicas, 0)
+  ),
+};
+
 Deno.test("brokers are balanced with the fewest moves, and replicas are in separate racks", () => {
   fc.assert(
     fc.property(clusters, (cluster) => {
@@ -244,7 +254,7 @@ Deno.test("brokers are balanced with the fewest moves, and replicas are in separ
         plan,
       );
     }),
-    { numRuns: 500 },
+    { numRuns: 500, examples: [[CROSSING]] },
   );
 });
 
