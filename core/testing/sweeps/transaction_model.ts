@@ -11,7 +11,7 @@ import {
 import { allRecords, readCommitted } from "./compaction_model.ts";
 
 /** A batch in the log. */
-interface ModelEntry {
+export interface ModelEntry {
   readonly baseOffset: number;
   readonly lastOffset: number;
   /** Empty for a marker. */

@@ -12,7 +12,11 @@ import {
   testTopicConfig,
   TOPIC_ID,
 } from "../fixtures/log_fixture.ts";
-import { TransactionModel, type Writer } from "./transaction_model.ts";
+import {
+  type ModelEntry,
+  TransactionModel,
+  type Writer,
+} from "./transaction_model.ts";
 
 const FOLDER = "/data/logs/t-0";
 
@@ -22,6 +26,8 @@ const OLDER: Writer = { producerId: 2, hasOwnEpochs: false };
 class Story {
   step = "transactions";
   readonly model = new TransactionModel();
+  /** A truncated marker that a crash may bring back, because nothing was flushed since. */
+  truncated: ModelEntry | null = null;
   readonly #config;
 
   constructor(segmentBytes: number) {
@@ -82,12 +88,14 @@ async function live(host: Host, story: Story): Promise<void> {
     const { end } = model;
     model.finish(log, NEWER, false);
     await log.truncate(end);
+    story.truncated = model.entries.at(-1)!;
     model.cut(log.logEndOffset);
     model.check(log);
     story.step = "stop and start";
     const stopped = model.end;
     if (!await dirs.close()) return;
     model.durableEnd = stopped;
+    story.truncated = null;
     dirs = await story.open(host);
     log = dirs.log("t", 0)!;
     model.recovered(log);
@@ -111,6 +119,7 @@ async function checkNext(host: Host, story: Story): Promise<void> {
   ok(log !== undefined || model.durableEnd === 0, "the log is lost");
   if (log === undefined) return dirs.abandon();
   if (log.topicId === null) log.assignTopicId(TOPIC_ID);
+  if (story.truncated !== null) model.entries.push(story.truncated);
   model.recovered(log);
   // Coordinators end the open transactions without errors.
   for (const writer of [NEWER, OLDER]) {
@@ -145,6 +154,7 @@ function workload(name: string, segmentBytes: number): SweepWorkload {
           // A batch that was in flight may be missing.
           const { model } = story;
           if (isAllKept) {
+            story.truncated = null;
             model.writtenEnd = model.entries.at(-1)?.baseOffset ?? 0;
           }
           return checkNext(sim.host, story);
