@@ -20,11 +20,12 @@ Deno.test("the soak reports lost, aborted and duplicated records, but not redeli
   ]);
 });
 
-Deno.test("the soak tells a leak from garbage and from a warm-up", () => {
+Deno.test("the soak tells a leak from garbage, a warm-up and single dips", () => {
   const samples = Array.from({ length: 120 }, (_, minute) => ({
     leak: 150 + minute / 2 + minute % 5 * 10,
     garbage: 150 + minute % 20 * 10,
     warmUp: 150 + Math.min(minute, 50),
+    dips: minute === 45 ? 850 : minute === 75 ? 920 : 1050,
   }));
   deepEqual(
     trendsOf(samples).filter(({ isGrowing }) => isGrowing).map(({ name }) =>

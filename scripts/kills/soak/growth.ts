@@ -54,7 +54,7 @@ export async function sampleMetrics(
   };
 }
 
-/** The lowest value in each quarter of a run, and whether it keeps rising. */
+/** The lower quartile of each quarter of a run, and whether it keeps rising. */
 export interface Trend {
   readonly name: string;
   readonly floors: readonly number[];
@@ -62,8 +62,8 @@ export interface Trend {
 }
 
 /**
- * Garbage and segments come and go, but a leak raises the lowest value of each quarter.
- * The first quarter is the warm-up.
+ * Garbage and segments come and go, but a leak raises the low values of each quarter. The
+ * minimum would depend on a single sample. The first quarter is the warm-up.
  */
 export function trendsOf(samples: readonly Sample[]): Trend[] {
   const size = Math.floor(samples.length / 4);
@@ -73,11 +73,9 @@ export function trendsOf(samples: readonly Sample[]): Trend[] {
   return Object.keys(samples[0]).map((name) => {
     const floors = [0, 1, 2, 3].map((quarter) =>
       Math.round(
-        Math.min(
-          ...samples.slice(quarter * size, (quarter + 1) * size).map((sample) =>
-            sample[name]
-          ),
-        ),
+        samples.slice(quarter * size, (quarter + 1) * size)
+          .map((sample) => sample[name])
+          .sort((a, b) => a - b)[Math.floor(size / 4)],
       )
     );
     const isGrowing = samples.length >= SAMPLES_MIN &&
