@@ -74,8 +74,10 @@ export async function readClientEntity(
 
 /**
  * Changes the stored config of one entity and notifies all brokers. `change` is called
- * again after a concurrent change. If it throws, nothing changes. An empty config is
- * removed with its znode, so that deleted users do not accumulate.
+ * again after a concurrent change. If it throws, nothing changes.
+ *
+ * An empty config keeps its znode. A new one would begin at version 0 again, and a delayed
+ * change could then restore a deleted password.
  */
 export async function changeClientEntity(
   znodes: ZnodeClient,
@@ -85,20 +87,13 @@ export async function changeClientEntity(
   const path = `/config/${entityPath(entity)}`;
   for (;;) {
     const kept = await find(znodes, path);
-    const config = change(
-      kept === null ? new Map() : parseConfig(path, kept.data),
+    const data = encodeConfig(
+      change(kept === null ? new Map() : parseConfig(path, kept.data)),
     );
-    if (kept === null && config.size === 0) return;
-    const data = encodeConfig(config);
     const steps: ZnodeOperation[] = kept === null
       ? [
         ...await missingParents(znodes, entity),
         { kind: "create", path, data, mode: "persistent" },
-      ]
-      : config.size === 0 && kept.stat.numChildren === 0
-      ? [
-        { kind: "delete", path, version: kept.stat.version },
-        ...await emptiedParents(znodes, entity),
       ]
       : [{ kind: "set", path, data, version: kept.stat.version }];
     try {
@@ -110,9 +105,7 @@ export async function changeClientEntity(
       }]);
       return;
     } catch (error) {
-      if (
-        !isZkError(error, "BAD_VERSION", "NODE_EXISTS", "NO_NODE", "NOT_EMPTY")
-      ) {
+      if (!isZkError(error, "BAD_VERSION", "NODE_EXISTS", "NO_NODE")) {
         throw error;
       }
     }
@@ -130,23 +123,6 @@ async function missingParents(
     const path = `/config/${parts.slice(0, count).join("/")}`;
     if (await znodes.exists(path) !== null) continue;
     steps.push({ kind: "create", path, data: null, mode: "persistent" });
-  }
-  return steps;
-}
-
-/** Deletes the znodes of a user that exist only for this client id. */
-async function emptiedParents(
-  znodes: ZnodeClient,
-  entity: ClientEntity,
-): Promise<ZnodeOperation[]> {
-  const parts = entityPath(entity).split("/");
-  const steps: ZnodeOperation[] = [];
-  for (let count = parts.length - 1; count >= 2; count--) {
-    const path = `/config/${parts.slice(0, count).join("/")}`;
-    const parent = await find(znodes, path);
-    if (parent?.stat.numChildren !== 1) break;
-    if (parseConfig(path, parent.data).size > 0) break;
-    steps.push({ kind: "delete", path, version: parent.stat.version });
   }
   return steps;
 }

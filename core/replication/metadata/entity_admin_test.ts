@@ -1,6 +1,7 @@
 import { deepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import { openEmbeddedCoordinator } from "../../ensemble/embedded.ts";
+import { altered } from "../../testing/altered.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import {
   changeClientEntity,
@@ -63,43 +64,51 @@ Deno.test("configs of users, client ids and addresses are stored where Kafka loo
     strictEqual(names.length, places.length, "each was told of");
   }));
 
-const clear = (znodes: ZnodeClient, entity: ClientEntity) =>
-  changeClientEntity(znodes, entity, () => new Map());
-
-Deno.test("an entity whose config is empty leaves no znode", () =>
+Deno.test("an entity whose config is now empty is not listed", () =>
   withZnodes(async (znodes) => {
-    const [user, app, web] = [
-      { user: "x" },
-      { user: "x", clientId: "app" },
-      { user: "x", clientId: "web" },
-    ];
-    for (const order of [[user, app, web], [app, web, user], [user]]) {
-      for (const entity of order) await set(znodes, entity, "1");
-      for (const [index, entity] of order.entries()) {
-        await clear(znodes, entity);
-        deepStrictEqual(
-          (await readClientEntities(znodes)).map((each) => each.entity),
-          [user, app, web].filter((each) => order.indexOf(each) > index),
-        );
-      }
-      await clear(znodes, { user: "unknown" });
-      deepStrictEqual((await znodes.children("/config/users")).names, []);
-    }
+    deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
+    await set(znodes, { user: "x" }, "1");
+    await changeClientEntity(znodes, { user: "x" }, () => new Map());
+    deepStrictEqual(await readClientEntities(znodes), []);
   }));
 
-Deno.test("removing a user's config keeps a client id that is added meanwhile", () =>
-  withZnodes(async (znodes, other) => {
-    await set(znodes, { user: "x" }, "1");
-    let created: Promise<unknown> | undefined;
-    await changeClientEntity(znodes, { user: "x" }, () => {
-      created ??= other.create("/config/users/x/clients", null, "persistent");
-      return new Map();
+Deno.test("listing takes no round trip for each user", () =>
+  withZnodes(async (znodes) => {
+    for (let index = 0; index < 20; index++) {
+      await set(znodes, { user: `u${index}` }, "1");
+    }
+    let [inFlight, inFlightMax] = [0, 0];
+    const counting = altered(znodes, {
+      children: async (path) => {
+        inFlightMax = Math.max(inFlightMax, ++inFlight);
+        return await znodes.children(path).finally(() => inFlight--);
+      },
     });
-    await created;
-    deepStrictEqual((await znodes.children("/config/users/x")).names, [
-      "clients",
-    ]);
-    deepStrictEqual(await readClientEntity(znodes, { user: "x" }), new Map());
+    strictEqual((await readClientEntities(counting)).length, 20);
+    strictEqual(inFlightMax, 20);
+  }));
+
+Deno.test("a delayed change does not overwrite a user that was deleted and created again", () =>
+  withZnodes(async (znodes, other) => {
+    const entity = { user: "x" };
+    await set(znodes, entity, "old");
+    let isFirst = true;
+    const delayed = altered(znodes, {
+      multi: async (operations) => {
+        if (isFirst) {
+          isFirst = false;
+          await changeClientEntity(other, entity, () => new Map());
+          await set(other, entity, "new");
+        }
+        return await znodes.multi(operations);
+      },
+    });
+    await changeClientEntity(
+      delayed,
+      entity,
+      (now) => new Map(now).set("q", "1"),
+    );
+    strictEqual((await readClientEntity(znodes, entity)).get("k"), "new");
   }));
 
 Deno.test("a change sees a concurrent change, and may reject it", () =>
