@@ -155,16 +155,25 @@ export class Chains {
       this.#cheapest(from, to) === cost;
     for (let count = 0; count < countMax; count++) {
       if (!steps.every(isOpen)) return count;
+      const undo: [unit: number, from: number, to: number][] = [];
       for (const { from, to } of steps) {
         const cost = this.#cheapest(from, to);
-        if (cost === BARRED) return count;
+        if (cost === BARRED) {
+          for (const move of undo) this.#pass(...move);
+          return count;
+        }
         const unit = this.#offers[this.#placeOf(from, to)]![cost + 1].at(-1)!;
-        this.#units.pass(unit, from, to);
-        this.#held[to]?.push(unit);
-        this.#offerAgain(unit);
+        this.#pass(unit, from, to);
+        undo.unshift([unit, to, from]);
       }
     }
     return countMax;
+  }
+
+  #pass(unit: number, from: number, to: number): void {
+    this.#units.pass(unit, from, to);
+    this.#held[to]?.push(unit);
+    this.#offerAgain(unit);
   }
 
   #placeOf(from: number, to: number): number {
