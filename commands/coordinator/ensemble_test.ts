@@ -40,7 +40,11 @@ Deno.test("an ensemble starts with one command, survives the loss of a server, a
     const argv = ["coordinator", "start", "--ensemble", "3", "--data", folder];
     const first = new RunningKq(argv);
     const [, connect] = await first.until(CONNECT);
-    const { servers, hasQuorum, voters } = await untilServing(connect, 3);
+    const { servers, hasQuorum, voters } = await untilServing(connect, 3).catch(
+      (cause) => {
+        throw new Error(first.output, { cause });
+      },
+    );
     deepEqual([hasQuorum, voters, servers.length], [true, 3, 3]);
     const create = await runCommand([
       "zk",

@@ -20,7 +20,9 @@ export async function takenPort(
   for (const port of ports) {
     try {
       const address = { host: LOOPBACK, port };
-      (await net.listen(address, (caller) => caller.close())).close();
+      const probe = await net.listen(address, (caller) => caller.close());
+      probe.close();
+      await probe.released;
     } catch (error) {
       if (error instanceof HostError && error.kind === "inUse") return port;
       throw error;
@@ -62,5 +64,6 @@ export async function freePorts(
     return held.map(({ address }) => address.port);
   } finally {
     for (const listener of held) listener.close();
+    await Promise.all(held.map(({ released }) => released));
   }
 }

@@ -259,6 +259,8 @@ export interface Listener {
   readonly address: Address;
   /** Stops accepting; open connections stay. */
   close(): void;
+  /** Resolves some time after `close`, when another process can bind the port. */
+  readonly released?: Promise<void>;
 }
 
 export interface HttpProxy extends Address {

@@ -32,6 +32,7 @@ export async function reservePort(
     const reservation = await tryListen(host, port + 1);
     const probe = reservation && await tryListen(host, port);
     (probe ?? reservation)?.close();
+    await probe?.released;
     if (probe !== null) return port;
   }
   throw new HostError("inUse", `No free port in ${range}: set KQ_PORTS`);

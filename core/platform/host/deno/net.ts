@@ -260,6 +260,7 @@ export class DenoNet implements Net {
       const listener = new DenoListener(socket, accept);
       return {
         address: listener.address,
+        released: listener.ended,
         close: () => {
           listener.close();
           this.#ending.add(listener);
