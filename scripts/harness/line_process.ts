@@ -26,7 +26,9 @@ export class LineProcess {
 
   /** Sends one line, and waits for one in response. */
   async ask(line: string, timeoutMs = CALL_TIMEOUT_MS): Promise<string> {
-    await this.#writer.write(new TextEncoder().encode(line + "\n"));
+    // If the process has exited, reading fails below, with its last lines.
+    await this.#writer.write(new TextEncoder().encode(line + "\n"))
+      .catch(() => {});
     let timer: ReturnType<typeof setTimeout> | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = setTimeout(

@@ -39,6 +39,10 @@ class PlatformaticMember extends Member {
       maxWaitTime: 50,
       autocommit: autoCommit,
     });
+    // Closing the consumer fails a rejoin that is in flight; that is not the broker's error.
+    this.consumer.on("error", (error) => {
+      if (!this.consumer.closed) this.error ??= error;
+    });
     this.keepsPartitions = isCooperative || protocol === "consumer";
   }
 
