@@ -14,7 +14,7 @@ function within(promise, describe) {
 }
 
 function newConsumer({ Consumer, FetchIsolationLevels }, base, groupId) {
-  return new Consumer({
+  const consumer = new Consumer({
     ...base,
     groupId,
     sessionTimeout: 10_000,
@@ -24,6 +24,11 @@ function newConsumer({ Consumer, FetchIsolationLevels }, base, groupId) {
     autocommit: false,
     isolationLevel: FetchIsolationLevels.READ_COMMITTED,
   });
+  // Closing the consumer fails a rejoin that is in flight; that is not the broker's error.
+  consumer.on("error", (error) => {
+    if (!consumer.closed) throw error;
+  });
+  return consumer;
 }
 
 /** Lets `each` have every message that comes, one after another, until it says that it has enough. */
