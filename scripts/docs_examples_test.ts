@@ -14,12 +14,14 @@ import {
   startService,
 } from "./released/servers.ts";
 
-/** Lines, and the script that runs the same command with its own arguments; `null` if none does. */
-const ELSEWHERE: readonly (readonly [RegExp, string | null])[] = [
+/** Lines, and the script that runs the same command with its own arguments. */
+const ELSEWHERE: readonly (readonly [RegExp, string])[] = [
   [/^(scripts\/kq broker start|kq broker start$)/, "scripts/smoke"],
   [/^scripts\/test/, ".ci/run"],
-  [/^(npm install|sudo |helm install|kq run )/, "scripts/packaging/installed"],
-  [/^(kubectl |bin\/kafka-server-)/, null],
+  [/^(npm install|sudo |kq run )/, "scripts/packaging/installed"],
+  [/^(kubectl |helm install)/, "scripts/packaging/trials/kubernetes.sh"],
+  // Apache Kafka's jars come without its scripts, so this starts and signals their class.
+  [/^bin\/kafka-server-/, "scripts/kraft-round-trip"],
   [/^docker /, "scripts/packaging/trials/docker.sh"],
   [/^[a-z-]+\.sh /, "scripts/runbooks"],
   [/^kq kraft export/, "scripts/kraft-round-trip"],
@@ -268,7 +270,7 @@ Deno.test("each exception matches an example, and its script exists", () => {
   const lines = [...manual.keys()].flatMap(linesOf);
   for (const [pattern, script] of ELSEWHERE) {
     ok(lines.some((line) => pattern.test(line)), String(pattern));
-    if (script !== null) ok(read(script).length > 0);
+    ok(read(script).length > 0);
   }
 });
 

@@ -43,8 +43,21 @@ rejects() {
 }
 names() { kubectl get "$1" -l "app.kubernetes.io/instance=$2" -o 'jsonpath={.items[*].metadata.name}'; }
 
+# The manual's example, as written.
+ln -s "$root/deploy" deploy
+for file in tls.crt tls.key ca.crt node-password passwords; do echo example >"$file"; done
+grep -E '^(kubectl|helm) ' "$root/docs/operate/containers.md" >manual.sh
+status=0
+quietly sh -e manual.sh || status=$?
+expect "the manual's installation with TLS and SCRAM" "0 0" "$status $(grep -c PodSecurity "$work/log" || :)"
+for volume in tls scram; do
+  secret=$(kubectl get statefulset kq -o "jsonpath={.spec.template.spec.volumes[?(@.name=='$volume')].secret.secretName}")
+  expect "the manual's $volume Secret has the files that the pods read" \
+    "$(kubectl get statefulset kq -o yaml | grep -oE "/etc/kq/$volume[/:][a-z.-]+" | sed 's|.*[/:]||' | LC_ALL=C sort -u)" \
+    "$(kubectl get secret "$secret" -o 'go-template={{range $name, $_ := .data}}{{println $name}}{{end}}')"
+done
+
 secured=tls.secretName=tls,scram.secretName=scram
-accepts "an installation with TLS and SCRAM" install kq "$chart" --set "$secured"
 accepts "more brokers" upgrade kq "$chart" --set "$secured,replicas=5"
 accepts "another TLS Secret" upgrade kq "$chart" --reuse-values --set tls.secretName=renewed
 rejects "other voters" "would change controller.quorum.voters" upgrade kq "$chart" --reuse-values --set controllers=5
