@@ -26,7 +26,6 @@ export async function startRegistry(
   const port = await reservePort(host, process.env("KQ_PORTS") || undefined);
   const address = { host: LOOPBACK, port };
   const registry = new TopicRegistry(topics, host.clock, "BACKWARD");
-  // Also lets the event loop turn, which releases the port from the probe in `reservePort`.
   await registry.withState(() => {});
   await serveRegistry({
     address,
