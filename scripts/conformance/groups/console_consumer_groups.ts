@@ -62,6 +62,7 @@ async function shareAndGoOn(
       ...["--group", group, "--from-beginning"],
       ...["--consumer-property", `group.protocol=${protocol}`],
       ...["--consumer-property", "metadata.max.age.ms=1000"],
+      ...["--consumer-property", "auto.commit.interval.ms=500"],
       ...["--property", "print.partition=true"],
       ...["--property", "print.offset=true"],
     ]);
@@ -82,15 +83,20 @@ async function shareAndGoOn(
     async () => {
       await makeTopic(run, topic, PARTITIONS);
       await more(0);
-      for (const name of names) await start(name);
+      const started: string[] = [];
       try {
-        // The first member to join reads and commits everything; then each gets half.
-        await waitForValue(
-          () => lagOf(run, group),
-          ({ rows, lag, members }) =>
-            rows === PARTITIONS && lag === 0 && members === 2,
-          "the group",
-        );
+        // The first member commits everything before the second joins. Kafka 3.9's KIP-848
+        // consumer keeps reading a revoked partition after its last commit (KAFKA-16460).
+        for (const name of names) {
+          await start(name);
+          started.push(name);
+          await waitForValue(
+            () => lagOf(run, group),
+            ({ rows, lag, members }) =>
+              rows === PARTITIONS && lag === 0 && members === started.length,
+            "the group",
+          );
+        }
         await more(PER_PARTITION);
         await waitForValue(
           () => written(names),
@@ -100,7 +106,7 @@ async function shareAndGoOn(
         const all = await written(names);
         same(all, linesOf(0, 2 * PER_PARTITION), "what both have read");
       } finally {
-        for (const name of names) await tools.stop(name);
+        for (const name of started) await tools.stop(name);
       }
       const { rows, lag, members } = await lagOf(run, group);
       same([rows, lag, members], [PARTITIONS, 0, 0], "the group afterwards");

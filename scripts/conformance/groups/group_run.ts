@@ -3,6 +3,9 @@
 import type { JavaTools } from "../../harness/java/java_tools.ts";
 import type { Cell } from "../report/cell.ts";
 
+/** Characters on each side of a difference; two such excerpts fit into a cell's reason. */
+const CONTEXT_LENGTH = 60;
+
 /** The context for the features of one run. */
 export interface GroupRun {
   readonly bootstrap: string;
@@ -34,10 +37,18 @@ export function featuresInto(
   };
 }
 
-/** Fails with both values if they differ. */
+/** Fails with both values if they differ; long ones are shown around the first difference. */
 export function same(got: unknown, wanted: unknown, what: string): void {
-  const [left, right] = [JSON.stringify(got), JSON.stringify(wanted)];
-  if (left !== right) throw new Error(`${what}: ${left}, expected ${right}`);
+  const [left, right] = [got, wanted].map((value) =>
+    `${JSON.stringify(value)}`
+  );
+  if (left === right) return;
+  let at = 0;
+  while (left[at] === right[at]) at++;
+  const from = Math.max(0, at - CONTEXT_LENGTH);
+  const excerpt = (text: string): string =>
+    (from > 0 ? "…" : "") + text.slice(from, at + CONTEXT_LENGTH);
+  throw new Error(`${what}: ${excerpt(left)}, expected ${excerpt(right)}`);
 }
 
 /** Creates a topic with one partition per count, filled with numbers from 0 on. */
