@@ -10,6 +10,7 @@ import {
 } from "../../harness/ensemble/ensemble_process.ts";
 import {
   dumpTree,
+  dumpTrees,
   expectSame,
   type Tree,
 } from "../../harness/ensemble/znode_dump.ts";
@@ -182,10 +183,9 @@ async function replaces(
     );
     leader.kind = to;
     await ensemble.start();
-    const trees: Tree[] = [];
-    for (const { clientPort } of ensemble.servers) {
-      trees.push(await dumpTree(clientPort));
-    }
+    // The abandoned sessions may expire meanwhile.
+    const ports = ensemble.servers.map(({ clientPort }) => clientPort);
+    const trees = await dumpTrees(ports, LIMIT_MS);
     for (const tree of trees) expectSame(trees[0], tree);
   } finally {
     await ensemble.end();

@@ -171,6 +171,15 @@ async function fill(
     await session.create(`${root}/s-`, `${index}`, CreateMode.sequential);
     await session.create(`${root}/e-`, "", CreateMode.ephemeralSequential);
   }
+  // A closed session is logged differently. It must not be the last change of the root's children:
+  // without CloseSessionTxn, a concurrent snapshot can lose that pzxid (ZOOKEEPER-3145).
+  const brief = new ZnodeSession({
+    ports: [port],
+    timeoutMs: SESSION_MS,
+    problem: () => {},
+  });
+  await brief.create(`${root}/brief`, "", CreateMode.ephemeral);
+  await brief.close();
   await session.createAll([`${root}/m1`, `${root}/m1/below`], "multi");
   if (hasKinds) {
     await createContainer(session, `${root}/container`);
@@ -180,12 +189,4 @@ async function fill(
   // A rejected request, which is logged too.
   await session.create(root, "").catch(() => {});
   await session.abandon();
-  // A session that expires is logged differently.
-  const brief = new ZnodeSession({
-    ports: [port],
-    timeoutMs: SESSION_MS,
-    problem: () => {},
-  });
-  await brief.create(`${root}/brief`, "", CreateMode.ephemeral);
-  await brief.close();
 }
