@@ -8,7 +8,7 @@ import time
 import kafka
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
-from kafka_python_groups import group_operations
+from kafka_python_groups import PROBE, group_operations
 from kafka_python_transactions import transaction_operations
 
 BOOTSTRAP = sys.argv[1]
@@ -44,6 +44,7 @@ def produce(topic, records, compression, acks, isIdempotent):
         max_request_size=LARGE,
         linger_ms=20,
         **options,
+        **PROBE,
     )
     try:
         futures = [
@@ -70,6 +71,7 @@ def new_consumer():
         enable_auto_commit=False,
         auto_offset_reset="earliest",
         max_partition_fetch_bytes=LARGE,
+        **PROBE,
         fetch_max_wait_ms=100,
     )
 
@@ -108,7 +110,7 @@ def consume(sources):
 
 
 def with_admin(run):
-    admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP, request_timeout_ms=30000)
+    admin = KafkaAdminClient(bootstrap_servers=BOOTSTRAP, request_timeout_ms=30000, **PROBE)
     try:
         return run(admin)
     finally:

@@ -8,6 +8,8 @@ from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
 from kafka.structs import OffsetAndMetadata
 
 IS_OLD = kafka.__version__.startswith("2.0.")
+# 2.0.2 gives up if its version probe takes 2 s, as it may on a busy machine.
+PROBE = {"api_version_auto_timeout_ms": 30000} if IS_OLD else {}
 ASSIGNORS = {"range": RangePartitionAssignor, "roundrobin": RoundRobinPartitionAssignor}
 if not IS_OLD:
     from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
@@ -52,7 +54,7 @@ class KafkaPythonMember(Member):
             self.config["group_instance_id"] = instanceId
 
     def open(self):
-        self.consumer = KafkaConsumer(**self.config)
+        self.consumer = KafkaConsumer(**self.config, **PROBE)
         self.consumer.subscribe([self.topic], listener=Listener(self))
         # A leader of 3.0.12 that is elected before it knows the topic assigns nothing, and stays with that. Unless the
         # coordinator waits before the first rebalance, as it does by default, the topic may come too late.

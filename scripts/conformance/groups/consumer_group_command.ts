@@ -78,7 +78,7 @@ export class CommandRun {
       if (wanted === undefined) return;
       const got = this.#transcripts[feature];
       for (const [i, transcript] of wanted.entries()) {
-        same(got[i], transcript, "what the tool says");
+        same(got[i], transcript, transcript[0]);
       }
       same(got.length, wanted.length, "the number of runs");
     });

@@ -98,7 +98,7 @@ export async function runMoveTools(
         check(MOVES, name, async () => {
           const got = await run();
           for (const [i, wanted] of expected[name].entries()) {
-            same(got[i], wanted, "what the tool says");
+            same(got[i], wanted, wanted[0]);
           }
           same(got.length, expected[name].length, "the number of runs");
         }),

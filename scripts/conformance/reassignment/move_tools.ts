@@ -4,6 +4,7 @@
 
 import { createAdmin } from "../../../core/client/admin.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
+import { METADATA } from "../../../core/client/cluster.ts";
 import { createProducer } from "../../../core/client/producer.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { exchange } from "../../../core/platform/rpc/exchange.ts";
@@ -13,6 +14,10 @@ import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from "../../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
+import {
+  describeConfigsRequest,
+  describeConfigsResponse,
+} from "../../../core/platform/wire/kafka/messages/describe_configs.ts";
 import type { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
 import type { JavaTools } from "../../harness/java/java_tools.ts";
 
@@ -20,9 +25,15 @@ const MOVE = exchange(
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 );
+const DESCRIBE_CONFIGS = exchange(
+  describeConfigsRequest,
+  describeConfigsResponse,
+);
 const BROKER_IDS = ["1", "2", "3"];
 /** Config source ids: topic config, and dynamic broker config. */
 const SET_HERE: ReadonlySet<number> = new Set([1, 2]);
+/** The second form is from a broker that does not have the new replicas yet. */
+const UNFINISHED = /is still in progress|There is no active reassignment/;
 const TOOLS = {
   reassign: "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
   elect: "org.apache.kafka.tools.LeaderElectionCommand",
@@ -86,6 +97,7 @@ export class MoveTools {
 
   /** Runs a tool, and records its output. */
   async says(tool: keyof typeof TOOLS, ...args: string[]): Promise<void> {
+    await this.#untilBrokersAgree();
     const { code, lines } = await this.#call(tool, args);
     const [call] = spokenLines(args.join(" "), this.#work);
     // Proposals start at a random broker.
@@ -110,13 +122,14 @@ export class MoveTools {
       async () => (await this.#call(tool, args)).lines,
       (lines) =>
         lines.some((line) => wanted.test(line)) &&
-        !lines.some((line) => line.includes("is still in progress")),
+        !lines.some((line) => UNFINISHED.test(line)),
       args.join(" "),
     );
   }
 
   /** Records the throttle settings that the tools have left. */
   async showThrottles(topics: readonly string[]): Promise<void> {
+    await this.#untilBrokersAgree();
     const admin = createAdmin(denoHost(), {
       "bootstrap.servers": this.bootstrap,
     });
@@ -186,6 +199,50 @@ export class MoveTools {
       await producer.send({ topic, partition, value });
     }
     await producer.close();
+  }
+
+  /** The tools ask any broker, so all must have the same replicas, leaders and topic settings. */
+  async #untilBrokersAgree(): Promise<void> {
+    const admin = createAdmin(denoHost(), {
+      "bootstrap.servers": this.bootstrap,
+    });
+    const { cluster } = admin;
+    const viewOf = async (id: number): Promise<string> => {
+      const options = { deadlineMs: cluster.deadline() };
+      await cluster.ensureNodes(options.deadlineMs);
+      const { topics } = await cluster.callNode(
+        id,
+        METADATA,
+        { topics: null },
+        options,
+      );
+      const { results } = await cluster.callNode(id, DESCRIBE_CONFIGS, {
+        resources: topics.map(({ name }) => ({
+          resourceType: ConfigResourceType.topic,
+          resourceName: name!,
+          configurationKeys: null,
+        })),
+      }, options);
+      return [
+        ...topics.flatMap(({ name, partitions }) =>
+          partitions.map(({ partitionIndex, leaderId, replicaNodes }) =>
+            `${name}-${partitionIndex}: ${leaderId} of ${replicaNodes}`
+          )
+        ),
+        ...results.flatMap(({ resourceName, configs }) =>
+          configs.map(({ name, value }) => `${resourceName}: ${name}=${value}`)
+        ),
+      ].toSorted().join();
+    };
+    try {
+      await waitForValue(
+        () => Promise.all(BROKER_IDS.map((id) => viewOf(Number(id)))),
+        (views) => new Set(views).size === 1,
+        "the metadata of the brokers",
+      );
+    } finally {
+      admin.close();
+    }
   }
 
   async #call(tool: keyof typeof TOOLS, args: readonly string[]) {

@@ -2,6 +2,7 @@
 // ones have written. Commands that contact no server are left out.
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
+import { eventually } from "../../../core/testing/wait_until.ts";
 import type { CommandScene } from "./release_commands.ts";
 
 /** One command, or one use of it. */
@@ -223,8 +224,11 @@ async function isSet(
   value: string,
 ): Promise<void> {
   const args = ["config", "get", "topic", topic, key];
-  const [entry] = await scene.json<{ value: string }[]>(args);
-  strictEqual(entry.value, value);
+  // Brokers apply a change after they have responded.
+  await eventually(async () => {
+    const [entry] = await scene.json<{ value: string }[]>(args);
+    strictEqual(entry.value, value);
+  });
 }
 
 /** The offset that the group "g" has committed. */

@@ -178,6 +178,8 @@ class JavaClient implements Client {
     await this.#run(CONSOLE_PRODUCER, [
       ...["--topic", options.topic, "--request-required-acks", options.acks],
       ...["--compression-codec", options.compression],
+      // The tool's default is 1.5 s, and a retry would write the records twice.
+      ...["--request-timeout-ms", "30000"],
       ...["--max-memory-bytes", String(64 * 1024 * 1024)],
       ...["--producer-property", `max.request.size=${LARGE}`],
       "--producer-property",

@@ -113,7 +113,14 @@ export async function checkTransactionLogs(directory: string): Promise<Cell[]> {
       const lines = out.split("\n");
       const key = `"group":"${PREFIX}commit","topic":"${PREFIX}topic"`;
       const at = lines.findIndex((line) => line.includes(key));
-      const around = lines.slice(at - 1, at + 3).map((line) =>
+      // Other groups may write between the offset and its producer's next batch.
+      const producer = / producerId: \d+ /.exec(lines[at - 1])?.[0] ?? "none";
+      const next = lines.findIndex((line, i) =>
+        i > at && line.includes(producer)
+      );
+      const around = [at - 1, at, next, next + 1].map((i) => lines[i]).map((
+        line,
+      ) =>
         /isTransactional: true isControl: \w+|"offset":\d+|endTxnMarker: \w+/
           .exec(line)?.[0] ?? line
       );

@@ -32,7 +32,8 @@ const END = "end";
 const RECORDS = 20;
 const COPIED = 60;
 const TIMEOUT_MS = 20_000;
-const SHORT_TIMEOUT_MS = 1000;
+/** Expires during a check, but not before a busy machine has sent the first record. */
+const SHORT_TIMEOUT_MS = 10_000;
 
 /** A client with the name of its column. */
 interface NamedTransactionClient {

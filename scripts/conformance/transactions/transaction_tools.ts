@@ -25,9 +25,12 @@ const CONSOLE_CONSUMER = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 const PRODUCER_PERFORMANCE = "org.apache.kafka.tools.ProducerPerformance";
 const GET_OFFSET_SHELL = "org.apache.kafka.tools.GetOffsetShell";
 const COPIER = "org.apache.kafka.tools.TransactionalMessageCopier";
-const PERFORMANCE_RECORDS = 3000;
+/** Each run commits at least once, however slow the machine is. */
+const PERFORMANCE_RUNS = 3;
+const PERFORMANCE_RECORDS = 1000;
 const COPIED = 1000;
-const TIMEOUT_MS = 60_000;
+/** One transaction stays open during all runs of TransactionsCommand. */
+const TIMEOUT_MS = 600_000;
 
 /** A topic's committed records while its last transaction is still open. */
 const COMMITTED = ["one", "two", "five"];
@@ -148,22 +151,26 @@ async function measure(run: GroupRun, writer: Writer): Promise<void> {
     "transactions: benchmark (ProducerPerformance)",
     async () => {
       await makeTopic(run, topic, 1);
-      const out = await run.tools.run(PRODUCER_PERFORMANCE, [
-        ...["--topic", topic, "--num-records", String(PERFORMANCE_RECORDS)],
-        ...["--record-size", "100", "--throughput", "3000"],
-        ...["--transactional-id", topic, "--transaction-duration-ms", "100"],
-        ...["--producer-props", `bootstrap.servers=${run.bootstrap}`],
-      ]);
-      const sent = Number(/(\d+) records sent, [\d.]+ rec/.exec(out)?.[1]);
-      same(sent, PERFORMANCE_RECORDS, "records sent");
+      for (let i = 0; i < PERFORMANCE_RUNS; i++) {
+        const out = await run.tools.run(PRODUCER_PERFORMANCE, [
+          ...["--topic", topic, "--num-records", String(PERFORMANCE_RECORDS)],
+          ...["--record-size", "100", "--throughput", "3000"],
+          ...["--transactional-id", topic, "--transaction-duration-ms", "100"],
+          ...["--producer-props", `bootstrap.servers=${run.bootstrap}`],
+        ]);
+        const sent = Number(/(\d+) records sent, [\d.]+ rec/.exec(out)?.[1]);
+        same(sent, PERFORMANCE_RECORDS, "records sent");
+      }
       const read = (await writer.readAll(topic)).length;
-      same(read, PERFORMANCE_RECORDS, "committed records");
+      same(read, PERFORMANCE_RUNS * PERFORMANCE_RECORDS, "committed records");
       const ends = await run.tools.run(GET_OFFSET_SHELL, [
         ...["--bootstrap-server", run.bootstrap],
         ...["--topic-partitions", `${topic}:0`, "--time", "latest"],
       ]);
       const markers = Number(ends.trim().split(":").at(-1)) - read;
-      if (markers < 3) throw new Error(`there are ${markers} markers`);
+      if (markers < PERFORMANCE_RUNS) {
+        throw new Error(`there are ${markers} markers`);
+      }
     },
   );
 }
