@@ -180,7 +180,7 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
   },
   "registration-watch": {
     file: "replication/metadata/registration.ts",
-    expression: 'state === "connected"',
+    expression: 'state !== "disconnected"',
     without: "false",
     caughtBy: {
       testFile: "replication/metadata/registration_test.ts",
