@@ -4,7 +4,7 @@
 import { waitForValue } from "../../../core/testing/wait_until.ts";
 import type { ToolResult } from "../../harness/java/java_tools.ts";
 import { javaTools } from "../suite/java_client.ts";
-import { type GroupRun, same } from "./group_run.ts";
+import { type GroupRun, sameTranscripts } from "./group_run.ts";
 
 const COMMAND = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 
@@ -76,11 +76,7 @@ export class CommandRun {
       await check();
       const wanted = this.#expected?.[feature];
       if (wanted === undefined) return;
-      const got = this.#transcripts[feature];
-      for (const [i, transcript] of wanted.entries()) {
-        same(got[i], transcript, transcript[0]);
-      }
-      same(got.length, wanted.length, "the number of runs");
+      sameTranscripts(this.#transcripts[feature], wanted);
     });
   }
 

@@ -51,6 +51,15 @@ export function same(got: unknown, wanted: unknown, what: string): void {
   throw new Error(`${what}: ${excerpt(left)}, expected ${excerpt(right)}`);
 }
 
+/** Compares the output of tool runs; the first line of each is its command. */
+export function sameTranscripts(
+  got: readonly (readonly string[])[],
+  wanted: readonly (readonly string[])[],
+): void {
+  for (const [i, lines] of wanted.entries()) same(got[i], lines, lines[0]);
+  same(got.length, wanted.length, "the number of runs");
+}
+
 /** Creates a topic with one partition per count, filled with numbers from 0 on. */
 export async function makeTopic(
   { tools, bootstrap }: GroupRun,

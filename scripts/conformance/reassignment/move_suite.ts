@@ -8,7 +8,7 @@ import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import type { Transcripts } from "../groups/consumer_group_command.ts";
-import { featuresInto, same } from "../groups/group_run.ts";
+import { featuresInto, sameTranscripts } from "../groups/group_run.ts";
 import type { Cell } from "../report/cell.ts";
 import { moveScenarios } from "./move_scenarios.ts";
 import { MoveTools } from "./move_tools.ts";
@@ -96,11 +96,7 @@ export async function runMoveTools(
       ...common,
       feature: (name, run) =>
         check(MOVES, name, async () => {
-          const got = await run();
-          for (const [i, wanted] of expected[name].entries()) {
-            same(got[i], wanted, wanted[0]);
-          }
-          same(got.length, expected[name].length, "the number of runs");
+          sameTranscripts(await run(), expected[name]);
         }),
     });
     return cells;

@@ -2,7 +2,7 @@
 // apart from ids and times, with its output on Apache Kafka.
 
 import type { Transcripts } from "../groups/consumer_group_command.ts";
-import { type GroupRun, same } from "../groups/group_run.ts";
+import { type GroupRun, sameTranscripts } from "../groups/group_run.ts";
 import { javaTools } from "../suite/java_client.ts";
 
 const COMMAND = "org.apache.kafka.tools.TransactionsCommand";
@@ -77,7 +77,7 @@ export class TransactionsCommand {
       await check();
       const wanted = this.#expected?.[feature];
       if (wanted === undefined) return;
-      same(this.#transcripts[feature], wanted, "what the tool says");
+      sameTranscripts(this.#transcripts[feature], wanted);
     });
   }
 
