@@ -16,17 +16,21 @@ export function orderLeaders(layout: Layout, indexes: readonly number[]): void {
   /** By partition; -1 if the order stays. */
   const leaders = new Int32Array(partitions.length).fill(-1);
   const led = layout.brokers.map(() => 0);
-  partitions.forEach(({ before }) => led[before[0]]++);
+  for (const partition of partitions) {
+    const { before, now } = partition;
+    led[before[0]]++;
+    // The remaining replicas keep their order, even if the planner moved one away and back.
+    partition.now = [
+      ...before.filter((broker) => now.includes(broker)),
+      ...now.filter((broker) => !before.includes(broker)),
+    ];
+  }
   for (const index of indexes) {
     const { before, now, source } = partitions[index];
-    // The remaining replicas keep their order; the previous leader stays if possible.
-    const stays = before.filter((broker) => now.includes(broker));
-    const comes = now.filter((broker) => !before.includes(broker));
-    partitions[index].now = [...stays, ...comes];
-    const inSync = stays.find((broker) =>
+    const inSync = now.find((broker) =>
       source.isr.includes(layout.brokers[broker].id)
     );
-    const leader = stays.includes(before[0]) ? before[0] : inSync ?? now[0];
+    const leader = now.includes(before[0]) ? before[0] : inSync ?? now[0];
     led[before[0]]--;
     led[leader]++;
     leaders[index] = leader;

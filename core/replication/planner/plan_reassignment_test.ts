@@ -459,3 +459,18 @@ Deno.test("with fewer racks than replicas, the replicas are on separate nodes", 
     }
   }
 });
+
+Deno.test("filling new brokers keeps the preferred leader of a partition that does not move", () => {
+  const ids = [1, 2, 3, 4];
+  const partitions = [
+    partition(0, [1, 2], 200),
+    partition(1, [2, 1], 500),
+    partition(2, [2, 1], 300),
+  ];
+  const plan = planReassignment(partitions, ids.map((id) => broker(id)), {
+    holders: ids,
+    replicationFactor: null,
+    even: [3, 4],
+  });
+  deepEqual(after(partitions, plan), [[1, 2], [4, 3], [2, 1]]);
+});
