@@ -262,12 +262,16 @@ export class TieredPartition implements ReadTarget {
     return due;
   }
 
-  /** Closed segments that are past local retention. */
+  /**
+   * Closed segments that are past local retention. One that ends at the log start offset
+   * needs no copy: the next retention check deletes it.
+   */
   #expiredSegments(log: PartitionLog): Segment[] {
     if (!log.config["remote.storage.enable"]) return [];
     const nowMs = this.#context.host.clock.wallMs();
     const count = log.remote.countLocallyExpired(nowMs);
-    return log.segments.all().slice(0, Math.min(count, log.segments.count - 1));
+    return log.segments.all().slice(0, Math.min(count, log.segments.count - 1))
+      .filter((segment) => endOf(log, segment) > log.logStartOffset);
   }
 
   async #retryReads(log: PartitionLog): Promise<void> {
