@@ -304,6 +304,7 @@ export class Partition {
     assert(this.#leaderState !== null, "Only a leader restarts its leadership");
     this.#leaderState = null;
     this.#becomeLeader(this.#log!);
+    this.#advanceHighWatermark(this.#log!);
     this.#surroundings.tellFollowers(this, true);
     this.#wakeAll();
   }

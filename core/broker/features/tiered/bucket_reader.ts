@@ -14,6 +14,7 @@ import {
   CLAIMS,
   CLUSTER_KEY,
   deletedKey,
+  type OpenTransaction,
   partitionFolder,
   type PartitionListing,
   type RemoteSegment,
@@ -120,6 +121,11 @@ async function firstIntact<T, R>(
   }
 }
 
+/** A transaction whose marker is not in the store. */
+export interface UnmarkedTransaction extends Required<OpenTransaction> {
+  readonly isCommit: boolean;
+}
+
 /** The records of one partition. Its methods throw `ObjectStoreError` or `CorruptFileError`. */
 export class BucketPartition {
   readonly startOffset: number;
@@ -186,7 +192,11 @@ export class BucketPartition {
     const add = (transaction: SegmentIndex["aborted"][number]) => {
       const { producerId, firstOffset } = transaction;
       const lastOffset = Math.min(transaction.lastOffset, this.endOffset);
-      all.set(`${producerId} ${firstOffset}`, { ...transaction, lastOffset });
+      all.set(`${producerId} ${firstOffset}`, {
+        producerId,
+        firstOffset,
+        lastOffset,
+      });
     };
     for (const { startOffset, endOffset } of spans) {
       for (let offset = startOffset; offset < endOffset;) {
@@ -203,6 +213,23 @@ export class BucketPartition {
       add({ ...open, lastOffset: this.endOffset });
     }
     return [...all.values()].sort((a, b) => a.firstOffset - b.firstOffset);
+  }
+
+  /**
+   * The transactions that are open at `endOffset`. Their outcome is known, because only
+   * records below the last stable offset are copied.
+   */
+  get unmarkedTransactions(): UnmarkedTransaction[] {
+    if (this.#newest?.blocks.at(-1)?.endOffset !== this.endOffset) return [];
+    const { open, aborted } = this.#newest;
+    return open.map(({ producerId, producerEpoch = 0, firstOffset }) => ({
+      producerId,
+      producerEpoch,
+      firstOffset,
+      isCommit: !aborted.some((each) =>
+        each.producerId === producerId && each.lastOffset >= this.endOffset
+      ),
+    }));
   }
 
   /** An offset before which every record's timestamp is below `timestampMs`. */

@@ -174,6 +174,11 @@ interface RemoteTransaction {
   readonly firstOffset: number;
 }
 
+export interface OpenTransaction extends RemoteTransaction {
+  /** Earlier releases wrote none. */
+  readonly producerEpoch?: number;
+}
+
 /** The document `index/NAME`. */
 export interface SegmentIndex {
   /** Its own key, so that an object under a wrong name is detected. */
@@ -189,5 +194,5 @@ export interface SegmentIndex {
   /** Every aborted transaction that overlaps the segment, wherever its marker is. */
   readonly aborted: readonly (RemoteTransaction & { lastOffset: number })[];
   /** The transactions whose marker comes after the segment. */
-  readonly open: readonly RemoteTransaction[];
+  readonly open: readonly OpenTransaction[];
 }

@@ -1,11 +1,21 @@
 // Continues a leader's log after its records in the store, if it has lost them locally.
+//
+// The store may end within a transaction. Its marker is then written again: without one, a
+// follower that has the records would never advance its last stable offset, and consumers
+// would apply an abort to the producer's next transaction too.
 
 import { bytesEqual } from "../../../platform/base/bytes.ts";
 import { WARN } from "../../../platform/base/logger.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
+import { ProducerEntry } from "../../../log/producers/producer_entry.ts";
+import type { ProducerSnapshotEntry } from "../../../log/producers/producer_snapshot.ts";
 import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
-import { type BucketPartition, openPartition } from "./bucket_reader.ts";
+import {
+  type BucketPartition,
+  openPartition,
+  type UnmarkedTransaction,
+} from "./bucket_reader.ts";
 import type { TieredContext } from "./context.ts";
 import { localBatch } from "./foreign_segments.ts";
 import { partitionFolder } from "./layout.ts";
@@ -18,7 +28,7 @@ import { isLost } from "./segment_objects.ts";
  * @throws {ObjectStoreError | CorruptFileError | KafkaError}
  */
 export async function resumeLog(
-  { store, ownership, logger }: TieredContext,
+  { host, store, ownership, logger }: TieredContext,
   partition: Partition,
   log: PartitionLog,
 ): Promise<boolean> {
@@ -45,7 +55,7 @@ export async function resumeLog(
     if (logEndOffset > 0 && isLost(error)) return true;
     throw error;
   }
-  const { startOffset, endOffset, epochs } = stored;
+  const { startOffset, endOffset, epochs, unmarkedTransactions } = stored;
   const storedEpoch = epochs.at(-1)?.epoch ?? -1;
   if (storedEpoch > leaderEpoch) {
     if (logEndOffset > 0) return true;
@@ -60,16 +70,52 @@ export async function resumeLog(
     startOffset: Math.max(startOffset, log.earliestOffset),
     localStartOffset: endOffset,
     epochs,
-    producers: [],
+    producers: unmarkedTransactions.map(producerOf),
   }, isUnchanged);
   if (!isLeading() || log.logEndOffset !== endOffset) return false;
-  partition.restartLeadership();
+  try {
+    appendMarkers(log, unmarkedTransactions, {
+      leaderEpoch: partition.leadership.leaderEpoch,
+      nowMs: host.clock.wallMs(),
+    });
+  } finally {
+    partition.restartLeadership();
+  }
   logger(
     `The log of ${log.name} ended at offset ${logEndOffset}, and continues at ${endOffset}, ` +
       "after its records in tiered storage; records that were not copied are lost",
     WARN,
   );
   return true;
+}
+
+function producerOf(transaction: UnmarkedTransaction): ProducerSnapshotEntry {
+  const entry = new ProducerEntry(transaction.producerId);
+  entry.producerEpoch = transaction.producerEpoch;
+  entry.currentTxnFirstOffset = transaction.firstOffset;
+  return entry.toSnapshot();
+}
+
+function appendMarkers(
+  log: PartitionLog,
+  transactions: readonly UnmarkedTransaction[],
+  options: { readonly leaderEpoch: number; readonly nowMs: number },
+): void {
+  // A mirror topic gets its markers from its source.
+  if (log.config["mirror.state"] === "copy") return;
+  for (const { producerId, producerEpoch, isCommit } of transactions) {
+    // A hold must last until `LogReconciler` has written its own marker, which would
+    // otherwise end the producer's next transaction.
+    const isHeld = log.producers.isHeld(producerId);
+    log.producers.release(producerId);
+    try {
+      const end = { producerId, producerEpoch, isCommit, coordinatorEpoch: 0 };
+      // A failed fsync takes the log directory offline.
+      log.appendMarker(end, options).durable?.catch(() => {});
+    } finally {
+      if (isHeld) log.producers.hold(producerId);
+    }
+  }
 }
 
 /** Whether the store has every local record. It compares the last batch. */

@@ -28,6 +28,7 @@ import {
   dataFolder,
   indexKey,
   OBJECT_BYTES,
+  type OpenTransaction,
   type RemoteSegment,
   type SegmentIndex,
 } from "./layout.ts";
@@ -61,8 +62,8 @@ export class SegmentCopy {
   readonly #id: string;
   readonly #blocks: Block[] = [];
   readonly #uploads: Promise<void>[] = [];
-  /** First offsets of open transactions, by producer id. */
-  readonly #open = new Map<number, number>();
+  /** By producer id. */
+  readonly #open = new Map<number, OpenTransaction>();
   #buffer: Uint8Array | null = null;
   #object = 0;
   #blockStart = 0;
@@ -112,10 +113,7 @@ export class SegmentCopy {
         firstOffset,
         lastOffset,
       })),
-      open: [...this.#open].map(([producerId, firstOffset]) => ({
-        producerId,
-        firstOffset,
-      })),
+      open: [...this.#open.values()],
     };
     await writeDocument(store, index.key, index);
     return remote;
@@ -128,8 +126,10 @@ export class SegmentCopy {
       new CorruptFileError(segment.log.path, reason);
     if (segment.corruptRanges.length > 0) throw corrupt("it is corrupt");
     for (const each of log.remote.seedAt(segment.baseOffset).producers) {
-      if (each.currentTxnFirstOffset < 0) continue;
-      this.#open.set(each.producerId, each.currentTxnFirstOffset);
+      const { producerId, producerEpoch, currentTxnFirstOffset: firstOffset } =
+        each;
+      if (firstOffset < 0) continue;
+      this.#open.set(producerId, { producerId, producerEpoch, firstOffset });
     }
     const scan = segment.scan(0, SLICE_BYTES, { reusesMemory: true });
     let sliceEnd = SLICE_BYTES;
@@ -163,10 +163,10 @@ export class SegmentCopy {
   }
 
   #trackTransaction(batch: BatchSummary): void {
-    const { producerId, baseOffset } = batch;
+    const { producerId, producerEpoch, baseOffset: firstOffset } = batch;
     if (batch.marker !== null) this.#open.delete(producerId);
     else if (batch.isTransactional && !this.#open.has(producerId)) {
-      this.#open.set(producerId, baseOffset);
+      this.#open.set(producerId, { producerId, producerEpoch, firstOffset });
     }
   }
 

@@ -28,6 +28,7 @@ import {
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { readTieredBucket } from "./bucket_reader.ts";
 import { indexKey, partitionFolder } from "./layout.ts";
+import { RemoteLogManager } from "./remote_log_manager.ts";
 import { listPartition } from "./segment_objects.ts";
 import { TrashAdmin } from "../trash/trash_admin.ts";
 import { commands } from "../../../../commands/mod.ts";
@@ -633,6 +634,79 @@ test("a partition that lost its disk continues after its tiered records", async 
   assert.deepEqual(await valuesOf(world), [...values, "new"]);
   const [stored] = (await openBucket(world))!.topics[0].partitions;
   assert.deepEqual([stored.startOffset, stored.endOffset], [0, 26]);
+});
+
+for (const brokers of [1, 2]) {
+  test(
+    `a log that continues within transactions gets their markers again (replication factor ${brokers})`,
+    async (world) => {
+      const ids = [1, 2].slice(0, brokers);
+      await world.createTiered(ids, {
+        "local.retention.ms": "-1",
+        "unclean.leader.election.enable": "true",
+      });
+      const begin = (value: string, producerId: number) =>
+        world.append(1, value, {
+          isTransactional: true,
+          producerId,
+          producerEpoch: 3,
+          baseSequence: 0,
+        });
+      const end = (producerId: number, isCommit: boolean) =>
+        world.partition(1).appendMarker({
+          producerId,
+          producerEpoch: 3,
+          coordinatorEpoch: 0,
+          isCommit,
+        }, world.zk.host.clock.wallMs());
+      begin("aborted", 1);
+      begin("committed", 2);
+      world.partition(1).log!.roll();
+      end(1, false);
+      end(2, true);
+      await world.until(() => world.keys("/index/0").length === 1);
+      if (brokers === 2) {
+        world.kill(2);
+        await world.until(() => world.partition(1).leadership.isr.length === 1);
+      }
+      world.machines[0].loseDisk();
+      await world.start(1);
+      await untilServing(world);
+      assert.deepEqual(await valuesOf(world, 1, 1), ["committed"]);
+      if (brokers === 2) await world.start(2);
+      begin("next", 1);
+      end(1, true);
+      await world.sleep(3000);
+      for (const id of ids) {
+        assert.deepEqual(await valuesOf(world, id, 1), ["committed", "next"]);
+        const markers = (await world.readAll(id)).filter((each) =>
+          each.isControl
+        );
+        assert.deepEqual(
+          markers.map((
+            each,
+          ) => [each.producerId, each.producerEpoch, each.value]),
+          [[1, 3, "abort"], [2, 3, "commit"], [1, 3, "commit"]],
+        );
+      }
+    },
+    { brokers, settings: { "unclean.recovery.timeout.ms": "1000" } },
+  );
+}
+
+test("a segment of deleted records does not count as waiting for its copy", async (world) => {
+  await world.createTiered([1]);
+  fill(world, 1);
+  await world.sleep(100);
+  const partition = world.partition(1);
+  partition.deleteRecordsBefore(2);
+  await world.until(() => partition.log!.segments.count === 2);
+  const { heldBytes, reason } = world.broker(1).broker.features.get(
+    RemoteLogManager,
+  ).status(partition)!;
+  assert.deepEqual([heldBytes, reason], [0, ""]);
+  await world.sleep(30_000);
+  assert.equal(partition.log!.sizeBytes, 0);
 });
 
 /** Makes the indexes look as those of a release that recorded no claim. */
