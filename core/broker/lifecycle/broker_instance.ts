@@ -1,7 +1,7 @@
 // One run of a broker: the parts that exist before its startup, and its state. Each phase of
 // the startup returns its own parts, and registers here how to close them.
 
-import { ERROR, stackOf } from "../../platform/base/logger.ts";
+import { ERROR, type LineFacts, stackOf } from "../../platform/base/logger.ts";
 import { ListenerTls } from "../auth/listener_tls.ts";
 import { type OwnName, ownNameOf } from "../config/bound_listeners.ts";
 import type { Broker, Logger } from "../api/broker.ts";
@@ -175,11 +175,12 @@ export class BrokerInstance {
   }
 
   /** Asks the owner to replace this instance, for a metadata recovery. */
-  restart(reason: string): void {
+  restart(reason: string, facts?: LineFacts): void {
     if (this.#isRestarting || this.stopped !== null) return;
     this.#isRestarting = true;
     this.options.logger(
-      `${reason}: the broker restarts to take part in the recovery`,
+      `${reason}: the broker restarts to compare the metadata with its own copy`,
+      facts,
     );
     this.#resolveFailed(new RestartForRecovery(reason));
     this.abort();

@@ -1,7 +1,7 @@
 // The middle of a broker's startup: it compares the coordinator's metadata with its own copy,
 // recovers its logs, and registers.
 
-import { ERROR, type Logger } from "../../platform/base/logger.ts";
+import { ERROR, type Logger, WARN } from "../../platform/base/logger.ts";
 import type { BoundListener } from "../config/bound_listeners.ts";
 import {
   balanceSettings,
@@ -77,7 +77,8 @@ export async function joinCluster(
   const joined = await joinCoordinator(
     recovery,
     config,
-    (reason) => instance.restart(reason),
+    // If the metadata was replaced, the next start reports it.
+    (reason) => instance.restart(reason, WARN),
   );
   const cluster = await openCluster({
     host,

@@ -78,7 +78,9 @@ export async function joinCoordinator(
     if (accepted !== null && !isBehind && continues(state, accepted)) {
       return null;
     }
-    const reason = "The coordinator's metadata may have been replaced";
+    const reason = accepted === null
+      ? "The connection to the coordinator broke during startup"
+      : "The coordinator's metadata may have been replaced";
     onReplaced(reason);
     return reason;
   });
