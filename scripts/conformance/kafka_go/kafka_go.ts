@@ -150,9 +150,7 @@ async function buildUnits(list: readonly ListedTest[]): Promise<TestUnit[]> {
       `^${escapePattern(level)}$`
     )
       .join("/");
-    const key = prefix + pattern;
-    const names = [...units.get(key)?.names ?? [], name];
-    units.set(key, { prefix, binary, directory, pattern, names });
+    units.set(prefix + pattern, { prefix, binary, directory, pattern });
   }
   const rank = ({ pattern }: TestUnit) => {
     const found = LONGEST.findIndex((name) => pattern.startsWith(`^${name}`));

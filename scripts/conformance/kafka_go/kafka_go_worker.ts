@@ -22,8 +22,6 @@ export interface TestUnit {
   readonly directory: string;
   /** The value for `-test.run`. */
   readonly pattern: string;
-  /** The full names of the tests that must pass. */
-  readonly names: readonly string[];
 }
 
 export interface TestOutcome {
@@ -42,6 +40,10 @@ const SETTINGS = {
   "num.partitions": "1",
   "message.max.bytes": "200000000",
   "group.initial.rebalance.delay.ms": "0",
+  // One test waits for a fully compacted log. With the default ratio, a cleaning in the second
+  // half of its writes would be the last one.
+  "log.cleaner.min.cleanable.ratio": "0",
+  "log.cleaner.backoff.ms": "500",
 };
 
 async function runUnit(
@@ -97,8 +99,6 @@ async function main(taskFile: string): Promise<void> {
   const broker = await start({ work: task.work, port: 9092, settings });
   const outcomes = new Map<string, TestOutcome>();
   const left = [...task.units];
-  const hasPassed = ({ names }: TestUnit) =>
-    names.every((name) => outcomes.get(name)?.action === "pass");
   try {
     await Promise.all(
       Array.from({ length: CONCURRENCY }, async () => {
@@ -107,11 +107,6 @@ async function main(taskFile: string): Promise<void> {
         }
       }),
     );
-    // Some tests time out after a second or two, so rerun them with the machine to
-    // themselves.
-    for (const unit of task.units) {
-      if (!hasPassed(unit)) await runUnit(unit, outcomes);
-    }
   } finally {
     await broker.stop();
   }
