@@ -41,7 +41,7 @@ import { errorOfCode, isUnsupported } from "../client_error.ts";
 import type { CallOptions, Cluster, RequestFor } from "../cluster.ts";
 import { withChanges } from "./legacy_alter_configs.ts";
 
-const DESCRIBE_CONFIGS = exchange(
+export const DESCRIBE_CONFIGS = exchange(
   describeConfigsRequest,
   describeConfigsResponse,
 );

@@ -3,6 +3,7 @@
 // paths.
 
 import { createAdmin } from "../../../core/client/admin.ts";
+import { DESCRIBE_CONFIGS } from "../../../core/client/admin/configs.ts";
 import { ConfigResourceType } from "../../../core/client/admin/types.ts";
 import { METADATA } from "../../../core/client/cluster.ts";
 import { createProducer } from "../../../core/client/producer.ts";
@@ -14,20 +15,12 @@ import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from "../../../core/platform/wire/kafka/messages/alter_partition_reassignments.ts";
-import {
-  describeConfigsRequest,
-  describeConfigsResponse,
-} from "../../../core/platform/wire/kafka/messages/describe_configs.ts";
 import type { BrokerCluster } from "../../harness/brokers/broker_cluster.ts";
 import type { JavaTools } from "../../harness/java/java_tools.ts";
 
 const MOVE = exchange(
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
-);
-const DESCRIBE_CONFIGS = exchange(
-  describeConfigsRequest,
-  describeConfigsResponse,
 );
 const BROKER_IDS = ["1", "2", "3"];
 /** Config source ids: topic config, and dynamic broker config. */

@@ -181,7 +181,8 @@ const topics: readonly ReleaseRow[] = [
     run: async (scene) => {
       const change = "retention.ms=7200000";
       await scene.kq(["topic", "alter", "gzip", "--config", change]);
-      await isSet(scene, "gzip", "retention.ms", "7200000");
+      // Brokers apply a change after they have responded.
+      await eventually(() => isSet(scene, "gzip", "retention.ms", "7200000"));
     },
   },
   {
@@ -224,11 +225,22 @@ async function isSet(
   value: string,
 ): Promise<void> {
   const args = ["config", "get", "topic", topic, key];
-  // Brokers apply a change after they have responded.
-  await eventually(async () => {
-    const [entry] = await scene.json<{ value: string }[]>(args);
-    strictEqual(entry.value, value);
-  });
+  const [entry] = await scene.json<{ value: string }[]>(args);
+  strictEqual(entry.value, value);
+}
+
+/** Runs `kq config`, whose change must be visible when it exits unless it says otherwise. */
+async function changeConfig(
+  scene: CommandScene,
+  verb: "set" | "unset",
+  key: string,
+  value: string,
+): Promise<void> {
+  const item = verb === "set" ? `${key}=${value}` : key;
+  const args = ["config", verb, "topic", "orders", item];
+  const { err } = await scene.ending(0, args);
+  const check = () => isSet(scene, "orders", key, value);
+  await (err.includes("not yet applied") ? eventually(check) : check());
 }
 
 /** The offset that the group "g" has committed. */
@@ -341,12 +353,10 @@ const administration: readonly ReleaseRow[] = [
     feature: "config set; unset",
     since: "0.11",
     run: async (scene) => {
-      const topic = ["topic", "orders"];
-      await scene.kq(["config", "set", ...topic, "segment.ms=86400000"]);
-      await scene.kq(["config", "set", ...topic, "retention.ms=7200000"]);
+      await changeConfig(scene, "set", "segment.ms", "86400000");
+      await changeConfig(scene, "set", "retention.ms", "7200000");
       await isSet(scene, "orders", "segment.ms", "86400000");
-      await scene.kq(["config", "unset", ...topic, "retention.ms"]);
-      await isSet(scene, "orders", "retention.ms", "604800000");
+      await changeConfig(scene, "unset", "retention.ms", "604800000");
       await isSet(scene, "orders", "segment.ms", "86400000");
     },
   },

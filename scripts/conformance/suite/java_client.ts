@@ -152,7 +152,7 @@ class JavaClient implements Client {
         ...["--record-size", "100", "--throughput", "-1"],
         ...["--producer-props", `bootstrap.servers=${this.#bootstrap}`],
       ]);
-      return Number(/(\d+) records sent, [\d.]+ records\/sec/.exec(out)?.[1]);
+      return recordsSent(out);
     },
   };
 
@@ -252,3 +252,8 @@ export const javaTools: ClientKind = {
   },
   open: async (bootstrap) => new JavaClient(await JavaTools.open(), bootstrap),
 };
+
+/** The total of ProducerPerformance. Progress lines precede it in a run of more than 5 s. */
+export function recordsSent(output: string): number {
+  return Number(/(\d+) records sent, .* 50th/.exec(output)?.[1]);
+}

@@ -14,7 +14,7 @@ import {
 } from "../groups/group_run.ts";
 import type { Cell } from "../report/cell.ts";
 import type { ClientKind } from "../suite/client.ts";
-import { javaTools } from "../suite/java_client.ts";
+import { javaTools, recordsSent } from "../suite/java_client.ts";
 import { kcat } from "../suite/kcat_client.ts";
 import { leaveHanging } from "./hanging_transaction.ts";
 import type { KeyedRecord, TransactionClient } from "./transaction_client.ts";
@@ -25,9 +25,7 @@ const CONSOLE_CONSUMER = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 const PRODUCER_PERFORMANCE = "org.apache.kafka.tools.ProducerPerformance";
 const GET_OFFSET_SHELL = "org.apache.kafka.tools.GetOffsetShell";
 const COPIER = "org.apache.kafka.tools.TransactionalMessageCopier";
-/** Each run commits at least once, however slow the machine is. */
-const PERFORMANCE_RUNS = 3;
-const PERFORMANCE_RECORDS = 1000;
+const PERFORMANCE_RECORDS = 3000;
 const COPIED = 1000;
 /** One transaction stays open during all runs of TransactionsCommand. */
 const TIMEOUT_MS = 600_000;
@@ -151,26 +149,22 @@ async function measure(run: GroupRun, writer: Writer): Promise<void> {
     "transactions: benchmark (ProducerPerformance)",
     async () => {
       await makeTopic(run, topic, 1);
-      for (let i = 0; i < PERFORMANCE_RUNS; i++) {
-        const out = await run.tools.run(PRODUCER_PERFORMANCE, [
-          ...["--topic", topic, "--num-records", String(PERFORMANCE_RECORDS)],
-          ...["--record-size", "100", "--throughput", "3000"],
-          ...["--transactional-id", topic, "--transaction-duration-ms", "100"],
-          ...["--producer-props", `bootstrap.servers=${run.bootstrap}`],
-        ]);
-        const sent = Number(/(\d+) records sent, [\d.]+ rec/.exec(out)?.[1]);
-        same(sent, PERFORMANCE_RECORDS, "records sent");
-      }
+      const out = await run.tools.run(PRODUCER_PERFORMANCE, [
+        ...["--topic", topic, "--num-records", String(PERFORMANCE_RECORDS)],
+        ...["--record-size", "100", "--throughput", "3000"],
+        // After a slow commit the tool sends the rest at once, which must still take several transactions.
+        ...["--transactional-id", topic, "--transaction-duration-ms", "1"],
+        ...["--producer-props", `bootstrap.servers=${run.bootstrap}`],
+      ]);
+      same(recordsSent(out), PERFORMANCE_RECORDS, "records sent");
       const read = (await writer.readAll(topic)).length;
-      same(read, PERFORMANCE_RUNS * PERFORMANCE_RECORDS, "committed records");
+      same(read, PERFORMANCE_RECORDS, "committed records");
       const ends = await run.tools.run(GET_OFFSET_SHELL, [
         ...["--bootstrap-server", run.bootstrap],
         ...["--topic-partitions", `${topic}:0`, "--time", "latest"],
       ]);
       const markers = Number(ends.trim().split(":").at(-1)) - read;
-      if (markers < PERFORMANCE_RUNS) {
-        throw new Error(`there are ${markers} markers`);
-      }
+      if (markers < 3) throw new Error(`there are ${markers} markers`);
     },
   );
 }

@@ -91,6 +91,13 @@ export function hasOption(release: Release, option: Option): boolean {
     RELEASES.indexOf(option.since ?? RELEASES[0]);
 }
 
+/** What the ZooKeeper server under comparison supports. */
+interface Features {
+  /** Container and TTL znodes. */
+  readonly hasKinds: boolean;
+  readonly hasCloseSessionTxn: boolean;
+}
+
 const LIMIT_MS = 60_000;
 /** Long enough for sessions to outlive the server that created them. */
 const SESSION_MS = 40_000;
@@ -113,13 +120,18 @@ export async function passesThroughKq(
   const settings = { ...SETTINGS, ...option.settings };
   if ("dataLogDir" in settings) settings.dataLogDir = `${directory}/logs`;
   server.configure(settings, []);
-  const hasKinds = release !== "3.4.14";
-  let left = await served(server, "first", hasKinds);
+  const features: Features = {
+    hasKinds: release !== "3.4.14",
+    hasCloseSessionTxn:
+      RELEASES.indexOf(release) >= RELEASES.indexOf("3.8.4") &&
+      settings["closeSessionTxn.enabled"] !== "false",
+  };
+  let left = await served(server, "first", features);
   await kept?.(directory, left.after);
   server.configure({ ...settings, ...option.toOpen }, []);
   for (const kind of ["kq", "zookeeper"] as const) {
     server.kind = kind;
-    const next = await served(server, `by-${kind}`, hasKinds);
+    const next = await served(server, `by-${kind}`, features);
     expectSame(withoutConfig(left.after), withoutConfig(next.before));
     left = next;
   }
@@ -135,13 +147,13 @@ function withoutConfig(tree: Tree): Tree {
 async function served(
   server: ServerProcess,
   name: string,
-  hasKinds: boolean,
+  features: Features,
 ): Promise<{ readonly before: Tree; readonly after: Tree }> {
   try {
     server.spawn();
     await server.untilServes(LIMIT_MS);
     const before = await dumpTree(server.clientPort);
-    await fill(server.clientPort, name, hasKinds);
+    await fill(server.clientPort, name, features);
     return { before, after: await dumpTree(server.clientPort) };
   } finally {
     await server.end("SIGKILL");
@@ -152,7 +164,7 @@ async function served(
 async function fill(
   port: number,
   name: string,
-  hasKinds: boolean,
+  { hasKinds, hasCloseSessionTxn }: Features,
 ): Promise<void> {
   const session = new ZnodeSession({
     ports: [port],
@@ -171,8 +183,12 @@ async function fill(
     await session.create(`${root}/s-`, `${index}`, CreateMode.sequential);
     await session.create(`${root}/e-`, "", CreateMode.ephemeralSequential);
   }
-  // A closed session is logged differently. It must not be the last change of the root's children:
-  // without CloseSessionTxn, a concurrent snapshot can lose that pzxid (ZOOKEEPER-3145).
+  await session.createAll([`${root}/m1`, `${root}/m1/below`], "multi");
+  if (hasKinds) {
+    await createContainer(session, `${root}/container`);
+    await createTtl(session, `${root}/ttl`, 3_600_000);
+  }
+  // A closed session is logged differently, and sets the root's pzxid.
   const brief = new ZnodeSession({
     ports: [port],
     timeoutMs: SESSION_MS,
@@ -180,11 +196,8 @@ async function fill(
   });
   await brief.create(`${root}/brief`, "", CreateMode.ephemeral);
   await brief.close();
-  await session.createAll([`${root}/m1`, `${root}/m1/below`], "multi");
-  if (hasKinds) {
-    await createContainer(session, `${root}/container`);
-    await createTtl(session, `${root}/ttl`, 3_600_000);
-  }
+  // Without CloseSessionTxn, a concurrent snapshot can lose that pzxid (ZOOKEEPER-3145).
+  if (!hasCloseSessionTxn) await session.create(`${root}/last`, "");
   await restrict(session, `${root}/n2`);
   // A rejected request, which is logged too.
   await session.create(root, "").catch(() => {});
