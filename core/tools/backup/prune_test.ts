@@ -258,3 +258,31 @@ for (const order of ["before", "after"]) {
     await location.checkIntact();
   });
 }
+
+for (const kind of ["first manifest", "later manifest", "checkpoint"]) {
+  test(`a ${kind} is discarded if its packs went to a copy of the location`, async (location) => {
+    const { bucket, sim: { host } } = location, repository = location.open();
+    const [old] = await repository.listBackups();
+    const manifest = await repository.readManifest(old);
+    const publisher = new Publisher(host, repository);
+    await publisher.readBase(false, () => {});
+    await publisher.writeCheckpoint(manifest);
+    const original = new Map(bucket.objects), keys = location.keys();
+    publisher.packs.add(new Uint8Array(10));
+    if (kind !== "first manifest") await publisher.writeManifest(manifest);
+    bucket.faults.before = (operation, key) => {
+      if (operation === "put" && !key.startsWith("data/")) {
+        bucket.swap(original);
+      }
+    };
+    await rejects(
+      kind === "checkpoint"
+        ? publisher.writeCheckpoint(manifest)
+        : publisher.writeManifest(manifest),
+      /while a backup depended on it/,
+    );
+    ok(publisher.isOrphaned);
+    await publisher.discardUnconfirmed();
+    deepEqual(location.keys(), keys);
+  });
+}

@@ -4,6 +4,9 @@
 // every write it checks that its anchor still exists. Pruning deletes documents first, and
 // only then lists the remaining ones to see which packs are in use. So either pruning sees
 // the new document, or the run sees that its anchor is gone and starts again.
+//
+// A mount can change between any two requests, and a copy of the location has the anchor
+// too. So the run also checks for its new packs, both before and after it writes a document.
 
 import { encodeHex } from "../../../platform/base/bytes.ts";
 import { HOUR_MS } from "../../../platform/base/units.ts";
@@ -40,8 +43,8 @@ export class Publisher {
   readonly #repository: Repository;
   readonly #runId: string;
   #anchor: string | null = null;
-  /** Documents whose write failed, but may have taken effect. */
-  readonly #unconfirmed = new Set<string>();
+  /** Documents whose write failed, but may have taken effect, with their new packs. */
+  readonly #unconfirmed = new Map<string, readonly string[]>();
   #checkpoint: { readonly key: string; readonly timeMs: number } | null = null;
   #checkpointCount = 0;
   #newestMs = 0;
@@ -188,8 +191,10 @@ export class Publisher {
 
   /** Deletes the documents whose write or check failed, unless they are needed. */
   async discardUnconfirmed(): Promise<void> {
-    for (const key of this.#unconfirmed) {
-      if (!await this.#mustKeep(key)) await this.#repository.store.delete(key);
+    for (const [key, packs] of this.#unconfirmed) {
+      if (!await this.#mustKeep(key, packs)) {
+        await this.#repository.store.delete(key);
+      }
       this.#unconfirmed.delete(key);
     }
   }
@@ -198,7 +203,7 @@ export class Publisher {
    * Pruning may delete the previous backup as soon as a manifest is listed. So an intact
    * manifest stays if its anchor has protected it, or if it has already replaced that backup.
    */
-  async #mustKeep(key: string): Promise<boolean> {
+  async #mustKeep(key: string, packs: readonly string[]): Promise<boolean> {
     const repository = this.#repository, anchor = this.#anchor;
     if (!key.startsWith(MANIFESTS)) return false;
     const manifest = await repository.readDocument(key).catch((error) =>
@@ -206,7 +211,7 @@ export class Publisher {
     );
     if (manifest === null) return false;
     if (anchor === null || await repository.store.stat(anchor) !== null) {
-      return true;
+      return await this.#findMissing(packs) === undefined;
     }
     const previousId = this.#newest?.id;
     return previousId !== undefined && (await repository.listBackups())
@@ -220,20 +225,33 @@ export class Publisher {
     // If a mount was missing for a moment, some of this run's objects went elsewhere.
     const uploaded = [...this.packs.uploadedKeys];
     const own = this.#published === null ? [] : [MANIFESTS + this.#newest!.id];
-    await this.#checkExist([this.#anchor ?? [], own, uploaded].flat());
-    this.packs.uploadedKeys.splice(0, uploaded.length);
-    this.#unconfirmed.add(key);
+    const needed = [this.#anchor ?? [], uploaded].flat();
+    await this.#checkExist([...needed, ...own]);
+    this.#unconfirmed.set(key, uploaded);
     await this.#repository.writeDocument(key, json, version);
-    await this.#checkExist(this.#anchor === null ? [] : [this.#anchor]);
+    // A new manifest allows pruning to delete the previous one.
+    await this.#checkExist(
+      key.startsWith(MANIFESTS) ? needed : [...needed, ...own],
+    );
+    this.packs.uploadedKeys.splice(0, uploaded.length);
     this.#unconfirmed.delete(key);
   }
 
   async #checkExist(keys: readonly string[]): Promise<void> {
-    await mapConcurrently([...new Set(keys)], CHECKS_AT_ONCE, async (key) => {
-      if (await this.#repository.store.stat(key) !== null) return;
-      this.isOrphaned = true;
-      throw new RetryError(`${key} was deleted while a backup depended on it`);
-    });
+    const key = await this.#findMissing([...new Set(keys)]);
+    if (key === undefined) return;
+    this.isOrphaned = true;
+    throw new RetryError(`${key} was deleted while a backup depended on it`);
+  }
+
+  async #findMissing(keys: readonly string[]): Promise<string | undefined> {
+    const { store } = this.#repository;
+    const found = await mapConcurrently(
+      keys,
+      CHECKS_AT_ONCE,
+      (key) => store.stat(key),
+    );
+    return keys.find((_, index) => found[index] === null);
   }
 }
 
