@@ -52,8 +52,8 @@ export function readParticipant(
     logger,
   );
   const logs = scanLogs(host.disk, directories);
-  const { snapshot = null, mark = null } = copy ?? {};
-  return { brokerId, clusterId, logs, copy: snapshot, mark };
+  const { snapshot = null, mark = null, peerIds } = copy ?? {};
+  return { brokerId, clusterId, logs, copy: snapshot, mark, peerIds };
 }
 
 /**

@@ -38,6 +38,8 @@ export interface MetadataCopy {
   /** Whether the broker used its embedded coordinator. */
   readonly isEmbedded: boolean;
   readonly mark: HistoryMark;
+  /** The other kq brokers that were registered. Copies of earlier releases lack it. */
+  readonly peerIds?: readonly number[];
   readonly snapshot: MetadataSnapshot;
 }
 

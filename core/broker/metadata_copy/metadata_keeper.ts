@@ -84,6 +84,7 @@ export class MetadataKeeper {
   #saved = "";
   #markedTopics: ClusterImage["topics"] = new Map();
   #savedMark: HistoryMark | null = null;
+  #savedPeerIds: readonly number[] = [];
   /** The last producer id that this broker was given; the cache may not show it yet. */
   #allocatedProducerId = -1;
   /** The last producer id in a file whose counter the coordinator has confirmed. */
@@ -120,6 +121,7 @@ export class MetadataKeeper {
     );
     const stops = [
       cluster.onChange((image, before) => {
+        if (image.brokers !== before.brokers) this.#onBrokers(image, before);
         const isSame = image.topics === before.topics &&
           image.controllerEpoch === before.controllerEpoch;
         if (!isSame) this.#saveLater();
@@ -271,6 +273,23 @@ export class MetadataKeeper {
     if (stat !== null) this.#onRecoveryZnode();
   }
 
+  #peerIdsOf({ brokers }: ClusterImage): number[] {
+    const { brokerId } = this.#options.cluster;
+    return [...brokers.keys()]
+      .filter((id) => id !== brokerId && brokers.get(id)!.isKq)
+      .sort((a, b) => a - b);
+  }
+
+  #onBrokers(image: ClusterImage, before: ClusterImage): void {
+    if (this.#peerIdsOf(image).every((id) => before.brokers.has(id))) {
+      return this.#saveLater();
+    }
+    // The copy should name a new broker before that broker is assigned replicas.
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+    this.#saveLater(this.#saved.length * DELAY_PER_BYTE_MS);
+  }
+
   #saveLater(
     delayMs = DELAY_MS + this.#saved.length * DELAY_PER_BYTE_MS,
   ): void {
@@ -286,6 +305,7 @@ export class MetadataKeeper {
     if (this.#isClosed || this.#mark === null) return;
     await this.#briefly(this.cache.refresh());
     const { topics, controllerEpoch } = cluster.image;
+    const peerIds = this.#peerIdsOf(cluster.image);
     const known = snapshotOf(
       [...topics.values()].map(savedTopic),
       controllerEpoch,
@@ -302,8 +322,10 @@ export class MetadataKeeper {
     const { brokerId, clusterId } = cluster;
     const mark = this.#mark;
     const isMarked = snapshot === this.#marked;
-    if (snapshot === this.#saved && mark === this.#savedMark) return;
-    const head = { clusterId, brokerId, isEmbedded, mark };
+    const isSaved = snapshot === this.#saved && mark === this.#savedMark &&
+      peerIds.join() === this.#savedPeerIds.join();
+    if (isSaved) return;
+    const head = { clusterId, brokerId, isEmbedded, mark, peerIds };
     const results = await Promise.allSettled(
       logDirs.directories.filter(({ state }) =>
         state.isOnline && !this.#isClosed
@@ -322,6 +344,7 @@ export class MetadataKeeper {
     }
     this.#saved = snapshot;
     this.#savedMark = mark;
+    this.#savedPeerIds = peerIds;
     this.#hasFailed = false;
   }
 

@@ -15,6 +15,7 @@ import {
   until,
 } from "../../testing/fixtures/broker_fixture.ts";
 import { BrokerWorld } from "../../testing/fixtures/broker_world.ts";
+import { ClusterCoordinator } from "../../testing/scenarios/cluster/coordinator.ts";
 import { simHost } from "../../testing/sim/host.ts";
 
 const SERVER = { name: "zk", port: 2181, directory: "/zk", tickMs: 500 };
@@ -94,6 +95,43 @@ for (const fault of ["restored", "empty"] as const) {
         await each.stop();
       }
       await server.stop();
+    });
+  });
+}
+
+for (const first of [1, 2]) {
+  Deno.test(`A recovery waits for the other replica of a topic that is newer than the copy of broker ${first}`, async () => {
+    const zk = simHost(1, { name: "zk" });
+    const { host, loop, net } = zk;
+    const ids = [1, 2], path = "/data/logs/.kq-metadata";
+    const machines = ids.map((id) =>
+      simHost(id, { name: `b${id}`, loop, net })
+    );
+    await zk.run(async () => {
+      const coordinator = new ClusterCoordinator(host, SERVER.tickMs);
+      await coordinator.start();
+      const world = new BrokerWorld(zk, machines, () => ({}));
+      for (const id of ids) await world.start(id);
+      await sleep(host.clock, 50);
+      const { clusterId } = world.broker(1).broker.cluster;
+      const copies = machines.map(({ disk }) => disk.readFile(path));
+      await world.broker(1).createTopic("t", { replicationFactor: 2 });
+      await world.untilAll(({ broker }) => !!broker.logDirs.log("t", 0));
+      for (const id of ids) {
+        world.kill(id);
+        machines[id - 1].disk.writeFile(path, copies[id - 1]);
+      }
+      await coordinator.lose();
+      await coordinator.start();
+      await coordinator.beginRecovery(clusterId, () => {});
+
+      const started = world.start(first);
+      await sleep(host.clock, 5000);
+      await Promise.all([started, world.start(3 - first)]);
+      const { topics } = world.broker(first).broker.cluster.image;
+      deepStrictEqual(topics.get("t")!.partitions[0].replicas.toSorted(), ids);
+      for (const each of world.brokers) await each.stop();
+      await coordinator.lose();
     });
   });
 }

@@ -3,7 +3,7 @@
 //   begin    create /kq/recovery; no broker registers while it exists
 //   merge    each broker in turn applies its copy, if it is the newest so far, and adds
 //            what its logs show; its old registration is deleted
-//   finish   once all brokers with replicas have merged, or after a timeout: advance
+//   finish   once all known brokers have merged, or after a timeout: advance
 //            epochs and producer ids, start a new generation, delete /kq/recovery
 //
 // Steps run under a lock, and each may be repeated after a crash. Taking the lock
@@ -76,6 +76,8 @@ export interface Participant extends BrokerKnowledge {
   readonly clusterId: string;
   /** Of its copy; `null` if it has none. */
   readonly mark: HistoryMark | null;
+  /** The other brokers that its copy names. They may hold topics that are newer than the copy. */
+  readonly peerIds?: readonly number[];
 }
 
 export interface RecoveryOptions {
@@ -86,7 +88,7 @@ export interface RecoveryOptions {
 
 /** The content of /kq/recovery. */
 interface Progress {
-  /** The brokers that were named when the recovery began. */
+  /** The brokers that were named when the recovery began, or by a merged copy. */
   readonly named: readonly number[];
   /** Brokers that hold replicas, as far as known. */
   readonly holders: readonly number[];
@@ -175,6 +177,7 @@ export function mergeBroker(
     const { before, after, isCopyApplied } = await planMerge(znodes, broker);
     const next = encodeProgress({
       ...progress,
+      named: [...new Set([...progress.named, ...broker.peerIds ?? []])],
       holders: replicaHolders(after),
       merged: [...new Set([...progress.merged, broker.brokerId])],
       source: isCopyApplied ? broker.mark : progress.source,
