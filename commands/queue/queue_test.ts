@@ -169,7 +169,8 @@ scenario(
   "queue work stops on a broken script, and fails if records are discarded",
   async (scene) => {
     await scene.kq("config set group g share.delivery.count.limit=2");
-    const work = "queue work t -g g --from-beginning --until-empty";
+    const work =
+      "queue work t -g g --from-beginning --until-empty --max-backoff 1s";
     const broken = await scene.attempt(work, "", "exit 127");
     equal(broken.exitCode, 127);
     match(broken.stderr, /attempt 1: exit code 127; released\n.*stopped: /);

@@ -5,6 +5,9 @@
 // or until its retry delay has passed. After several failures in a row the worker probes:
 // it runs one job at a time, with growing pauses.
 //
+// A worker that has only one record cannot tell a bad record from an outage. So an attempt
+// whose failure would discard the record always gets the longest retry delay.
+//
 // A probe uses a record's last attempt only if the worker gets no other record. Until then
 // such a record is parked. If possible it is parked before its last delivery, so that a
 // killed worker does not use up that attempt.
@@ -19,7 +22,7 @@ import type { RecordFates } from "./record_fates.ts";
 const PROBE_AFTER_FAILURES = 5;
 const FIRST_PAUSE_MS = 100;
 const FIRST_RETRY_MS = 1000;
-/** One record that keeps failing is probably bad: its five attempts take 15 s. */
+/** One record that keeps failing is probably bad: it is a dead letter after 15 s. */
 const LONE_RETRY_GROWTH = 2;
 /** Several suggest an outage: five attempts then take at least three minutes. */
 const OUTAGE_RETRY_GROWTH = 5;
@@ -83,13 +86,21 @@ export class FailureBackoff {
     }
     const growth = this.#isOutage ? OUTAGE_RETRY_GROWTH : LONE_RETRY_GROWTH;
     const delayMs = FIRST_RETRY_MS * growth ** (record.deliveryCount - 1);
+    const latestMs = clock.monotonicMs() + maxMs;
     const end = this.#hold(record, () => {
       cancel();
       release();
     });
-    const cancel = clock.after(Math.min(delayMs, maxMs), async () => {
+    const endOrPark = async () => {
       if (!this.isProbing || await fates.attemptsLeft(record) !== 1) end();
       else if (this.#delayed.has(end)) this.#parked.add(end);
+    };
+    let cancel = clock.after(Math.min(delayMs, maxMs), async () => {
+      const isAtRisk = await fates.isDiscardedIfRetryFails(record);
+      if (!this.#delayed.has(end)) return;
+      const restMs = latestMs - clock.monotonicMs();
+      if (isAtRisk && restMs > 0) cancel = clock.after(restMs, endOrPark);
+      else await endOrPark();
     });
   }
 

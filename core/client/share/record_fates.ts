@@ -36,6 +36,12 @@ export class RecordFates {
     return Math.max(Number(limit ?? DEFAULT_DELIVERY_LIMIT) - deliveryCount, 0);
   }
 
+  /** Whether the next delivery is the last, and no dead-letter topic is known. */
+  async isDiscardedIfRetryFails(record: ShareRecord): Promise<boolean> {
+    return await this.attemptsLeft(record) === 1 &&
+      !(await this.#read()).get(DEAD_LETTER_TOPIC);
+  }
+
   /** @returns `null` if the record is delivered again. */
   async of(
     record: ShareRecord,

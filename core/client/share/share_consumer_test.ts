@@ -302,7 +302,7 @@ Deno.test("finished records are acknowledged before an exception leaves the loop
   }));
 
 Deno.test("a loop loses no record while its target is down for two minutes", async () => {
-  for (const recordCount of [2, 7, 300]) {
+  for (const recordCount of [1, 2, 7, 300]) {
     await withQueue(1, async ({ world, join, produce, counts }) => {
       await produce(...upTo(recordCount));
       const { clock } = world.zk.host;
@@ -318,6 +318,40 @@ Deno.test("a loop loses no record while its target is down for two minutes", asy
       const { discarded, retried } = await counts();
       equal(discarded, 0);
       ok(retried <= 20, `${retried} retries`);
+    });
+  }
+});
+
+Deno.test("the last attempt gets the longest delay, unless there is a dead-letter topic", async () => {
+  const cases: [Record<string, string>, number[]][] = [
+    [{}, [1, 2, 4, 120]],
+    [{ "share.delivery.count.limit": "2" }, [120]],
+    [{ "errors.deadletterqueue.topic.name": "dlq.t" }, [1, 2, 4, 8]],
+  ];
+  for (const [configs, expectedSeconds] of cases) {
+    await withQueue(1, async ({ world, admin, join, produce }) => {
+      await admin.createTopics([{
+        name: "dlq.t",
+        configs: { "errors.deadletterqueue.group.enable": "true" },
+      }]);
+      await admin.alterConfigs([{
+        resource: { type: 32, name: "g" },
+        configs: { "share.auto.offset.reset": "earliest", ...configs },
+      }]);
+      await produce(0);
+      const timesMs: number[] = [];
+      const consumer = join();
+      for await (const record of consumer) {
+        timesMs.push(world.zk.host.clock.monotonicMs());
+        if (timesMs.length > expectedSeconds.length) break;
+        consumer.acknowledge(record, "release");
+      }
+      deepEqual(
+        timesMs.slice(1).map((atMs, i) =>
+          Math.floor((atMs - timesMs[i]) / 1000)
+        ),
+        expectedSeconds,
+      );
     });
   }
 });
