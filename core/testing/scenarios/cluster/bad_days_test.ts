@@ -25,15 +25,16 @@ Deno.test(`the last copy of an acknowledged record survives bad days (${SEED_COU
 
 function catches(
   name: string,
-  shape: BadDaysShape,
+  { firstSeed, ...shape }: BadDaysShape & { firstSeed?: number },
   reason: RegExp,
-  remove = () => () => {},
+  remove?: () => () => void,
 ): void {
   Deno.test(`the bad-days scenario fails if ${name}`, () =>
     expectCaught(
       { ...badDaysScenario, run: (run) => runBadDays(run, shape) },
       reason,
       remove,
+      firstSeed,
     ));
 }
 
@@ -62,10 +63,12 @@ const alwaysIntact = () =>
       },
   );
 
+const FIRST_SEEDS = { "power cut": 3, "wiped disk": 5, "old copy": 11 };
+
 for (const fault of ["power cut", "wiped disk", "old copy"] as const) {
   catches(
     `a broker does not report its ${fault}`,
-    { faults: [fault, "stop"], isPatient: true },
+    { faults: [fault, "stop"], isPatient: true, firstSeed: FIRST_SEEDS[fault] },
     LOST,
     alwaysIntact,
   );
@@ -75,6 +78,7 @@ catches("the controller does not wait for offline replicas", {
   faults: ["power cut"],
   isPatient: true,
   config: { "unclean.recovery.timeout.ms": 0 },
+  firstSeed: 6,
 }, LOST);
 
 catches(

@@ -1,4 +1,4 @@
-import { ok, strictEqual } from "node:assert/strict";
+import { strictEqual } from "node:assert/strict";
 import { Partition } from "../../../replication/replicas/partition.ts";
 import type { Step } from "../../../client/zookeeper/operations.ts";
 import { ZooKeeperClient } from "../../../client/zookeeper/zookeeper_client.ts";
@@ -6,12 +6,11 @@ import { decideHighWatermark } from "../../../replication/replicas/leader/high_w
 import { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
 import { runScenario } from "../scenario.ts";
 import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
+import { expectCaught, replace } from "./safeguards.ts";
 import { Tenancy } from "./tenancy.ts";
 import { caseCount } from "../../thoroughness.ts";
 
 const SEED_COUNT = caseCount(40, 3000);
-/** A removed safeguard must be detected within this many seeds. */
-const PLANT_SEEDS_MAX = 150;
 
 Deno.test(`a cluster loses no acknowledged record under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
@@ -27,58 +26,40 @@ Deno.test(`a cluster loses no acknowledged record under random faults (${SEED_CO
 /** Replaces a method for all instances of a class. */
 type Plant = () => () => void;
 
-function method<T extends object, K extends keyof T & string>(
-  { prototype }: { prototype: T },
+function method<T extends object, K extends keyof T>(
+  owner: { prototype: T },
   name: K,
   make: (original: T[K]) => T[K],
 ): Plant {
-  return () => {
-    const before = Object.getOwnPropertyDescriptor(prototype, name)!;
-    Object.defineProperty(prototype, name, {
-      ...before,
-      value: make(before.value),
-    });
-    return () => Object.defineProperty(prototype, name, before);
-  };
+  return () => replace(owner, name, make);
 }
 
-/** Seeds are tried until one fails; it must do so for the expected reason. */
 function finds(
   name: string,
   plant: Plant,
   reason: RegExp,
-  shape: ClusterShape = {},
+  { firstSeed, ...shape }: ClusterShape & { firstSeed?: number } = {},
 ): void {
-  Deno.test(`the cluster scenario fails if ${name}`, async () => {
-    const undo = plant();
-    try {
-      for (let seed = 1; seed <= PLANT_SEEDS_MAX; seed++) {
-        const { failure } = await runScenario({
-          ...clusterScenario,
-          run: (run) => runCluster(run, shape),
-        }, seed);
-        if (failure === null) continue;
-        ok(reason.test(String(failure)), `seed ${seed}: ${String(failure)}`);
-        return;
-      }
-    } finally {
-      undo();
-    }
-    ok(false, `${PLANT_SEEDS_MAX} seeds have not shown it`);
-  });
+  Deno.test(`the cluster scenario fails if ${name}`, () =>
+    expectCaught(
+      { ...clusterScenario, run: (run) => runCluster(run, shape) },
+      reason,
+      plant,
+      firstSeed,
+    ));
 }
 
 const LOST =
   /leads .* is committed|shows .* is committed|is in sync and ends at/;
 
 finds(
-  "the high watermark does not wait for those in sync",
+  "the high watermark does not wait for the ISR",
   method(LeaderState, "highWatermark", () => (leaderEnd) => leaderEnd),
   LOST,
 );
 
 finds(
-  "who is about to join does not count yet",
+  "the high watermark ignores a replica that is joining the ISR",
   method(
     LeaderState,
     "highWatermark",
@@ -98,10 +79,11 @@ finds(
       },
   ),
   LOST,
+  { firstSeed: 19 },
 );
 
 finds(
-  "who is about to leave does not count any more",
+  "the high watermark ignores a replica that is leaving the ISR",
   method(
     LeaderState,
     "proposeShrink",
@@ -116,7 +98,7 @@ finds(
 );
 
 finds(
-  "the high watermark moves with too few in sync",
+  "the high watermark advances below the minimum ISR",
   method(
     LeaderState,
     "highWatermark",
@@ -130,7 +112,7 @@ finds(
 );
 
 finds(
-  "a follower joins before it has what readers see",
+  "a follower joins the ISR below the high watermark",
   method(
     LeaderState,
     "proposeExpand",
@@ -143,13 +125,13 @@ finds(
 );
 
 finds(
-  "a record is acknowledged before all have it",
+  "a record is acknowledged before the ISR has it",
   method(Partition, "isVisibleYet", () => () => true),
   /which is not on all replicas/,
 );
 
 finds(
-  "followers cut their logs at their own high watermark (KIP-101)",
+  "followers truncate to their own high watermark (KIP-101)",
   method(
     Partition,
     "update",
@@ -168,11 +150,12 @@ finds(
 );
 
 finds(
-  "anybody may lead",
+  "a replica outside the ISR may lead",
   () => () => {},
   /join without their leader/,
   {
     faults: ["kill"],
+    firstSeed: 8,
     config: {
       "unclean.leader.election.enable": "true",
       "unclean.recovery.timeout.ms": 0,
@@ -196,7 +179,7 @@ finds(
   "a controller that was deposed still writes",
   changing((each) => each.kind === "check" ? { ...each, version: -1 } : each),
   /in controller epoch/,
-  { faults: ["held for dead", "no coordinator", "kill"] },
+  { faults: ["held for dead", "no coordinator", "kill"], firstSeed: 17 },
 );
 
 finds(

@@ -16,17 +16,27 @@ export function replace<T extends object, K extends keyof T>(
   return () => prototype[name] = original;
 }
 
-/** Removes a safeguard, and tries seeds until one fails for the expected reason. */
+/**
+ * Removes a safeguard, and tries seeds until one fails for the expected reason.
+ *
+ * @param firstSeed A seed that is known to catch it, which saves the search until a change
+ * of the code changes that seed's run.
+ */
 export async function expectCaught(
   scenario: Scenario,
   reason: RegExp,
-  remove: () => () => void,
+  remove: () => () => void = () => () => {},
+  firstSeed = 1,
 ): Promise<void> {
   const undo = remove();
   try {
-    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+    for (let tried = 0; tried < SEEDS_MAX; tried++) {
+      const seed = (firstSeed - 1 + tried) % SEEDS_MAX + 1;
       const { failure } = await runScenario(scenario, seed);
       if (failure !== null) {
+        if (tried > 3) {
+          console.log(`firstSeed: ${seed} would save ${tried} runs`);
+        }
         return match(String(failure), reason, `seed ${seed}: ${failure}`);
       }
     }

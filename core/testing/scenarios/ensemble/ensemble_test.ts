@@ -1,14 +1,13 @@
-import { ok, strictEqual } from "node:assert/strict";
+import { strictEqual } from "node:assert/strict";
 import type { Clock } from "../../../platform/host/host.ts";
 import type { Epochs } from "../../../ensemble/quorum/epochs.ts";
+import { expectCaught } from "../cluster/safeguards.ts";
 import { runScenario } from "../scenario.ts";
 import { ensembleScenario, runEnsemble } from "./ensemble.ts";
 import type { Plant } from "./server.ts";
 import { caseCount } from "../../thoroughness.ts";
 
 const SEED_COUNT = caseCount(50, 500);
-/** An injected bug must be detected within this many seeds. */
-const PLANT_SEEDS_MAX = 150;
 
 Deno.test(`an ensemble keeps a single history under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
@@ -21,20 +20,12 @@ Deno.test(`an ensemble keeps a single history under random faults (${SEED_COUNT}
   strictEqual(failures.length, 0, failures.join("\n"));
 });
 
-/** Seeds are tried until one fails; it must do so for the expected reason. */
 function finds(name: string, plant: () => Plant, reason: RegExp): void {
-  Deno.test(`the ensemble scenario fails if ${name}`, async () => {
-    for (let seed = 1; seed <= PLANT_SEEDS_MAX; seed++) {
-      const { failure } = await runScenario({
-        ...ensembleScenario,
-        run: (run) => runEnsemble(run, plant()),
-      }, seed);
-      if (failure === null) continue;
-      ok(reason.test(String(failure)), `seed ${seed}: ${String(failure)}`);
-      return;
-    }
-    ok(false, `${PLANT_SEEDS_MAX} seeds have not shown it`);
-  });
+  Deno.test(`the ensemble scenario fails if ${name}`, () =>
+    expectCaught(
+      { ...ensembleScenario, run: (run) => runEnsemble(run, plant()) },
+      reason,
+    ));
 }
 
 finds(
