@@ -79,7 +79,7 @@ export async function joinCoordinator(
       return null;
     }
     const reason = accepted === null
-      ? "The connection to the coordinator broke during startup"
+      ? "The connection to the coordinator was lost during startup"
       : "The coordinator's metadata may have been replaced";
     onReplaced(reason);
     return reason;

@@ -148,7 +148,7 @@ function reportLostLogs(check: StorageCheck): void {
       if (replicas.length > 1) suspect(cause);
       else {
         report(
-          `${name} starts again empty, and any records that it had are lost: ` +
+          `${name} starts again empty, and any records that only this broker had are lost: ` +
             `${cause}, and the partition has no other replica`,
         );
       }

@@ -9,8 +9,6 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type ProducerEntry, sequenceAfter } from "./producer_entry.ts";
 import type { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
 
-const NONE = -1;
-
 /** How a producer's transaction is to end, as its coordinator decided. */
 export interface TransactionEnd {
   readonly producerId: number;
@@ -94,8 +92,7 @@ export function checkSequence(
   batch: ProducerBatch,
   name: string,
 ): void {
-  // Only a lost state has no epoch: accept any sequence number.
-  if (entry.producerEpoch === NONE) return;
+  if (entry.isSequenceLost) return;
   const first = batch.baseSequence;
   const isNewEpoch = batch.producerEpoch !== entry.producerEpoch;
   const expected = isNewEpoch || entry.lastSequence < 0

@@ -107,6 +107,15 @@ export class ProducerEntry {
     return count === 0 ? NONE : this.batches[count - 1].lastSequence;
   }
 
+  /**
+   * Whether its sequence numbers are lost, as in a log that resumed from tiered storage.
+   * Any other entry has an epoch, and a batch or a transaction coordinator's marker.
+   */
+  get isSequenceLost(): boolean {
+    return this.producerEpoch === NONE ||
+      (this.batches.length === 0 && this.coordinatorEpoch === NONE);
+  }
+
   /** The kept batch with exactly these sequence numbers. */
   find(
     firstSequence: number,

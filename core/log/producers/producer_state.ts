@@ -262,7 +262,7 @@ export class ProducerState {
       readonly isMissing: boolean;
     },
   ): void {
-    if (isMissing && !this.#entries.has(guard.producerId)) return;
+    if (isMissing && !this.#knowsSequence(guard)) return;
     this.#verifications.cancel(guard, producerEpoch);
   }
 
@@ -360,7 +360,11 @@ export class ProducerState {
   ): void {
     if (batch.marker !== null) return;
     if (entry !== undefined && isOpenAt(entry, batch.producerEpoch)) return;
-    this.#verifications.check(batch, guard, entry !== undefined);
+    this.#verifications.check(batch, guard, this.#knowsSequence(batch));
+  }
+
+  #knowsSequence({ producerId }: { readonly producerId: number }): boolean {
+    return this.#entries.get(producerId)?.isSequenceLost === false;
   }
 
   #end(

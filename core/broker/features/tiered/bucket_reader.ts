@@ -217,7 +217,8 @@ export class BucketPartition {
 
   /**
    * The transactions that are open at `endOffset`. Their outcome is known, because only
-   * records below the last stable offset are copied.
+   * records below the last stable offset are copied. Unlike a restore, a running cluster must
+   * keep that outcome: its consumers may have read the records.
    */
   get unmarkedTransactions(): UnmarkedTransaction[] {
     if (this.#newest?.blocks.at(-1)?.endOffset !== this.endOffset) return [];

@@ -175,7 +175,7 @@ interface RemoteTransaction {
 }
 
 export interface OpenTransaction extends RemoteTransaction {
-  /** Earlier releases wrote none. */
+  /** Absent before 0.9.1. */
   readonly producerEpoch?: number;
 }
 

@@ -109,7 +109,8 @@ function appendMarkers(
     const isHeld = log.producers.isHeld(producerId);
     log.producers.release(producerId);
     try {
-      const end = { producerId, producerEpoch, isCommit, coordinatorEpoch: 0 };
+      // Without a coordinator epoch, the producer may continue at any sequence number.
+      const end = { producerId, producerEpoch, isCommit, coordinatorEpoch: -1 };
       // A failed fsync takes the log directory offline.
       log.appendMarker(end, options).durable?.catch(() => {});
     } finally {

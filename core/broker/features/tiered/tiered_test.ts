@@ -645,12 +645,12 @@ for (const brokers of [1, 2]) {
         "local.retention.ms": "-1",
         "unclean.leader.election.enable": "true",
       });
-      const begin = (value: string, producerId: number) =>
+      const begin = (value: string, producerId: number, baseSequence = 0) =>
         world.append(1, value, {
           isTransactional: true,
           producerId,
           producerEpoch: 3,
-          baseSequence: 0,
+          baseSequence,
         });
       const end = (producerId: number, isCommit: boolean) =>
         world.partition(1).appendMarker({
@@ -674,7 +674,9 @@ for (const brokers of [1, 2]) {
       await untilServing(world);
       assert.deepEqual(await valuesOf(world, 1, 1), ["committed"]);
       if (brokers === 2) await world.start(2);
-      begin("next", 1);
+      // The producer still runs, and has also sent records that were lost.
+      begin("next", 1, 5);
+      assert.throws(() => begin("after a gap", 1, 8), /expected 7/);
       end(1, true);
       await world.sleep(3000);
       for (const id of ids) {
