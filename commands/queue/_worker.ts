@@ -90,6 +90,7 @@ export class Worker {
       maxMs: options.backoffMaxMs,
       fates: this.#fates,
       held: heldRecordsOf(reader.consumer),
+      warn: (message) => context.note(message),
       isBusy: () => this.#running.size > 0,
     });
   }

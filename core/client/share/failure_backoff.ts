@@ -17,12 +17,12 @@ import type { Clock } from "../../platform/host/host.ts";
 import { partitionKey } from "../metadata.ts";
 import type { ShareRecord } from "./acquired_records.ts";
 import type { HeldRecords } from "./held_records.ts";
-import type { RecordFates } from "./record_fates.ts";
+import { deliveryText, type RecordFates } from "./record_fates.ts";
 
 const PROBE_AFTER_FAILURES = 5;
 const FIRST_PAUSE_MS = 100;
 const FIRST_RETRY_MS = 1000;
-/** One record that keeps failing is probably bad: it is a dead letter after 15 s. */
+/** One record that keeps failing is probably bad: its retries take 15 s, unless it would be discarded. */
 const LONE_RETRY_GROWTH = 2;
 /** Several suggest an outage: five attempts then take at least three minutes. */
 const OUTAGE_RETRY_GROWTH = 5;
@@ -35,6 +35,7 @@ interface BackoffOptions {
   readonly held: HeldRecords;
   /** Whether a job is running. */
   readonly isBusy: () => boolean;
+  readonly warn: (message: string) => void;
 }
 
 export class FailureBackoff {
@@ -70,7 +71,7 @@ export class FailureBackoff {
 
   /** @param release Is called once, when the record should be released. */
   failed(record: ShareRecord, release: () => void): void {
-    const { clock, maxMs, fates } = this.#options;
+    const { clock, maxMs, fates, warn } = this.#options;
     if (maxMs === 0) return release();
     const id = `${partitionKey(record)}:${record.offset}`;
     this.#isOutage ||= this.#failureCount > 0 && id !== this.#lastFailed;
@@ -99,8 +100,14 @@ export class FailureBackoff {
       const isAtRisk = await fates.isDiscardedIfRetryFails(record);
       if (!this.#delayed.has(end)) return;
       const restMs = latestMs - clock.monotonicMs();
-      if (isAtRisk && restMs > 0) cancel = clock.after(restMs, endOrPark);
-      else await endOrPark();
+      if (!isAtRisk || restMs <= 0) return await endOrPark();
+      cancel = clock.after(restMs, endOrPark);
+      warn(
+        `${deliveryText(record)} failed; the next waits up to ${
+          Math.ceil(restMs / 1000)
+        } s, ` +
+          "because it is the final one and no dead-letter topic is known",
+      );
     });
   }
 

@@ -32,6 +32,7 @@ export class LoopOutcomes {
       maxMs: settings.failureBackoffMaxMs,
       fates: this.#fates,
       held,
+      warn: (message) => cluster.host.warn?.(message),
       isBusy,
     });
   }
