@@ -22,7 +22,7 @@ import {
   type BrokerWorld,
   withBrokers,
 } from "../../testing/fixtures/broker_world.ts";
-import { replace } from "../../testing/scenarios/cluster/safeguards.ts";
+import { replace } from "../../testing/scenarios/safeguards.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { RECHECK_MS } from "../common/consumer_session.ts";
 

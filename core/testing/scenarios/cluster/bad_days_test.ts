@@ -8,7 +8,7 @@ import { describeReplicaLogsRequest } from "../../../platform/wire/kafka/message
 import { caseCount } from "../../thoroughness.ts";
 import { runScenario } from "../scenario.ts";
 import { badDaysScenario, type BadDaysShape, runBadDays } from "./bad_days.ts";
-import { expectCaught, replace } from "./safeguards.ts";
+import { expectCaught, replace } from "../safeguards.ts";
 
 const SEED_COUNT = caseCount(15, 3000);
 

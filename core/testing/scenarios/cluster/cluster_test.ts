@@ -6,7 +6,7 @@ import { decideHighWatermark } from "../../../replication/replicas/leader/high_w
 import { LeaderState } from "../../../replication/replicas/leader/leader_state.ts";
 import { runScenario } from "../scenario.ts";
 import { clusterScenario, type ClusterShape, runCluster } from "./cluster.ts";
-import { expectCaught, replace } from "./safeguards.ts";
+import { expectCaught, replace } from "../safeguards.ts";
 import { Tenancy } from "./tenancy.ts";
 import { caseCount } from "../../thoroughness.ts";
 

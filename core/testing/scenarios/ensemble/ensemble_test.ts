@@ -1,7 +1,7 @@
 import { strictEqual } from "node:assert/strict";
 import type { Clock } from "../../../platform/host/host.ts";
 import type { Epochs } from "../../../ensemble/quorum/epochs.ts";
-import { expectCaught } from "../cluster/safeguards.ts";
+import { expectCaught } from "../safeguards.ts";
 import { runScenario } from "../scenario.ts";
 import { ensembleScenario, runEnsemble } from "./ensemble.ts";
 import type { Plant } from "./server.ts";

@@ -2,7 +2,7 @@ import { equal } from "node:assert/strict";
 import { DeadLetterQueue } from "../../../broker/share_partitions/dead_letter_queue.ts";
 import { StatePersister } from "../../../broker/share_partitions/state_persister.ts";
 import { caseCount } from "../../thoroughness.ts";
-import { expectCaught, replace } from "../cluster/safeguards.ts";
+import { expectCaught, replace } from "../safeguards.ts";
 import { Tenancy } from "../cluster/tenancy.ts";
 import { runScenario } from "../scenario.ts";
 import { shareScenario } from "./share_groups.ts";

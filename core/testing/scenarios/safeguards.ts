@@ -1,7 +1,7 @@
 // For tests that remove a safeguard, to show that a scenario catches its absence.
 
 import { match, ok } from "node:assert/strict";
-import { runScenario, type Scenario } from "../scenario.ts";
+import { runScenario, type Scenario } from "./scenario.ts";
 
 const SEEDS_MAX = 150;
 
