@@ -155,12 +155,15 @@ async function main(): Promise<number> {
       replicated: { type: "boolean", default: false },
       broker: { type: "string" },
       client: { type: "string", multiple: true, default: [] },
+      without: { type: "string", multiple: true, default: [] },
     },
   });
   const asked = values.client.map((name) => name.toLowerCase());
+  const matches = (name: string, texts: readonly string[]) =>
+    texts.some((text) => name.toLowerCase().includes(text.toLowerCase()));
   const isAsked = (name: string) =>
-    asked.length === 0 ||
-    asked.some((text) => name.toLowerCase().includes(text));
+    (asked.length === 0 || matches(name, asked)) &&
+    !matches(name, values.without);
   const kinds = clientKinds.filter(({ name }) => isAsked(name));
   const transactionKinds = [...javaTransactionKinds, ...clientKinds].filter(
     ({ name }) => isAsked(name) || asked.includes(TRANSACTIONS),
@@ -187,7 +190,7 @@ async function main(): Promise<number> {
         await runOn(KAFKA, starts.kafka, wanted, work),
       );
       // Clients and features that were not selected keep their results.
-      const kept = asked.length === 0 ? {} : par.cells;
+      const kept = asked.length + values.without.length === 0 ? {} : par.cells;
       par = { broker: KAFKA, cells: withFeatures(kept, cells) };
       const text = JSON.stringify(par, null, 1) + "\n";
       if (!isReplicated) await Deno.writeTextFile(PAR_FILE, text);

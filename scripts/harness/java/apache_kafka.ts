@@ -28,6 +28,12 @@ async function succeeds(command: string, args: string[]): Promise<boolean> {
   try {
     const { success } = await new Deno.Command(command, {
       args,
+      // Downloading takes less CPU time than optimizing Maven would.
+      env: {
+        MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${
+          Deno.env.get("MAVEN_OPTS") ?? ""
+        }`,
+      },
       stdout: "null",
       stderr: "null",
     }).output();

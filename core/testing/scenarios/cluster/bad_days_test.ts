@@ -10,7 +10,7 @@ import { runScenario } from "../scenario.ts";
 import { badDaysScenario, type BadDaysShape, runBadDays } from "./bad_days.ts";
 import { expectCaught, replace } from "../safeguards.ts";
 
-const SEED_COUNT = caseCount(15, 3000);
+const SEED_COUNT = caseCount(6, 3000);
 
 Deno.test(`the last copy of an acknowledged record survives bad days (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];

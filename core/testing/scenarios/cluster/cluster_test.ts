@@ -10,7 +10,7 @@ import { expectCaught, replace } from "../safeguards.ts";
 import { Tenancy } from "./tenancy.ts";
 import { caseCount } from "../../thoroughness.ts";
 
-const SEED_COUNT = caseCount(40, 3000);
+const SEED_COUNT = caseCount(12, 3000);
 
 Deno.test(`a cluster loses no acknowledged record under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];

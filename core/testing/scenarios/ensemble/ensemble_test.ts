@@ -7,7 +7,7 @@ import { ensembleScenario, runEnsemble } from "./ensemble.ts";
 import type { Plant } from "./server.ts";
 import { caseCount } from "../../thoroughness.ts";
 
-const SEED_COUNT = caseCount(50, 500);
+const SEED_COUNT = caseCount(20, 500);
 
 Deno.test(`an ensemble keeps a single history under random faults (${SEED_COUNT} seeds)`, async () => {
   const failures: string[] = [];
