@@ -166,7 +166,9 @@ async function main(): Promise<number> {
     !matches(name, values.without);
   const kinds = clientKinds.filter(({ name }) => isAsked(name));
   const transactionKinds = [...javaTransactionKinds, ...clientKinds].filter(
-    ({ name }) => isAsked(name) || asked.includes(TRANSACTIONS),
+    ({ name }) =>
+      isAsked(name) ||
+      (asked.includes(TRANSACTIONS) && !matches(name, values.without)),
   );
   const hasStreams = isAsked(STREAMS);
   const wanted: Asked = { kinds, transactionKinds, hasStreams };
