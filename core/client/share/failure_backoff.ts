@@ -103,10 +103,10 @@ export class FailureBackoff {
       if (!isAtRisk || restMs <= 0) return await endOrPark();
       cancel = clock.after(restMs, endOrPark);
       warn(
-        `${deliveryText(record)} failed; the next waits up to ${
+        `${deliveryText(record)} failed; the next attempt is delayed by ${
           Math.ceil(restMs / 1000)
         } s, ` +
-          "because it is the final one and no dead-letter topic is known",
+          "because it is the last one and no dead-letter topic is known",
       );
     });
   }
