@@ -82,6 +82,7 @@ export class Cluster {
   /** What calls are waiting for, except calls that inherently wait for other clients. */
   readonly waits: ClusterWaits;
   #metadata: ClusterMetadata = EMPTY_METADATA;
+  #lastFailure: Error | null = null;
   #isClosed = false;
 
   constructor(host: ClientHost, settings: ClientSettings) {
@@ -95,6 +96,11 @@ export class Cluster {
   /** The current metadata; a new object after each change. */
   get metadata(): ClusterMetadata {
     return this.#metadata;
+  }
+
+  /** Why an attempt of `callAny` last failed, for a caller that stops waiting before that call ends. */
+  get lastFailure(): Error | null {
+    return this.#lastFailure;
   }
 
   get isClosed(): boolean {
@@ -230,6 +236,7 @@ export class Cluster {
           if (last === null || !isCutShort) last = asError(error);
         }
         wait.text = last.message;
+        this.#lastFailure = last;
       }
       if (await this.pause(round, options.deadlineMs)) continue;
       // Earlier steps of the caller, or a stalled process, may have used up the deadline.

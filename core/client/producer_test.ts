@@ -570,3 +570,24 @@ Deno.test("createProducer() rejects conflicting settings", () => {
     );
   }
 });
+
+Deno.test("a send that times out during a connection attempt names the earlier failure", async () => {
+  const sim = simHost(1);
+  const fake = new FakeCluster(sim, 1);
+  await sim.run(async () => {
+    const producer = createProducer(sim.host, {
+      "bootstrap.servers": fake.bootstrap,
+      "max.block.ms": "5000",
+    });
+    const rejected = rejects(
+      producer.send({ topic: "t", value: "v" }),
+      /Cannot reach a Kafka broker .* refused/,
+    );
+    await sleep(sim.host.clock, 1000);
+    fake.broker(1).script(apiKeys.ApiVersions, "silence");
+    await fake.start();
+    await rejected;
+    await producer.close();
+  });
+  fake.stop();
+});

@@ -114,7 +114,8 @@ export class TopicWatch {
     if (this.#failure instanceof ClusterUnreachableError) return this.#failure;
     if (this.#cluster.metadata.nodes.size === 0) {
       const addresses = this.#cluster.settings.bootstrap.map(formatAddress);
-      return new ClusterUnreachableError(addresses, waitedMs, this.#failure);
+      const cause = this.#failure ?? this.#cluster.lastFailure;
+      return new ClusterUnreachableError(addresses, waitedMs, cause);
     }
     const known = this.#cluster.metadata.topics.get(name)?.error;
     const errorName = known?.errorName ?? "UNKNOWN_TOPIC_OR_PARTITION";

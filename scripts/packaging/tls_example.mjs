@@ -21,7 +21,7 @@ const outcomes = [];
 for (
   const config of [broker.clientConfig, withKey, {
     ...untrusting,
-    "max.block.ms": 5000,
+    "max.block.ms": 15_000,
   }]
 ) {
   const producer = createProducer(config);
