@@ -4,6 +4,7 @@
 // usage: scripts/deno run -A scripts/conformance/tiered/main.ts [garage]
 
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { waitForValue } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
 import { startKq } from "../../harness/brokers/single_broker.ts";
 import {
@@ -121,6 +122,12 @@ async function observe(
     ...["--max-messages", "1", "--timeout-ms", "120000"],
   );
   facts.set("kafka-console-consumer after a kill", consumed.out.slice(0, 9));
+  // Apache Kafka's copy task reloads this offset, so copying must not be disabled earlier.
+  await waitForValue(
+    () => offsetAt("latest-tiered"),
+    (offset) => offset === facts.get("kafka-get-offsets latest-tiered"),
+    "the latest tiered offset after a kill",
+  );
   await alter("remote.storage.enable=false");
   await alter("remote.log.copy.disable=true,retention.ms=1000000000000");
   await alter("remote.log.copy.disable=true,local.retention.ms=-2");
