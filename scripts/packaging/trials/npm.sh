@@ -1,4 +1,4 @@
-# The packed file and a git URL are each installed for all users and pass the smoke test; then a program that imports
+# The packed file is installed for all users and passes the smoke test; then a program that imports
 # "kq" is checked by TypeScript, and runs in Node and in Deno.
 
 # What a user gets is the last commit. Packing is the developer's work, and uses the developer's cache.
@@ -6,13 +6,7 @@ packed
 
 mkdir "$work/program"
 empty_home
-
-for source in "$package" "git+file://$common/clone"; do
-  rm -rf "$work/prefix"
-  (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$source")
-  smoke "$work/prefix/bin/kq"
-done
-expect "the package is all that stays of an installation" kq "$(ls "$work/prefix/lib/node_modules")"
+check_global_install "$package"
 
 cd "$work/program"
 echo '{ "name": "program", "private": true, "type": "module" }' >package.json

@@ -35,6 +35,12 @@ packed() {
   fi
   package=$(ls "$common"/kq-*.tgz)
 }
+# check_global_install SOURCE: installs it with npm for all users, and runs the smoke test.
+check_global_install() {
+  (cd "$work/home" && quietly npm install --global --prefix "$work/prefix" "$1")
+  smoke "$work/prefix/bin/kq"
+  expect "the installation leaves only the package" kq "$(ls "$work/prefix/lib/node_modules")"
+}
 # library_project TOOL…: enters a project that has the packed library, TypeScript, Jest, esbuild and the tools.
 library_project() {
   packed

@@ -20,11 +20,18 @@ Deno.test(`an ensemble keeps a single history under random faults (${SEED_COUNT}
   strictEqual(failures.length, 0, failures.join("\n"));
 });
 
-function finds(name: string, plant: () => Plant, reason: RegExp): void {
+function finds(
+  name: string,
+  plant: () => Plant,
+  reason: RegExp,
+  firstSeed?: number,
+): void {
   Deno.test(`the ensemble scenario fails if ${name}`, () =>
     expectCaught(
       { ...ensembleScenario, run: (run) => runEnsemble(run, plant()) },
       reason,
+      undefined,
+      firstSeed,
     ));
 }
 
@@ -113,6 +120,7 @@ finds(
     },
   }),
   /is shown .* after/,
+  30,
 );
 
 finds(
