@@ -48,7 +48,6 @@ import {
 } from "./zookeeper/coordinator_directories.ts";
 import {
   runZooKeeperReleases,
-  SERVERS,
   ZOOKEEPER_RELEASES,
 } from "./zookeeper/zookeeper_releases.ts";
 
@@ -267,7 +266,7 @@ async function main(): Promise<number> {
         ...await runZooKeeperReleases({
           work: `${work}/zookeeper-releases`,
           progress: say,
-          servers: values.broker === "kq" ? ["kq"] : SERVERS,
+          isKqOnly: values.broker === "kq",
           isQuick: values.quick,
         }),
       );

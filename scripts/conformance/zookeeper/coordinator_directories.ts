@@ -24,7 +24,7 @@ import {
   hasOption,
   OPTIONS,
   passesThroughKq,
-  RELEASES,
+  releasesToCheck,
 } from "./release_directories.ts";
 import { createContainer, createTtl, restrict } from "./znode_kinds.ts";
 
@@ -50,7 +50,7 @@ interface DirectoriesOptions {
   readonly progress: (text: string) => void;
   /** Also writes testdata/quorum/releases.tar.gz. */
   readonly isRecording: boolean;
-  /** Without the options of each release. */
+  /** Two releases, each with its default settings. */
   readonly isQuick: boolean;
 }
 
@@ -99,7 +99,7 @@ export async function runDirectories(
     );
   }
   const rows = isQuick ? OPTIONS.slice(0, 1) : OPTIONS;
-  for (const release of RELEASES) {
+  for (const release of releasesToCheck(isQuick)) {
     for (const option of rows.filter((each) => hasOption(release, each))) {
       await check(
         `kq goes on with what ZooKeeper ${release} has left, and gives it back: ${option.name}`,

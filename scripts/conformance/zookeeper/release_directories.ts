@@ -18,8 +18,13 @@ import {
 import { zookeeperReleaseClassPath } from "../../harness/java/apache_kafka.ts";
 import { createContainer, createTtl, restrict } from "./znode_kinds.ts";
 
-export const RELEASES = ["3.4.14", "3.5.10", "3.8.4", "3.9.4"] as const;
+const RELEASES = ["3.4.14", "3.5.10", "3.8.4", "3.9.4"] as const;
 export type Release = (typeof RELEASES)[number];
+
+/** A quick run checks only the oldest and the newest release. */
+export function releasesToCheck(isQuick: boolean): readonly Release[] {
+  return isQuick ? [RELEASES[0], RELEASES.at(-1)!] : RELEASES;
+}
 
 /** A configuration with which some release writes different files. */
 interface Option {

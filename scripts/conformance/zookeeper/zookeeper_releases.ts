@@ -4,7 +4,7 @@
 import { ServerProcess } from "../../harness/ensemble/ensemble_process.ts";
 import { zookeeperReleaseClassPath } from "../../harness/java/apache_kafka.ts";
 import type { Cell } from "../report/cell.ts";
-import { type Release, RELEASES } from "./release_directories.ts";
+import { type Release, releasesToCheck } from "./release_directories.ts";
 import {
   type Asked,
   COMMAND_ROWS,
@@ -30,14 +30,13 @@ const SETTINGS = {
 };
 
 type Column = Release | "kq";
-export const SERVERS: readonly Column[] = [...RELEASES, "kq"];
 
 interface ReleasesOptions {
   /** A directory that does not exist yet. */
   readonly work: string;
   readonly progress: (text: string) => void;
-  readonly servers: readonly Column[];
-  /** One server each, so that none joins or leaves. */
+  readonly isKqOnly: boolean;
+  /** Two releases, with one server each, so that none joins or leaves. */
   readonly isQuick: boolean;
 }
 
@@ -45,7 +44,10 @@ interface ReleasesOptions {
 export async function runZooKeeperReleases(
   options: ReleasesOptions,
 ): Promise<Cell[]> {
-  const { progress, servers } = options;
+  const { progress, isKqOnly, isQuick } = options;
+  const servers: Column[] = isKqOnly
+    ? ["kq"]
+    : [...releasesToCheck(isQuick), "kq"];
   progress(`== ${ZOOKEEPER_RELEASES}`);
   const cells: Cell[] = [];
   const columns = new Map<Column, readonly string[]>();
