@@ -45,11 +45,11 @@ const ensemble = await makeOrSkip(
   work,
   { ...DEFAULT_SETTINGS, maxClientCnxns: 0 },
 );
+const sessions: ZnodeSession[] = [];
 
 /** Opens all sessions, round-robin across the servers. */
-async function begin(): Promise<ZnodeSession[]> {
+async function begin(): Promise<void> {
   const { ports } = ensemble;
-  const sessions: ZnodeSession[] = [];
   let next = 0;
   const lane = async () => {
     while (next < flags.sessions) {
@@ -64,7 +64,6 @@ async function begin(): Promise<ZnodeSession[]> {
     }
   };
   await Promise.all(Array.from({ length: BEGINNING_MAX }, lane));
-  return sessions;
 }
 
 /** Resident memory of a process. */
@@ -74,7 +73,7 @@ function residentMib(pid: number): string {
   return `${Math.round(kib / 1024)} MiB`;
 }
 
-async function checkAll(sessions: readonly ZnodeSession[]): Promise<void> {
+async function checkAll(): Promise<void> {
   for (const { name, clientPort } of ensemble.servers) {
     const reader = new ZnodeSession({
       ports: [clientPort],
@@ -101,7 +100,7 @@ try {
   await maker.create(PATH, "");
   await maker.close();
   const startMs = performance.now();
-  const sessions = await begin();
+  await begin();
   const begunMs = performance.now() - startMs;
   console.log(
     `${sessions.length} sessions of ${flags.timeout} ms began in ${
@@ -145,7 +144,7 @@ try {
       }`,
     );
   }
-  await checkAll(sessions);
+  await checkAll();
   const ended = sessions.filter(({ isExpired }) => isExpired).length;
   const moves = sessions.reduce((sum, each) => sum + each.connectCount, 0);
   if (ended > 0) problem(`${ended} sessions have ended`);
@@ -161,7 +160,9 @@ try {
 } catch (error) {
   problem(error instanceof Error ? error.stack ?? error.message : `${error}`);
 } finally {
-  await ensemble.end();
+  // Thousands of reconnecting sessions can keep Deno from noticing that a server has exited.
+  const abandoned = sessions.map((session) => session.abandon());
+  await Promise.all([ensemble.end(), ...abandoned]);
 }
 if (problemCount === 0) await Deno.remove(work, { recursive: true });
 else console.log(`the servers' directories are kept in ${work}`);

@@ -277,7 +277,11 @@ export class ZnodeSession {
     const { ports } = this.#options;
     const port = ports[this.#next++ % ports.length];
     const io = await Deno.connect({ hostname: "127.0.0.1", port });
-    const timer = setTimeout(() => closeQuietly(io), HANDSHAKE_MS);
+    let isTimedOut = false;
+    const timer = setTimeout(() => {
+      isTimedOut = true;
+      closeQuietly(io);
+    }, HANDSHAKE_MS);
     try {
       io.setNoDelay(true);
       await writeAll(io, this.#hello());
@@ -293,6 +297,8 @@ export class ZnodeSession {
       this.timeoutMs = timeoutMs;
       this.sessionId = sessionId;
       this.#password = reader.view(reader.int32()).slice();
+      // The timer may have closed the connection just after the response was read.
+      if (isTimedOut) throw new Error("the handshake timed out");
     } catch (error) {
       closeQuietly(io);
       throw error;
