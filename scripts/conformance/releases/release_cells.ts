@@ -15,7 +15,7 @@ export interface ReleaseCell extends Cell {
 }
 
 const LIMIT =
-  /: it requires (?:Kafka ([\d.]+) or later|a kq broker)(?: \(UNSUPPORTED_VERSION\))?$|: it is not a kq broker \(.*\)$/;
+  /: it requires (?:Kafka ([\d.]+) or later|a kq broker)(?: \(UNSUPPORTED_VERSION\))?(?:; 0 of \d+ changes were applied)?$|: it is not a kq broker \(.*\)$/;
 
 /**
  * Evaluates a row.
