@@ -28,7 +28,7 @@ async function succeeds(command: string, args: string[]): Promise<boolean> {
   try {
     const { success } = await new Deno.Command(command, {
       args,
-      // Downloading takes less CPU time than optimizing Maven would.
+      // Maven only downloads here, so the optimizing compiler would waste CPU time.
       env: {
         MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${
           Deno.env.get("MAVEN_OPTS") ?? ""
