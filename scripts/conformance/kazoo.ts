@@ -112,7 +112,7 @@ async function runFile(
     args: [
       ...["-c", 'log=$1; shift; exec "$@" >"$log" 2>&1', "sh"],
       ...[`${work}/${name}.log`, installed.python, "-m", "pytest"],
-      ...["-p", "kazoo_certificates"],
+      ...["-p", "kazoo_certificates", "-p", "kazoo_restarts"],
       ...["-p", "no:cacheprovider", "-o", "log_cli=false", "-q"],
       ...[`--timeout=${TEST_TIMEOUT_S}`, `--junitxml=${work}/${name}.xml`],
       `kazoo/tests/${file}.py`,
