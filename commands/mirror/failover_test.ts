@@ -182,6 +182,25 @@ Deno.test("failback truncates every replica, and waits for one that is down", ()
     ], ["new"]]);
   }));
 
+Deno.test("a power failure after a failback does not bring back truncated records", () =>
+  withSites({ brokerCount: 2, keys: QUIET }, async (world) => {
+    const { a } = world;
+    const logs = () =>
+      a.brokers.map(({ broker }) => broker.partitions.get("t", 0).log!);
+    await a.write("t", ["both"]);
+    const mirror = world.start();
+    await world.caughtUp();
+    await mirror.stop();
+    await a.write("t", ["lost"]);
+    for (const log of logs()) await log.flush();
+    await world.mirror("promote --yes");
+    await world.mirror("return --yes");
+    for (const machine of a.machines) machine.crash("power", "lost");
+    await a.start();
+    deepEqual(await a.read("t"), ["both"]);
+    deepEqual(logs().map((log) => log.logEndOffset), [1, 1]);
+  }));
+
 Deno.test("a source that accepted other records in place of lost ones is truncated where it diverges", () =>
   withSites({ keys: QUIET }, async (world) => {
     const { a } = world;

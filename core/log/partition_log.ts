@@ -534,6 +534,9 @@ export class PartitionLog {
    * startup treats as synced, which it would report as corruption. Nothing may be
    * appended until this resolves.
    *
+   * Flush before the next append. Otherwise a power failure can bring back the dropped
+   * batches in place of the new ones, with valid offsets and checksums.
+   *
    * @param isWanted Checked again just before the truncation: if false, nothing is
    * dropped.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.

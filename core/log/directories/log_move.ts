@@ -96,6 +96,7 @@ export class LogMove {
         }
         if (this.#commonEnd < this.future.logEndOffset) {
           await this.future.truncate(this.#commonEnd);
+          if (this.isCopying) await this.future.flush();
           continue;
         }
         throttle.add(this.#copySlice());

@@ -181,6 +181,32 @@ Deno.test("truncating a log during a move also truncates its copy", async () => 
   }
 });
 
+Deno.test("a power failure during a move does not bring back truncated records", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const dirs = await open(sim.host, {
+      broker: { "replica.alter.log.dirs.io.max.bytes.per.second": "10000" },
+    });
+    const log = fill(dirs, 100);
+    dirs.moves.move(PARTITION, "/data/two");
+    const [{ future }] = dirs.moves.inFlight();
+    while (future.logEndOffset < 80) await sleep(sim.host.clock, 10);
+    await future.flush();
+    await log.truncate(25);
+    await log.flush();
+    appendTest(log, ["new"], { leaderEpoch: 2 });
+    while (future.logEndOffset !== 26) await sleep(sim.host.clock, 0.1);
+    dirs.abandon();
+  });
+  sim.crash("power", "lost");
+  sim.restart();
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    strictEqual(dirs.log("t", 0)!.logEndOffset, 25);
+    dirs.abandon();
+  });
+});
+
 Deno.test("a log that does not exist yet is created in the requested directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {

@@ -65,6 +65,8 @@ interface LoadOptions extends LogIdentity {
   readonly cleanedOffset?: number | null;
   /** Reports corruption and truncation, one line each. */
   readonly report: (text: string) => void;
+  /** Called if recovery drops the log's tail. The change is not synced yet. */
+  readonly onTruncated?: () => void;
 }
 
 /**
@@ -443,6 +445,7 @@ class LogLoader {
   }
 
   #dropFrom(index: number): void {
+    this.#options.onTruncated?.();
     for (const segment of this.#segments.removeFrom(index)) {
       this.#options.report(
         `Dropped "${segment.log.path}": it does not follow what is before it`,

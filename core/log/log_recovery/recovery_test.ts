@@ -1,6 +1,7 @@
 import { deepEqual, match, ok, strictEqual, throws } from "node:assert/strict";
 import {
   appendTest,
+  createTestLog,
   openTestLogs,
   readAll,
   testBatch,
@@ -128,6 +129,31 @@ Deno.test("a torn tail is truncated, and the log continues there", async () => {
       deepEqual(verifyPartition(sim.host.disk, FOLDER), []);
     });
   }
+});
+
+Deno.test("a second power failure does not bring back batches that recovery dropped", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { dirs, log } = await createTestLog(sim.host, config);
+    for (let i = 0; i < 10; i++) appendTest(log, ["old"]);
+    // The recovery point is not checkpointed.
+    await log.flush();
+    dirs.abandon();
+  });
+  sim.crash("power", "lost");
+  sim.restart();
+  ok(logPaths(sim).length > 1);
+  const batchBytes = testBatch(["old"]).length;
+  sim.disk.flipBit(FIRST_LOG, 2 * batchBytes - 3);
+  await sim.run(async () => {
+    const dirs = await openTestLogs(sim.host, { topicConfig: config });
+    strictEqual(dirs.log("t", 0)!.logEndOffset, 1);
+    dirs.abandon();
+  });
+  sim.crash("power", "lost");
+  sim.restart();
+  deepEqual(logPaths(sim), [FIRST_LOG]);
+  strictEqual(sim.disk.readFile(FIRST_LOG).length, batchBytes);
 });
 
 Deno.test("corruption below the recovery point is reported, kept and not served", async () => {

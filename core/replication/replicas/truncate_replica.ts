@@ -51,8 +51,22 @@ export class ReplicaTruncator {
         Math.max(recoveryEpoch, elrElectionEpoch);
   }
 
-  /** @throws {KafkaError} KAFKA_STORAGE_ERROR; the log is unchanged if the copy failed. */
+  /**
+   * Truncates durably. Nothing should be appended until this resolves.
+   *
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR; the log is unchanged if the copy failed.
+   */
   async truncate(
+    partition: Partition,
+    log: PartitionLog,
+    truncation: Truncation,
+  ): Promise<void> {
+    const { logEndOffset } = log;
+    await this.#truncateAndReport(partition, log, truncation);
+    if (log.logEndOffset !== logEndOffset) await log.flush();
+  }
+
+  async #truncateAndReport(
     partition: Partition,
     log: PartitionLog,
     truncation: Truncation,

@@ -268,6 +268,7 @@ async function cut(
     broker.logger(
       path === null ? note : `${note}. The records are kept in "${path}"`,
     );
+    await log.flush();
   }
   const { clock } = broker.host;
   const deadlineMs = clock.monotonicMs() + timeoutMs;

@@ -175,6 +175,15 @@ Deno.test("the high watermark does not advance before the log is truncated (KAFK
     strictEqual(log.highWatermark, 2);
   }));
 
+Deno.test("a follower flushes a truncation before it fetches again", () =>
+  withFollower(async ({ log, asked, respond }) => {
+    await asked();
+    strictEqual(log.recoveryPoint, 0);
+    respond({ divergingEpoch: { epoch: 0, endOffset: 2 } });
+    strictEqual(await asked(), "2 1 0");
+    strictEqual(log.recoveryPoint, 2);
+  }));
+
 Deno.test("a follower whose records its leader has deleted restarts at the leader's log start offset (KAFKA-9491)", () =>
   withFollower(async ({ log, asked, respond }) => {
     strictEqual(await asked(), "3 1 0");
