@@ -106,7 +106,7 @@ export class LogMove {
       }
       if (this.#state !== "copying") return;
       await this.future.flush();
-      if (this.#isClose()) this.#swap();
+      if (this.isCopying && this.#isClose()) this.#swap();
     }
     if (this.#state === "swapped") await this.#finish();
   }

@@ -207,6 +207,24 @@ Deno.test("a power failure during a move does not bring back truncated records",
   });
 });
 
+Deno.test("a move that is cancelled during its last flush keeps the log", async () => {
+  const sim = simHost(3, { disk: { syncDelayMs: 50 } });
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    const log = fill(dirs, 5);
+    dirs.moves.move(PARTITION, "/data/two");
+    const [move] = dirs.moves.inFlight();
+    while (move.offsetLag > 0) await sleep(sim.host.clock, 1);
+    await sleep(sim.host.clock, 20);
+    dirs.moves.move(PARTITION, "/data/one");
+    await sleep(sim.host.clock, 5000);
+    ok(!log.isDeleted, "the source is deleted");
+    ok(dirs.log("t", 0) === log);
+    strictEqual(readAll(log).length, 5);
+    await dirs.close();
+  });
+});
+
 Deno.test("a log that does not exist yet is created in the requested directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {

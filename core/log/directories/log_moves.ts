@@ -173,6 +173,8 @@ export class LogMoves {
       future.deleteRecordsBefore(
         Math.min(current.earliestOffset, future.highWatermark),
       );
+      // After a kill, its last records may be in the page cache only.
+      await future.flush();
       const from = this.#directoryOf(current);
       from.removals.delete(current);
       await from.syncNames();
