@@ -54,6 +54,7 @@ export class LogFlusher {
   #cutDuringFlush = Infinity;
   /** Whether files were removed that a crash may bring back. */
   #hasRemovedNames = false;
+  #isFlushRequired = false;
   /** Monotonic time of the last flush's end. */
   #lastFlushMs: number;
 
@@ -69,6 +70,10 @@ export class LogFlusher {
     return this.#recoveryPoint;
   }
 
+  get isFlushRequired(): boolean {
+    return this.#isFlushRequired && !this.#log.isDeleted();
+  }
+
   get lastFlushMs(): number {
     return this.#lastFlushMs;
   }
@@ -81,10 +86,14 @@ export class LogFlusher {
   flush(): Promise<void> {
     if (this.#running === null) return this.#start();
     // The one in progress may have begun before the last append.
-    return this.#next ??= this.#running.catch(() => {}).then(() => {
+    if (this.#next !== null) return this.#next;
+    this.#next = this.#running.catch(() => {}).then(() => {
       this.#next = null;
       return this.#start();
     });
+    // Not every caller of `append` waits for its flush.
+    this.#next.catch(() => {});
+    return this.#next;
   }
 
   /** Flushes within a delay, unless another flush happens first. */
@@ -112,6 +121,14 @@ export class LogFlusher {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, endOffset);
     this.#cutDuringFlush = Math.min(this.#cutDuringFlush, endOffset);
     this.#hasRemovedNames = true;
+  }
+
+  /**
+   * Call it after a truncation whose offsets will be reused. Until the next flush, a power
+   * failure can bring back the old batches in place of new ones, with valid checksums.
+   */
+  requireFlush(): void {
+    this.#isFlushRequired = true;
   }
 
   stopTimer(): void {
@@ -154,6 +171,7 @@ export class LogFlusher {
       throw directory.taken(error);
     }
     directory.assertOnline();
+    if (this.#cutDuringFlush === Infinity) this.#isFlushRequired = false;
     const flushed = Math.min(end, this.#cutDuringFlush);
     this.#recoveryPoint = Math.max(this.#recoveryPoint, flushed);
     this.#lastFlushMs = clock.monotonicMs();

@@ -59,6 +59,8 @@ export interface LogParts {
   readonly highWatermark: number;
   /** The checkpointed high watermark, if it is above the log end offset. */
   readonly lostEndOffset?: number;
+  /** Whether recovery dropped the log's tail. */
+  readonly isTruncated?: boolean;
   readonly missingSegments?: readonly MissingSegment[];
   readonly epochs: LeaderEpochs;
   /** The content of the leader epoch checkpoint; `null` if there is no valid file. */

@@ -111,6 +111,7 @@ export class LogStorage {
       directory,
       recoveryPoint: parts.recoveryPoint,
     });
+    if (parts.isTruncated) this.#flusher.requireFlush();
     this.#removals = new SegmentRemovals({
       clock: host.clock,
       directory,
@@ -156,6 +157,11 @@ export class LogStorage {
   /** The offset after the last record. */
   get endOffset(): number {
     return this.#endOffset;
+  }
+
+  /** Whether a truncation must be flushed before further records are acknowledged. */
+  get isFlushRequired(): boolean {
+    return this.#flusher.isFlushRequired;
   }
 
   /** Records below survive a crash. */
@@ -300,11 +306,21 @@ export class LogStorage {
    */
   flushAsConfigured(): Promise<void> | null {
     const unflushed = this.#endOffset - this.#flusher.recoveryPoint;
+    if (unflushed >= this.config["flush.messages"]) return this.#flushWritten();
+    this.#flushInTime();
+    return this.unwritten.written;
+  }
+
+  /** As `flushAsConfigured`, but it always flushes after a truncation. */
+  flushForAppend(): Promise<void> | null {
+    return this.isFlushRequired
+      ? this.#flushWritten()
+      : this.flushAsConfigured();
+  }
+
+  /** Flushes, and also fails if a queued append does. */
+  #flushWritten(): Promise<void> {
     const { written } = this.unwritten;
-    if (unflushed < this.config["flush.messages"]) {
-      this.#flushInTime();
-      return written;
-    }
     const flushed = this.flush();
     if (written === null) return flushed;
     const both = flushed.then(() => written);
@@ -352,6 +368,7 @@ export class LogStorage {
       this.epochs.truncateEnd(this.#endOffset);
       this.#nowOrLater(() => this.stateFiles.writeEpochs());
       this.#flusher.truncated(this.#endOffset);
+      this.#flusher.requireFlush();
       this.#recoveryPointMax = Infinity;
       this.#lowerCleaned(this.#endOffset);
       this.#snapshots.removeAbove(this.#endOffset);
@@ -375,6 +392,7 @@ export class LogStorage {
     this.#environment.directory.guardWhole(() => {
       for (const segment of this.segments.removeFrom(0)) segment.remove();
       this.segments.push(this.#writer.create(offset));
+      if (offset < this.#endOffset) this.#flusher.requireFlush();
       this.#endOffset = offset;
       this.epochs.clear();
       this.#nowOrLater(() => this.stateFiles.writeEpochs());

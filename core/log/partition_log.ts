@@ -354,7 +354,7 @@ export class PartitionLog {
       logStartOffset: this.earliestOffset,
       isDuplicate: false,
       sizeBytes: prepared.bytes.length,
-      durable: this.#storage.flushAsConfigured(),
+      durable: this.#storage.flushForAppend(),
     };
   }
 
@@ -409,7 +409,7 @@ export class PartitionLog {
       return {
         ...nothingAppended(this.logEndOffset, this.earliestOffset),
         isDuplicate: true,
-        durable: this.#storage.flushAsConfigured(),
+        durable: this.#storage.flushForAppend(),
       };
     }
     return this.append(markerBatch(end, options.nowMs, this.config), {
@@ -506,6 +506,11 @@ export class PartitionLog {
       : null;
   }
 
+  /** Flushes if a truncation is not durable yet; otherwise returns `null`. */
+  flushTruncation(): Promise<void> | null {
+    return this.#storage.isFlushRequired ? this.flush() : null;
+  }
+
   /**
    * Deletes the segments that are past `retention.ms`, `retention.bytes` or the log start
    * offset.
@@ -532,10 +537,7 @@ export class PartitionLog {
    * Drops the records from an offset on, as `truncateTo` does, after durably lowering the
    * recovery point: otherwise a power failure could tear the next append in a range that
    * startup treats as synced, which it would report as corruption. Nothing may be
-   * appended until this resolves.
-   *
-   * Flush before the next append. Otherwise a power failure can bring back the dropped
-   * batches in place of the new ones, with valid offsets and checksums.
+   * appended until this resolves. `flushTruncation` makes it durable.
    *
    * @param isWanted Checked again just before the truncation: if false, nothing is
    * dropped.
@@ -652,7 +654,7 @@ export class PartitionLog {
     const isDurable = repeated.lastOffset < this.recoveryPoint;
     return alreadyAppended(repeated, {
       logStartOffset: this.earliestOffset,
-      durable: isDurable ? null : this.#storage.flushAsConfigured(),
+      durable: isDurable ? null : this.#storage.flushForAppend(),
     });
   }
 }

@@ -439,7 +439,6 @@ export class LogDirectory {
       if (host.disk.stat(path)?.isDirectory !== true) continue;
       if (isRenewed(host.disk, path)) this.checkpoints.recreated.add(name);
       this.#options.onLoading?.(this.path, this.logs.size, count);
-      let isTruncated = false;
       const log = loadLog(this.#environment(), {
         ...partition,
         place: { path },
@@ -452,14 +451,8 @@ export class LogDirectory {
         highWatermark: offsets.highWatermark.get(name) ?? null,
         cleanedOffset: offsets.cleaned.get(name) ?? null,
         report,
-        onTruncated: () => isTruncated = true,
       });
       this.logs.set(name, log);
-      if (isTruncated) {
-        // Another power failure must not bring back the dropped batches behind new ones.
-        await log.segments.active.log.sync();
-        await host.disk.syncDirectory(path);
-      }
       // Recovery may read for a long time; yield to other work.
       if (host.clock.monotonicMs() - turnStartMs > TURN_MS) {
         await sleep(host.clock, 0);

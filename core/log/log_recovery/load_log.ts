@@ -65,8 +65,6 @@ interface LoadOptions extends LogIdentity {
   readonly cleanedOffset?: number | null;
   /** Reports corruption and truncation, one line each. */
   readonly report: (text: string) => void;
-  /** Called if recovery drops the log's tail. The change is not synced yet. */
-  readonly onTruncated?: () => void;
 }
 
 /**
@@ -153,6 +151,7 @@ class LogLoader {
   #savedEpochs: readonly LeaderEpoch[] | null = null;
   #logEndOffset = 0;
   #recoveryPoint: number;
+  #isTruncated = false;
 
   constructor(environment: LogEnvironment, options: LoadOptions) {
     const { disk } = environment.host;
@@ -222,6 +221,7 @@ class LogLoader {
       lostEndOffset: highWatermark > this.#logEndOffset
         ? highWatermark
         : undefined,
+      isTruncated: this.#isTruncated,
       missingSegments: findMissingSegments(this.#foundNames, this.#segments, {
         logStartOffset,
         recoveryPoint: options.recoveryPoint,
@@ -445,7 +445,7 @@ class LogLoader {
   }
 
   #dropFrom(index: number): void {
-    this.#options.onTruncated?.();
+    this.#isTruncated = true;
     for (const segment of this.#segments.removeFrom(index)) {
       this.#options.report(
         `Dropped "${segment.log.path}": it does not follow what is before it`,

@@ -147,7 +147,12 @@ Deno.test("a second power failure does not bring back batches that recovery drop
   sim.disk.flipBit(FIRST_LOG, 2 * batchBytes - 3);
   await sim.run(async () => {
     const dirs = await openTestLogs(sim.host, { topicConfig: config });
-    strictEqual(dirs.log("t", 0)!.logEndOffset, 1);
+    const log = dirs.log("t", 0)!;
+    strictEqual(log.logEndOffset, 1);
+    // Reads do not wait for the flush, which a full disk may prevent.
+    strictEqual(log.settle(), null);
+    await log.flushTruncation();
+    strictEqual(log.flushTruncation(), null);
     dirs.abandon();
   });
   sim.crash("power", "lost");
@@ -155,6 +160,15 @@ Deno.test("a second power failure does not bring back batches that recovery drop
   deepEqual(logPaths(sim), [FIRST_LOG]);
   strictEqual(sim.disk.readFile(FIRST_LOG).length, batchBytes);
 });
+
+Deno.test("the first append after a truncation is flushed before it is acknowledged", () =>
+  recovered("clean", () => {}, async ({ log }) => {
+    await log.truncate(1);
+    await appendTest(log, ["first"], { leaderEpoch: 3 }).durable;
+    strictEqual(log.recoveryPoint, 2);
+    await appendTest(log, ["second"], { leaderEpoch: 3 }).durable;
+    strictEqual(log.recoveryPoint, 2);
+  }));
 
 Deno.test("corruption below the recovery point is reported, kept and not served", async () => {
   // Bytes of the third batch of the active segment: its offset, which no checksum

@@ -51,22 +51,8 @@ export class ReplicaTruncator {
         Math.max(recoveryEpoch, elrElectionEpoch);
   }
 
-  /**
-   * Truncates durably. Nothing should be appended until this resolves.
-   *
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR; the log is unchanged if the copy failed.
-   */
+  /** @throws {KafkaError} KAFKA_STORAGE_ERROR; the log is unchanged if the copy failed. */
   async truncate(
-    partition: Partition,
-    log: PartitionLog,
-    truncation: Truncation,
-  ): Promise<void> {
-    const { logEndOffset } = log;
-    await this.#truncateAndReport(partition, log, truncation);
-    if (log.logEndOffset !== logEndOffset) await log.flush();
-  }
-
-  async #truncateAndReport(
     partition: Partition,
     log: PartitionLog,
     truncation: Truncation,

@@ -268,8 +268,8 @@ async function cut(
     broker.logger(
       path === null ? note : `${note}. The records are kept in "${path}"`,
     );
-    await log.flush();
   }
+  await log.flushTruncation();
   const { clock } = broker.host;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {

@@ -173,6 +173,8 @@ export class ReplicaFetcher {
     if (durable !== null) return this.#work(partition, durable);
     if (!partition.isCompared) return this.#compare(partition, log);
     if (partition.disk.isOutOfSpace) return this.#waitForSpace(partition, log);
+    const flushed = log.flushTruncation();
+    if (flushed !== null) return this.#work(partition, flushed);
     const waitMs = this.#options.throttle.waitMs(partition);
     if (waitMs > 0 && !this.#upToDate.has(partition)) {
       return this.#pause(partition, waitMs);
