@@ -340,6 +340,7 @@ export class LogDirs {
 
   /** Treats a log as if its directory had failed, until it is set aside. */
   withhold(log: PartitionLog): void {
+    this.moves.cancel(log.name);
     this.#logs.delete(log.name);
     this.#offline.add(log.name);
     this.#withheld.set(log.name, log);

@@ -225,6 +225,20 @@ Deno.test("a move that is cancelled during its last flush keeps the log", async 
   });
 });
 
+Deno.test("a move does not put a withheld log back into service", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    const log = fill(dirs, 5);
+    dirs.moves.move(PARTITION, "/data/two");
+    dirs.withhold(log);
+    await untilMoved(sim.host, dirs);
+    ok(!log.isDeleted, "the move went on");
+    match(dirs.setAside(log), /^\/data\/one\/t-0.*-stray$/);
+    await dirs.close();
+  });
+});
+
 Deno.test("a log that does not exist yet is created in the requested directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {

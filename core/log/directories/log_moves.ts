@@ -95,10 +95,17 @@ export class LogMoves {
         );
       }
       if (current.target === to) return;
-      current.cancel();
-      this.#moves.delete(name);
+      this.cancel(name);
     }
     if (log.directoryPath !== to.path) this.#begin(log, to);
+  }
+
+  /** Cancels a log's move if it is still copying. */
+  cancel(name: string): void {
+    const move = this.#moves.get(name);
+    if (!move?.isCopying) return;
+    this.#moves.delete(name);
+    move.cancel();
   }
 
   /**
@@ -173,8 +180,9 @@ export class LogMoves {
       future.deleteRecordsBefore(
         Math.min(current.earliestOffset, future.highWatermark),
       );
-      // After a kill, its last records may be in the page cache only.
-      await future.flush();
+      // After a kill, its last records may be in the page cache only. A full disk must
+      // not stop the move, because only the new log has the latest records.
+      await future.flush().catch(() => to.state.assertOnline());
       const from = this.#directoryOf(current);
       from.removals.delete(current);
       await from.syncNames();
