@@ -91,7 +91,7 @@ export class LogFlusher {
       this.#next = null;
       return this.#start();
     });
-    // Not every caller of `append` waits for its flush.
+    // Not every caller waits for it.
     this.#next.catch(() => {});
     return this.#next;
   }

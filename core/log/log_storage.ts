@@ -159,7 +159,7 @@ export class LogStorage {
     return this.#endOffset;
   }
 
-  /** Whether a truncation must be flushed before further records are acknowledged. */
+  /** Whether a truncation is not durable yet. */
   get isFlushRequired(): boolean {
     return this.#flusher.isFlushRequired;
   }
@@ -306,21 +306,11 @@ export class LogStorage {
    */
   flushAsConfigured(): Promise<void> | null {
     const unflushed = this.#endOffset - this.#flusher.recoveryPoint;
-    if (unflushed >= this.config["flush.messages"]) return this.#flushWritten();
-    this.#flushInTime();
-    return this.unwritten.written;
-  }
-
-  /** As `flushAsConfigured`, but it always flushes after a truncation. */
-  flushForAppend(): Promise<void> | null {
-    return this.isFlushRequired
-      ? this.#flushWritten()
-      : this.flushAsConfigured();
-  }
-
-  /** Flushes, and also fails if a queued append does. */
-  #flushWritten(): Promise<void> {
     const { written } = this.unwritten;
+    if (unflushed < this.config["flush.messages"]) {
+      this.#flushInTime();
+      return written;
+    }
     const flushed = this.flush();
     if (written === null) return flushed;
     const both = flushed.then(() => written);

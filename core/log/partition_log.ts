@@ -344,6 +344,8 @@ export class PartitionLog {
     const isDeferred = options.mayDefer === true && room?.mayFillUp !== true;
     this.#storage.write(prepared.bytes, batches, options.nowMs, isDeferred);
     this.#lostEndOffset = -1;
+    // A leader does not wait for it. After a failure, the next append tries again.
+    void this.flushTruncation();
     room?.appended(prepared.bytes.length);
     const isStamped = origin !== "replica" &&
       this.config["message.timestamp.type"] === "LogAppendTime";
@@ -354,7 +356,7 @@ export class PartitionLog {
       logStartOffset: this.earliestOffset,
       isDuplicate: false,
       sizeBytes: prepared.bytes.length,
-      durable: this.#storage.flushForAppend(),
+      durable: this.#storage.flushAsConfigured(),
     };
   }
 
@@ -409,7 +411,7 @@ export class PartitionLog {
       return {
         ...nothingAppended(this.logEndOffset, this.earliestOffset),
         isDuplicate: true,
-        durable: this.#storage.flushForAppend(),
+        durable: this.#storage.flushAsConfigured(),
       };
     }
     return this.append(markerBatch(end, options.nowMs, this.config), {
@@ -654,7 +656,7 @@ export class PartitionLog {
     const isDurable = repeated.lastOffset < this.recoveryPoint;
     return alreadyAppended(repeated, {
       logStartOffset: this.earliestOffset,
-      durable: isDurable ? null : this.#storage.flushForAppend(),
+      durable: isDurable ? null : this.#storage.flushAsConfigured(),
     });
   }
 }
