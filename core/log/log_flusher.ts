@@ -6,7 +6,7 @@
 //                                 ──► recoveryPoint = end at the flush's start
 //
 // One flush runs at a time; callers that arrive meanwhile share the next one, so many
-// appends wait for one fsync. A failure is final: the directory goes offline.
+// appends wait for one fsync. A failed fsync is final: the directory goes offline.
 
 import type { Clock, Disk } from "../platform/host/host.ts";
 import { finalSync } from "./final_sync.ts";
@@ -140,7 +140,7 @@ export class LogFlusher {
     const running = this.#run().finally(() => {
       if (this.#running === running) this.#running = null;
     });
-    // Waiting callers see the failure; the directory is offline in any case.
+    // Waiting callers see the failure; unless it is transient, the directory is offline.
     running.catch(() => {});
     return this.#running = running;
   }

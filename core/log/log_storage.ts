@@ -159,7 +159,7 @@ export class LogStorage {
     return this.#endOffset;
   }
 
-  /** Whether a truncation is not durable yet. */
+  /** Whether the log was truncated to a lower offset since its last flush. */
   get isFlushRequired(): boolean {
     return this.#flusher.isFlushRequired;
   }

@@ -344,7 +344,7 @@ export class PartitionLog {
     const isDeferred = options.mayDefer === true && room?.mayFillUp !== true;
     this.#storage.write(prepared.bytes, batches, options.nowMs, isDeferred);
     this.#lostEndOffset = -1;
-    // A leader does not wait for it. After a failure, the next append tries again.
+    // The append does not wait for this flush. After a transient error, the next one retries it.
     void this.flushTruncation();
     room?.appended(prepared.bytes.length);
     const isStamped = origin !== "replica" &&
@@ -508,7 +508,7 @@ export class PartitionLog {
       : null;
   }
 
-  /** Flushes if a truncation is not durable yet; otherwise returns `null`. */
+  /** Flushes if the log was truncated to a lower offset since its last flush; otherwise returns `null`. */
   flushTruncation(): Promise<void> | null {
     return this.#storage.isFlushRequired ? this.flush() : null;
   }

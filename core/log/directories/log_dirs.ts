@@ -340,7 +340,12 @@ export class LogDirs {
 
   /** Treats a log as if its directory had failed, until it is set aside. */
   withhold(log: PartitionLog): void {
-    this.moves.cancel(log.name);
+    try {
+      this.moves.cancel(log.name);
+    } catch (error) {
+      // The move has ended, even if its copy could not be deleted.
+      if (!(error instanceof KafkaError)) throw error;
+    }
     this.#logs.delete(log.name);
     this.#offline.add(log.name);
     this.#withheld.set(log.name, log);
