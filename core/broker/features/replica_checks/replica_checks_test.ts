@@ -326,3 +326,38 @@ Deno.test("health reports a corrupt replica after a restart, until it is repaire
     corrupt(world, 2, 5);
     equal(await problemsAfterStart(), "");
   }));
+
+Deno.test("a follower does not truncate to a restarted leader that no controller has confirmed", () =>
+  withBrokers(3, async (world) => {
+    const { cluster } = world.broker(1).broker;
+    for (const id of [2, 3]) await world.broker(id).stop();
+    await sleep(world.zk.host.clock, 1000);
+    for (const id of [2, 3]) await world.start(id);
+    equal(cluster.image.controllerId, 1);
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [2, 3]]]),
+    });
+    await sleep(world.zk.host.clock, 1000);
+    const client = await world.broker(2).connect();
+    const { errorCode } = await produceOne(client, "t", batchOf(["kept"]));
+    equal(errorCode, ErrorCode.NONE);
+    // The controller's session outlasts the restart of the other two.
+    for (const machine of world.machines.slice(0, 2)) {
+      machine.crash("power", "lost");
+    }
+    world.machines[1].restart();
+    world.kill(3);
+    await Promise.all([world.start(2), world.start(3)]);
+    await sleep(world.zk.host.clock, 40_000);
+    for (const { disk } of world.machines.slice(1)) {
+      deepEqual(segmentValues(disk.readFile(LOG)), ["kept"]);
+    }
+    world.machines[0].restart();
+    await world.start(1);
+  }, {
+    overridesOf: (id) => ({
+      "zookeeper.session.timeout.ms": id === 1 ? 20_000 : 4000,
+      "log.retention.ms": -1,
+    }),
+  }));

@@ -197,6 +197,10 @@ export class ReplicaFetcher {
       const divergence = await this.#findDivergence(partition, log);
       if (!isWanted()) return;
       if (divergence === null) return partition.markCompared();
+      // Any replica serves checksums, also a restarted leader that has lost records and is
+      // about to be replaced. ListOffsets fails unless the broker really leads.
+      await this.#offsetAt(partition, LATEST);
+      if (!isWanted()) return;
       const reason = divergence.isEpochReused
         ? `leader ${this.leaderId} has other records there under the same leader epoch, as after a restore from snapshots`
         : this.#divergesFromLeader(partition);
