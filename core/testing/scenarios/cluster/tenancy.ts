@@ -29,7 +29,8 @@ export class Tenancy {
   ): Promise<void> {
     const { store } = brokers[0].running!.broker.access!;
     const principal = TENANT_PRINCIPAL;
-    for (const { name: host } of brokers) {
+    // A simulated broker's connection to itself comes from the loopback address.
+    for (const host of [...brokers.map(({ name }) => name), "127.0.0.1"]) {
       await replaceGrants(store, { principal, host }, [
         ["ClusterAction", "Cluster", "kafka-cluster"],
       ]);
