@@ -158,6 +158,8 @@ export class ReplicaLogs {
     this.#stopRetry ??= this.#options.clock.after(BACKGROUND_BACKOFF_MS, () => {
       this.#stopRetry = null;
       this.#retry();
+      // The controller keeps a replica that had no log out of the ISR until it is notified.
+      if (this.#stopRetry === null) this.#options.cluster.replicasLost();
     });
   }
 

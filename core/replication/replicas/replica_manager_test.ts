@@ -227,3 +227,24 @@ Deno.test("a new leader's first write does not wait for fetches that were sent b
       ok(tookMs < 100, `${tookMs} simulated ms`);
     }
   }));
+
+Deno.test("a replica whose log could not be created joins the ISR once there is space", () =>
+  withThree(async (world) => {
+    const { cluster } = world.brokers.find(({ broker }) =>
+      !broker.cluster.isController
+    )!.broker;
+    const { disk } = world.machines[cluster.brokerId - 1];
+    disk.failRandomly(1, "noSpace", ({ path }) => path.endsWith("/t-0"));
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [cluster.brokerId % 3 + 1, cluster.brokerId]]]),
+    });
+    await sleep(world.zk.host.clock, 1000);
+    // As when its disk becomes full.
+    cluster.replicasLost();
+    await world.untilAll((each) => stateOf(each, "t").isr.length === 1);
+    await sleep(world.zk.host.clock, 5000);
+    disk.clearFaults();
+    await sleep(world.zk.host.clock, 30_000);
+    equal(stateOf(world.broker(1), "t").isr.length, 2);
+  }));
