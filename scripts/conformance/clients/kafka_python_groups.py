@@ -10,6 +10,7 @@ from kafka.structs import OffsetAndMetadata
 IS_OLD = kafka.__version__.startswith("2.0.")
 # 2.0.2 gives up if its version probe takes 2 s, as it may on a busy machine.
 PROBE = {"api_version_auto_timeout_ms": 30000} if IS_OLD else {}
+JOIN_TIMEOUT_MS = 60000
 ASSIGNORS = {"range": RangePartitionAssignor, "roundrobin": RoundRobinPartitionAssignor}
 if not IS_OLD:
     from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
@@ -60,6 +61,12 @@ class KafkaPythonMember(Member):
         # coordinator waits before the first rebalance, as it does by default, the topic may come too late.
         # This call always fetches metadata, and only that updates what the leader assigns from.
         self.consumer.topics()
+        if not IS_OLD:
+            # If a join completes between two polls, 3.0.12 discards it and joins again, which can start another
+            # rebalance. So a poll waits for its join, as in 2.0.2.
+            coordinator = self.consumer._coordinator
+            join = coordinator.ensure_active_group
+            coordinator.ensure_active_group = lambda timeout_ms=None: join(JOIN_TIMEOUT_MS)
 
     def poll(self):
         for messages in self.consumer.poll(timeout_ms=50).values():
