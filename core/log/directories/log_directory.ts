@@ -258,10 +258,18 @@ export class LogDirectory {
     );
   }
 
-  /** Removes a future log whose move was cancelled. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  /** Removes a future log whose move was cancelled, or reports why it cannot. */
   dropFuture(log: PartitionLog): void {
     this.futures.forget(log);
-    this.removals.delete(log);
+    try {
+      this.removals.delete(log);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      log.abandon();
+      this.#options.report(
+        `Cannot delete "${log.place.path}": ${error.message}; remove it, or the next start resumes the move`,
+      );
+    }
   }
 
   /** Adds a moved log to this directory; `takeOver` renames its folder. */

@@ -340,12 +340,7 @@ export class LogDirs {
 
   /** Treats a log as if its directory had failed, until it is set aside. */
   withhold(log: PartitionLog): void {
-    try {
-      this.moves.cancel(log.name);
-    } catch (error) {
-      // The move has ended, even if its copy could not be deleted.
-      if (!(error instanceof KafkaError)) throw error;
-    }
+    this.moves.cancel(log.name);
     this.#logs.delete(log.name);
     this.#offline.add(log.name);
     this.#withheld.set(log.name, log);

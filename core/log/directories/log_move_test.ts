@@ -239,6 +239,28 @@ Deno.test("a move does not put a withheld log back into service", async () => {
   });
 });
 
+Deno.test("a failed move whose copy cannot be deleted is reported, and keeps the log", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const reports: string[] = [];
+    const dirs = await open(sim.host, { report: (text) => reports.push(text) });
+    const log = fill(dirs, 50);
+    dirs.moves.move(PARTITION, "/data/two");
+    sim.disk.failRandomly(
+      1,
+      "noSpace",
+      ({ action, path }) =>
+        path.startsWith("/data/two/t-0") &&
+        ["write", "rename"].includes(action),
+    );
+    await untilMoved(sim.host, dirs);
+    match(reports.join("\n"), /Could not move t-0.*\nCannot delete .*-future/);
+    ok(dirs.log("t", 0) === log);
+    strictEqual(readAll(log).length, 50);
+    dirs.abandon();
+  });
+});
+
 Deno.test("a log that does not exist yet is created in the requested directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {

@@ -100,7 +100,7 @@ export class LogMoves {
     if (log.directoryPath !== to.path) this.#begin(log, to);
   }
 
-  /** Cancels a log's move if it is still copying. @throws {KafkaError} KAFKA_STORAGE_ERROR. */
+  /** Cancels a log's move if it is still copying. */
   cancel(name: string): void {
     const move = this.#moves.get(name);
     if (!move?.isCopying) return;
