@@ -45,6 +45,8 @@ export class ReplicaLogs {
   readonly #options: ReplicaLogsOptions;
   readonly #retry: () => void;
   #stopRetry: (() => void) | null = null;
+  /** Failed attempts to open a log since the last retry began. */
+  #failureCount = 0;
   /** Leader epochs in which the controller has deleted this broker's replica. */
   readonly #deletedIn = new Map<Partition, number>();
 
@@ -155,11 +157,14 @@ export class ReplicaLogs {
 
   /** No event reports that a full disk has free space again. */
   #retryLater(): void {
+    this.#failureCount++;
     this.#stopRetry ??= this.#options.clock.after(BACKGROUND_BACKOFF_MS, () => {
       this.#stopRetry = null;
+      const before = this.#failureCount;
+      this.#failureCount = 0;
       this.#retry();
       // The controller keeps a replica that had no log out of the ISR until it is notified.
-      if (this.#stopRetry === null) this.#options.cluster.replicasLost();
+      if (this.#failureCount < before) this.#options.cluster.replicasLost();
     });
   }
 

@@ -212,10 +212,7 @@ export interface ClusterMembership {
   hear(news: ControllerUpdate): Promise<void>;
   /** Whether this broker's replica of a partition is to be removed, according to the znodes. */
   isReplicaLeaving(topic: string, index: number): Promise<boolean>;
-  /**
-   * Signals that the results of `isReplicaLost` have changed, so other brokers must
-   * lead.
-   */
+  /** Tells the controller that replicas of this broker are lost, or available again. */
   replicasLost(): void;
   /** Publishes this broker's new advertised endpoints. */
   setEndpoints(endpoints: readonly BrokerEndpoint[]): Promise<void>;
