@@ -131,6 +131,7 @@ export class ClientConnection {
   #isOpen = true;
   #isEnding = false;
   #isServing = false;
+  #isClosingSession = false;
   #closeReason: string | null = null;
   #sasl: SaslServer | null = null;
   #wake: (() => void) | null = null;
@@ -237,6 +238,11 @@ export class ClientConnection {
     this.#isEnding = true;
     this.#flush();
     if (!this.#isWriting) this.close();
+  }
+
+  /** Closes the connection, unless its client waits for the response to its own close request. */
+  sessionEnded(): void {
+    if (!this.#isClosingSession) this.close("its session has expired");
   }
 
   /** Closes the connection now. */
@@ -356,6 +362,7 @@ export class ClientConnection {
     // Its path is the response.
     const asked = opCode === OpCode.sync ? body.slice() : null;
     this.#queue.push(null);
+    if (opCode === OpCode.closeSession) this.#isClosingSession = true;
     const done = (outcome: Outcome) => {
       if (!this.#isOpen) return;
       this.#queue.shift();

@@ -270,19 +270,12 @@ export class ClientService implements ConnectionOwner, ReplicaEvents {
         watcher.event(EventType[event.type], event.path);
       }
     }
-    if (txn.kind === "closeSession") this.#ended(context.sessionId);
+    if (txn.kind === "closeSession") this.end(context.sessionId);
   }
 
-  /** Releases an expired session. */
+  /** Disconnects the client of a session that has ended. */
   end(sessionId: bigint): void {
-    this.#ended(sessionId);
-  }
-
-  #ended(sessionId: bigint): void {
-    const connection = this.#bySession.get(sessionId);
-    // A client that requested the close gets its response first.
-    if (connection === undefined || connection.outstandingCount > 0) return;
-    connection.close("its session has expired");
+    this.#bySession.get(sessionId)?.sessionEnded();
   }
 
   #begin(
