@@ -258,17 +258,21 @@ export class LogDirectory {
     );
   }
 
-  /** Removes a future log whose move was cancelled, or reports why it cannot. */
+  /** Removes a future log whose move was cancelled. If that fails, the directory goes offline. */
   dropFuture(log: PartitionLog): void {
     this.futures.forget(log);
     try {
       this.removals.delete(log);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      log.abandon();
-      this.#options.report(
-        `Cannot delete "${log.place.path}": ${error.message}; remove it, or the next start resumes the move`,
-      );
+      // A full disk may reject the rename, but not the removal.
+      log.markDeleted();
+      try {
+        this.futures.remove(log);
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+        this.state.fail(error);
+      }
     }
   }
 

@@ -239,7 +239,7 @@ Deno.test("a move does not put a withheld log back into service", async () => {
   });
 });
 
-Deno.test("a failed move whose copy cannot be deleted is reported, and keeps the log", async () => {
+Deno.test("a failed move removes its copy even if a full disk rejects the rename", async () => {
   const sim = simHost(3);
   await sim.run(async () => {
     const reports: string[] = [];
@@ -254,10 +254,35 @@ Deno.test("a failed move whose copy cannot be deleted is reported, and keeps the
         ["write", "rename"].includes(action),
     );
     await untilMoved(sim.host, dirs);
-    match(reports.join("\n"), /Could not move t-0.*\nCannot delete .*-future/);
+    match(reports.join("\n"), /Could not move t-0/);
+    ok(!sim.disk.paths().some((path) => path.includes("-future")));
+    ok(dirs.directories.every(({ state }) => state.isOnline));
     ok(dirs.log("t", 0) === log);
     strictEqual(readAll(log).length, 50);
     dirs.abandon();
+  });
+});
+
+Deno.test("two future logs of one partition resume as one move", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const before = await open(sim.host);
+    fill(before, 50);
+    await before.close();
+    for (const digit of "12") {
+      sim.host.disk.makeDirectory(`/data/two/t-0.${digit.repeat(32)}-future`);
+    }
+    const reports: string[] = [];
+    const dirs = await open(sim.host, { report: (text) => reports.push(text) });
+    for (let i = 0; i < 200; i++) {
+      appendTest(dirs.log("t", 0)!, ["more"], { leaderEpoch: 1 });
+      await sleep(sim.host.clock, 5);
+    }
+    await untilMoved(sim.host, dirs);
+    strictEqual(dirs.log("t", 0)!.directoryPath, "/data/two");
+    strictEqual(readAll(dirs.log("t", 0)!).length, 250);
+    deepEqual(reports, []);
+    await dirs.close();
   });
 });
 

@@ -108,10 +108,7 @@ export class LogMoves {
     move.cancel();
   }
 
-  /**
-   * Called when a log is deleted: its future log is deleted too. @returns Whether that
-   * was all there was to do.
-   */
+  /** Called when a log is deleted: its future log is deleted too. */
   deleted(name: string): void {
     this.#wanted.delete(name);
     const move = this.#moves.get(name);
@@ -163,6 +160,8 @@ export class LogMoves {
     const name = partitionName(left.topic, left.partition);
     const current = logs.get(name);
     if (current === undefined && mayLack) return;
+    // A directory that failed during an earlier move may have another future log.
+    this.cancel(name);
     const future = to.futures.open(left);
     const isDone = current === undefined ||
       (current.topicId === future.topicId && goesOn(current, future));
