@@ -1,5 +1,7 @@
 // kafka-console-consumer.sh
 
+import type { Obstacle } from "../../core/client/stall_reason.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { topicPattern } from "../../core/tools/admin/connect.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
@@ -28,6 +30,9 @@ import {
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 const POLL_MS = 500;
+/** Every idle fetch is overdue for one round trip, so a response may come this long after the timeout. */
+const GRACE_MS = 2000;
+const GRACE_POLL_MS = 20;
 
 const FLAGS = {
   "topic": text("The topic to consume"),
@@ -198,17 +203,24 @@ class PrintLoop {
     while (this.count < countMax && !interrupted.aborted) {
       const waitMs = deadlineMs - clock.monotonicMs();
       if (waitMs <= 0) {
-        const blocked = this.#consumer.obstacles().find(({ kind }) =>
-          kind === "cluster"
+        const blocked = this.#consumer.obstacles().filter((each) =>
+          each.kind === "cluster" &&
+          !(isOverdue(each) && each.sinceMs > deadlineMs)
         );
-        if (blocked !== undefined) {
-          this.#context.incomplete(blocked.reason.message);
+        const mayPass = blocked.length > 0 && blocked.every(isOverdue) &&
+          -waitMs < GRACE_MS;
+        if (!mayPass) {
+          if (blocked.length > 0) {
+            this.#context.incomplete(blocked[0].reason.message);
+          }
+          return fail(
+            `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
+          );
         }
-        return fail(
-          `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
-        );
       }
-      const chunks = await this.#consumer.poll(Math.min(POLL_MS, waitMs));
+      const chunks = await this.#consumer.poll(
+        waitMs > 0 ? Math.min(POLL_MS, waitMs) : GRACE_POLL_MS,
+      );
       if (chunks.length > 0) {
         const countBefore = this.count;
         await this.#print(chunks, countMax, format);
@@ -248,4 +260,9 @@ class PrintLoop {
     }
     await this.printed.flush();
   }
+}
+
+function isOverdue({ reason }: Obstacle): boolean {
+  return reason instanceof KafkaError &&
+    reason.errorName === "REQUEST_TIMED_OUT";
 }
