@@ -30,7 +30,10 @@ import {
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 const POLL_MS = 500;
-/** Every idle fetch is overdue for one round trip, so a response may come this long after the timeout. */
+/**
+ * The extra wait after --timeout-ms for a fetch that is older than fetch.max.wait.ms.
+ * Even a healthy idle fetch exceeds that by one round trip.
+ */
 const GRACE_MS = 2000;
 const GRACE_POLL_MS = 20;
 
@@ -203,13 +206,14 @@ class PrintLoop {
     while (this.count < countMax && !interrupted.aborted) {
       const waitMs = deadlineMs - clock.monotonicMs();
       if (waitMs <= 0) {
+        // Fetches sent after the deadline do not extend the wait.
         const blocked = this.#consumer.obstacles().filter((each) =>
           each.kind === "cluster" &&
           !(isOverdue(each) && each.sinceMs > deadlineMs)
         );
-        const mayPass = blocked.length > 0 && blocked.every(isOverdue) &&
+        const isInGrace = blocked.length > 0 && blocked.every(isOverdue) &&
           -waitMs < GRACE_MS;
-        if (!mayPass) {
+        if (!isInGrace) {
           if (blocked.length > 0) {
             this.#context.incomplete(blocked[0].reason.message);
           }
