@@ -263,6 +263,61 @@ Deno.test("a failed move removes its copy even if a full disk rejects the rename
   });
 });
 
+Deno.test("a cancelled move whose copy cannot be removed takes only its target offline", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    const log = fill(dirs, 50);
+    dirs.moves.move(PARTITION, "/data/two");
+    sim.disk.failRandomly(
+      1,
+      "noSpace",
+      ({ path }) => path.startsWith("/data/two/t-0"),
+    );
+    dirs.moves.move(PARTITION, "/data/one");
+    await untilMoved(sim.host, dirs);
+    deepEqual(
+      dirs.directories.map(({ state }) => state.isOnline),
+      [true, false],
+    );
+    ok(dirs.log("t", 0) === log);
+    strictEqual(readAll(log).length, 50);
+    dirs.abandon();
+  });
+});
+
+Deno.test("a move that is completed after a kill survives a power failure", async () => {
+  const sim = simHost(3, { disk: { syncDelayMs: 50 } });
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    const log = fill(dirs, 5);
+    await log.flush();
+    dirs.moves.move(PARTITION, "/data/two");
+    // The appends keep the new log unflushed, so the old one still exists at the kill.
+    while (dirs.log("t", 0) === log) {
+      appendTest(log, ["before the swap"], { leaderEpoch: 1 });
+      await sleep(sim.host.clock, 5);
+    }
+    appendTest(dirs.log("t", 0)!, ["after the swap"], { leaderEpoch: 1 });
+    ok(!log.isDeleted);
+    dirs.abandon();
+  });
+  sim.crash("kill");
+  sim.restart();
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    strictEqual(dirs.log("t", 0)!.directoryPath, "/data/two");
+    dirs.abandon();
+  });
+  sim.crash("power", "lost");
+  sim.restart();
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    strictEqual(valuesOf(readAll(dirs.log("t", 0)!)).at(-1), "after the swap");
+    dirs.abandon();
+  });
+});
+
 Deno.test("two future logs of one partition resume as one move", async () => {
   const sim = simHost(3);
   await sim.run(async () => {
