@@ -121,8 +121,8 @@ export async function joinCluster(
     onElected: (tookMs) => instance.metrics.elections.add(tookMs),
     isReplicaLost: (topic, index) =>
       recovered?.isOffline(topic, index) === true ||
-      instance.serving?.broker.partitions.find(topic, index)
-          ?.disk.isSteppingAside === true,
+      instance.serving?.broker.partitions.find(topic, index)?.isUnusable ===
+        true,
     isLinkCut: (followerId, leaderId) =>
       instance.serving?.broker.heartbeats.isLinkCut(followerId, leaderId) ===
         true,

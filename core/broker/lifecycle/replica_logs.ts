@@ -16,6 +16,7 @@ import { isElectable } from "../../replication/metadata/eligible_replicas.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import { ZERO_UUID } from "../../replication/metadata/uuid.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import { partitionName } from "../../log/partition_files.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Logger } from "../api/broker.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -45,8 +46,9 @@ export class ReplicaLogs {
   readonly #options: ReplicaLogsOptions;
   readonly #retry: () => void;
   #stopRetry: (() => void) | null = null;
-  /** Failed attempts to open a log since the last retry began. */
-  #failureCount = 0;
+  #stopNotification: (() => void) | null = null;
+  /** The names of the partitions whose log could not be opened at the last attempt. */
+  readonly #failed = new Set<string>();
   /** Leader epochs in which the controller has deleted this broker's replica. */
   readonly #deletedIn = new Map<Partition, number>();
 
@@ -63,10 +65,12 @@ export class ReplicaLogs {
 
   forget(partition: Partition): void {
     this.#deletedIn.delete(partition);
+    this.#failed.delete(partitionName(partition.topic, partition.partition));
   }
 
   stop(): void {
     this.#stopRetry?.();
+    this.#stopNotification?.();
   }
 
   /**
@@ -74,6 +78,22 @@ export class ReplicaLogs {
    * place for it.
    */
   logFor(
+    topic: TopicImage,
+    image: PartitionImage,
+    isStarting: boolean,
+  ): PartitionLog | null {
+    const name = partitionName(topic.name, image.index);
+    const hadFailed = this.#failed.delete(name);
+    const log = this.#open(topic, image, isStarting);
+    // A failure is reported until the controller acts: it may not know a new partition's state yet.
+    const isReportDue = this.#failed.has(name)
+      ? image.leader >= 0 && image.isr.includes(this.#options.cluster.brokerId)
+      : hadFailed;
+    if (isReportDue) this.#notifyController();
+    return log;
+  }
+
+  #open(
     topic: TopicImage,
     image: PartitionImage,
     isStarting: boolean,
@@ -126,6 +146,7 @@ export class ReplicaLogs {
         }`,
         ERROR,
       );
+      this.#failed.add(partitionName(topic.name, image.index));
       this.#retryLater();
       return null;
     }
@@ -157,14 +178,18 @@ export class ReplicaLogs {
 
   /** No event reports that a full disk has free space again. */
   #retryLater(): void {
-    this.#failureCount++;
     this.#stopRetry ??= this.#options.clock.after(BACKGROUND_BACKOFF_MS, () => {
       this.#stopRetry = null;
-      const before = this.#failureCount;
-      this.#failureCount = 0;
       this.#retry();
-      // The controller keeps a replica that had no log out of the ISR until it is notified.
-      if (this.#failureCount < before) this.#options.cluster.replicasLost();
+    });
+  }
+
+  /** The controller keeps a replica without a log out of the ISR. One notification covers all changes of a turn. */
+  #notifyController(): void {
+    const { clock, cluster } = this.#options;
+    this.#stopNotification ??= clock.after(0, () => {
+      this.#stopNotification = null;
+      cluster.replicasLost();
     });
   }
 

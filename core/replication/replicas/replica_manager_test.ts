@@ -1,7 +1,7 @@
 // Replicated partitions on separate brokers: followers, acknowledgements, and what
 // survives when brokers stop.
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
 import {
   batchOf,
@@ -228,23 +228,39 @@ Deno.test("a new leader's first write does not wait for fetches that were sent b
     }
   }));
 
-Deno.test("a replica whose log could not be created joins the ISR once there is space", () =>
-  withThree(async (world) => {
-    const { cluster } = world.brokers.find(({ broker }) =>
-      !broker.cluster.isController
-    )!.broker;
-    const { disk } = world.machines[cluster.brokerId - 1];
-    disk.failRandomly(1, "noSpace", ({ path }) => path.endsWith("/t-0"));
-    await cluster.createTopic({
-      name: "t",
-      assignments: new Map([[0, [cluster.brokerId % 3 + 1, cluster.brokerId]]]),
-    });
-    await sleep(world.zk.host.clock, 1000);
-    // As when its disk becomes full.
-    cluster.replicasLost();
-    await world.untilAll((each) => stateOf(each, "t").isr.length === 1);
-    await sleep(world.zk.host.clock, 5000);
-    disk.clearFaults();
-    await sleep(world.zk.host.clock, 30_000);
-    equal(stateOf(world.broker(1), "t").isr.length, 2);
-  }));
+for (const isController of [true, false]) {
+  const broker = isController ? "the controller" : "another broker";
+  Deno.test(`${broker} neither leads nor is in the ISR until it has created the log`, () =>
+    withThree(async (world) => {
+      const { cluster } = world.brokers.find(({ broker }) =>
+        broker.cluster.isController === isController
+      )!.broker;
+      const id = cluster.brokerId;
+      const otherId = id % 3 + 1;
+      const { disk } = world.machines[id - 1];
+      const create = (name: string, replicas: number[]) =>
+        cluster.createTopic({ name, assignments: new Map([[0, replicas]]) });
+      disk.failRandomly(1, "noSpace", ({ path }) =>
+        path.endsWith("-0"));
+      await create("leads", [id, otherId]);
+      await create("follows", [otherId, id]);
+      // It reports the missing leader, if the controller learns of it in time.
+      await create("single", [id]).catch((error) =>
+        match(error.message, /not all of its partitions have a leader/)
+      );
+      await sleep(world.zk.host.clock, 3000);
+      for (const name of ["leads", "follows"]) {
+        deepEqual(stateOf(world.broker(1), name), {
+          leaderId: otherId,
+          isr: [otherId],
+        });
+      }
+      equal(stateOf(world.broker(1), "single").leaderId, -1);
+      disk.clearFaults();
+      await sleep(world.zk.host.clock, 30_000);
+      for (const name of ["leads", "follows"]) {
+        equal(stateOf(world.broker(1), name).isr.length, 2);
+      }
+      equal(stateOf(world.broker(1), "single").leaderId, id);
+    }));
+}

@@ -111,10 +111,7 @@ function codeOf(
   if (!known.leadership.replicas.includes(brokerId)) {
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
-  if (
-    known.log === null || known.disk.isSteppingAside ||
-    logDirs.isOffline(name, partitionIndex)
-  ) {
+  if (known.isUnusable || logDirs.isOffline(name, partitionIndex)) {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
   return leaderEpoch < known.leadership.leaderEpoch
