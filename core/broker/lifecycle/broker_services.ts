@@ -336,6 +336,13 @@ export class BrokerServices {
     return describeLogs(self, brokerId, queries);
   }
 
+  /** Whether a replica's log could not be created, or its disk is full or hangs. */
+  isReplicaUnusable(topic: string, partition: number): boolean {
+    return this.#follower.hasLogFailed(topic, partition) ||
+      this.parts.partitions.find(topic, partition)?.disk.isSteppingAside ===
+        true;
+  }
+
   /** Call when logs have moved or are lost. */
   refresh(): void {
     this.#follower.refresh();

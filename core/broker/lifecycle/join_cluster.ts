@@ -121,8 +121,7 @@ export async function joinCluster(
     onElected: (tookMs) => instance.metrics.elections.add(tookMs),
     isReplicaLost: (topic, index) =>
       recovered?.isOffline(topic, index) === true ||
-      instance.serving?.broker.partitions.find(topic, index)?.isUnusable ===
-        true,
+      instance.serving?.services.isReplicaUnusable(topic, index) === true,
     isLinkCut: (followerId, leaderId) =>
       instance.serving?.broker.heartbeats.isLinkCut(followerId, leaderId) ===
         true,

@@ -83,6 +83,11 @@ export class MetadataPublisher {
     return this.#logs.replacedTopics;
   }
 
+  /** Whether this broker could not create or restore its log of a partition. */
+  hasLogFailed(topic: string, partition: number): boolean {
+    return this.#logs.hasFailed(topic, partition);
+  }
+
   /** Applies the current image and every later one; returns a function that stops this. */
   start(): () => void {
     const { cluster, logger, logDirs } = this.#options;

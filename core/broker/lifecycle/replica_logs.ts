@@ -47,7 +47,10 @@ export class ReplicaLogs {
   readonly #retry: () => void;
   #stopRetry: (() => void) | null = null;
   #stopNotification: (() => void) | null = null;
-  /** The names of the partitions whose log could not be opened at the last attempt. */
+  /**
+   * The names of the partitions whose log could not be opened, until it is. The controller
+   * remembers that even if the replica is reassigned in between.
+   */
   readonly #failed = new Set<string>();
   /** Leader epochs in which the controller has deleted this broker's replica. */
   readonly #deletedIn = new Map<Partition, number>();
@@ -68,6 +71,11 @@ export class ReplicaLogs {
     this.#failed.delete(partitionName(partition.topic, partition.partition));
   }
 
+  hasFailed(topic: string, partition: number): boolean {
+    return this.#failed.size > 0 &&
+      this.#failed.has(partitionName(topic, partition));
+  }
+
   stop(): void {
     this.#stopRetry?.();
     this.#stopNotification?.();
@@ -82,13 +90,13 @@ export class ReplicaLogs {
     image: PartitionImage,
     isStarting: boolean,
   ): PartitionLog | null {
-    const name = partitionName(topic.name, image.index);
-    const hadFailed = this.#failed.delete(name);
     const log = this.#open(topic, image, isStarting);
+    const name = partitionName(topic.name, image.index);
     // A failure is reported until the controller acts: it may not know a new partition's state yet.
-    const isReportDue = this.#failed.has(name)
-      ? image.leader >= 0 && image.isr.includes(this.#options.cluster.brokerId)
-      : hadFailed;
+    const isReportDue = log === null
+      ? this.#failed.has(name) && image.leader >= 0 &&
+        image.isr.includes(this.#options.cluster.brokerId)
+      : this.#failed.delete(name);
     if (isReportDue) this.#notifyController();
     return log;
   }
@@ -170,7 +178,7 @@ export class ReplicaLogs {
           "needed",
       );
       // Otherwise the controller would keep the new replica out of the ISR.
-      cluster.replicasLost();
+      this.#notifyController();
     } catch (error) {
       logger(`Cannot rename ${corrupt.name}: ${stackOf(error)}`);
     }

@@ -145,11 +145,6 @@ export class Partition {
     return this.#leadership.replicas.includes(this.#brokerId);
   }
 
-  /** Whether this broker's replica must neither lead nor be in the ISR: it has no log, or its disk is full or hangs. */
-  get isUnusable(): boolean {
-    return this.isReplica && (this.#log === null || this.disk.isSteppingAside);
-  }
-
   /** `null` if this broker has no log of it, or its directory has failed. */
   get log(): PartitionLog | null {
     return this.#log;

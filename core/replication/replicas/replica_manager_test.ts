@@ -264,3 +264,28 @@ for (const isController of [true, false]) {
       equal(stateOf(world.broker(1), "single").leaderId, id);
     }));
 }
+
+Deno.test("a replica whose log could not be created can be reassigned away and back", () =>
+  withThree(async (world) => {
+    const { cluster } = world.brokers.find(({ broker }) =>
+      broker.cluster.isController
+    )!.broker;
+    const id = cluster.brokerId % 3 + 1;
+    const leaderId = id % 3 + 1;
+    const { disk } = world.machines[id - 1];
+    const reassignTo = async (followerId: number) => {
+      const replicas = [leaderId, followerId];
+      await cluster.moveReplicas(new Map([["t", [{ index: 0, replicas }]]]));
+      await sleep(world.zk.host.clock, 10_000);
+      deepEqual(stateOf(world.broker(1), "t").isr, replicas.toSorted());
+    };
+    disk.failRandomly(1, "noSpace", ({ path }) => path.endsWith("/t-0"));
+    await cluster.createTopic({
+      name: "t",
+      assignments: new Map([[0, [leaderId, id]]]),
+    });
+    await sleep(world.zk.host.clock, 3000);
+    await reassignTo(cluster.brokerId);
+    disk.clearFaults();
+    await reassignTo(id);
+  }));

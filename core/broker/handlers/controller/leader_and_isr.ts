@@ -111,7 +111,10 @@ function codeOf(
   if (!known.leadership.replicas.includes(brokerId)) {
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
-  if (known.isUnusable || logDirs.isOffline(name, partitionIndex)) {
+  if (
+    known.log === null || known.disk.isSteppingAside ||
+    logDirs.isOffline(name, partitionIndex)
+  ) {
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
   return leaderEpoch < known.leadership.leaderEpoch
