@@ -16,7 +16,7 @@ import {
 } from "../../harness/java/apache_kafka.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import { findGo } from "../../harness/go.ts";
-import { CODECS, NODE_MODULES } from "../suite/client_kinds.ts";
+import { KAFKA_PYTHON_EXTRAS, NODE_MODULES } from "../suite/client_kinds.ts";
 import { withProgram } from "../suite/java_program.ts";
 import {
   type LoginSite,
@@ -159,7 +159,7 @@ function kafkaPython(version: string) {
   const client = program(`kafka-python ${version}`, async () => [
     await pythonWith(`kafka-python-${version}`, [
       `kafka-python==${version}`,
-      ...CODECS,
+      ...KAFKA_PYTHON_EXTRAS,
     ]),
     source("kafka_python_logins.py"),
   ]);

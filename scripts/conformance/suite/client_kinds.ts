@@ -24,7 +24,9 @@ function pythonClient(
   };
 }
 
-export const CODECS = [
+/** Optional packages of kafka-python. Without crc32c, it needs 5 s of CPU time for a batch of 10 MiB. */
+export const KAFKA_PYTHON_EXTRAS = [
+  "crc32c==2.7.1",
   "lz4==4.4.5",
   "python-snappy==0.7.3",
   "zstandard==0.25.0",
@@ -54,11 +56,11 @@ export const clientKinds: readonly ClientKind[] = [
   javaTools,
   pythonClient("kafka-python 2.0.2", "kafka_python.py", [
     "kafka-python==2.0.2",
-    ...CODECS,
+    ...KAFKA_PYTHON_EXTRAS,
   ]),
   pythonClient("kafka-python 3.0.12", "kafka_python.py", [
     "kafka-python==3.0.12",
-    ...CODECS,
+    ...KAFKA_PYTHON_EXTRAS,
   ]),
   pythonClient("confluent-kafka 2.16.1", "confluent.py", [
     "confluent-kafka==2.16.1",
