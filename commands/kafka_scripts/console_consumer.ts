@@ -214,9 +214,10 @@ class PrintLoop {
         const isInGrace = blocked.length > 0 && blocked.every(isOverdue) &&
           -waitMs < GRACE_MS;
         if (!isInGrace) {
+          const wait = this.#consumer.cluster.waits.current;
           if (blocked.length > 0) {
             this.#context.incomplete(blocked[0].reason.message);
-          }
+          } else if (wait !== null) this.#context.note(`waiting: ${wait.text}`);
           return fail(
             `org.apache.kafka.common.errors.TimeoutException: no record for ${idleMs} ms`,
           );
