@@ -13,6 +13,7 @@ import {
   parseReassignments,
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
+import { movingReplicas } from "../../core/tools/reassignment/replica_directories.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   actionOf,
@@ -176,12 +177,14 @@ const ACTIONS = {
       (await admin.listPartitionReassignments()).map(partitionKey),
     );
     const active = plan.filter((each) => moving.has(partitionKey(each)));
+    const moves = await movingReplicas(admin, plan);
+    const isIdle = active.length + moves.length === 0;
     const { code } = await callKq(context, flags, [
       "reassign",
-      active.length === 0 ? "verify" : "cancel",
+      isIdle ? "verify" : "cancel",
       ...passOn(flags, "reassignment-json-file", "preserve-throttles"),
     ]);
-    if (active.length > 0 && code !== ExitCode.DONE) return code;
+    if (!isIdle && code !== ExitCode.DONE) return code;
     await context.out.line(
       active.length === 0
         ? "None of the specified partition reassignments are active."
@@ -189,7 +192,18 @@ const ACTIONS = {
           plural(active)
         } for: ${active.map(partitionKey)}`,
     );
-    await context.out.text("None of the specified partition moves are active.");
+    if (moves.length === 0) {
+      await context.out.text(
+        "None of the specified partition moves are active.",
+      );
+    }
+    for (const move of moves) {
+      await context.out.line(
+        `Successfully cancelled the move of ${
+          partitionKey(move)
+        } on broker ${move.brokerId}; it stays in ${move.path}`,
+      );
+    }
     await printClearing(context, admin, flags, plan);
   },
 } satisfies Record<string, Action>;

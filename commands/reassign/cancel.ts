@@ -22,7 +22,7 @@ import {
   parseReassignments,
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
-import { directoriesOf } from "../../core/tools/reassignment/replica_directories.ts";
+import { movingReplicas } from "../../core/tools/reassignment/replica_directories.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
@@ -30,7 +30,7 @@ export default command({
   details: "Cancels reassignments: partitions return to their original " +
     "replicas, and the new\n" +
     "replicas are deleted. Reassignments that have already completed are not " +
-    "undone.",
+    "undone.\nMoves between a broker's log directories need FILE, and a running broker.",
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -115,26 +115,8 @@ async function keepDirectories(
   admin: Admin,
   plan: readonly Reassignment[],
 ): Promise<number> {
-  const wanted = new Set(
-    plan.flatMap(directoriesOf)
-      .map((each) => `${each.brokerId} ${partitionKey(each)}`),
-  );
-  if (wanted.size === 0) return 0;
-  const brokers = await admin.describeLogDirs({ partitions: plan });
-  const replicas = brokers.flatMap(({ brokerId, directories }) =>
-    directories.flatMap(({ path, replicas }) =>
-      replicas.map((replica) => ({ ...replica, brokerId, path }))
-    )
-  );
-  const keyOf = (each: typeof replicas[number]) =>
-    `${each.brokerId} ${partitionKey(each)}`;
-  const moving = new Set(
-    replicas.filter(({ isFuture }) => isFuture).map(keyOf)
-      .filter((key) => wanted.has(key)),
-  );
-  const present = replicas.filter((each) =>
-    !each.isFuture && moving.has(keyOf(each))
-  );
+  const present = await movingReplicas(admin, plan);
+  if (present.length === 0) return 0;
   // Moving a replica to its current directory cancels the move.
   const results = await admin.alterReplicaLogDirs(present);
   for (const { error } of results) if (error !== null) throw error;

@@ -26,7 +26,8 @@ const SAMPLE_MS = 1000;
 export default command({
   details: "Shows the partitions being reassigned: how much of each has been " +
     "replicated, at\n" +
-    "what rate, and the reason if one is stalled.",
+    "what rate, and the reason if one is stalled. For moves between a broker's log\n" +
+    "directories, use kq reassign verify FILE or kq log dirs.",
   args: [],
   flags: {
     watch: {

@@ -45,3 +45,24 @@ export async function misplacedPartitions(
   }
   return misplaced;
 }
+
+/** The plan's replicas that are being moved to another log directory, each with its current one. */
+export async function movingReplicas(
+  admin: Admin,
+  plan: readonly Reassignment[],
+): Promise<ReplicaDirectory[]> {
+  const keyOf = (each: ReplicaDirectory) =>
+    `${each.brokerId} ${partitionKey(each)}`;
+  const wanted = new Set(plan.flatMap(directoriesOf).map(keyOf));
+  if (wanted.size === 0) return [];
+  const brokers = await admin.describeLogDirs({ partitions: plan });
+  const replicas = brokers.flatMap(({ brokerId, directories }) =>
+    directories.flatMap(({ path, replicas }) =>
+      replicas.map((replica) => ({ ...replica, brokerId, path }))
+    )
+  );
+  const moving = wanted.intersection(
+    new Set(replicas.filter(({ isFuture }) => isFuture).map(keyOf)),
+  );
+  return replicas.filter((each) => !each.isFuture && moving.has(keyOf(each)));
+}
