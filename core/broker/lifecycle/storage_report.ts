@@ -64,7 +64,8 @@ function hasCompleteLogs({ logDirs, image, brokerId }: StorageCheck): boolean {
       if (!isCountedOn) return true;
       const log = logDirs.log(name, index);
       return log !== undefined && (log.topicId ?? topicId) === topicId &&
-        !log.isCorrupt && log.lostEndOffset === -1;
+        !log.isCorrupt && log.lostEndOffset === -1 &&
+        !logDirs.moves.orphans.has(log.name);
     })
   );
 }
@@ -130,6 +131,11 @@ function reportLostLogs(check: StorageCheck): void {
           "the broker started with a snapshot of its disk from before its last run",
         );
         continue;
+      }
+      if (logDirs.moves.orphans.has(name)) {
+        suspect(
+          "only an unfinished copy is left of its move between log directories",
+        );
       }
       if (logDirs.log(topic, index) !== undefined) continue;
       const owner = directories.find(({ missingLogs }) =>

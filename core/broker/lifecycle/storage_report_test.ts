@@ -1,6 +1,6 @@
 // What a broker reports at its start about records that its disk has lost.
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import {
   batchOf,
   produceOne,
@@ -26,3 +26,36 @@ Deno.test("A missing folder of an only replica is reported, even if no checkpoin
     ]);
   });
 });
+
+for (const cause of ["an empty disk", "a deleted folder", "a finished move"]) {
+  Deno.test(`A move's copy without its source is reported unless it is complete: ${cause}`, async () => {
+    const sim = simHost(1);
+    await sim.run(async () => {
+      const { disk } = sim.host;
+      const start = () =>
+        TestBroker.start(sim.host, {
+          "log.dirs": "/data/logs,/data/two",
+        });
+      const first = await start();
+      await first.createTopic("a");
+      await first.createTopic("t");
+      await produceOne(await first.connect(), "t", batchOf(["a"]));
+      await first.stop();
+      const id = "0a".repeat(16);
+      disk.rename("/data/two/t-0", `/data/logs/t-0.${id}-future`);
+      if (cause === "an empty disk") disk.removeTree("/data/two");
+      if (cause === "a finished move") {
+        disk.makeDirectory(`/data/two/t-0.${id}-delete`);
+      }
+      const second = await start();
+      equal(second.broker.logDirs.log("t", 0)!.logEndOffset, 1);
+      await second.stop();
+      equal(
+        /t-0 may have lost acknowledged records: only an unfinished copy/.test(
+          second.lines.join("\n"),
+        ),
+        cause !== "a finished move",
+      );
+    });
+  });
+}

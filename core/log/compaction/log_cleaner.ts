@@ -31,7 +31,7 @@ import {
 } from "./compaction_state.ts";
 import type { DirtyRange } from "./dirty_range.ts";
 import { Rests } from "./rests.ts";
-import { Throttle } from "./throttle.ts";
+import { Throttle, THROTTLE_STEP_MS } from "./throttle.ts";
 import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
 interface LogCleanerOptions {
@@ -394,6 +394,5 @@ class Interrupted extends KafkaError {
 const UNTOUCHED: CompactionState = new LogCompaction();
 const FIRST_LOOK_MS = 1000;
 const FOREVER_MS = 2 ** 31 - 1;
-const THROTTLE_STEP_MS = 200;
 /** How often a run is restarted if the log is changed meanwhile. */
 const ATTEMPTS_MAX = 20;

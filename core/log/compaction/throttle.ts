@@ -5,6 +5,9 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 
+/** The longest single wait, so that a new rate or a shutdown is noticed soon. */
+export const THROTTLE_STEP_MS = 200;
+
 /** A rate that all cleaners share. */
 export class Throttle {
   readonly #clock: Clock;

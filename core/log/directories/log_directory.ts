@@ -97,6 +97,8 @@ export class LogDirectory {
   readonly logs = new Map<string, PartitionLog>();
   /** Logs whose folder was gone at this start, although the checkpoints showed records. */
   readonly missingLogs: Set<string> = new Set();
+  /** Logs whose folder had been renamed for deletion at this start. */
+  readonly deletedLogs: Set<string> = new Set();
   /** Logs that are being moved here. */
   readonly futures: FutureLogs;
   readonly removals: LogRemovals;
@@ -443,8 +445,10 @@ export class LogDirectory {
       if (partition === null) {
         const retired = readRetired(host.disk, this.path, name);
         if (retired !== null) this.removals.retired.add(retired);
-        else if (name.endsWith(DELETE_SUFFIX)) host.disk.removeTree(path);
-        else this.removals.noteIfUnmarked(name);
+        else if (name.endsWith(DELETE_SUFFIX)) {
+          this.deletedLogs.add(name.slice(0, name.lastIndexOf(".")));
+          host.disk.removeTree(path);
+        } else this.removals.noteIfUnmarked(name);
         this.futures.found(name, offsets.logStart);
         continue;
       }

@@ -223,7 +223,8 @@ export class LogDirs {
   }
 
   /**
-   * Creates the log of a new partition, in the directory that has the fewest.
+   * Creates the log of a new partition, in the directory that has the fewest, if possible
+   * one that neither hangs nor is full.
    *
    * @param options `isNew: false` for a partition that may have had a log before: it may
    * be in a directory that cannot be read.
@@ -255,8 +256,11 @@ export class LogDirs {
       );
     }
     const responding = online.filter(({ writer }) => !writer?.isStalled);
+    const usable = responding.filter(({ room }) => !room.isLow);
+    const candidates = [usable, responding].find((each) => each.length > 0) ??
+      online;
     const directory = this.moves.wantedFor(options) ??
-      (responding.length > 0 ? responding : online).reduce((fewest, each) =>
+      candidates.reduce((fewest, each) =>
         each.logs.size < fewest.logs.size ? each : fewest
       );
     const log = directory.create(options);

@@ -14,7 +14,7 @@
 
 import { assert } from "../../platform/base/assert.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
-import type { Throttle } from "../compaction/throttle.ts";
+import { type Throttle, THROTTLE_STEP_MS } from "../compaction/throttle.ts";
 import type { LogDirectory } from "./log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
@@ -102,7 +102,12 @@ export class LogMove {
         throttle.add(this.#copySlice());
         const { written } = this.future;
         if (written !== null) await written;
-        await sleep(host.clock, Math.ceil(throttle.delayMs));
+        do {
+          await sleep(
+            host.clock,
+            Math.min(Math.ceil(throttle.delayMs), THROTTLE_STEP_MS),
+          );
+        } while (this.isCopying && throttle.delayMs >= 1);
       }
       if (this.#state !== "copying") return;
       await this.future.flush();

@@ -355,6 +355,36 @@ Deno.test("a log that does not exist yet is created in the requested directory",
   });
 });
 
+Deno.test("a throttled move does not delay the shutdown", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const { clock } = sim.host;
+    const dirs = await open(sim.host, {
+      broker: { "replica.alter.log.dirs.io.max.bytes.per.second": "1" },
+    });
+    fill(dirs, 100);
+    dirs.moves.move(PARTITION, "/data/two");
+    await sleep(clock, 1000);
+    const startMs = clock.monotonicMs();
+    await dirs.close();
+    ok(clock.monotonicMs() - startMs < 1000);
+  });
+});
+
+Deno.test("a new log avoids a full directory", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    sim.host.disk.space = (path) => ({
+      totalBytes: 2 ** 40,
+      freeBytes: path === "/data/one" ? 0 : 2 ** 40,
+    });
+    const dirs = await open(sim.host);
+    dirs.directories[0].room.look();
+    strictEqual(fill(dirs, 1).directoryPath, "/data/two");
+    await dirs.close();
+  });
+});
+
 Deno.test("a move whose target fails leaves the log where it is", async () => {
   const sim = simHost(4);
   await sim.run(async () => {

@@ -36,6 +36,8 @@ interface LogMovesOptions {
 
 /** The moves of one broker. */
 export class LogMoves {
+  /** The names of the logs that were an unfinished copy at this start, and whose source was missing. */
+  readonly orphans: Set<string> = new Set();
   readonly #options: LogMovesOptions;
   readonly #throttle: Throttle;
   readonly #moves = new Map<string, LogMove>();
@@ -170,9 +172,12 @@ export class LogMoves {
       if (current.directoryPath !== to.path) this.#begin(current, to);
       return;
     }
+    const isOrphan = current === undefined && !this.#wasSourceDeleted(name, to);
+    if (isOrphan) this.orphans.add(name);
     this.#options.report(
-      `The move of ${name} to "${to.path}" was nearly finished, and is now ` +
-        "completed",
+      isOrphan
+        ? `The source of the move of ${name} to "${to.path}" is missing: its copy becomes the log, and may lack the latest records`
+        : `The move of ${name} to "${to.path}" was nearly finished, and is now completed`,
     );
     if (current !== undefined) {
       future.highWatermark = current.highWatermark;
@@ -189,6 +194,13 @@ export class LogMoves {
     to.receive(future);
     logs.set(name, future);
     await to.takeOver(future);
+  }
+
+  /** A move deletes its source only once the copy is complete. A source on a lost disk leaves no such trace. */
+  #wasSourceDeleted(name: string, to: LogDirectory): boolean {
+    const others = this.#options.directories.filter((each) => each !== to);
+    return others.some(({ deletedLogs }) => deletedLogs.has(name)) &&
+      !others.some(({ wasUnused }) => wasUnused);
   }
 
   /** Leaves unfinished moves for the next start, and completes the others. */
