@@ -47,6 +47,12 @@ export function futureName(partition: TopicPartition, unique: string): string {
   return suffixedName(partition, unique, FUTURE_SUFFIX);
 }
 
+/** Whether a future log's folder has room for the whole name, which identifies it after a crash. */
+export function fitsFutureName(partition: TopicPartition): boolean {
+  const name = partitionName(partition.topic, partition.partition);
+  return futureName(partition, "0".repeat(32)).startsWith(`${name}.`);
+}
+
 /** The name of a folder that no broker reads, and only an operator removes. @param unique 32 hex digits. */
 export function strayName(partition: TopicPartition, unique: string): string {
   return suffixedName(partition, unique, STRAY_SUFFIX);

@@ -83,7 +83,7 @@ export class LogMove {
    * CORRUPT_MESSAGE if the log is corrupt: then nothing has changed.
    */
   async run(): Promise<void> {
-    const { host, throttle } = this.#options;
+    const { throttle } = this.#options;
     while (this.#state === "copying") {
       while (this.#state === "copying" && !this.#isLevel) {
         if (this.#needsSeed) {
@@ -102,18 +102,24 @@ export class LogMove {
         throttle.add(this.#copySlice());
         const { written } = this.future;
         if (written !== null) await written;
-        do {
-          await sleep(
-            host.clock,
-            Math.min(Math.ceil(throttle.delayMs), THROTTLE_STEP_MS),
-          );
-        } while (this.isCopying && throttle.delayMs >= 1);
+        await this.#waitForThrottle();
       }
       if (this.#state !== "copying") return;
       await this.future.flush();
       if (this.isCopying && this.#isClose()) this.#swap();
     }
     if (this.#state === "swapped") await this.#finish();
+  }
+
+  /** Waits only for what is copied so far, so that another move cannot starve this one. */
+  async #waitForThrottle(): Promise<void> {
+    const { host: { clock }, throttle } = this.#options;
+    let leftMs = Math.ceil(throttle.delayMs);
+    do {
+      const stepMs = Math.min(leftMs, THROTTLE_STEP_MS);
+      await sleep(clock, stepMs);
+      leftMs = Math.min(leftMs - stepMs, Math.ceil(throttle.delayMs));
+    } while (this.isCopying && leftMs > 0);
   }
 
   /** Cancels an unfinished move, and deletes its folder. */

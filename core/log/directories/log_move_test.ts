@@ -371,6 +371,29 @@ Deno.test("a throttled move does not delay the shutdown", async () => {
   });
 });
 
+Deno.test("a move is rejected if its folder's name would lose a part of the partition's", async () => {
+  const sim = simHost(3);
+  await sim.run(async () => {
+    const dirs = await open(sim.host);
+    const move = (partition: number) => {
+      const wanted = { topic: "t".repeat(213), partition };
+      const log = dirs.createLog({
+        ...wanted,
+        topicId: TOPIC_ID,
+        config: CONFIG,
+      });
+      dirs.moves.move(
+        wanted,
+        log.directoryPath === "/data/one" ? "/data/two" : "/data/one",
+      );
+    };
+    move(1);
+    throws(() => move(12), { errorName: "INVALID_TOPIC_EXCEPTION" });
+    await untilMoved(sim.host, dirs);
+    await dirs.close();
+  });
+});
+
 Deno.test("a new log avoids a full directory", async () => {
   const sim = simHost(3);
   await sim.run(async () => {

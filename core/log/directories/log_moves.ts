@@ -16,7 +16,11 @@ import { Throttle } from "../compaction/throttle.ts";
 import type { LeftFuture } from "./future_logs.ts";
 import type { LogDirectory } from "./log_directory.ts";
 import { LogMove } from "./log_move.ts";
-import { partitionName, type TopicPartition } from "../partition_files.ts";
+import {
+  fitsFutureName,
+  partitionName,
+  type TopicPartition,
+} from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 interface LogMovesOptions {
@@ -69,7 +73,7 @@ export class LogMoves {
    * remembers the directory for a log that does not exist yet.
    *
    * @param path As written in `log.dirs`.
-   * @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR.
+   * @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, INVALID_TOPIC_EXCEPTION.
    */
   move(partition: TopicPartition, path: string): void {
     const name = partitionName(partition.topic, partition.partition);
@@ -99,7 +103,14 @@ export class LogMoves {
       if (current.target === to) return;
       this.cancel(name);
     }
-    if (log.directoryPath !== to.path) this.#begin(log, to);
+    if (log.directoryPath === to.path) return;
+    if (!fitsFutureName(partition)) {
+      throw new KafkaError(
+        "INVALID_TOPIC_EXCEPTION",
+        `The name ${name} is too long for a move between log directories; reassign the partition to another broker instead.`,
+      );
+    }
+    this.#begin(log, to);
   }
 
   /** Cancels a log's move if it is still copying. */
