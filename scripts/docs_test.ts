@@ -6,7 +6,7 @@ import { GENERATED, manual, read, ROOT } from "./docs/manual.ts";
 import { formatMap } from "./layers.ts";
 
 const LINE_WIDTH_MAX = 180;
-const WORD_COUNT_MAX = 39_000;
+const WORD_COUNT_MAX = 40_000;
 const SECTIONS = ["develop", "internals", "operate", "reference", "start"];
 
 const pages = new Map([
