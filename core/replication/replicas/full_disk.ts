@@ -36,6 +36,7 @@ export class FullDiskReporter {
 
   tick(): void {
     const { cluster, partitions, isFull } = this.#options;
+    const wasAnnounced = this.isAnnounced;
     this.#fullTicks = isFull() ? this.#fullTicks + 1 : 0;
     const now = this.isAnnounced
       ? [...partitions].filter((each) => each.disk.isOutOfSpace)
@@ -44,7 +45,9 @@ export class FullDiskReporter {
     const isSame = now.length === this.#reported.length &&
       now.every((each, index) => each === this.#reported[index]) &&
       (now.length === 0 || epochs === this.#reportedEpochs);
-    if (isSame) return;
+    // Between two ticks, the controller may have asked about a replica that stepped aside only briefly.
+    const hasSpaceAgain = wasAnnounced && !this.isAnnounced;
+    if (isSame && !hasSpaceAgain) return;
     this.#reported = now;
     this.#reportedEpochs = epochs;
     cluster.replicasLost();
