@@ -108,7 +108,7 @@ export async function startRelease(
   if (parts !== undefined) return await startOlder(name, parts, work, port);
   const classPath = await kafkaClassPath(name);
   if (classPath === null) return null;
-  const options = { work, port, settings, classPath };
+  const options = { work, port, settings, classPath, jvmFlags: SMALL_JVM };
   return { ...await startKafka(options), zookeeperPort: null };
 }
 

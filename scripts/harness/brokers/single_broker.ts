@@ -87,6 +87,7 @@ export async function startKq(
 export async function startKafka(
   options: (StartOptions | OwnDirectoryOptions) & {
     readonly classPath?: string;
+    readonly jvmFlags?: readonly string[];
   },
 ): Promise<Broker> {
   const { port, settings } = options;
@@ -102,6 +103,7 @@ export async function startKafka(
     port,
     directory,
     properties: settings,
+    jvmFlags: options.jvmFlags,
   });
   // Formatting the storage does not count as startup time.
   const startedAtMs = performance.now();

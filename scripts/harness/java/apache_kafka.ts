@@ -231,6 +231,14 @@ export async function runKafkaTool(
   return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
 }
 
+/** The heap and collector of Kafka's own start script, so that benchmarks are fair. */
+const SERVER_JVM: readonly string[] = [
+  "-Xmx1g",
+  "-Xms1g",
+  "-XX:+UseG1GC",
+  "-XX:MaxGCPauseMillis=20",
+];
+
 interface KafkaOptions {
   readonly classPath: string;
   readonly port: number;
@@ -238,6 +246,7 @@ interface KafkaOptions {
   readonly directory: string;
   /** More lines of `server.properties`. */
   readonly properties?: Readonly<Record<string, string>>;
+  readonly jvmFlags?: readonly string[];
 }
 
 /**
@@ -293,10 +302,7 @@ export async function startApacheKafka(
   const log = `${directory}/server.log`;
   return new ManagedProcess([
     "java",
-    "-Xmx1g",
-    "-Xms1g",
-    "-XX:+UseG1GC",
-    "-XX:MaxGCPauseMillis=20",
+    ...options.jvmFlags ?? SERVER_JVM,
     LOG_LEVEL,
     "-cp",
     classPath,

@@ -169,8 +169,9 @@ export function withFakeJobs(process: FakeProcess): Process {
 
 /** The row of the command table that a command line runs. */
 export function commandOf(line: string): CommandEntry {
-  return ALL_COMMANDS.filter(({ name }) => `${line} `.startsWith(`${name} `))
-    .sort((a, b) => b.name.length - a.name.length)[0];
+  return ALL_COMMANDS.filter(({ name }) =>
+    line.startsWith(name) && (line[name.length] ?? " ") === " "
+  ).sort((a, b) => b.name.length - a.name.length)[0];
 }
 
 function watchingWrites(host: Host, beforeWrite: () => Promise<void>): Host {
