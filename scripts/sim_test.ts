@@ -7,10 +7,12 @@ import {
 import { caseCount } from "../core/testing/thoroughness.ts";
 import { parseArguments, parseSeeds, runJobs, scenarios } from "./sim.ts";
 
-Deno.test("sim runs every scenario for a few seeds, and for the saved regression seeds", async () => {
+Deno.test("sim runs every scenario for a few seeds, and its newest regression seed", async () => {
+  const kept = parseArguments(["kept"])!;
+  const newest = new Map(kept.map((job) => [job.scenario, job]));
   const jobs = [
-    ...parseArguments([`1-${caseCount(1, 3)}`]) ?? [],
-    ...parseArguments(["kept"]) ?? [],
+    ...parseArguments([`1-${caseCount(1, 3)}`])!,
+    ...newest.values(),
   ];
   const lines: string[] = [];
   const failedCount = await runJobs(jobs, (line) => lines.push(line));

@@ -41,20 +41,6 @@ check_global_install() {
   smoke "$work/prefix/bin/kq"
   expect "the installation leaves only the package" kq "$(ls "$work/prefix/lib/node_modules")"
 }
-# library_project TOOL…: enters a project that has the packed library, TypeScript, Jest, esbuild and the tools.
-library_project() {
-  packed
-  mkdir "$work/program"
-  cd "$work/program"
-  echo '{ "name": "program", "private": true }' >package.json
-  quietly npm install --no-audit --prefer-offline "$package" typescript@5.9.3 @types/node@20.19.25 jest@29.7.0 esbuild@0.28.2 "$@"
-}
-# library_checks PART…: of scripts/packaging/library/check.
-library_checks() {
-  for part; do
-    expect "$part on Node $(node --version)" "" "$(quietly "$root/scripts/packaging/library/check" "$package" "$part")"
-  done
-}
 # unpack_image: the two tags of $package become $work/bundle and $work/bundle-root.
 unpack_image() {
   version=$(basename "$package" | sed -E 's/^kq-(.*)-[^-]*$/\1/')
