@@ -13,7 +13,7 @@ import {
   parseReassignments,
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
-import { movingReplicas } from "../../core/tools/reassignment/replica_directories.ts";
+import { movesToCancel } from "../../core/tools/reassignment/replica_directories.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   actionOf,
@@ -151,15 +151,18 @@ const ACTIONS = {
       replicas: number[] | null;
       wanted: number[];
     })[] = JSON.parse(output);
+    if (rows.some(({ state }) => state === "unknown")) return ExitCode.FAILED;
     await context.out.line("Status of partition reassignment:");
     for (const row of inOrder(rows)) {
       await context.out.line(
         ["missing", "elsewhere"].includes(row.state)
           ? `There is no active reassignment of partition ${
             partitionKey(row)
-          }, but replica set is ${
-            row.replicas ?? ""
-          } rather than ${row.wanted}.`
+          }, but ${
+            row.replicas?.join() === row.wanted.join()
+              ? "its log directories differ from the plan"
+              : `replica set is ${row.replicas ?? ""} rather than ${row.wanted}`
+          }.`
           : `Reassignment of partition ${partitionKey(row)} is ${
             row.state === "done" ? "completed" : "still in progress"
           }.`,
@@ -173,11 +176,10 @@ const ACTIONS = {
 
   async cancel(context, admin, flags) {
     const plan = await planOf(context, flags);
-    const moving = new Set(
-      (await admin.listPartitionReassignments()).map(partitionKey),
-    );
+    const reassignments = await admin.listPartitionReassignments();
+    const moving = new Set(reassignments.map(partitionKey));
     const active = plan.filter((each) => moving.has(partitionKey(each)));
-    const moves = await movingReplicas(admin, plan);
+    const moves = await movesToCancel(admin, plan, reassignments);
     const isIdle = active.length + moves.length === 0;
     const { code } = await callKq(context, flags, [
       "reassign",
@@ -197,11 +199,11 @@ const ACTIONS = {
         "None of the specified partition moves are active.",
       );
     }
-    for (const move of moves) {
+    for (const move of moves.filter(({ problem }) => problem === null)) {
       await context.out.line(
         `Successfully cancelled the move of ${
           partitionKey(move)
-        } on broker ${move.brokerId}; it stays in ${move.path}`,
+        } on broker ${move.brokerId}; it stays in ${move.currentPath}`,
       );
     }
     await printClearing(context, admin, flags, plan);

@@ -1,6 +1,6 @@
 // kq reassign cancel
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -18,11 +18,11 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import { originOf } from "../../core/tools/reassignment/checks.ts";
 import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
+import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import {
-  parseReassignments,
-  type Reassignment,
-} from "../../core/tools/reassignment/reassignment_file.ts";
-import { movingReplicas } from "../../core/tools/reassignment/replica_directories.ts";
+  movesToCancel,
+  type ReplicaLocation,
+} from "../../core/tools/reassignment/replica_directories.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 
@@ -61,14 +61,26 @@ export default command({
       const moves = (await admin.listPartitionReassignments()).filter((move) =>
         wanted === null || wanted.has(partitionKey(move))
       );
+      const found = await movesToCancel(admin, plan ?? [], moves);
+      const replicas = found.filter(({ problem }) => problem === null);
+      const unknown = found.filter(({ problem }) => problem !== null).map((
+        each,
+      ) => ({
+        name: partitionKey(each),
+        error: new Error(
+          `${each.problem}; a move may resume, so cancel again when it is back`,
+        ),
+      }));
       if (flags["dry-run"]) {
-        if (moves.length > 0) await requireAlterCluster(admin);
-        return noteDryRun(
+        const names = new Set([...moves, ...replicas].map(partitionKey));
+        if (names.size > 0) await requireAlterCluster(admin);
+        noteDryRun(
           context,
           `cancel the reassignment of ${
-            moves.map(partitionKey).join(", ") || "no partition"
+            [...names].join(", ") || "no partition"
           }`,
         );
+        return reportItems(context, unknown);
       }
       const results = moves.length === 0
         ? []
@@ -79,8 +91,8 @@ export default command({
             replicas: null,
           })),
         );
-      const returned = await keepDirectories(admin, plan ?? []);
-      if (moves.length + returned === 0) {
+      const returned = await keepDirectories(context, admin, replicas);
+      if (moves.length + found.length === 0) {
         context.note("none of these partitions is being reassigned");
       }
       await printRows(context.out, flags.output, {
@@ -101,24 +113,28 @@ export default command({
       }
       return reportItems(
         context,
-        results.map((result) => ({
+        [...results, ...returned].map((result) => ({
           name: partitionKey(result),
           error: result.error,
-        })),
+        })).concat(unknown),
       );
     });
   },
 });
 
-/** Cancels moves between log directories. @returns The number of moves. */
+/** Cancels moves between log directories, by moving each replica to its current one. */
 async function keepDirectories(
+  context: CommandContext,
   admin: Admin,
-  plan: readonly Reassignment[],
-): Promise<number> {
-  const present = await movingReplicas(admin, plan);
-  if (present.length === 0) return 0;
-  // Moving a replica to its current directory cancels the move.
-  const results = await admin.alterReplicaLogDirs(present);
-  for (const { error } of results) if (error !== null) throw error;
-  return present.length;
+  replicas: readonly ReplicaLocation[],
+): ReturnType<Admin["alterReplicaLogDirs"]> {
+  const results = await admin.alterReplicaLogDirs(
+    replicas.map((each) => ({ ...each, path: each.currentPath! })),
+  );
+  for (const each of results.filter(({ error }) => error === null)) {
+    context.note(
+      `${partitionKey(each)} stays in ${each.path} on broker ${each.brokerId}`,
+    );
+  }
+  return results;
 }

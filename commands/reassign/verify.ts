@@ -10,6 +10,7 @@ import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { assignedReplicas } from "../../core/tools/reassignment/arrival.ts";
 import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import { misplacedPartitions } from "../../core/tools/reassignment/replica_directories.ts";
@@ -44,13 +45,7 @@ export default command({
       const moving = new Set(
         (await admin.listPartitionReassignments()).map(partitionKey),
       );
-      const topics = await admin.describeTopics([
-        ...new Set(plan.map(({ topic }) => topic)),
-      ]);
-      const placed = new Map(
-        topics.flatMap(({ partitions }) => partitions)
-          .map((each) => [partitionKey(each), each.replicas]),
-      );
+      const placed = await assignedReplicas(admin, plan);
       const misplaced = await misplacedPartitions(admin, plan);
       const rows = plan.map((item) => {
         const { topic, partition, replicas } = item;
@@ -60,7 +55,7 @@ export default command({
           : now === null
           ? "missing"
           : now.join() === replicas.join()
-          ? misplaced.get(partitionKey(item)) ?? "done"
+          ? misplaced.get(partitionKey(item))?.state ?? "done"
           : "elsewhere";
         return { topic, partition, state, replicas: now, wanted: replicas };
       });
@@ -77,7 +72,13 @@ export default command({
       const others = rows.filter(({ state }) =>
         state === "missing" || state === "elsewhere"
       );
+      const unknown = rows.find(({ state }) => state === "unknown");
+      if (unknown !== undefined) {
+        const key = partitionKey(unknown);
+        context.fail(`${key}: ${misplaced.get(key)!.problem}`);
+      }
       if (isMoving) return ExitCode.REFUSED;
+      if (unknown !== undefined) return ExitCode.FAILED;
       if (others.length === 0) return ExitCode.DONE;
       const what = others[0].replicas?.join() === others[0].wanted.join()
         ? "log directories"

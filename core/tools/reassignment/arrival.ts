@@ -1,29 +1,37 @@
 // Checks that finished reassignments have put the partitions where the plan wanted them.
 
 import type { Admin } from "../../client/admin.ts";
-import { partitionKey } from "../../client/metadata.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { type Clock, sleep } from "../../platform/host/host.ts";
-import type { WantedMove } from "./start.ts";
+import type { Reassignment } from "./reassignment_file.ts";
 
 /** The broker that describes the topics may be this far behind the controller. */
 const METADATA_LAG_MAX_MS = 5000;
 const RETRY_MS = 250;
 
+/** The replicas of these partitions' topics, by partition key. */
+export async function assignedReplicas(
+  admin: Pick<Admin, "describeTopics">,
+  wanted: readonly TopicPartition[],
+): Promise<Map<string, readonly number[]>> {
+  const topics = await admin.describeTopics([
+    ...new Set(wanted.map(({ topic }) => topic)),
+  ]);
+  return new Map(
+    topics.flatMap(({ partitions }) => partitions)
+      .map((each) => [partitionKey(each), each.replicas]),
+  );
+}
+
 /** An error for each partition whose reassignment was canceled or replaced, by partition key. */
 export async function notArrived(
   admin: Pick<Admin, "describeTopics">,
   clock: Clock,
-  moves: readonly Pick<WantedMove, "topic" | "partition" | "replicas">[],
+  moves: readonly Pick<Reassignment, "topic" | "partition" | "replicas">[],
 ): Promise<Map<string, Error>> {
   const deadlineMs = clock.monotonicMs() + METADATA_LAG_MAX_MS;
   for (let open = moves; open.length > 0;) {
-    const topics = await admin.describeTopics([
-      ...new Set(open.map(({ topic }) => topic)),
-    ]);
-    const placed = new Map(
-      topics.flatMap(({ partitions }) => partitions)
-        .map((each) => [partitionKey(each), each.replicas]),
-    );
+    const placed = await assignedReplicas(admin, open);
     open = open.filter((move) =>
       placed.get(partitionKey(move))?.join() !== move.replicas.join()
     );

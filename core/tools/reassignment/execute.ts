@@ -12,6 +12,7 @@ import { partitionKey } from "../../client/metadata.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { errorField, reportItems } from "../admin/connect.ts";
 import { ReassignmentStart, throttledOf, type WantedMove } from "./start.ts";
+import { AbandonedMoves } from "./abandoned_moves.ts";
 import { notArrived } from "./arrival.ts";
 import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
 import { lookAtMoves } from "./poll.ts";
@@ -100,8 +101,8 @@ export async function runMoves(
     await begin(wanted);
     if (errors.size < wanted.length) {
       context.note(
-        "the reassignment continues in the background: kq reassign status " +
-          "shows the progress",
+        "the reassignment continues in the background: " +
+          `${followUps(wanted, options).status} shows the progress`,
       );
       if (start.hasOwnThrottles) context.note(throttleStays(options));
     }
@@ -177,7 +178,7 @@ export async function checkedPlan(
 interface Following {
   readonly wanted: readonly WantedMove[];
   readonly options: MoveRunOptions;
-  readonly errors: ReadonlyMap<string, Error>;
+  readonly errors: Map<string, Error>;
   readonly start: ReassignmentStart;
   readonly begin: (moves: readonly WantedMove[]) => Promise<void>;
 }
@@ -194,6 +195,7 @@ async function follow(
   const waiting = [...wanted];
   const atOnce = options.concurrency ?? wanted.length;
   const totals = new MoveTotals(wanted.length);
+  const abandoned = new AbandonedMoves();
   const line = new ProgressLine(context);
   const stop = Promise.withResolvers<void>();
   const end = () => stop.resolve();
@@ -210,6 +212,7 @@ async function follow(
           await begin(next);
           waiting.splice(0, next.length);
         }
+        start.forget(errors);
         const unplaced = await start.placeReplicas();
         const look = await lookAtMoves(
           admin,
@@ -221,6 +224,12 @@ async function follow(
           admin,
           wanted.filter((move) => !errors.has(partitionKey(move))),
         );
+        const pending = new Set([...waiting, ...look.moving].map(partitionKey));
+        const failures = abandoned.observe(
+          [...misplaced].filter(([key]) => !pending.has(key)),
+          clock.monotonicMs(),
+        );
+        for (const [key, error] of failures) errors.set(key, error);
         const openCount = waiting.length +
           Math.max(movingCount, misplaced.size);
         const moves = progressOf(look, earlier);
@@ -243,12 +252,12 @@ async function follow(
     interrupted.removeEventListener("abort", end);
     line.end();
   }
+  const { status, cancel } = followUps(wanted, options);
   throw new ExitError(
     ExitCode.INTERRUPTED,
     (waiting.length === 0
-      ? "the reassignment continues without this command: kq reassign status " +
-        `shows the progress, ${options.again} waits for it again, kq ` +
-        "reassign cancel --all cancels it"
+      ? `the reassignment continues without this command: ${status} ` +
+        `shows the progress, ${options.again} waits for it again, ${cancel} cancels it`
       : `${waiting.length} of ${wanted.length} partitions have not started: ` +
         `${options.again} continues`) +
       (start.hasOwnThrottles ? `; ${throttleStays(options)}` : ""),
@@ -271,6 +280,19 @@ async function electPreferred(
     each.leader !== (preferred.get(partitionKey(each)) ?? each.leader)
   );
   if (others.length > 0) await admin.electLeaders("preferred", others);
+}
+
+/** The commands that show and cancel a plan; those without a file ignore log directories. */
+function followUps(
+  plan: readonly Reassignment[],
+  { again }: MoveRunOptions,
+): { status: string; cancel: string } {
+  return plan.some((each) => directoriesOf(each).length > 0)
+    ? {
+      status: again.replace("execute", "verify"),
+      cancel: again.replace("execute", "cancel"),
+    }
+    : { status: "kq reassign status", cancel: "kq reassign cancel --all" };
 }
 
 function throttleStays({ again }: MoveRunOptions): string {

@@ -2,8 +2,13 @@
 // in them.
 
 import type { Admin } from "../../client/admin.ts";
-import type { ReplicaDirectory } from "../../client/admin/types.ts";
+import type {
+  PartitionReassignment,
+  ReplicaDirectory,
+} from "../../client/admin/types.ts";
 import { partitionKey } from "../../client/metadata.ts";
+import { assignedReplicas } from "./arrival.ts";
+import { originOf } from "./checks.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 
 export function directoriesOf(
@@ -15,54 +20,99 @@ export function directoriesOf(
   });
 }
 
-/** Partitions with replicas that are not in the plan's log directories, and whether these are being moved. */
+/** A replica with the plan's log directory in `path`, and what its broker reports. */
+export interface ReplicaLocation extends ReplicaDirectory {
+  readonly currentPath: string | null;
+  /** The target of a move in progress. */
+  readonly futurePath: string | null;
+  /** Why the broker's report may lack either of them. */
+  readonly problem: string | null;
+}
+
+async function locateReplicas(
+  admin: Admin,
+  wanted: readonly ReplicaDirectory[],
+): Promise<ReplicaLocation[]> {
+  if (wanted.length === 0) return [];
+  const byBroker = Map.groupBy(wanted, ({ brokerId }) => brokerId);
+  const brokers = await admin.describeLogDirs({
+    brokers: [...byBroker.keys()],
+    partitions: wanted,
+  });
+  return brokers.flatMap(({ brokerId, directories, error }) => {
+    const current = new Map<string, string>();
+    const future = new Map<string, string>();
+    for (const { path, replicas } of directories) {
+      for (const each of replicas) {
+        (each.isFuture ? future : current).set(partitionKey(each), path);
+      }
+    }
+    return byBroker.get(brokerId)!.map((each) => {
+      const currentPath = current.get(partitionKey(each)) ?? null;
+      const futurePath = future.get(partitionKey(each)) ?? null;
+      const offline = directories.find(({ path, error }) =>
+        error !== null && (currentPath === null || path === each.path)
+      );
+      const problem = error !== null
+        ? `cannot describe the log directories of broker ${brokerId}: ${error.message}`
+        : offline !== undefined
+        ? `${offline.path} of broker ${brokerId} is offline`
+        : null;
+      return { ...each, currentPath, futurePath, problem };
+    });
+  });
+}
+
+/** A partition has the first of these states that one of its replicas has. */
+const STATES = ["moving", "unknown", "elsewhere"] as const;
+
+/** A replica that is not known to be in the plan's log directory. */
+export interface Misplacement extends ReplicaLocation {
+  readonly state: typeof STATES[number];
+}
+
+/** Partitions with replicas that are not in the plan's log directories, by `partitionKey`. */
 export async function misplacedPartitions(
   admin: Admin,
   plan: readonly Reassignment[],
-): Promise<Map<string, "moving" | "elsewhere">> {
-  const wanted = plan.flatMap(directoriesOf);
-  if (wanted.length === 0) return new Map();
-  const brokers = await admin.describeLogDirs({ partitions: wanted });
-  const found = new Map(
-    brokers.flatMap(({ brokerId, directories }) =>
-      directories.flatMap(({ path, replicas }) =>
-        replicas.map((replica) =>
-          [
-            `${brokerId} ${path} ${partitionKey(replica)}`,
-            replica.isFuture ? "moving" as const : "there" as const,
-          ] as const
-        )
-      )
-    ),
-  );
-  const misplaced = new Map<string, "moving" | "elsewhere">();
-  for (const each of wanted) {
-    const key = partitionKey(each);
-    const state = found.get(`${each.brokerId} ${each.path} ${key}`) ??
-      "elsewhere";
-    if (state === "there" || misplaced.get(key) === "moving") continue;
-    misplaced.set(key, state);
+): Promise<Map<string, Misplacement>> {
+  const misplaced = new Map<string, Misplacement>();
+  for (const each of await locateReplicas(admin, plan.flatMap(directoriesOf))) {
+    if (each.currentPath === each.path) continue;
+    const state = each.futurePath === each.path
+      ? "moving"
+      : each.currentPath === null && each.problem !== null
+      ? "unknown"
+      : "elsewhere";
+    const other = misplaced.get(partitionKey(each));
+    if (other && STATES.indexOf(other.state) <= STATES.indexOf(state)) continue;
+    misplaced.set(partitionKey(each), { ...each, state });
   }
   return misplaced;
 }
 
-/** The plan's replicas that are being moved to another log directory, each with its current one. */
-export async function movingReplicas(
+/**
+ * The plan's replicas that are being moved to another log directory, and those for which
+ * a `problem` hides that. Replicas that `reassignments` are adding are left out, because
+ * a cancellation deletes them.
+ */
+export async function movesToCancel(
   admin: Admin,
   plan: readonly Reassignment[],
-): Promise<ReplicaDirectory[]> {
-  const keyOf = (each: ReplicaDirectory) =>
-    `${each.brokerId} ${partitionKey(each)}`;
-  const wanted = new Set(plan.flatMap(directoriesOf).map(keyOf));
-  if (wanted.size === 0) return [];
-  const brokers = await admin.describeLogDirs({ partitions: plan });
-  const replicas = brokers.flatMap(({ brokerId, directories }) =>
-    directories.flatMap(({ path, replicas }) =>
-      replicas.map((replica) => ({ ...replica, brokerId, path }))
-    )
+  reassignments: readonly PartitionReassignment[],
+): Promise<ReplicaLocation[]> {
+  const wanted = plan.flatMap(directoriesOf);
+  if (wanted.length === 0) return [];
+  const assigned = await assignedReplicas(admin, wanted);
+  for (const each of reassignments) {
+    assigned.set(partitionKey(each), originOf(each));
+  }
+  // A topic that the user may not describe can still have moves.
+  const staying = wanted.filter((each) =>
+    assigned.get(partitionKey(each))?.includes(each.brokerId) ?? true
   );
-  const moving = wanted.intersection(
-    new Set(replicas.filter(({ isFuture }) => isFuture).map(keyOf)),
+  return (await locateReplicas(admin, staying)).filter((each) =>
+    each.problem !== null ||
+    (each.currentPath !== null && each.futurePath !== null)
   );
-  return replicas.filter((each) => !each.isFuture && moving.has(keyOf(each)));
 }

@@ -79,6 +79,13 @@ export class ReassignmentStart {
     return await this.#admin.alterPartitionReassignments(moves);
   }
 
+  /** Stops requesting log directories for the partitions that have failed. */
+  forget(failed: ReadonlyMap<string, Error>): void {
+    this.#directories = this.#directories.filter((each) =>
+      !failed.has(partitionKey(each))
+    );
+  }
+
   /** Requests the plan's log directories from brokers, until they have the replicas. */
   async placeReplicas(): Promise<number> {
     if (this.#directories.length === 0) return 0;

@@ -1,0 +1,138 @@
+// Moves between log directories that are canceled, fail, or lose their broker.
+
+import { equal, match } from "node:assert/strict";
+import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../core/testing/fixtures/broker_world.ts";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+import { ALL_COMMANDS } from "../../core/testing/scenarios/commands/terminal.ts";
+
+await loadLazyModules();
+
+const PLAN = "/tmp/plan.json";
+const SCRIPT = `kafka-reassign-partitions.sh --reassignment-json-file ${PLAN}`;
+
+interface Scene {
+  readonly world: BrokerWorld;
+  /** Runs a command, checks its exit code, and returns its output. */
+  kq(exitCode: number, line: string, stdin?: string): Promise<string>;
+  wait(ms: number): Promise<void>;
+}
+
+/** The plan moves t-0 from /data/a on broker `from` to /data/b on broker 2, which takes about a minute. */
+function withPlan(
+  from: number,
+  test: (scene: Scene) => Promise<void>,
+): Promise<void> {
+  return withBrokers(2, async (world) => {
+    const { host, disk } = world.zk;
+    const kq: Scene["kq"] = async (wanted, line, stdin) => {
+      const { exitCode, stdout, stderr } = await runCommand(
+        [...line.split(" "), "--bootstrap-server", "b1:9092"],
+        { host, stdin, table: ALL_COMMANDS },
+      );
+      equal(exitCode, wanted, `${line}: ${stderr}`);
+      return stdout + stderr;
+    };
+    await world.createTopic("t", [from]);
+    await kq(0, "produce t", `${"x".repeat(500_000)}\n`.repeat(8));
+    const partitions = [{
+      topic: "t",
+      partition: 0,
+      replicas: [2],
+      log_dirs: ["/data/b"],
+    }];
+    disk.writeFile(PLAN, encodeUtf8(JSON.stringify({ partitions })));
+    await test({ world, kq, wait: (ms) => sleep(host.clock, ms) });
+  }, {
+    overridesOf: () => ({
+      "log.dirs": "/data/a,/data/b",
+      "replica.alter.log.dirs.io.max.bytes.per.second": 60_000,
+    }),
+  });
+}
+
+Deno.test("cancel and verify fail while the broker of a move is offline", () =>
+  withPlan(2, async ({ world, kq, wait }) => {
+    match(
+      await kq(0, `reassign execute ${PLAN} --detach`),
+      /kq reassign verify/,
+    );
+    match(await kq(0, `reassign cancel ${PLAN} --dry-run`), /of t-0/);
+    world.kill(2);
+    await wait(10_000);
+    for (
+      const line of [
+        `reassign cancel ${PLAN}`,
+        `reassign cancel ${PLAN} --dry-run`,
+        `reassign verify ${PLAN}`,
+        `${SCRIPT} --cancel`,
+        `${SCRIPT} --verify`,
+      ]
+    ) {
+      match(await kq(1, line), /t-0: cannot describe .* of broker 2/);
+    }
+    await world.start(2);
+    await wait(1000);
+    match(await kq(0, `reassign cancel ${PLAN}`), /t-0 stays in \/data\/a/);
+    match(await kq(0, `${SCRIPT} --verify`), /its log directories differ/);
+  }));
+
+Deno.test("cancel does not need the broker of a replica that was being added", () =>
+  withPlan(1, async ({ world, kq, wait }) => {
+    await kq(0, `reassign execute ${PLAN} --detach --throttle 10KB/s`);
+    world.kill(2);
+    await wait(10_000);
+    await kq(3, `reassign verify ${PLAN}`);
+    await kq(0, `reassign cancel ${PLAN}`);
+    await wait(1000);
+    match(await kq(0, `reassign cancel ${PLAN}`), /none of these/);
+    await world.start(2);
+  }));
+
+for (
+  const [name, from, line] of [
+    ["its move is canceled", 2, `reassign cancel ${PLAN}`],
+    ["its reassignment is canceled", 1, `reassign cancel ${PLAN}`],
+    ["the topic is deleted", 2, "topic delete t --yes"],
+  ] as const
+) {
+  Deno.test(`execute with log directories fails if ${name}`, () =>
+    withPlan(from, async ({ kq, wait }) => {
+      const ended = kq(1, `reassign execute ${PLAN} --throttle 10KB/s`);
+      await wait(15_000);
+      await kq(0, line);
+      match(await ended, /t-0: broker 2 is not moving it to \/data\/b/);
+    }));
+}
+
+Deno.test("execute and cancel fail if the target directory goes offline", () =>
+  withPlan(2, async ({ world, kq, wait }) => {
+    const ended = kq(1, `reassign execute ${PLAN}`);
+    await wait(5000);
+    world.broker(2).broker.logDirs.directories[1].state.fail(new Error("EIO"));
+    const cause = /t-0: \/data\/b of broker 2 is offline/;
+    match(await ended, cause);
+    match(await kq(1, `reassign cancel ${PLAN}`), cause);
+  }));
+
+Deno.test("execute waits for a broker that restarts, but not forever", () =>
+  withPlan(2, async ({ world, kq, wait }) => {
+    const first = kq(1, `reassign execute ${PLAN}`);
+    await wait(5000);
+    world.kill(2);
+    match(await first, /t-0: cannot describe .* of broker 2/);
+    await world.start(2);
+    await wait(1000);
+    const second = kq(0, `reassign execute ${PLAN}`);
+    await wait(5000);
+    world.kill(2);
+    await wait(60_000);
+    await world.start(2);
+    await second;
+    await kq(0, `reassign verify ${PLAN}`);
+  }));
