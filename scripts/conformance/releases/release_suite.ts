@@ -45,8 +45,14 @@ export async function runReleases(options: {
   const cells: ReleaseCell[] = [];
   const asked = (Deno.env.get("KQ_RELEASES")?.split(",")) ??
     (options.isQuick ? SHORT_RUN : releases.map(({ name }) => name));
-  for (const release of releases) {
-    if (!asked.includes(release.name)) continue;
+  for (const name of asked) {
+    const release = releases.find((each) => each.name === name);
+    if (release === undefined) {
+      const names = releases.map((each) => each.name).join(", ");
+      throw new Error(
+        `KQ_RELEASES: unknown release ${name}; choose from ${names}`,
+      );
+    }
     options.progress(`== kq on ${release.name}`);
     const work = `${options.work}/${release.name}`;
     await Deno.mkdir(work, { recursive: true });
