@@ -13,7 +13,10 @@ import {
   parseReassignments,
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
-import { movesToCancel } from "../../core/tools/reassignment/replica_directories.ts";
+import {
+  directoriesOf,
+  movesToCancel,
+} from "../../core/tools/reassignment/replica_directories.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import {
   actionOf,
@@ -151,9 +154,10 @@ const ACTIONS = {
       replicas: number[] | null;
       wanted: number[];
     })[] = JSON.parse(output);
-    if (rows.some(({ state }) => state === "unknown")) return ExitCode.FAILED;
+    // kq reassign verify has printed the error for the others.
+    const known = rows.filter(({ state }) => state !== "unknown");
     await context.out.line("Status of partition reassignment:");
-    for (const row of inOrder(rows)) {
+    for (const row of inOrder(known)) {
       await context.out.line(
         ["missing", "elsewhere"].includes(row.state)
           ? `There is no active reassignment of partition ${
@@ -169,6 +173,7 @@ const ACTIONS = {
       );
     }
     await context.out.line("");
+    if (known.length < rows.length) return ExitCode.FAILED;
     if (!rows.some(({ state }) => state === "moving")) {
       await printClearing(context, admin, flags, rows);
     }
@@ -179,7 +184,11 @@ const ACTIONS = {
     const reassignments = await admin.listPartitionReassignments();
     const moving = new Set(reassignments.map(partitionKey));
     const active = plan.filter((each) => moving.has(partitionKey(each)));
-    const moves = await movesToCancel(admin, plan, reassignments);
+    const moves = await movesToCancel(
+      admin,
+      plan.flatMap(directoriesOf),
+      reassignments,
+    );
     const isIdle = active.length + moves.length === 0;
     const { code } = await callKq(context, flags, [
       "reassign",
@@ -250,7 +259,9 @@ async function assignmentOf(
       { brokerId, directories },
     ) =>
       directories.flatMap(({ path, replicas }) =>
-        replicas.map((each) => [`${brokerId} ${partitionKey(each)}`, path])
+        replicas.filter(({ isFuture }) => !isFuture).map((
+          each,
+        ) => [`${brokerId} ${partitionKey(each)}`, path])
       )
     ),
   );

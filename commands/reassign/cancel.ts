@@ -10,6 +10,7 @@ import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import type { ReplicaDirectory } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   errorField,
@@ -20,6 +21,7 @@ import { originOf } from "../../core/tools/reassignment/checks.ts";
 import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import {
+  directoriesOf,
   movesToCancel,
   type ReplicaLocation,
 } from "../../core/tools/reassignment/replica_directories.ts";
@@ -30,7 +32,8 @@ export default command({
   details: "Cancels reassignments: partitions return to their original " +
     "replicas, and the new\n" +
     "replicas are deleted. Reassignments that have already completed are not " +
-    "undone.\nMoves between a broker's log directories need FILE, and a running broker.",
+    "undone.\nMoves between a broker's log directories are canceled too. With --all, that covers\n" +
+    "only online brokers and directories; with FILE, an offline one is an error.",
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -61,14 +64,26 @@ export default command({
       const moves = (await admin.listPartitionReassignments()).filter((move) =>
         wanted === null || wanted.has(partitionKey(move))
       );
-      const found = await movesToCancel(admin, plan ?? [], moves);
+      // This comes first, because a broker that hangs delays the rest.
+      const results = moves.length === 0 || flags["dry-run"]
+        ? []
+        : await admin.alterPartitionReassignments(
+          moves.map(({ topic, partition }) => ({
+            topic,
+            partition,
+            replicas: null,
+          })),
+        );
+      const targets = plan?.flatMap(directoriesOf) ??
+        await futureReplicas(context, admin);
+      const found = await movesToCancel(admin, targets, moves);
       const replicas = found.filter(({ problem }) => problem === null);
       const unknown = found.filter(({ problem }) => problem !== null).map((
         each,
       ) => ({
         name: partitionKey(each),
         error: new Error(
-          `${each.problem}; a move may resume, so cancel again when it is back`,
+          `${each.problem}; a move may resume, so fix that and cancel again`,
         ),
       }));
       if (flags["dry-run"]) {
@@ -82,15 +97,6 @@ export default command({
         );
         return reportItems(context, unknown);
       }
-      const results = moves.length === 0
-        ? []
-        : await admin.alterPartitionReassignments(
-          moves.map(({ topic, partition }) => ({
-            topic,
-            partition,
-            replicas: null,
-          })),
-        );
       const returned = await keepDirectories(context, admin, replicas);
       if (moves.length + found.length === 0) {
         context.note("none of these partitions is being reassigned");
@@ -121,6 +127,27 @@ export default command({
     });
   },
 });
+
+/** The targets of all moves between log directories on the brokers that respond. */
+async function futureReplicas(
+  context: CommandContext,
+  admin: Admin,
+): Promise<ReplicaDirectory[]> {
+  return (await admin.describeLogDirs()).flatMap(
+    ({ brokerId, directories, error }) => {
+      if (error !== null) {
+        context.note(
+          `warning: broker ${brokerId} may continue moves between its log directories: ${error.message}`,
+        );
+      }
+      return directories.flatMap(({ path, replicas }) =>
+        replicas.filter(({ isFuture }) => isFuture).map((
+          { topic, partition },
+        ) => ({ topic, partition, brokerId, path }))
+      );
+    },
+  );
+}
 
 /** Cancels moves between log directories, by moving each replica to its current one. */
 async function keepDirectories(

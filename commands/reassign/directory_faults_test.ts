@@ -16,6 +16,12 @@ await loadLazyModules();
 const PLAN = "/tmp/plan.json";
 const SCRIPT = `kafka-reassign-partitions.sh --reassignment-json-file ${PLAN}`;
 
+function planTo(path: string): string {
+  return JSON.stringify({
+    partitions: [{ topic: "t", partition: 0, replicas: [2], log_dirs: [path] }],
+  });
+}
+
 interface Scene {
   readonly world: BrokerWorld;
   /** Runs a command, checks its exit code, and returns its output. */
@@ -40,13 +46,7 @@ function withPlan(
     };
     await world.createTopic("t", [from]);
     await kq(0, "produce t", `${"x".repeat(500_000)}\n`.repeat(8));
-    const partitions = [{
-      topic: "t",
-      partition: 0,
-      replicas: [2],
-      log_dirs: ["/data/b"],
-    }];
-    disk.writeFile(PLAN, encodeUtf8(JSON.stringify({ partitions })));
+    disk.writeFile(PLAN, encodeUtf8(planTo("/data/b")));
     await test({ world, kq, wait: (ms) => sleep(host.clock, ms) });
   }, {
     overridesOf: () => ({
@@ -76,6 +76,7 @@ Deno.test("cancel and verify fail while the broker of a move is offline", () =>
     ) {
       match(await kq(1, line), /t-0: cannot describe .* of broker 2/);
     }
+    match(await kq(4, `reassign execute ${PLAN}`), /broker 2 is offline/);
     await world.start(2);
     await wait(1000);
     match(await kq(0, `reassign cancel ${PLAN}`), /t-0 stays in \/data\/a/);
@@ -97,6 +98,7 @@ Deno.test("cancel does not need the broker of a replica that was being added", (
 for (
   const [name, from, line] of [
     ["its move is canceled", 2, `reassign cancel ${PLAN}`],
+    ["all moves are canceled", 2, "reassign cancel --all"],
     ["its reassignment is canceled", 1, `reassign cancel ${PLAN}`],
     ["the topic is deleted", 2, "topic delete t --yes"],
   ] as const
@@ -135,4 +137,34 @@ Deno.test("execute waits for a broker that restarts, but not forever", () =>
     await world.start(2);
     await second;
     await kq(0, `reassign verify ${PLAN}`);
+  }));
+
+Deno.test("execute --detach fails if the broker does not accept the move", () =>
+  withPlan(2, async ({ world, kq }) => {
+    world.broker(2).broker.logDirs.directories[0].state.fail(new Error("EIO"));
+    for (
+      const line of [`reassign execute ${PLAN} --detach`, `${SCRIPT} --execute`]
+    ) {
+      match(await kq(1, line), /t-0: broker 2 did not accept .*STORAGE_ERROR/);
+    }
+  }));
+
+Deno.test("verify fails for a replica that is leaving the plan's directory", () =>
+  withPlan(2, async ({ kq }) => {
+    await kq(0, "reassign verify -", planTo("/data/a"));
+    await kq(0, `reassign execute ${PLAN} --detach`);
+    match(await kq(1, "reassign verify -", planTo("/data/a")), /elsewhere/);
+    await kq(0, "reassign execute -", planTo("/data/a"));
+  }));
+
+Deno.test("the script's rollback plan names the source of a move in progress", () =>
+  withPlan(2, async ({ kq }) => {
+    match(
+      await kq(0, `${SCRIPT} --execute --throttle 2000`),
+      /--throttle does not limit/,
+    );
+    match(
+      await kq(0, `${SCRIPT} --execute --additional`),
+      /"log_dirs":\["\/data\/a"\]/,
+    );
   }));

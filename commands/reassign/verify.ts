@@ -20,7 +20,8 @@ export default command({
     "assigns. Exits with 0 if\n" +
     "all do, with 3 while some are in progress, and otherwise with 1. " +
     "Removes the throttles\n" +
-    "of completed reassignments, as kafka-reassign-partitions does.",
+    "of completed reassignments, as kafka-reassign-partitions does. Log directories are\n" +
+    "checked too; the state is unknown if such a directory or its broker is offline.",
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -72,13 +73,12 @@ export default command({
       const others = rows.filter(({ state }) =>
         state === "missing" || state === "elsewhere"
       );
-      const unknown = rows.find(({ state }) => state === "unknown");
-      if (unknown !== undefined) {
-        const key = partitionKey(unknown);
+      const unknown = rows.filter(({ state }) => state === "unknown");
+      for (const key of unknown.map(partitionKey)) {
         context.fail(`${key}: ${misplaced.get(key)!.problem}`);
       }
       if (isMoving) return ExitCode.REFUSED;
-      if (unknown !== undefined) return ExitCode.FAILED;
+      if (unknown.length > 0) return ExitCode.FAILED;
       if (others.length === 0) return ExitCode.DONE;
       const what = others[0].replicas?.join() === others[0].wanted.join()
         ? "log directories"

@@ -3,7 +3,7 @@
 
 import type { Misplacement } from "./replica_directories.ts";
 
-/** How long each state may last. A broker that restarts resumes its moves. */
+/** How long each state may last. A move resumes after a restart, or after its disk has stalled. */
 const LIMIT_MS = { moving: Infinity, unknown: 300_000, elsewhere: 10_000 };
 
 export class AbandonedMoves {
@@ -26,9 +26,9 @@ export class AbandonedMoves {
       this.#seen.set(key, { state, sinceMs });
       if (nowMs - sinceMs < LIMIT_MS[state]) continue;
       const message = problem !== null
-        ? `${problem}; run the command again when it is back`
+        ? `${problem}; fix that and run the command again`
         : `broker ${brokerId} is not moving it to ${path}: the move was ` +
-          "canceled or has failed; see the broker's log";
+          "canceled, its topic was deleted, or it failed (see the broker's log)";
       errors.set(key, new Error(message));
     }
     return errors;

@@ -129,7 +129,11 @@ function missingDirectory(
     if (path === null) continue;
     const id = replicas[place];
     const broker = brokers.find(({ brokerId }) => brokerId === id);
-    const found = broker?.directories.find((each) => each.path === path);
+    if (broker === undefined) return `broker ${id} is offline`;
+    if (broker.error !== null) {
+      return `cannot describe the log directories of broker ${id}: ${broker.error.message}`;
+    }
+    const found = broker.directories.find((each) => each.path === path);
     if (found === undefined) return `broker ${id} has no log directory ${path}`;
     if (found.error !== null) return `${path} of broker ${id} is offline`;
   }

@@ -81,6 +81,12 @@ export async function runMoves(
       .filter(({ targets }) => targets.length > 0);
     const warning = await tooSlowThrottle(admin, moves, bytesPerSecond);
     if (warning !== null) context.note(warning);
+    if (hasDirectories(plan)) {
+      context.note(
+        "warning: --throttle does not limit moves within a broker: set " +
+          "replica.alter.log.dirs.io.max.bytes.per.second for those",
+      );
+    }
   }
   if (options.isDryRun) {
     await requireAlterCluster(admin);
@@ -99,10 +105,11 @@ export async function runMoves(
   };
   if (options.isDetached) {
     await begin(wanted);
+    for (const [key, error] of start.unaccepted()) errors.set(key, error);
     if (errors.size < wanted.length) {
       context.note(
         "the reassignment continues in the background: " +
-          `${followUps(wanted, options).status} shows the progress`,
+          `${statusCommand(wanted, options)} shows the progress`,
       );
       if (start.hasOwnThrottles) context.note(throttleStays(options));
     }
@@ -145,11 +152,10 @@ export async function checkedPlan(
   options: CheckOptions,
 ): Promise<WantedMove[]> {
   const names = [...new Set(plan.map(({ topic }) => topic))];
-  const hasDirectories = plan.some((each) => directoriesOf(each).length > 0);
   const [topics, moving, logDirs] = await Promise.all([
     admin.describeTopics(names),
     admin.listPartitionReassignments(),
-    hasDirectories ? admin.describeLogDirs() : null,
+    hasDirectories(plan) ? admin.describeLogDirs() : null,
   ]);
   const known = topics.filter(({ error }) => error === null);
   const { liveBrokers, minInSync } = await replicaFacts(
@@ -252,12 +258,13 @@ async function follow(
     interrupted.removeEventListener("abort", end);
     line.end();
   }
-  const { status, cancel } = followUps(wanted, options);
+  const status = statusCommand(wanted, options);
   throw new ExitError(
     ExitCode.INTERRUPTED,
     (waiting.length === 0
       ? `the reassignment continues without this command: ${status} ` +
-        `shows the progress, ${options.again} waits for it again, ${cancel} cancels it`
+        `shows the progress, ${options.again} waits for it again, kq ` +
+        "reassign cancel --all cancels it"
       : `${waiting.length} of ${wanted.length} partitions have not started: ` +
         `${options.again} continues`) +
       (start.hasOwnThrottles ? `; ${throttleStays(options)}` : ""),
@@ -282,17 +289,18 @@ async function electPreferred(
   if (others.length > 0) await admin.electLeaders("preferred", others);
 }
 
-/** The commands that show and cancel a plan; those without a file ignore log directories. */
-function followUps(
+function hasDirectories(plan: readonly Reassignment[]): boolean {
+  return plan.some((each) => directoriesOf(each).length > 0);
+}
+
+/** The command that shows a plan's progress; `kq reassign status` ignores log directories. */
+function statusCommand(
   plan: readonly Reassignment[],
   { again }: MoveRunOptions,
-): { status: string; cancel: string } {
-  return plan.some((each) => directoriesOf(each).length > 0)
-    ? {
-      status: again.replace("execute", "verify"),
-      cancel: again.replace("execute", "cancel"),
-    }
-    : { status: "kq reassign status", cancel: "kq reassign cancel --all" };
+): string {
+  return hasDirectories(plan)
+    ? again.replace("execute", "verify")
+    : "kq reassign status";
 }
 
 function throttleStays({ again }: MoveRunOptions): string {

@@ -78,10 +78,10 @@ export async function misplacedPartitions(
 ): Promise<Map<string, Misplacement>> {
   const misplaced = new Map<string, Misplacement>();
   for (const each of await locateReplicas(admin, plan.flatMap(directoriesOf))) {
-    if (each.currentPath === each.path) continue;
+    if (each.currentPath === each.path && each.futurePath === null) continue;
     const state = each.futurePath === each.path
       ? "moving"
-      : each.currentPath === null && each.problem !== null
+      : each.problem !== null
       ? "unknown"
       : "elsewhere";
     const other = misplaced.get(partitionKey(each));
@@ -92,16 +92,15 @@ export async function misplacedPartitions(
 }
 
 /**
- * The plan's replicas that are being moved to another log directory, and those for which
+ * The `wanted` replicas that are being moved to another log directory, and those for which
  * a `problem` hides that. Replicas that `reassignments` are adding are left out, because
  * a cancellation deletes them.
  */
 export async function movesToCancel(
   admin: Admin,
-  plan: readonly Reassignment[],
+  wanted: readonly ReplicaDirectory[],
   reassignments: readonly PartitionReassignment[],
 ): Promise<ReplicaLocation[]> {
-  const wanted = plan.flatMap(directoriesOf);
   if (wanted.length === 0) return [];
   const assigned = await assignedReplicas(admin, wanted);
   for (const each of reassignments) {

@@ -2,9 +2,12 @@
 // supports that, and into the log directories that the plan specifies.
 
 import type { CommandContext } from "../cli/command.ts";
+import { exitCodeOf } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
+import { errorText } from "../admin/connect.ts";
 import type { Admin } from "../../client/admin.ts";
 import type { ReplicaDirectory } from "../../client/admin/types.ts";
-import { isUnsupported } from "../../client/client_error.ts";
+import { isUnsupported, mayPass } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { setThrottles, type ThrottledMove } from "./throttle.ts";
@@ -33,7 +36,8 @@ export class ReassignmentStart {
   readonly #bytesPerSecond: number | null;
   /** Throttles that only this command, or `kq reassign verify`, removes. */
   hasOwnThrottles = false;
-  #directories: ReplicaDirectory[] = [];
+  /** The requests to repeat, each with its last error. */
+  #directories: (ReplicaDirectory & { readonly error?: Error | null })[] = [];
 
   constructor(
     context: CommandContext,
@@ -90,13 +94,39 @@ export class ReassignmentStart {
   async placeReplicas(): Promise<number> {
     if (this.#directories.length === 0) return 0;
     const results = await this.#admin.alterReplicaLogDirs(this.#directories);
-    this.#directories = results.filter(({ error }) => {
-      const isEarly = error instanceof KafkaError &&
-        (error.errorName === "REPLICA_NOT_AVAILABLE" ||
-          error.errorName === "UNKNOWN_TOPIC_OR_PARTITION" || error.retriable);
-      if (error !== null && !isEarly) throw error;
-      return isEarly;
-    });
+    for (const { error, ...replica } of results) {
+      if (error === null || isRemembered(error) || mayPass(error)) continue;
+      throw new ExitError(
+        exitCodeOf(error),
+        `${partitionKey(replica)}: ${rejectionText(replica, error)}`,
+      );
+    }
+    this.#directories = results.filter(({ error }) => error !== null);
     return this.#directories.length;
   }
+
+  /** The log directories that no broker has accepted yet, as errors by `partitionKey`. */
+  *unaccepted(): Iterable<[string, Error]> {
+    for (const { error, ...replica } of this.#directories) {
+      if (!error || isRemembered(error)) continue;
+      const text = `${rejectionText(replica, error)}; run the command again`;
+      yield [partitionKey(replica), new Error(text)];
+    }
+  }
+}
+
+/** Whether the broker lacks the replica so far, and will create it in the requested directory. */
+function isRemembered(error: Error): boolean {
+  return error instanceof KafkaError &&
+    (error.errorName === "REPLICA_NOT_AVAILABLE" ||
+      error.errorName === "UNKNOWN_TOPIC_OR_PARTITION");
+}
+
+function rejectionText(
+  { brokerId, path }: ReplicaDirectory,
+  error: Error,
+): string {
+  return `broker ${brokerId} did not accept the move to ${path}: ${
+    errorText(error)
+  }`;
 }
