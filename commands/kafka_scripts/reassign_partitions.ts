@@ -114,18 +114,20 @@ const ACTIONS = {
     const planned = new Set(plan.map(partitionKey));
     const current = (await assignmentOf(admin, plan.map(({ topic }) => topic)))
       .filter((each) => planned.has(partitionKey(each)));
-    const { code } = await callKq(context, flags, [
+    const { code, output } = await callKq(context, flags, [
       "reassign",
       "execute",
       "--detach",
       ...passOn(flags, "reassignment-json-file", "throttle", "additional"),
     ]);
-    if (code !== ExitCode.DONE) return code;
+    // With output, a part of the plan may have started, and needs the rollback plan.
+    if (code !== ExitCode.DONE && output === "") return code;
     await out.line(
       `Current partition replica assignment\n\n${
         jsonOf(current)
       }\n\nSave this to use as the --reassignment-json-file option during rollback`,
     );
+    if (code !== ExitCode.DONE) return code;
     if (flags.throttle !== undefined) {
       await out.line(
         "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.",

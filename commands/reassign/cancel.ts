@@ -10,7 +10,7 @@ import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import type { ReplicaDirectory } from "../../core/client/admin/types.ts";
+import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   errorField,
@@ -19,7 +19,10 @@ import {
 } from "../../core/tools/admin/connect.ts";
 import { originOf } from "../../core/tools/reassignment/checks.ts";
 import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
-import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
+import {
+  parseReassignments,
+  type Reassignment,
+} from "../../core/tools/reassignment/reassignment_file.ts";
 import {
   directoriesOf,
   movesToCancel,
@@ -64,29 +67,8 @@ export default command({
       const moves = (await admin.listPartitionReassignments()).filter((move) =>
         wanted === null || wanted.has(partitionKey(move))
       );
-      // This comes first, because a broker that hangs delays the rest.
-      const results = moves.length === 0 || flags["dry-run"]
-        ? []
-        : await admin.alterPartitionReassignments(
-          moves.map(({ topic, partition }) => ({
-            topic,
-            partition,
-            replicas: null,
-          })),
-        );
-      const targets = plan?.flatMap(directoriesOf) ??
-        await futureReplicas(context, admin);
-      const found = await movesToCancel(admin, targets, moves);
-      const replicas = found.filter(({ problem }) => problem === null);
-      const unknown = found.filter(({ problem }) => problem !== null).map((
-        each,
-      ) => ({
-        name: partitionKey(each),
-        error: new Error(
-          `${each.problem}; a move may resume, so fix that and cancel again`,
-        ),
-      }));
       if (flags["dry-run"]) {
+        const { replicas, unknown } = await directoryMoves(admin, plan, moves);
         const names = new Set([...moves, ...replicas].map(partitionKey));
         if (names.size > 0) await requireAlterCluster(admin);
         noteDryRun(
@@ -97,10 +79,24 @@ export default command({
         );
         return reportItems(context, unknown);
       }
-      const returned = await keepDirectories(context, admin, replicas);
-      if (moves.length + found.length === 0) {
-        context.note("none of these partitions is being reassigned");
+      const results = moves.length === 0
+        ? []
+        : await admin.alterPartitionReassignments(
+          moves.map(({ topic, partition }) => ({
+            topic,
+            partition,
+            replicas: null,
+          })),
+        );
+      if (!flags["preserve-throttles"] && moves.length > 0) {
+        await clearThrottles(
+          admin,
+          moves.filter((_, index) => results[index].error === null),
+        );
       }
+      // These come last, because a broker that hangs delays them.
+      const { replicas, unknown } = await directoryMoves(admin, plan, moves);
+      const returned = await keepDirectories(context, admin, replicas);
       await printRows(context.out, flags.output, {
         columns: ["topic", "partition", "replicas"].map((field) => ({ field })),
         nameField: "topic",
@@ -111,42 +107,58 @@ export default command({
           ...errorField(results[index].error),
         })),
       });
-      if (!flags["preserve-throttles"] && moves.length > 0) {
-        await clearThrottles(
-          admin,
-          moves.filter((_, index) => results[index].error === null),
-        );
+      const items = [...results, ...returned].map((result) => ({
+        name: partitionKey(result),
+        error: result.error,
+      })).concat(unknown);
+      if (items.length === 0) {
+        context.note("none of these partitions is being reassigned");
       }
-      return reportItems(
-        context,
-        [...results, ...returned].map((result) => ({
-          name: partitionKey(result),
-          error: result.error,
-        })).concat(unknown),
-      );
+      return reportItems(context, items);
     });
   },
 });
 
-/** The targets of all moves between log directories on the brokers that respond. */
-async function futureReplicas(
-  context: CommandContext,
+interface DirectoryMoves {
+  readonly replicas: readonly ReplicaLocation[];
+  /** The partitions and brokers that may have more. */
+  readonly unknown: readonly { name: string; error: Error }[];
+}
+
+/** The plan's moves between log directories; without a plan, those of all online brokers. */
+async function directoryMoves(
   admin: Admin,
-): Promise<ReplicaDirectory[]> {
-  return (await admin.describeLogDirs()).flatMap(
-    ({ brokerId, directories, error }) => {
-      if (error !== null) {
-        context.note(
-          `warning: broker ${brokerId} may continue moves between its log directories: ${error.message}`,
-        );
-      }
-      return directories.flatMap(({ path, replicas }) =>
-        replicas.filter(({ isFuture }) => isFuture).map((
-          { topic, partition },
-        ) => ({ topic, partition, brokerId, path }))
-      );
-    },
-  );
+  plan: readonly Reassignment[] | null,
+  reassignments: readonly PartitionReassignment[],
+): Promise<DirectoryMoves> {
+  const brokers = plan === null ? await admin.describeLogDirs() : [];
+  const targets = plan?.flatMap(directoriesOf) ??
+    brokers.flatMap(({ brokerId, directories }) =>
+      directories.flatMap(({ path, replicas }) =>
+        replicas.filter(({ isFuture }) => isFuture).map((each) => ({
+          ...each,
+          brokerId,
+          path,
+        }))
+      )
+    );
+  const found = await movesToCancel(admin, targets, reassignments);
+  const failure = (name: string, problem?: string | null) =>
+    !problem ? [] : [{
+      name,
+      error: new Error(
+        `${problem}; a move between log directories may continue, so fix that and cancel again`,
+      ),
+    }];
+  return {
+    replicas: found.filter(({ problem }) => problem === null),
+    unknown: [
+      ...brokers.flatMap(({ brokerId, error }) =>
+        failure(`broker ${brokerId}`, error?.message)
+      ),
+      ...found.flatMap((each) => failure(partitionKey(each), each.problem)),
+    ],
+  };
 }
 
 /** Cancels moves between log directories, by moving each replica to its current one. */

@@ -64,6 +64,7 @@ Deno.test("cancel and verify fail while the broker of a move is offline", () =>
     );
     match(await kq(0, `reassign cancel ${PLAN} --dry-run`), /of t-0/);
     world.kill(2);
+    match(await kq(1, "reassign cancel --all"), /broker 2: .* may continue/);
     await wait(10_000);
     for (
       const line of [
@@ -147,6 +148,15 @@ Deno.test("execute --detach fails if the broker does not accept the move", () =>
     ) {
       match(await kq(1, line), /t-0: broker 2 did not accept .*STORAGE_ERROR/);
     }
+    match(await kq(1, `${SCRIPT} --execute`), /during rollback/);
+    const partitions = [{
+      topic: "t",
+      partition: 0,
+      replicas: [2, 1],
+      log_dirs: ["/data/b", "any"],
+    }];
+    await kq(1, "reassign execute - --detach", JSON.stringify({ partitions }));
+    match(await kq(0, "reassign status"), /no reassignments in progress/);
   }));
 
 Deno.test("verify fails for a replica that is leaving the plan's directory", () =>

@@ -81,7 +81,10 @@ export async function runMoves(
       .filter(({ targets }) => targets.length > 0);
     const warning = await tooSlowThrottle(admin, moves, bytesPerSecond);
     if (warning !== null) context.note(warning);
-    if (hasDirectories(plan)) {
+    const mayMoveWithin = wanted.some((move) =>
+      directoriesOf(move).some(({ brokerId }) => move.before.includes(brokerId))
+    );
+    if (mayMoveWithin) {
       context.note(
         "warning: --throttle does not limit moves within a broker: set " +
           "replica.alter.log.dirs.io.max.bytes.per.second for those",
@@ -101,11 +104,12 @@ export async function runMoves(
   const start = new ReassignmentStart(context, admin, bytesPerSecond);
   const errors = new Map<string, Error>();
   const begin = async (moves: readonly WantedMove[]) => {
-    for (const [key, error] of await start.begin(moves)) errors.set(key, error);
+    for (const [key, error] of await start.begin(moves, options.isDetached)) {
+      errors.set(key, error);
+    }
   };
   if (options.isDetached) {
     await begin(wanted);
-    for (const [key, error] of start.unaccepted()) errors.set(key, error);
     if (errors.size < wanted.length) {
       context.note(
         "the reassignment continues in the background: " +
@@ -235,7 +239,10 @@ async function follow(
           [...misplaced].filter(([key]) => !pending.has(key)),
           clock.monotonicMs(),
         );
-        for (const [key, error] of failures) errors.set(key, error);
+        const causes = new Map(start.unaccepted());
+        for (const [key, error] of failures) {
+          errors.set(key, causes.get(key) ?? error);
+        }
         const openCount = waiting.length +
           Math.max(movingCount, misplaced.size);
         const moves = progressOf(look, earlier);

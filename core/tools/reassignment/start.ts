@@ -49,17 +49,24 @@ export class ReassignmentStart {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** @returns The errors of rejected partitions, by `partitionKey`. */
-  async begin(moves: readonly WantedMove[]): Promise<Map<string, Error>> {
+  /**
+   * @param isDetached No request will be repeated, so a partition starts only if its log
+   * directories were accepted.
+   * @returns The errors of rejected partitions, by `partitionKey`.
+   */
+  async begin(
+    moves: readonly WantedMove[],
+    isDetached: boolean = false,
+  ): Promise<Map<string, Error>> {
     this.#directories.push(...moves.flatMap(directoriesOf));
     // Brokers remember the log directories for replicas that they do not have yet.
     await this.placeReplicas();
-    const results = await this.#alter(moves);
-    return new Map(
-      results.flatMap((result) =>
-        result.error === null ? [] : [[partitionKey(result), result.error]]
-      ),
-    );
+    const errors = new Map(isDetached ? this.unaccepted() : []);
+    const accepted = moves.filter((move) => !errors.has(partitionKey(move)));
+    for (const result of await this.#alter(accepted)) {
+      if (result.error !== null) errors.set(partitionKey(result), result.error);
+    }
+    return errors;
   }
 
   async #alter(moves: readonly WantedMove[]) {
