@@ -1,7 +1,7 @@
 // A session of zkCli on kq's coordinator and on Apache ZooKeeper: see
 // scripts/conformance/zkcli.
 
-import { pollUntil } from "../../core/testing/wait_until.ts";
+import { waitUntil } from "../../core/testing/wait_until.ts";
 import {
   DEFAULT_SETTINGS,
   type ServerKind,
@@ -44,7 +44,13 @@ const COMMANDS: readonly string[] = [
   `create /secret s ${BOB}:cdrwa`,
   "get /secret",
   "getAcl /secret",
-  "setAcl /app world:anyone:nonsense",
+  // This removes all permissions, so it gets a znode of its own.
+  "create /locked x",
+  "setAcl /locked world:anyone:nonsense",
+  "get -w /locked",
+  "ls -w /locked",
+  "getAllChildrenNumber /locked",
+  "create /locked/child x",
   "setAcl /secret world:anyone:cdrwa",
   "addauth digest bob:secret",
   "get /secret",
@@ -75,13 +81,14 @@ const COMMANDS: readonly string[] = [
   "listquota /app",
   "create /app/counted 12345",
   "listquota /app",
-  "setquota -N 2 -B 3 /app/deep",
-  "listquota /app/deep",
-  "create /app/deep/over x",
+  "setquota -N 2 /app/deep",
   "delquota -n /app",
   "listquota /app",
   "delquota /app",
   "listquota /app",
+  "setquota -N 2 /app/deep",
+  "create /app/deep/over x",
+  "listquota /app/deep",
   "delete /app",
   "delete -v 9 /app/counted",
   "delete /app/counted",
@@ -96,8 +103,26 @@ const COMMANDS: readonly string[] = [
   "create nopath x",
   "history_of_nothing",
   "version",
-  "quit",
 ];
+
+/** What the commands must cause. Two sessions that fail in the same way prove nothing. */
+const REQUIRED_OUTPUT: readonly string[] = [
+  "type:NodeDataChanged path:/app",
+  "type:NodeChildrenChanged path:/app",
+  "type:NodeDeleted path:/app/live",
+  "type:NodeCreated path:/app/deep/deeper",
+  "Output quota for /app count=10",
+  "Output stat for /app/deep count=3",
+  "[locked, secret, zookeeper]",
+];
+
+/**
+ * Follows each command, because there is no prompt without a terminal. `sync` completes on
+ * the thread that prints watch events, after them. The others mark the end of each stream.
+ */
+const BARRIER = "sync /\nprintwatches\nls /marker\n";
+const STDOUT_END = "Sync is OK\nprintwatches is on\n";
+const STDERR_END = "Node does not exist: /marker\n";
 
 async function session(
   port: number,
@@ -126,25 +151,27 @@ async function session(
     ) output[name] += text;
   });
   const blocks: string[] = [];
-  for (const [index, command] of COMMANDS.entries()) {
-    // Without a terminal there is no prompt, so the error for a missing znode marks the
-    // position.
-    const marker = `/marker-${index}`;
-    const typed = command === "quit" ? command : `${command}\nls ${marker}`;
-    await writer.write(new TextEncoder().encode(`${typed}\n`));
-    await pollUntil(
-      () => command === "quit" || output.stderr.includes(marker),
+  const type = (text: string) => writer.write(new TextEncoder().encode(text));
+  // The first block is the greeting, which two threads print.
+  for (const command of ["version", ...COMMANDS]) {
+    await type(`${command}\n${BARRIER}`);
+    await waitUntil(
+      () =>
+        output.stdout.endsWith(STDOUT_END) &&
+        output.stderr.endsWith(STDERR_END),
+      () => `zkCli did not complete "${command}": ${JSON.stringify(output)}`,
       { timeoutMs: START_TIMEOUT_MS, intervalMs: 10 },
     );
-    // Watch output comes from another thread.
-    await new Promise((done) => setTimeout(done, 100));
-    blocks.push(`${output.stdout}\n--\n${output.stderr}`);
+    const stdout = output.stdout.slice(0, -STDOUT_END.length);
+    const stderr = output.stderr.slice(0, -STDERR_END.length);
+    blocks.push(`${stdout}\n--\n${stderr}`);
     output.stdout = output.stderr = "";
   }
+  // The JVM exits without waiting for watch events, so this output is not compared.
+  await type("quit\n");
   await child.status;
   await Promise.all(drains);
-  blocks.push(`${output.stdout}\n--\n${output.stderr}`);
-  return blocks.map((text) => withoutChance(text, port));
+  return blocks.slice(1).map((text) => withoutChance(text, port));
 }
 
 /** Removes what differs from run to run; watch events arrive in any order. */
@@ -158,10 +185,7 @@ function withoutChance(text: string, port: number): string {
   const isEvent = (line: string) =>
     /^WATCHER::|^WatchedEvent/.test(line.replace(/^\[zk\] ?/, ""));
   return [
-    ...lines.filter((line) =>
-      !isEvent(line) && line !== "" && line !== "[zk]" &&
-      !line.includes("/marker-")
-    ),
+    ...lines.filter((line) => !isEvent(line) && line !== "" && line !== "[zk]"),
     ...lines.filter(isEvent).map((line) => line.replace(/^\[zk\] ?/, ""))
       .sort(),
   ].join("\n");
@@ -211,11 +235,13 @@ async function main(): Promise<number> {
     console.log(`FAIL ${command}\n== ZooKeeper\n${theirs[index]}`);
     console.log(`== kq\n${ours[index]}`);
   }
-  const size = theirs.join("\n").split("\n").length;
-  console.log(`${size} lines printed by ZooKeeper's session`);
-  console.log(
-    `${COMMANDS.length - failed} passed, ${failed} failed, 0 skipped`,
-  );
+  for (const text of REQUIRED_OUTPUT) {
+    if (ours.some((block) => block.includes(text))) continue;
+    failed++;
+    console.log(`FAIL the session did not print "${text}"`);
+  }
+  const passed = COMMANDS.length + REQUIRED_OUTPUT.length - failed;
+  console.log(`${passed} passed, ${failed} failed, 0 skipped`);
   return failed === 0 ? 0 : 1;
 }
 
