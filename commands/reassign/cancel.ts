@@ -18,7 +18,7 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { originOf } from "../../core/tools/reassignment/checks.ts";
-import { clearThrottles } from "../../core/tools/reassignment/throttle.ts";
+import { tryClearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import {
   parseReassignments,
   type Reassignment,
@@ -88,12 +88,12 @@ export default command({
             replicas: null,
           })),
         );
-      if (!flags["preserve-throttles"] && moves.length > 0) {
-        await clearThrottles(
+      const uncleared = flags["preserve-throttles"] || moves.length === 0
+        ? []
+        : await tryClearThrottles(
           admin,
           moves.filter((_, index) => results[index].error === null),
         );
-      }
       // These come last, because a broker that hangs delays them.
       const { replicas, unknown } = await directoryMoves(admin, plan, moves);
       const returned = await keepDirectories(context, admin, replicas);
@@ -110,7 +110,7 @@ export default command({
       const items = [...results, ...returned].map((result) => ({
         name: partitionKey(result),
         error: result.error,
-      })).concat(unknown);
+      })).concat(unknown, uncleared);
       if (items.length === 0) {
         context.note("none of these partitions is being reassigned");
       }

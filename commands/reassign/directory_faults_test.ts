@@ -178,3 +178,23 @@ Deno.test("the script's rollback plan names the source of a move in progress", (
       /"log_dirs":\["\/data\/a"\]/,
     );
   }));
+
+Deno.test("cancel completes its other steps if it cannot remove the throttles", () =>
+  withPlan(1, async ({ world, kq }) => {
+    const plan = JSON.stringify({
+      partitions: [{
+        topic: "t",
+        partition: 0,
+        replicas: [1, 2],
+        log_dirs: ["/data/b", "any"],
+      }],
+    });
+    await kq(0, "topic alter t -c leader.replication.throttled.replicas=0:1");
+    await kq(0, "reassign execute - --detach --throttle 10KB/s", plan);
+    world.kill(2);
+    const output = await kq(1, "reassign cancel -", plan);
+    match(output, /cannot remove the replication throttles/);
+    match(output, /t-0 stays in \/data\/a on broker 1/);
+    match(output, /^t +0 +1$/m);
+    await world.start(2);
+  }));

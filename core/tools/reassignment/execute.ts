@@ -17,7 +17,7 @@ import { notArrived } from "./arrival.ts";
 import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
 import { lookAtMoves } from "./poll.ts";
 import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
-import { clearThrottles, throttleFlag } from "./throttle.ts";
+import { throttleFlag, tryClearThrottles } from "./throttle.ts";
 import { ProgressLine } from "./progress_line.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 import { directoriesOf, misplacedPartitions } from "./replica_directories.ts";
@@ -126,8 +126,10 @@ export async function runMoves(
     );
     for (const [key, error] of left) errors.set(key, error);
     await electPreferred(admin, wanted);
-    if (start.hasOwnThrottles) await clearThrottles(admin, wanted);
   }
+  const uncleared = start.hasOwnThrottles && !options.isDetached
+    ? await tryClearThrottles(admin, wanted)
+    : [];
   const items = wanted.map((move) => ({
     move,
     name: partitionKey(move),
@@ -146,7 +148,7 @@ export async function runMoves(
       ...errorField(error),
     })),
   });
-  return reportItems(context, items);
+  return reportItems(context, [...items, ...uncleared]);
 }
 
 /** Runs all checks before anything is changed. @throws {ExitError} */

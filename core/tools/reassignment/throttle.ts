@@ -16,6 +16,7 @@ import {
   ConfigResourceType,
   ConfigSource,
 } from "../../client/admin/types.ts";
+import { asError } from "../../client/client_error.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 
 /** Replicas by topic, and rates by broker. */
@@ -147,6 +148,23 @@ export async function clearThrottles(
         .map((name) => ({ name, operation: "delete" as const, value: null })),
     })).filter(({ changes }) => changes.length > 0),
   );
+}
+
+/** Like `clearThrottles`, but returns a failure for `reportItems`, so that the command can finish. */
+export async function tryClearThrottles(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+): Promise<{ name: string; error: Error }[]> {
+  try {
+    await clearThrottles(admin, partitions);
+    return [];
+  } catch (error) {
+    return [{
+      name: "cannot remove the replication throttles; check the " +
+        "*.replication.throttled.* settings of the topics and brokers",
+      error: asError(error),
+    }];
+  }
 }
 
 /** The throttled replicas, by topic: `P:B` each, or `*`. */
