@@ -156,7 +156,12 @@ Deno.test("while old segments are deleted, a slow reader skips ahead and everyth
       match(rejection, /out of range|OFFSET_OUT_OF_RANGE/i);
       strict.close();
 
-      await producer.send({ ...T0, value: "after all of it" });
+      // A future timestamp keeps the record from expiring before it is read.
+      await producer.send({
+        ...T0,
+        value: "after all of it",
+        timestampMs: Date.now() + 600_000,
+      });
       const { stdout } = await kq(
         broker,
         "consume t --from-beginning -n 1 -f %o:%v",
@@ -209,6 +214,7 @@ Deno.test("a broker killed during segment deletion restarts with a valid log sta
       let startBefore = 0;
       for (let round = 0; round < 3; round++) {
         const producer = createProducer(host, bootstrap(broker));
+        await producer.send({ ...T0, value: VALUE });
         const sending = sendUntil(producer, () => false).catch(() => 0);
         await sleep(host.clock, 500 + round * 40);
         [startBefore] = await ends(broker);
@@ -223,12 +229,14 @@ Deno.test("a broker killed during segment deletion restarts with a valid log sta
         ok(earliest >= startBefore, `${earliest} after ${startBefore}`);
         const read = () =>
           kq(broker, "consume t --from-beginning --until-end -f %o,");
-        let { stdout, exitCode } = await read();
+        let { stdout, stderr, exitCode } = await read();
         // Segments are still being deleted, and a read positioned in one fails, so retry.
         for (let i = 0; i < 20 && exitCode !== 0; i++) {
-          ({ stdout, exitCode } = await read());
+          ({ stdout, stderr, exitCode } = await read());
         }
+        equal(exitCode, 0, stderr);
         const offsets = stdout.split(",").slice(0, -1).map(Number);
+        ok(offsets.length > 0, `no records from ${earliest} to ${latest}`);
         deepEqual(
           offsets,
           Array.from({ length: latest - offsets[0] }, (_, i) => offsets[0] + i),

@@ -134,12 +134,10 @@ Deno.test("brokers on an ensemble form one cluster, and a broker that cannot joi
     const server = await startZnodeServer(denoHost(), {
       port: 0,
       directory: `${folder}/zk`,
-      tickMs: 200,
     });
     const on = (connect: string, id: number) =>
       [
         `zookeeper.connect=${connect}`,
-        "zookeeper.session.timeout.ms=1500",
         `broker.id=${id}`,
       ].flatMap((override) => ["--override", override]);
     const connect = `${server.connect}/kafka`;
@@ -167,6 +165,9 @@ Deno.test("brokers on an ensemble form one cluster, and a broker that cannot joi
     );
     const again = [
       ...on(connect, 1),
+      // This also limits the wait for the other broker's session to expire.
+      ...["--override", "zookeeper.session.timeout.ms=1500"],
+      ...["--override", "zookeeper.connection.timeout.ms=60000"],
       ...FREE,
       "--override",
       `log.dirs=${folder}/3`,
@@ -188,7 +189,6 @@ Deno.test("unsupported cluster setups are rejected with a one-line error", () =>
     const server = await startZnodeServer(denoHost(), {
       port: 0,
       directory: `${folder}/zk`,
-      tickMs: 200,
     });
     const on = (path: string) =>
       [`zookeeper.connect=${server.connect}${path}`, "broker.id=1"]

@@ -293,10 +293,12 @@ Deno.test("wait topic detects topic creation and deletion", () =>
     const late = await broker.kq("wait topic none --timeout 2s".split(" "));
     equal(late.exitCode, 5, late.stderr);
     const never = await broker.kq("wait topic none --for 2s".split(" "));
-    deepEqual([never.exitCode, never.stderr], [
-      5,
-      "kq wait topic: topic none does not exist, after 2 s\n",
-    ]);
+    equal(never.exitCode, 5, never.stderr);
+    // A response can take over 2 s. produce/waits_test.ts checks each reason in simulated time.
+    match(
+      never.stderr,
+      /^kq wait topic: (topic none does not exist|the cluster has not responded), after 2 s\n$/m,
+    );
   }));
 
 Deno.test("offset delete removes offsets that no member uses, after confirmation", () =>

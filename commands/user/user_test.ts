@@ -97,7 +97,6 @@ Deno.test("brokers of an ensemble authenticate to each other as a user created i
     const server = await startZnodeServer(denoHost(), {
       port: 0,
       directory: `${folder}/zk`,
-      tickMs: 200,
     });
     const connect = `${server.connect}/new/cluster`;
     const made = await runCommand(

@@ -13,7 +13,7 @@
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
-import { pause } from "../../core/testing/wait_until.ts";
+import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
 import { numberFlags } from "./flags.ts";
 
@@ -79,9 +79,7 @@ async function commitOnce(
     ...place,
     offset: ++sent[place.partition],
   }));
-  const results = await admin.alterGroupOffsets(group, offsets, {
-    timeoutMs: 1000,
-  });
+  const results = await admin.alterGroupOffsets(group, offsets);
   results.forEach(({ partition, error }, index) => {
     if (error !== null) return;
     acknowledged[partition] = offsets[index].offset;
@@ -141,6 +139,11 @@ try {
     const committing = Array.from(
       { length: LANE_COUNT },
       (_, lane) => commitUntilGone(committer, lane),
+    );
+    await waitUntil(
+      () => acknowledgedCount > before,
+      "an acknowledged commit",
+      { timeoutMs: 60_000, intervalMs: 10 },
     );
     await pause(random.between(100, 1500));
     await broker.end("SIGKILL");

@@ -215,12 +215,12 @@ async function check(isEnd: boolean): Promise<number> {
   return recordCount;
 }
 
-/** @returns Whether a cleaner run was in progress within a second. */
-function waitForRun(admin: Admin): Promise<boolean> {
+/** @returns Whether a cleaner run was in progress before the timeout. */
+function waitForRun(admin: Admin, timeoutMs: number): Promise<boolean> {
   return pollUntil(async () => {
     const described = await admin.describeCompaction(partitions);
     return described.some(({ value }) => value?.isRunning);
-  }, { timeoutMs: 1000, intervalMs: 2 });
+  }, { timeoutMs, intervalMs: 2 });
 }
 
 async function compactAll(): Promise<void> {
@@ -244,8 +244,11 @@ async function killAll(admin: Admin, isDone: () => boolean): Promise<void> {
     );
     const endMs = performance.now() + lifeMs;
     while (performance.now() < endMs && !isDone()) await pause(20);
-    if (isDone()) break;
-    if (await waitForRun(admin)) duringRunCount++;
+    // The first kill must be during a cleaner run, so it waits longer for one.
+    const isFirst = killCount === 0;
+    if (isDone() && !isFirst) break;
+    if (await waitForRun(admin, isFirst ? 60_000 : 1000)) duringRunCount++;
+    else if (isFirst) problems.push("no kill during a cleaner run");
     await broker.end("SIGKILL");
     killCount++;
     await broker.start();

@@ -85,7 +85,7 @@ async function recoverStrayLogs(site: Site, layout: Layout): Promise<void> {
     ),
   );
   await site.untilHealthy();
-  await rejects(site.kq("cluster health"));
+  await rejects(site.kq("cluster health"), /has set aside \d+ log/);
   await site.run(`cluster recover ${site.file(holder)} --yes`);
   await site.kq("wait topic lost --for 180s");
   site.topics.push("lost");

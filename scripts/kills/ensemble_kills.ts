@@ -11,6 +11,8 @@
 //
 // short: scripts/deno run -A scripts/kills/ensemble_kills.ts --seed 1 --rounds 8 --kq 3 --zookeeper 0
 
+import { askWord } from "../../core/ensemble/four_letter_client.ts";
+import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import {
@@ -79,7 +81,7 @@ if (flags.secure === 1) {
 }
 const load = new ZnodeLoad({
   ports: ensemble.ports,
-  random,
+  random: random.fork(),
   workerCount: flags.workers,
   pauseMs: flags.pause,
   timeoutMs: SESSION_TIMEOUT_MS,
@@ -98,14 +100,25 @@ async function noteLeader(): Promise<ServerProcess> {
   return leader;
 }
 
-function draw(): Deed {
-  const number = random.next();
-  if (number < 0.4) return "kill";
-  if (number < 0.55) return "wipe";
-  if (number < 0.7) return "tear";
-  if (number < 0.85) return "away";
-  return "hold";
+/** Draws in seeded order, and uses all of the choices before it repeats one. */
+function drawFrom<T>(choices: readonly T[]): () => T {
+  const left: T[] = [];
+  return () => {
+    if (left.length === 0) left.push(...choices);
+    return left.splice(random.below(left.length), 1)[0];
+  };
 }
+
+// Eight rounds have six of these and two isolated leaders, so every kind occurs.
+const drawDeed = drawFrom<Deed>([
+  "kill",
+  "kill",
+  "wipe",
+  "tear",
+  "away",
+  "hold",
+]);
+const drawIsQuiet = drawFrom([true, false]);
 
 /** Before a server loses its disk, a quorum must have the data that it will need. */
 async function restart(server: ServerProcess, deed: Deed): Promise<void> {
@@ -160,7 +173,7 @@ async function cutOff(leader: ServerProcess): Promise<void> {
   });
   await session.ready;
   // With no new changes in between, ZooKeeper sends TRUNC; otherwise a snapshot.
-  const isQuiet = random.chance(0.6);
+  const isQuiet = drawIsQuiet();
   if (isQuiet) await load.hush();
   await Promise.all(others.map((each) => each.end("SIGKILL")));
   const writes = Array.from(
@@ -191,7 +204,7 @@ async function runRound(round: number): Promise<void> {
   const server = isCut
     ? leader
     : ensemble.servers[round % ensemble.servers.length];
-  const deed = isCut ? "cut off" : draw();
+  const deed = isCut ? "cut off" : drawDeed();
   if (deed === "cut off") await cutOff(server);
   else if (deed === "hold") await hold(server);
   else await restart(server, deed);
@@ -243,14 +256,16 @@ function comparable(): ServerProcess[] {
 async function checkDigests(servers: readonly ServerProcess[]): Promise<void> {
   const digests = new Map<string, string>();
   for (const server of servers) {
-    const facts = await server.word("mntr") ?? "";
+    const address = { host: "127.0.0.1", port: server.clientPort };
+    const send = (word: string) => askWord(denoHost(), address, word, 60_000);
+    const facts = await send("mntr");
     const mismatches = /^zk_digest_mismatches_count\t(\d+)/m.exec(facts)?.[1];
     if (mismatches !== undefined && mismatches !== "0") {
       // kq repairs the mismatches that it counts. A snapshot that ZooKeeper sends during
       // writes does not have the digest that ZooKeeper records for it.
       console.log(`${server.name} has found ${mismatches} digests that differ`);
     }
-    for (const line of (await server.word("hash") ?? "").split("\n")) {
+    for (const line of (await send("hash")).split("\n")) {
       const [zxid, digest] = line.split(": ");
       if (digest === undefined) continue;
       const other = digests.get(zxid) ?? digest;

@@ -4,7 +4,7 @@
 // restart the records are read.
 //
 //   kept       every acknowledged record exists, at its offset
-//   aged       the same from the log start offset, which never moves back
+//   aged       the same from the log start offset, which advances and never moves back
 //   compacted  each key has its newest acknowledged record, or a later one
 //   passing-N  a created topic exists, with only its own records; a
 //              deleted one does not
@@ -17,10 +17,11 @@
 
 import { type Admin, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
+import { OffsetAt } from "../../core/client/list_offsets.ts";
 import { createProducer, type Producer } from "../../core/client/producer.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { SimRandom } from "../../core/testing/sim/random.ts";
-import { pause } from "../../core/testing/wait_until.ts";
+import { pause, waitUntil } from "../../core/testing/wait_until.ts";
 import { BrokerProcess } from "../harness/brokers/broker_process.ts";
 import { KqProcess } from "../harness/kq_process.ts";
 import { numberFlags } from "./flags.ts";
@@ -28,19 +29,21 @@ import { numberFlags } from "./flags.ts";
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
   rounds: 10,
-  /** The longest broker run between two kills, in milliseconds. */
+  /** The longest delay from a round's first acknowledgement to its kill, in milliseconds. */
   life: 1500,
 });
 const PARTITION_COUNT = 2;
 const PASSING_COUNT = 3;
 const KEY_COUNT = 40;
 const PADDING = "x".repeat(60);
+const WAIT = { timeoutMs: 120_000, intervalMs: 10 };
 const decoder = new TextDecoder();
 
 const random = new SimRandom(flags.seed);
 const host = denoHost();
 const work = await Deno.makeTempDir({ prefix: "kq-log-kills-" });
 const broker = new BrokerProcess(work, [
+  "log.initial.task.delay.ms=0",
   "log.retention.check.interval.ms=100",
   "log.segment.delete.delay.ms=100",
   "log.cleaner.backoff.ms=50",
@@ -96,8 +99,6 @@ function connect(): Admin {
   return createAdmin(host, {
     "bootstrap.servers": broker.address,
     "reconnect.backoff.max.ms": "100",
-    "default.api.timeout.ms": "2000",
-    "request.timeout.ms": "1500",
   });
 }
 
@@ -106,8 +107,6 @@ function producer(): Producer {
     "bootstrap.servers": broker.address,
     "linger.ms": "2",
     "batch.size": "2000",
-    "request.timeout.ms": "1000",
-    "delivery.timeout.ms": "2000",
     "reconnect.backoff.max.ms": "100",
   });
 }
@@ -219,7 +218,39 @@ async function readAll(
   return endsByName;
 }
 
-async function checkWritten(): Promise<void> {
+async function logStartOffset(
+  admin: Admin,
+  { topic, partition }: Written,
+): Promise<number> {
+  const [{ error, value }] = await admin.listOffsets([
+    { topic, partition, timestampMs: OffsetAt.earliest },
+  ]);
+  if (error !== null) throw error;
+  return value!.offset;
+}
+
+/**
+ * Waits until retention has deleted from `aged`, and the log start offsets that were last
+ * read are checkpointed. Until then, a kill may move them back.
+ */
+async function untilRetentionDeleted(): Promise<void> {
+  const path = `${work}/data/log-start-offset-checkpoint`;
+  for (const { topic, partition, startOffset } of WRITTEN) {
+    if (topic !== "aged") continue;
+    const entry = new RegExp(`^aged ${partition} (\\d+)$`, "m");
+    const least = Math.max(startOffset, 1);
+    await waitUntil(
+      async () => {
+        const text = await Deno.readTextFile(path).catch(() => "");
+        return Number(entry.exec(text)?.[1] ?? 0) >= least;
+      },
+      `aged-${partition} to checkpoint a log start offset of at least ${least}`,
+      WAIT,
+    );
+  }
+}
+
+async function checkWritten(admin: Admin): Promise<void> {
   const found = new Map(
     WRITTEN.map((written) => [written, new Map<number, number>()]),
   );
@@ -253,11 +284,14 @@ async function checkWritten(): Promise<void> {
         `${name} starts at ${first}, before ${written.startOffset}`,
       );
     }
-    written.startOffset = first;
+    // Retention can delete between two fetches, so the offset is queried after the read.
+    written.startOffset = topic === "aged"
+      ? await logStartOffset(admin, written)
+      : first;
     for (const [offset, number] of acknowledged) {
       const isThere = topic === "compacted"
         ? (newest.get(written)!.get(number % KEY_COUNT) ?? -1) >= offset
-        : offset < first || offsets.has(offset);
+        : offset < written.startOffset || offsets.has(offset);
       if (!isThere) problems.push(`${name}: ${offset} is lost`);
     }
   }
@@ -316,12 +350,19 @@ async function verify(args: readonly string[]): Promise<string[]> {
 
 async function liveAndDie(): Promise<void> {
   let isOver = false;
+  const before = acknowledgedCount;
   const [admin, to] = [connect(), producer()];
   const working = Promise.all([
     writeOn(to, () => isOver),
     ...passing.map((topic) => passOn(admin, to, topic, () => isOver)),
   ]);
+  await waitUntil(
+    () => acknowledgedCount > before,
+    "an acknowledged record",
+    WAIT,
+  );
   await pause(random.between(200, flags.life));
+  await untilRetentionDeleted();
   await broker.end("SIGKILL");
   isOver = true;
   admin.close();
@@ -351,7 +392,7 @@ try {
     }
     await broker.start();
     const admin = connect();
-    await checkWritten();
+    await checkWritten(admin);
     await checkPassing(admin);
     admin.close();
     console.log(

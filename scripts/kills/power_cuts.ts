@@ -175,7 +175,11 @@ console.log(`seed ${flags.seed}: ${flags.rounds} power cuts`);
 const cluster = await ReplicaCluster.start({
   directory: work,
   brokerCount: 3,
-  overrides: ["min.insync.replicas=2", "zookeeper.session.timeout.ms=3000"],
+  overrides: [
+    "min.insync.replicas=2",
+    "zookeeper.session.timeout.ms=3000",
+    "zookeeper.connection.timeout.ms=60000",
+  ],
   network: null,
   problem,
 });

@@ -115,6 +115,7 @@ const cluster = await ReplicaCluster.start({
     "default.replication.factor=3",
     "min.insync.replicas=2",
     `zookeeper.session.timeout.ms=${flags.session}`,
+    "zookeeper.connection.timeout.ms=60000",
     `broker.session.timeout.ms=${flags.session}`,
     `replica.lag.time.max.ms=${flags.lag}`,
     "offsets.topic.num.partitions=5",

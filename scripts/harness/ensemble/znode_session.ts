@@ -74,8 +74,8 @@ export class ZnodeSession {
   timeoutMs: number;
   /** The newest zxid seen in any response. */
   lastZxid = 0n;
-  /** When data last arrived from a server. */
-  heardMs = performance.now();
+  /** The send time of the last request that got a response. The session timeout started no earlier. */
+  renewedMs = performance.now();
   isExpired = false;
   connectCount = 0;
   /** The port of the last server that it was connected to. */
@@ -87,6 +87,10 @@ export class ZnodeSession {
   #xid = 0;
   #next: number;
   readonly #waiting: Waiting[] = [];
+  /** The send times of the requests and pings in flight, oldest first. */
+  readonly #sendTimesMs: number[] = [];
+  /** When data last arrived from a server. */
+  #heardMs = performance.now();
   #ready = Promise.withResolvers<void>();
   readonly #ended: Promise<void>;
   #ping: ReturnType<typeof setInterval> | undefined;
@@ -251,6 +255,7 @@ export class ZnodeSession {
     out.patchInt32(0, out.position - 4);
     const io = this.#io;
     if (io === null) return this.#drop();
+    this.#sendTimesMs.push(performance.now());
     writeAll(io, out.written()).catch(() => {
       if (this.#io === io) this.#drop();
     });
@@ -277,6 +282,7 @@ export class ZnodeSession {
     const { ports } = this.#options;
     const port = ports[this.#next++ % ports.length];
     const io = await Deno.connect({ hostname: "127.0.0.1", port });
+    const sentMs = performance.now();
     let isTimedOut = false;
     const timer = setTimeout(() => {
       isTimedOut = true;
@@ -312,7 +318,8 @@ export class ZnodeSession {
     this.#io = io;
     this.connectCount++;
     this.port = port;
-    this.heardMs = performance.now();
+    this.renewedMs = sentMs;
+    this.#heardMs = performance.now();
     this.#ping = setInterval(
       () => this.#keepAlive(),
       this.#options.pingMs ?? this.timeoutMs / 6,
@@ -337,7 +344,7 @@ export class ZnodeSession {
 
   #keepAlive(): void {
     const silentMaxMs = 2 * (this.#options.pingMs ?? this.timeoutMs / 6);
-    const isSilent = () => performance.now() - this.heardMs > silentMaxMs;
+    const isSilent = () => performance.now() - this.#heardMs > silentMaxMs;
     if (isSilent()) {
       // Unread data counts as contact, because this process may itself have been stalled.
       const io = this.#io;
@@ -357,11 +364,12 @@ export class ZnodeSession {
     for (;;) {
       const reader = await readFrame(io);
       if (this.#io !== io) return;
-      this.heardMs = performance.now();
+      this.#heardMs = performance.now();
       const xid = reader.int32();
       const zxid = reader.bigInt64();
       const code = reader.int32();
       if (xid === EVENT_XID) continue;
+      this.renewedMs = this.#sendTimesMs.shift() ?? this.renewedMs;
       this.#noteZxid(zxid);
       if (xid === PING_XID) continue;
       const waiting = this.#waiting.shift();
@@ -386,7 +394,7 @@ export class ZnodeSession {
   }
 
   #expired(): void {
-    const silentMs = performance.now() - this.heardMs;
+    const silentMs = performance.now() - this.renewedMs;
     if (silentMs < this.timeoutMs - EXPIRY_SLACK_MS) {
       this.#options.problem(
         `session 0x${hex(this.sessionId)} of ${this.timeoutMs} ms ended after ${
@@ -403,6 +411,7 @@ export class ZnodeSession {
     clearInterval(this.#ping);
     const io = this.#io;
     this.#io = null;
+    this.#sendTimesMs.length = 0;
     if (io !== null) closeQuietly(io);
     if (io !== null) {
       this.#ready = Promise.withResolvers();

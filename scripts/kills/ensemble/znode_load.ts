@@ -181,10 +181,10 @@ export class ZnodeLoad {
       await session.create(path, "", CreateMode.ephemeral);
       await pause(random.between(0, 500));
       if (random.chance(0.5)) {
-        const heardMs = session.heardMs;
+        const renewedMs = session.renewedMs;
         await session.abandon();
         this.endedCount++;
-        checks.push(this.#checkAbandoned(path, heardMs, session.timeoutMs));
+        checks.push(this.#checkAbandoned(path, renewedMs, session.timeoutMs));
         return;
       }
       await session.close();
@@ -213,11 +213,11 @@ export class ZnodeLoad {
   /** Checks that an abandoned session keeps its znode for its timeout, but not forever. */
   async #checkAbandoned(
     path: string,
-    heardMs: number,
+    renewedMs: number,
     timeoutMs: number,
   ): Promise<void> {
     const { problem, syncsLate } = this.#options;
-    const isEarly = () => performance.now() - heardMs < timeoutMs - 100;
+    const isEarly = () => performance.now() - renewedMs < timeoutMs - 100;
     for (;;) {
       const askedMs = performance.now();
       let stat = await this.#look(path);
@@ -225,11 +225,11 @@ export class ZnodeLoad {
         stat = await this.#look(path, "write");
       }
       if (stat === null) {
-        const silentMs = Math.round(performance.now() - heardMs);
+        const silentMs = Math.round(performance.now() - renewedMs);
         if (isEarly()) problem(`${path} is gone after ${silentMs} ms`);
         return;
       }
-      const isLate = askedMs - heardMs > timeoutMs + LATE_MS;
+      const isLate = askedMs - renewedMs > timeoutMs + LATE_MS;
       // Session timeouts restart when servers fail.
       if (isLate && !this.#isRunning) {
         const lateUntilMs = performance.now() + timeoutMs + LATE_MS;

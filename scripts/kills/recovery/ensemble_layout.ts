@@ -37,6 +37,8 @@ export class EnsembleLayout implements Layout {
       `listeners=PLAINTEXT://127.0.0.1:${site.ports[id - 1]}`,
       `log.dirs=${site.data(id)}`,
       "offsets.topic.num.partitions=2",
+      // The session timeout, so that a short stall causes no failover during a health check.
+      "controller.fast.failover.timeout.ms=18000",
       hasEnsemble ? `zookeeper.connect=127.0.0.1:${this.#port}` : "",
     ];
     Deno.writeTextFileSync(site.file(id), lines.join("\n"));
