@@ -11,11 +11,13 @@ import {
 } from "../../replication/metadata/topic_name.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { LogDirs } from "../../log/directories/log_dirs.ts";
+import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { createImplicitly, type TopicMaker } from "./internal_topic.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
 
 interface AutoCreator extends TopicMaker {
   readonly logDirs: Pick<LogDirs, "ignoresCase">;
+  readonly partitions: Pick<Partitions, "creation">;
 }
 
 /** Creates missing topics for one broker. */
@@ -63,6 +65,12 @@ export class AutoCreation {
     return ErrorCode.LEADER_NOT_AVAILABLE;
   }
 
+  /** Whether this broker auto-creates a topic, and may not have created its logs yet. */
+  isWaitingForLogs(name: string): boolean {
+    return this.#broker.partitions.creation !== null &&
+      this.#creating.has(name);
+  }
+
   async #create(name: string, actor: AuditActor): Promise<void> {
     const { config, logger } = this.#broker;
     try {
@@ -80,5 +88,6 @@ export class AutoCreation {
         logger(`Cannot create the topic "${name}" on demand: ${error.message}`);
       }
     }
+    await this.#broker.partitions.creation;
   }
 }

@@ -155,15 +155,17 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
     };
   }
   const topic = image.topics.get(name);
-  if (topic !== undefined && isReady(topic)) return describe(topic, view);
+  const { autoCreation, config } = broker;
   const mayCreate = view.request.allowAutoTopicCreation;
   if (topic !== undefined) {
+    // Some clients, such as kafka-go's Conn, do not retry their first Produce request.
+    const isPending = mayCreate && autoCreation.isWaitingForLogs(name);
+    if (isReady(topic) && !isPending) return describe(topic, view);
     const errorCode = mayCreate
       ? ErrorCode.LEADER_NOT_AVAILABLE
       : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     return { ...missing(wanted, errorCode), ...operations(name, view) };
   }
-  const { autoCreation, config } = broker;
   if (
     mayCreate && config["auto.create.topics.enable"] &&
     !mayCreateTopic(authorizer, name)

@@ -12,6 +12,11 @@ import {
   createTopicsRequest,
   createTopicsResponse,
 } from "../../platform/wire/kafka/messages/create_topics.ts";
+import {
+  metadataRequest,
+  metadataResponse,
+} from "../../platform/wire/kafka/messages/metadata.ts";
+import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 
 /** Makes each new or renamed directory take 1 ms of the event loop. */
 function slowDownDirectories({ clock, disk }: Host): void {
@@ -64,6 +69,27 @@ Deno.test("the logs of a large topic are created in turns, and CreateTopics wait
       partition: 199,
     });
     equal(errorCode, 0);
+  }));
+
+Deno.test("Metadata names the leader of an auto-created topic only when it accepts records", () =>
+  withSlowDirectories(async (test, host) => {
+    const client = await test.connect();
+    const metadataError = async (name: string) =>
+      (await client.call([metadataRequest, metadataResponse], 1, {
+        topics: [{ name }],
+      })).topics[0].errorCode;
+    await test.createTopic("old");
+    host.clock.afterOthers = (run) => void host.clock.after(20, run);
+    await test.broker.cluster.createTopic({
+      name: "wide",
+      partitionCount: 200,
+      replicationFactor: 1,
+    });
+    ok(test.broker.partitions.creation !== null);
+    while (await metadataError("new") === ErrorCode.LEADER_NOT_AVAILABLE) {
+      equal(await metadataError("old"), 0);
+    }
+    equal((await produceOne(client, "new", batchOf(["a"]))).errorCode, 0);
   }));
 
 Deno.test("a topic that is deleted while its logs are created leaves none", () =>
