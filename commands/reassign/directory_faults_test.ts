@@ -159,6 +159,31 @@ Deno.test("execute --detach fails if the broker does not accept the move", () =>
     match(await kq(0, "reassign status"), /no reassignments in progress/);
   }));
 
+Deno.test("execute that starts nothing keeps the throttle of other reassignments", () =>
+  withPlan(2, async ({ world, kq, wait }) => {
+    await world.createTopic("u", [1]);
+    await kq(0, "produce u", `${"x".repeat(500_000)}\n`.repeat(8));
+    world.broker(2).broker.logDirs.directories[0].state.fail(new Error("EIO"));
+    const partitions = [{ topic: "u", partition: 0, replicas: [2] }];
+    await kq(
+      0,
+      "reassign execute - --detach --throttle 10000",
+      JSON.stringify({ partitions }),
+    );
+    match(
+      await kq(
+        1,
+        `reassign execute ${PLAN} --detach --additional --throttle 9000000`,
+      ),
+      /did not accept/,
+    );
+    await wait(1000);
+    match(
+      await kq(0, "config get broker 1 leader.replication.throttled.rate"),
+      /\b10000\b/,
+    );
+  }));
+
 Deno.test("verify fails for a replica that is leaving the plan's directory", () =>
   withPlan(2, async ({ kq }) => {
     await kq(0, "reassign verify -", planTo("/data/a"));

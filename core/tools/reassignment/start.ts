@@ -63,6 +63,8 @@ export class ReassignmentStart {
     await this.placeReplicas();
     const errors = new Map(isDetached ? this.unaccepted() : []);
     const accepted = moves.filter((move) => !errors.has(partitionKey(move)));
+    // An empty request would change the throttle of all reassignments in progress.
+    if (accepted.length === 0) return errors;
     for (const result of await this.#alter(accepted)) {
       if (result.error !== null) errors.set(partitionKey(result), result.error);
     }
