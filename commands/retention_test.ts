@@ -218,8 +218,15 @@ Deno.test("a broker killed during segment deletion restarts with a valid log sta
         const sending = sendUntil(producer, () => false).catch(() => 0);
         await sleep(host.clock, 500 + round * 40);
         [startBefore] = await ends(broker);
-        // By then the log start offset that a client has seen is on disk.
         await sleep(host.clock, 1000);
+        await waitUntil(
+          () =>
+            [...Deno.readDirSync(`${folder}/data/t-0`)]
+              .every(({ name }) =>
+                !name.endsWith(".log") || parseInt(name) >= startBefore
+              ),
+          "the segments below the log start offset are deleted",
+        );
         broker.process.kill("SIGKILL");
         await broker.process.status;
         broker = await start(folder);

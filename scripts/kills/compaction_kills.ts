@@ -242,10 +242,10 @@ async function killAll(admin: Admin, isDone: () => boolean): Promise<void> {
       Math.floor(flags.every * 0.8),
       Math.floor(flags.every * 1.2),
     );
-    const endMs = performance.now() + lifeMs;
-    while (performance.now() < endMs && !isDone()) await pause(20);
-    // The first kill must be during a cleaner run, so it waits longer for one.
+    // The first kill must be during a cleaner run, so it watches for one from the start.
     const isFirst = killCount === 0;
+    const endMs = performance.now() + (isFirst ? 0 : lifeMs);
+    while (performance.now() < endMs && !isDone()) await pause(20);
     if (isDone() && !isFirst) break;
     if (await waitForRun(admin, isFirst ? 60_000 : 1000)) duringRunCount++;
     else if (isFirst) problems.push("no kill during a cleaner run");

@@ -29,7 +29,7 @@ import { numberFlags } from "./flags.ts";
 const flags = numberFlags(Deno.args, {
   seed: Math.floor(Math.random() * 1e9),
   rounds: 10,
-  /** The longest delay from a round's first acknowledgement to its kill, in milliseconds. */
+  /** The longest random delay before a round's kill, in milliseconds. */
   life: 1500,
 });
 const PARTITION_COUNT = 2;
@@ -230,21 +230,20 @@ async function logStartOffset(
 }
 
 /**
- * Waits until retention has deleted from `aged`, and the log start offsets that were last
- * read are checkpointed. Until then, a kill may move them back.
+ * Waits until retention has deleted from `aged`, at least up to the log start offsets that
+ * were last read. Until then, a kill may move them back.
  */
 async function untilRetentionDeleted(): Promise<void> {
-  const path = `${work}/data/log-start-offset-checkpoint`;
   for (const { topic, partition, startOffset } of WRITTEN) {
     if (topic !== "aged") continue;
-    const entry = new RegExp(`^aged ${partition} (\\d+)$`, "m");
     const least = Math.max(startOffset, 1);
     await waitUntil(
-      async () => {
-        const text = await Deno.readTextFile(path).catch(() => "");
-        return Number(entry.exec(text)?.[1] ?? 0) >= least;
-      },
-      `aged-${partition} to checkpoint a log start offset of at least ${least}`,
+      () =>
+        [...Deno.readDirSync(`${work}/data/aged-${partition}`)]
+          .every(({ name }) =>
+            !name.endsWith(".log") || parseInt(name) >= least
+          ),
+      `aged-${partition} to have no segment below offset ${least}`,
       WAIT,
     );
   }
@@ -361,8 +360,8 @@ async function liveAndDie(): Promise<void> {
     "an acknowledged record",
     WAIT,
   );
-  await pause(random.between(200, flags.life));
   await untilRetentionDeleted();
+  await pause(random.between(200, flags.life));
   await broker.end("SIGKILL");
   isOver = true;
   admin.close();
