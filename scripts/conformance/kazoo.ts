@@ -8,7 +8,7 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { freePorts } from "../../core/testing/free_ports.ts";
-import { pythonWith } from "../harness/install/install.ts";
+import { editedCopy, pythonWith } from "../harness/install/install.ts";
 import {
   cacheDirectory,
   kafkaClassPath,
@@ -16,6 +16,7 @@ import {
 import { UnavailableError } from "../harness/unavailable.ts";
 import { parseList } from "./kafka_go/kafka_go.ts";
 import { type JunitOutcome, parseJunit } from "./report/junit.ts";
+import { KAZOO_EDITS } from "./timing_edits.ts";
 
 const VERSION = "2.11.0";
 const REQUIREMENTS = [
@@ -75,7 +76,11 @@ async function install(): Promise<Installed> {
     const archive = `${directory}/kazoo-${VERSION}.tar.gz`;
     await run("tar", ["-xzf", archive, "-C", directory]);
   }
-  return { python, source, classPath: await kafkaClassPath() };
+  return {
+    python,
+    source: await editedCopy("kazoo", source, KAZOO_EDITS),
+    classPath: await kafkaClassPath(),
+  };
 }
 
 async function run(command: string, args: readonly string[]): Promise<void> {

@@ -77,7 +77,8 @@ async function converse(
     await Promise.race([scenario(dialogue), late]);
     await Promise.race([dialogue.end(), late]);
   } catch (error) {
-    dialogue.lines.push(`ended: ${error}`);
+    // With the port, the same error on both sides is a difference too.
+    dialogue.lines.push(`ended on port ${addresses[0].port}: ${error}`);
   } finally {
     clearTimeout(timer);
   }

@@ -111,7 +111,7 @@ Deno.test("35. an invalid handshake is rejected, and no session is affected", ()
       match(last(), new RegExp(`"timeOut":${given},`));
     }
     await d.connect("version 7", { protocolVersion: 7 });
-    match(last(), /"protocolVersion":0,"timeOut":10000/);
+    match(last(), /"protocolVersion":0,"timeOut":40000/);
     for (
       const bytes of [
         framed(0, 0, 0),

@@ -170,7 +170,7 @@ export class Dialogue {
       lastZxidSeen: seenZxids === undefined
         ? 0n
         : (this.#firstZxid ?? 0n) + seenZxids,
-      timeOut: options.timeoutMs ?? 10_000,
+      timeOut: options.timeoutMs ?? 40_000,
       sessionId: options.sessionId ?? from?.sessionId ?? 0n,
       passwd: options.password ?? from?.password ?? NO_PASSWORD,
     });

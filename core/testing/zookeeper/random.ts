@@ -72,7 +72,8 @@ export function randomScenario(seed: number, askCount = 150): Scenario {
           return ["getAcl", { path: path() }];
         case 1:
           return ["setAcl", {
-            path: path(),
+            // A restricted root would deny most later requests.
+            path: top + oneOf(NAMES.slice(1)),
             acl: oneOf(LISTS),
             version: version(),
           }];

@@ -596,8 +596,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
 
   async "sessions resumed"(d) {
-    await d.connect("a", { timeoutMs: 12_345 });
-    await d.connect("again", { resumes: "a", timeoutMs: 6_000 });
+    await d.connect("a", { timeoutMs: 34_567 });
+    await d.connect("again", { resumes: "a", timeoutMs: 30_000 });
     // Another server learns of it only when the session ends.
     if (d.serverCount === 1) await d.expectEnd("a");
     else d.drop("a");
@@ -615,17 +615,18 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await d.connect("ahead", { seenZxids: 1n << 40n });
     await d.connect("behind", { seenZxids: -1n });
     await d.connect("same", { seenZxids: 0n });
-    for (
-      const timeoutMs of [0, -1, 1, 4000, 4001, 40_000, 40_001, 2 ** 31 - 1]
-    ) {
-      await d.connect(`timeout ${timeoutMs}`, { timeoutMs });
-    }
     await d.connect("old client", { readOnly: null });
     await d.connect("reader", { readOnly: true });
     await d.connect("version 7", { protocolVersion: 7 });
     await d.connect("no password", { password: new Uint8Array(0) });
     await d.connect("last", { resumes: "again" });
     await d.ask("last", "exists", { path: "/resumed" });
+    // These come last, because the short sessions get no pings and may expire.
+    for (
+      const timeoutMs of [0, -1, 1, 4000, 4001, 40_000, 40_001, 2 ** 31 - 1]
+    ) {
+      await d.connect(`timeout ${timeoutMs}`, { timeoutMs });
+    }
   },
 
   async "requests that are none"(d) {

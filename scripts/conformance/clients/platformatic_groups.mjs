@@ -81,7 +81,9 @@ class PlatformaticMember extends Member {
       this.sought = this.held().sort((a, b) => a - b);
     });
     this.stream.on("data", ({ partition, offset, value }) => {
-      this.take(partition, offset, value);
+      // It also delivers the records of a fetch that it sent before a revocation.
+      // The new owner reads them again, as long as the commits are manual.
+      if (this.held().includes(partition)) this.take(partition, offset, value);
     });
   }
 

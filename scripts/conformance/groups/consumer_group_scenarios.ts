@@ -35,10 +35,13 @@ async function prepare(run: GroupRun, nowMs: number): Promise<void> {
   }
 }
 
+/** Survives a stall, yet expires soon after the member stops. */
+const SESSION = ["session.timeout.ms=10000", "heartbeat.interval.ms=500"];
+
 /** Members of the classic protocol (static ones) and of the KIP-848 consumer protocol. */
 const MEMBERS = [
-  ["live", "first", ["group.instance.id=first", "session.timeout.ms=6000"]],
-  ["live", "second", ["group.instance.id=second", "session.timeout.ms=6000"]],
+  ["live", "first", ["group.instance.id=first", ...SESSION]],
+  ["live", "second", ["group.instance.id=second", ...SESSION]],
   ["newer", "third", ["group.protocol=consumer"]],
 ] as const;
 

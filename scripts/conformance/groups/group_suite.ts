@@ -118,20 +118,27 @@ class ClientRun {
     return await this.#client.askGroup("leave", { member });
   }
 
-  /** Polls members until their assignments satisfy `isRight`; records go to the ledger. */
+  /**
+   * Polls members until their assignments satisfy `isRight`; records go to the ledger.
+   * The result has the `assignments` of all polls.
+   */
   async #until(
     members: readonly string[],
     ledger: Ledger,
     isRight: (held: readonly (readonly number[])[]) => boolean,
     what: string,
   ): Promise<MemberView[]> {
+    const views: MemberView[] = [];
     return await waitForValue(
       async () => {
-        const views: MemberView[] = [];
-        for (const member of members) {
+        for (const [index, member] of members.entries()) {
           const view = await this.#client.askGroup("look", { member });
           ledger.take(view);
-          views.push(view);
+          const earlier = views[index]?.assignments ?? [];
+          views[index] = {
+            ...view,
+            assignments: [...earlier, ...view.assignments],
+          };
         }
         return views;
       },

@@ -6,10 +6,11 @@
 
 import { fileURLToPath } from "node:url";
 import { findGo } from "../../harness/go.ts";
-import { cacheDirectory } from "../../harness/java/apache_kafka.ts";
+import { editedCopy } from "../../harness/install/install.ts";
 import { UnavailableError } from "../../harness/unavailable.ts";
 import type { Cell } from "../report/cell.ts";
 import type { SuiteResult } from "../report/report.ts";
+import { KAFKA_GO_EDITS } from "../timing_edits.ts";
 import type { KafkaGoTask, TestOutcome, TestUnit } from "./kafka_go_worker.ts";
 
 export const KAFKA_GO = "kafka-go 0.4.51's own tests";
@@ -165,22 +166,17 @@ function escapePattern(text: string): string {
 
 async function compileTests() {
   const go = await findGo();
-  const { Dir: source }: { Dir: string } = JSON.parse(
+  const { Dir: original }: { Dir: string } = JSON.parse(
     await run(go, ["mod", "download", "-json", MODULE]),
   );
-  const cache = `${cacheDirectory()}/kafka-go-0.4.51`;
-  await Deno.mkdir(cache, { recursive: true });
-  // The module's own files are read-only, and its go.mod is not quite tidy.
-  for (const name of ["go.mod", "go.sum"]) {
-    const text = await Deno.readTextFile(`${source}/${name}`);
-    await Deno.writeTextFile(`${cache}/${name}`, text);
-  }
+  const source = await editedCopy("kafka-go", original, KAFKA_GO_EDITS);
   const compiled = [];
   for (const { path, prefix } of PACKAGES) {
-    const binary = `${cache}/${prefix.replace("/", "") || "kafka-go"}.test`;
+    const binary = `${source}/${prefix.replace("/", "") || "kafka-go"}.test`;
     if (await Deno.stat(binary).catch(() => null) === null) {
+      // Its go.mod is not quite tidy.
       await run(go, [
-        ...["test", "-C", source, `-modfile=${cache}/go.mod`, "-mod=mod"],
+        ...["test", "-C", source, "-mod=mod"],
         ...["-c", "-o", binary, path],
       ]);
     }

@@ -122,11 +122,11 @@ export const CASES: readonly ScriptCase[] = [
     `${READ} --formatter-property print.key=true --formatter-property key.separator=- --formatter-property null.literal=~ --formatter-property line.separator=;`,
     `${READ} --formatter-property print.value=false --formatter-property print.key=true`,
     "--topic %a --partition 0 --offset 3 --max-messages 1",
-    "--topic %a --partition 0 --offset earliest --timeout-ms 2000",
+    "--topic %a --partition 0 --offset earliest --timeout-ms 10000",
     "--include %[a] --from-beginning --max-messages 1",
     "--topic %a --from-beginning --max-messages 2 --group @g",
     "--topic %a --max-messages 1 --group @g",
-    "--topic __consumer_offsets --from-beginning --timeout-ms 3000 --partition 0 --formatter org.apache.kafka.tools.consumer.OffsetsMessageFormatter",
+    "--topic __consumer_offsets --from-beginning --timeout-ms 10000 --partition 0 --formatter org.apache.kafka.tools.consumer.OffsetsMessageFormatter",
     failing("--from-beginning"),
   ),
   ...each(

@@ -6,6 +6,9 @@
 //
 // short: scripts/deno run -A scripts/conformance/kafka_scripts/compare.ts
 
+import { type Admin, createAdmin } from "../../../core/client/admin.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
+import { ConfigResourceType } from "../../../core/client/admin/types.ts";
 import { waitUntil } from "../../../core/testing/wait_until.ts";
 import { KraftCluster } from "../../harness/brokers/kraft_cluster.ts";
 import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
@@ -99,6 +102,31 @@ async function startMember(tools: JavaTools, bootstrap: string): Promise<void> {
   );
 }
 
+/** Changes a setting and waits until both brokers have it, and with it all earlier metadata changes. */
+async function waitForPropagation(
+  admin: Admin,
+  sequence: number,
+): Promise<void> {
+  const type = ConfigResourceType.broker;
+  const name = "log.cleaner.backoff.ms";
+  const value = String(20_000 + sequence);
+  const [{ error }] = await admin.incrementalAlterConfigs([
+    {
+      resource: { type, name: "" },
+      changes: [{ name, operation: "set", value }],
+    },
+  ]);
+  if (error !== null) throw error;
+  const brokers = [{ type, name: "1" }, { type, name: "2" }];
+  await waitUntil(
+    async () =>
+      (await admin.describeConfigs(brokers, { keys: [name] }))
+        .every(({ entries }) => entries[0]?.value === value),
+    "the metadata on both brokers",
+    { timeoutMs: 60_000, intervalMs: 10 },
+  );
+}
+
 const classOf = (script: string) =>
   TOOLS[script].replace(/^(?!kafka\.)/, "org.apache.kafka.tools.");
 
@@ -124,7 +152,14 @@ async function compare(tools: JavaTools, directory: string): Promise<number> {
     tools.respond(classOf(script), args, stdin);
   const place = { bootstrap: cluster.bootstrap, directory };
   let failedCount = 0;
-  for (const each of CASES) {
+  using cleanup = new DisposableStack();
+  const admin = createAdmin(denoHost(), {
+    "bootstrap.servers": cluster.bootstrap,
+  });
+  cleanup.defer(() => admin.close());
+  for (const [index, each] of CASES.entries()) {
+    // The two tools may read from different brokers.
+    await waitForPropagation(admin, index);
     if (each.line === "consumer-groups --describe --group %live") {
       await startMember(tools, cluster.bootstrap);
     }

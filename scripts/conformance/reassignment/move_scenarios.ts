@@ -169,7 +169,7 @@ export const moveScenarios: readonly Scenario[] = [
     await tools.says("elect", ...named);
     await tools.says("elect", ...elect, "--all-topic-partitions");
   }],
-  ["elect a leader uncleanly, and refuse to", async (tools) => {
+  ["unclean elections that are unnecessary or invalid", async (tools) => {
     const elect = ["--election-type", "unclean"];
     const place = ["--topic", SMALL, "--partition"];
     await tools.says("elect", ...elect, ...place, "0");

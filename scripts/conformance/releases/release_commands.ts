@@ -1,12 +1,16 @@
 // Runs kq's commands on a server, and holds the files and sessions that they need.
 
+import { type Admin, createAdmin } from "../../../core/client/admin.ts";
+import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { eventually } from "../../../core/testing/wait_until.ts";
 
 /** The result of a finished command. */
 interface Said {
   readonly code: number;
   readonly out: string;
+  /** Only the errors. */
   readonly err: string;
+  readonly stderr: string;
 }
 
 /** A command that did not produce the result that a row needs. */
@@ -123,7 +127,12 @@ export class CommandScene {
     clearTimeout(timer);
     await written;
     const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-    return { code, out: text(stdout), err: errorText(text(stderr)) };
+    return {
+      code,
+      out: text(stdout),
+      err: errorText(text(stderr)),
+      stderr: text(stderr),
+    };
   }
 }
 
@@ -136,4 +145,16 @@ function errorText(err: string): string {
 /** Commands that read files accept no timeout. */
 function isOffline([group, command]: readonly string[]): boolean {
   return group === "log" && command !== "dirs";
+}
+
+export async function withAdmin<T>(
+  { bootstrap }: CommandScene,
+  job: (admin: Admin) => Promise<T>,
+): Promise<T> {
+  const admin = createAdmin(denoHost(), { "bootstrap.servers": bootstrap });
+  try {
+    return await job(admin);
+  } finally {
+    admin.close();
+  }
 }

@@ -1,26 +1,13 @@
 // Tests of kq's client library on each release, beyond what its commands cover.
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
-import { type Admin, createAdmin } from "../../../core/client/admin.ts";
 import { createGroupConsumer } from "../../../core/client/group_consumer.ts";
 import { createProducer } from "../../../core/client/producer.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
-import type { CommandScene } from "./release_commands.ts";
+import { type CommandScene, withAdmin } from "./release_commands.ts";
 import type { ReleaseRow } from "./release_rows.ts";
 
 const LIMIT_MS = 60_000;
-
-async function withAdmin<T>(
-  { bootstrap }: CommandScene,
-  job: (admin: Admin) => Promise<T>,
-): Promise<T> {
-  const admin = createAdmin(denoHost(), { "bootstrap.servers": bootstrap });
-  try {
-    return await job(admin);
-  } finally {
-    admin.close();
-  }
-}
 
 /** Reads records as a group member, commits them, and leaves the group. */
 async function readAsMember(
@@ -69,12 +56,16 @@ async function endedTransactions(scene: CommandScene): Promise<void> {
       if (value === "kept") await producer.commitTransaction();
       else await producer.abortTransaction();
     }
+    // The consumer must read past the aborted record to reach this one.
+    producer.beginTransaction();
+    await producer.send({ topic: "ended", value: "last" });
+    await producer.commitTransaction();
   } finally {
     await producer.close();
   }
   const config = { "group.id": "r", "isolation.level": "read_committed" };
-  const read = await readAsMember(scene, "ended", 1, config);
-  deepStrictEqual(read, ["kept"]);
+  const read = await readAsMember(scene, "ended", 2, config);
+  deepStrictEqual(read, ["kept", "last"]);
   await withAdmin(scene, async (admin) => {
     const [{ error, value }] = await admin.listGroupOffsets([
       { group: "of-transactions", partitions: null },

@@ -3,7 +3,7 @@
 
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { eventually } from "../../../core/testing/wait_until.ts";
-import type { CommandScene } from "./release_commands.ts";
+import { type CommandScene, withAdmin } from "./release_commands.ts";
 
 /** One command, or one use of it. */
 export interface ReleaseRow {
@@ -83,6 +83,8 @@ const records: readonly ReleaseRow[] = [
     since: "0.10.1",
     run: async (scene) => {
       strictEqual(await read(scene, "orders", "-s", "@-1h"), READ);
+      const now = `@${new Date().toISOString()}`;
+      strictEqual(await read(scene, "orders", "-s", now), "");
     },
   },
   {
@@ -238,9 +240,9 @@ async function changeConfig(
 ): Promise<void> {
   const item = verb === "set" ? `${key}=${value}` : key;
   const args = ["config", verb, "topic", "orders", item];
-  const { err } = await scene.ending(0, args);
+  const { stderr } = await scene.ending(0, args);
   const check = () => isSet(scene, "orders", key, value);
-  await (err.includes("not yet applied") ? eventually(check) : check());
+  await (stderr.includes("not yet applied") ? eventually(check) : check());
 }
 
 /** The offset that the group "g" has committed. */
@@ -303,10 +305,13 @@ const groups: readonly ReleaseRow[] = [
   {
     feature: "offset reset --to-datetime",
     since: "0.10.1",
-    run: moved(
-      ["offset", "reset", "g", "--all-topics", "--by-duration", "1h"],
-      0,
-    ),
+    run: async (scene) => {
+      const reset = ["offset", "reset", "g", "--all-topics"];
+      await moved([...reset, "--to-datetime", new Date().toISOString()], 4)(
+        scene,
+      );
+      await moved([...reset, "--by-duration", "1h"], 0)(scene);
+    },
   },
   {
     feature: "offset seek",
@@ -330,6 +335,12 @@ const groups: readonly ReleaseRow[] = [
     run: async (scene) => {
       const flags = ["--topic", "orders", "--yes"];
       await scene.kq(["offset", "delete", "copy", ...flags]);
+      const [{ value }] = await withAdmin(
+        scene,
+        (admin) =>
+          admin.listGroupOffsets([{ group: "copy", partitions: null }]),
+      );
+      deepStrictEqual(value, []);
     },
   },
   {
@@ -366,6 +377,11 @@ const administration: readonly ReleaseRow[] = [
     run: async (scene) => {
       const change = "log.cleaner.threads=2";
       await scene.kq(["config", "set", "broker", "default", change]);
+      const get = ["config", "get", "broker", "default", "log.cleaner.threads"];
+      await eventually(async () => {
+        const [entry] = await scene.json<{ value: string }[]>(get);
+        strictEqual(entry.value, "2");
+      });
     },
   },
   {

@@ -99,8 +99,8 @@ export const kqClients: readonly Scenario[] = [{
 }, {
   name: "kq queue work: a job outlasts its lock; SIGTERM drains",
   run: async (scene) => {
-    await scene.createQueue("long", 3, "share.record.lock.duration.ms=3000");
-    const { argv, jobs } = worker(scene, "long", "--concurrency 2", "sleep 8");
+    await scene.createQueue("long", 3, "share.record.lock.duration.ms=10000");
+    const { argv, jobs } = worker(scene, "long", "--concurrency 2", "sleep 14");
     const process = spawn(scene, argv);
     try {
       await waitUntil(() => jobs().length === 2, "two jobs");

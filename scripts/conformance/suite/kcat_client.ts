@@ -84,7 +84,7 @@ class KcatClient implements Client {
 
   async #run(args: readonly string[], stdin = ""): Promise<string> {
     const child = new Deno.Command(this.#command, {
-      args: ["-b", this.#bootstrap, ...args],
+      args: ["-b", this.#bootstrap, "-m", "30", ...args],
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

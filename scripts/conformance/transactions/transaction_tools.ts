@@ -133,7 +133,7 @@ async function kcatLines(
 ): Promise<string[]> {
   const { stdout } = await new Deno.Command(await debianTool("kcat"), {
     args: [
-      ...["-b", bootstrap, "-C", "-e", "-q", "-t", topic],
+      ...["-b", bootstrap, "-m", "30", "-C", "-e", "-q", "-t", topic],
       ...["-X", `isolation.level=${level}`],
     ],
     stdin: "null",

@@ -43,6 +43,32 @@ function once(directory: string, make: () => Promise<void>): Promise<void> {
   });
 }
 
+/** A replacement in a file, as in `String.replace`. It must change the file. */
+export type SourceEdit = readonly [file: string, pattern: RegExp, text: string];
+
+/** The directory of a writable copy of `source` with these edits. */
+export async function editedCopy(
+  name: string,
+  source: string,
+  edits: readonly SourceEdit[],
+): Promise<string> {
+  const directory = directoryFor(name, [source, ...edits.map(String)]);
+  await once(directory, async () => {
+    await run("cp", ["-R", `${source}/.`, directory]);
+    await run("chmod", ["-R", "u+w", directory]);
+    for (const [file, pattern, text] of edits) {
+      const path = `${directory}/${file}`;
+      const before = await Deno.readTextFile(path);
+      const after = before.replace(pattern, text);
+      if (after === before) {
+        throw new Error(`${path} does not match ${pattern}`);
+      }
+      await Deno.writeTextFile(path, after);
+    }
+  });
+  return directory;
+}
+
 /** apt-get fails instead of waiting if another one is running. */
 function withApt<T>(use: () => Promise<T>): Promise<T> {
   return whileAlone(`${cacheDirectory()}/apt`, use);
