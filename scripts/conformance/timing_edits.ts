@@ -38,6 +38,13 @@ export const KAZOO_EDITS: readonly SourceEdit[] = [
   // The second client may be connected to a follower that lags.
   [CLIENT, BEFORE_DENIAL, 'self.client.sync("/")'],
   [SASL, BEFORE_DENIAL, 'self.client.sync("/")'],
+  // The only server that stays up must have the test's znode.
+  [
+    CONNECTION,
+    /( +)if CI:/g,
+    "$1self.client.set_hosts(self.cluster[0].address + self.client.chroot)\n" +
+    '$1self.client.restart()\n$1self.client.sync("/")\n$&',
+  ],
   // The response must not be read before the test drops the connection.
   [
     CONNECTION,
