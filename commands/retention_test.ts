@@ -218,12 +218,14 @@ Deno.test("a broker killed during segment deletion restarts with a valid log sta
         const sending = sendUntil(producer, () => false).catch(() => 0);
         await sleep(host.clock, 500 + round * 40);
         [startBefore] = await ends(broker);
+        // The pause keeps the kill from always following a completed deletion.
         await sleep(host.clock, 1000);
         await waitUntil(
           () =>
             [...Deno.readDirSync(`${folder}/data/t-0`)]
               .every(({ name }) =>
-                !name.endsWith(".log") || parseInt(name) >= startBefore
+                !name.endsWith(".log") ||
+                parseInt(name) >= Math.max(startBefore, 1)
               ),
           "the segments below the log start offset are deleted",
         );

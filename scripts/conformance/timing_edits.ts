@@ -1,5 +1,5 @@
 // Edits to the test suites of kazoo and kafka-go, whose short waits fail on a busy machine.
-// They change only timing, never an assertion or the client, and apply to every server.
+// They lengthen waits or force the order that a test assumes. They change no assertion, and apply to every server.
 
 import type { SourceEdit } from "../harness/install/install.ts";
 
@@ -72,10 +72,11 @@ export const KAFKA_GO_EDITS: readonly SourceEdit[] = [
     .map((
       name,
     ): SourceEdit => [`${name}_test.go`, SHORT_TIMEOUT, "time.Minute"]),
+  // One of these deadlines checks that the broker keeps to a fetch's maximum wait.
   [
     "conn_test.go",
     /(?<=SetDeadline\(time\.Now\(\)\.Add\()time\.Second/g,
-    "time.Minute",
+    "10 * time.Second",
   ],
   ["conn_test.go", /(?<=const maxAttempts = )20/g, "200"],
   // A topic must be auto-created within four of these pauses.
