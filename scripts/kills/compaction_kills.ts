@@ -1,8 +1,8 @@
 // The broker is repeatedly killed with kill -9 while it compacts a topic that four
-// clients update continuously. After each restart the topic is read from its beginning,
-// and once more at the end, when it is fully compacted:
+// clients update continuously. After each restart the topic is read twice, while they
+// pause and while they write. It is read once more at the end, when it is fully compacted:
 //
-//   no key goes back       its newest record is the last one acknowledged, or later
+//   no key goes back       its newest record is the last one acknowledged
 //   no offset changes      each record is at its acknowledged offset
 //   nothing is kept twice  in the end each key has its newest record, and no other
 //   others can read it     Kafka's DumpLogSegments reads every segment and index
@@ -70,6 +70,7 @@ class Client {
   readonly #count: number;
   /** By update number: its acknowledged offset; -1 until then. */
   readonly offsets: Float64Array;
+  isPaused = false;
   #sentCount = 0;
   #failure: Error | null = null;
 
@@ -107,7 +108,9 @@ class Client {
     const beganMs = performance.now();
     while (this.#sentCount < this.#count) {
       const due = Math.min(this.#count, (performance.now() - beganMs) * perMs);
-      for (; this.#sentCount < due; this.#sentCount++) this.#send();
+      for (; !this.isPaused && this.#sentCount < due; this.#sentCount++) {
+        this.#send();
+      }
       if (this.#failure !== null) throw this.#failure;
       await pause(TICK_MS);
     }
@@ -116,11 +119,18 @@ class Client {
     if (this.#failure !== null) throw this.#failure;
   }
 
+  /** Waits until every update that was sent is acknowledged. */
+  async untilAcknowledged(): Promise<void> {
+    while (this.offsets.subarray(0, this.#sentCount).includes(-1)) {
+      if (this.#failure !== null) throw this.#failure;
+      await pause(TICK_MS);
+    }
+  }
+
   /** The last update of each key that was acknowledged. */
   addNewest(newest: Map<string, Newest>): void {
     for (let update = 0; update < this.#sentCount; update++) {
       const offset = this.offsets[update];
-      if (offset < 0) continue;
       newest.set(this.keyOf(update), { update, offset });
     }
   }
@@ -146,9 +156,14 @@ interface Newest {
 const clients = Array.from({ length: flags.clients }, (_, i) => new Client(i));
 
 /** Reads the topic from its beginning, and compares it with what was acknowledged. */
-async function check(isEnd: boolean): Promise<number> {
+async function check(phase: "writing" | "paused" | "end"): Promise<number> {
+  const isEnd = phase === "end";
   const newest = new Map<string, Newest>();
-  for (const client of clients) client.addNewest(newest);
+  // During writes, the cleaner may replace a key's record with one beyond the end of the read.
+  for (const client of phase === "writing" ? [] : clients) {
+    await client.untilAcknowledged();
+    client.addNewest(newest);
+  }
   const found = new Map<string, Newest>();
   let recordCount = 0;
   const consumer = createConsumer(host, {
@@ -170,7 +185,6 @@ async function check(isEnd: boolean): Promise<number> {
           problems.push(`${partition}: ${offset} after ${last[partition]}`);
         }
         last[partition] = offset;
-        if (offset >= (open.get(partition) ?? 0) && !isEnd) continue;
         recordCount++;
         const [index, update] = decoder.decode(value!).split(":").map(Number);
         const name = decoder.decode(key!);
@@ -197,7 +211,7 @@ async function check(isEnd: boolean): Promise<number> {
   await consumer.close();
   for (const [key, { update, offset }] of newest) {
     const there = found.get(key);
-    if (there === undefined || there.update < update) {
+    if (there === undefined || there.update !== update) {
       problems.push(
         `${key}: update ${update} was acknowledged at ${offset}, the newest found is ${
           there?.update ?? "none"
@@ -251,8 +265,11 @@ async function killAll(admin: Admin, isDone: () => boolean): Promise<void> {
     else if (isFirst) problems.push("no kill during a cleaner run");
     await broker.end("SIGKILL");
     killCount++;
+    for (const client of clients) client.isPaused = true;
     await broker.start();
-    const recordCount = await check(false);
+    const recordCount = await check("paused");
+    for (const client of clients) client.isPaused = false;
+    await check("writing");
     say(`kill ${killCount}: ${recordCount} records are left`);
     if (problems.length > 0) break;
   }
@@ -290,7 +307,7 @@ try {
   await broker.end("SIGKILL");
   await broker.start();
   await compactAll();
-  say(`${await check(true)} records are left in the end`);
+  say(`${await check("end")} records are left in the end`);
   admin.close();
   // Replaced segments are deleted a little later.
   await pause(2 * DELETE_DELAY_MS);
