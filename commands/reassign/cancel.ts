@@ -47,7 +47,8 @@ export default command({
     all: { kind: "switch", doc: "Cancel all reassignments in progress" },
     "preserve-throttles": {
       kind: "switch",
-      doc: "Keep the replication throttles",
+      doc:
+        "Keep the replication throttles, except those that kq's controller set",
     },
     ...dryRunFlags,
     ...outputFlags,

@@ -3,6 +3,7 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
+  listingFlags,
   outputFlags,
   type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
@@ -11,6 +12,7 @@ import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 import { lookAtMoves } from "../../core/tools/reassignment/poll.ts";
 import {
   type MoveLook,
@@ -39,6 +41,7 @@ export default command({
       value: "TIME",
       doc: "Polling interval for --watch (default 2s)",
     },
+    ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -51,6 +54,15 @@ export default command({
       while (earlier.moving.length > 0) {
         await sleep(clock, pauseMs);
         const look = await lookAtMoves(admin);
+        const undescribed = look.moving.filter((move) =>
+          !look.leaders.has(partitionKey(move))
+        );
+        if (undescribed.length > 0 && !context.out.isPartial) {
+          await incompleteIfHidden(context, admin, "topics", {
+            args: undescribed.map(({ topic }) => topic),
+            isRegex: false,
+          });
+        }
         await print(context, flags, { look, earlier });
         if (!flags.watch) return;
         earlier = look;
@@ -84,6 +96,7 @@ const EMPTY: MoveProgress = {
   partition: 0,
   from: [],
   to: [],
+  isMeasured: false,
   copiedBytes: 0,
   totalBytes: 0,
   bytesPerSecond: null,
@@ -91,14 +104,14 @@ const EMPTY: MoveProgress = {
 };
 
 function fieldsOf(move: MoveProgress): Row {
-  const seconds = secondsLeft(move);
+  const seconds = move.isMeasured ? secondsLeft(move) : null;
   return {
     topic: move.topic,
     partition: move.partition,
     from: move.from,
     to: move.to,
-    copiedBytes: move.copiedBytes,
-    totalBytes: move.totalBytes,
+    copiedBytes: move.isMeasured ? move.copiedBytes : null,
+    totalBytes: move.isMeasured ? move.totalBytes : null,
     bytesPerSecond: move.bytesPerSecond,
     secondsLeft: seconds === null ? null : Math.ceil(seconds),
     whyStuck: move.whyStuck,
@@ -107,7 +120,7 @@ function fieldsOf(move: MoveProgress): Row {
 
 function shownOf(move: MoveProgress): Row {
   const { copiedBytes, totalBytes, bytesPerSecond } = move;
-  const seconds = secondsLeft(move);
+  const seconds = move.isMeasured ? secondsLeft(move) : null;
   return {
     partition: partitionKey(move),
     from: move.from,
@@ -115,7 +128,7 @@ function shownOf(move: MoveProgress): Row {
     done: totalBytes === 0
       ? "-"
       : `${Math.floor(100 * copiedBytes / totalBytes)} %`,
-    left: formatBytes(totalBytes - copiedBytes),
+    left: move.isMeasured ? formatBytes(totalBytes - copiedBytes) : null,
     rate: bytesPerSecond === null ? null : `${formatBytes(bytesPerSecond)}/s`,
     eta: seconds === null ? null : formatClock(seconds),
     whyStuck: move.whyStuck,

@@ -31,7 +31,8 @@ export default command({
   flags: {
     "preserve-throttles": {
       kind: "switch",
-      doc: "Keep the replication throttles",
+      doc:
+        "Keep the replication throttles, except those that kq's controller set",
     },
     ...outputFlags,
     ...connectionFlags,

@@ -15,7 +15,7 @@ if [ "$partitions" -gt "$current" ] && [[ $policy == *compact* ]]; then
 fi
 
 # A plan skips the partitions that are being reassigned.
-moving=$(kq reassign status -o name)
+moving=$(kq reassign status --allow-hidden -o name)
 if grep -qxF -- "$topic" <<<"$moving"; then echo "$topic is being reassigned: see kq reassign status" >&2; exit 3; fi
 # --topics takes a regular expression, and pay.v1 must not match pay-v1.
 plan=$(kq reassign plan --topics "${topic//./[.]}" --replication-factor "$factor")

@@ -23,7 +23,7 @@ export interface CommandRow extends PermissionRow {
 }
 
 const THROTTLE =
-  "throttles need DescribeConfigs and AlterConfigs on the cluster and the topics";
+  "throttles that kq's controller does not manage need DescribeConfigs and AlterConfigs on the cluster and the topics";
 
 function faultRow(args: CommandRow["args"]): CommandRow {
   return { needs: "Alter Cluster", args, failsWith: /injection is disabled/ };
@@ -362,7 +362,10 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
     shows: "@t",
     brokerCount: 2,
   },
-  "reassign status": { needs: "Describe Cluster" },
+  "reassign status": {
+    needs: "Describe Cluster",
+    note: "progress needs Describe on the topics",
+  },
   "reassign verify": {
     needs: "Alter Cluster, Describe Topic",
     args: "-",

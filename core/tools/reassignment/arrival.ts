@@ -9,6 +9,9 @@ import type { Reassignment } from "./reassignment_file.ts";
 const METADATA_LAG_MAX_MS = 5000;
 const RETRY_MS = 250;
 
+/** A reassignment ended with other replicas than the plan's. */
+export class ReassignmentCanceled extends Error {}
+
 /** The replicas of these partitions' topics, by partition key. */
 export async function assignedReplicas(
   admin: Pick<Admin, "describeTopics">,
@@ -50,9 +53,10 @@ function errorOf(
   replicas: readonly number[] | undefined,
   wanted: readonly number[],
 ): Error {
-  return new Error(
-    replicas === undefined
-      ? "its topic was deleted meanwhile"
-      : `it is on ${replicas}, not on ${wanted}: its reassignment was canceled or replaced`,
+  if (replicas === undefined) {
+    return new Error("its topic was deleted meanwhile");
+  }
+  return new ReassignmentCanceled(
+    `it is on ${replicas}, not on ${wanted}: its reassignment was canceled or replaced`,
   );
 }

@@ -11,9 +11,9 @@ import { mayPass } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { errorField, reportItems } from "../admin/connect.ts";
-import { ReassignmentStart, throttledOf, type WantedMove } from "./start.ts";
+import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { AbandonedMoves } from "./abandoned_moves.ts";
-import { notArrived } from "./arrival.ts";
+import { notArrived, ReassignmentCanceled } from "./arrival.ts";
 import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
 import { lookAtMoves } from "./poll.ts";
 import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
@@ -22,7 +22,7 @@ import { ProgressLine } from "./progress_line.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 import { directoriesOf, misplacedPartitions } from "./replica_directories.ts";
 import { replicaFacts } from "../admin/replica_status.ts";
-import { tooSlowThrottle } from "./write_rates.ts";
+import { throttleWarnings } from "./throttle_warnings.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { requireAlterCluster } from "../admin/permissions.ts";
 
@@ -77,18 +77,8 @@ export async function runMoves(
   const wanted = await checkedPlan(admin, plan, options);
   const { bytesPerSecond } = options;
   if (bytesPerSecond !== null) {
-    const moves = wanted.map(throttledOf)
-      .filter(({ targets }) => targets.length > 0);
-    const warning = await tooSlowThrottle(admin, moves, bytesPerSecond);
-    if (warning !== null) context.note(warning);
-    const mayMoveWithin = wanted.some((move) =>
-      directoriesOf(move).some(({ brokerId }) => move.before.includes(brokerId))
-    );
-    if (mayMoveWithin) {
-      context.note(
-        "warning: --throttle does not limit moves within a broker: set " +
-          "replica.alter.log.dirs.io.max.bytes.per.second for those",
-      );
+    for (const line of await throttleWarnings(admin, wanted, bytesPerSecond)) {
+      context.note(line);
     }
   }
   if (options.isDryRun) {
@@ -125,7 +115,10 @@ export async function runMoves(
       wanted.filter((move) => !errors.has(partitionKey(move))),
     );
     for (const [key, error] of left) errors.set(key, error);
-    await electPreferred(admin, wanted);
+    await electPreferred(
+      admin,
+      wanted.filter((move) => !errors.has(partitionKey(move))),
+    );
   }
   const uncleared = start.hasOwnThrottles && !options.isDetached
     ? await tryClearThrottles(admin, wanted)
@@ -195,12 +188,13 @@ interface Following {
   readonly begin: (moves: readonly WantedMove[]) => Promise<void>;
 }
 
-/** Starts reassignments, as many at a time as allowed, until none is left. */
+/** Starts reassignments, as many at a time as allowed, until none is left or one is canceled. */
 async function follow(
   context: CommandContext,
   admin: Admin,
-  { wanted, options, errors, start, begin }: Following,
+  following: Following,
 ): Promise<void> {
+  const { wanted, options, errors, start, begin } = following;
   const { clock } = context.host;
   const { interrupted } = context;
   const keys = new Set(wanted.map(partitionKey));
@@ -223,6 +217,7 @@ async function follow(
         if (next.length > 0) {
           await begin(next);
           waiting.splice(0, next.length);
+          movingCount += next.length;
         }
         start.forget(errors);
         const unplaced = await start.placeReplicas();
@@ -231,6 +226,9 @@ async function follow(
           (partition) => keys.has(partitionKey(partition)),
         );
         heardMs = clock.monotonicMs();
+        if (waiting.length > 0 && earlier !== null) {
+          await stopIfCanceled(admin, following, { waiting, look, earlier });
+        }
         movingCount = look.moving.length;
         const misplaced = await misplacedPartitions(
           admin,
@@ -249,7 +247,12 @@ async function follow(
           Math.max(movingCount, misplaced.size);
         const moves = progressOf(look, earlier);
         earlier = look;
-        line.show(totals.add(look, moves, openCount), moves);
+        const unmoved = new Set([
+          ...pending,
+          ...misplaced.keys(),
+          ...errors.keys(),
+        ]);
+        line.show(totals.add(look, moves, unmoved), moves);
         if (openCount === 0 && unplaced === 0) return;
       } catch (error) {
         const isLasting = clock.monotonicMs() - heardMs > SILENCE_MAX_MS;
@@ -280,11 +283,43 @@ async function follow(
   );
 }
 
+/** Empties `waiting` if a reassignment was canceled between the two samples. */
+async function stopIfCanceled(
+  admin: Admin,
+  { wanted, errors }: Following,
+  { waiting, look, earlier }: {
+    waiting: WantedMove[];
+    look: MoveLook;
+    earlier: MoveLook;
+  },
+): Promise<void> {
+  const started = new Set(earlier.moving.map(partitionKey));
+  const ended = started.difference(new Set(look.moving.map(partitionKey)));
+  const failures = await notArrived(
+    admin,
+    admin.cluster.host.clock,
+    wanted.filter((move) => ended.has(partitionKey(move))),
+  );
+  for (const [key, error] of failures) {
+    errors.set(key, error);
+    if (!(error instanceof ReassignmentCanceled)) continue;
+    const skipped = new Error(
+      `skipped, because the reassignment of ${key} was canceled or replaced; ` +
+        "run the command again to continue",
+    );
+    // An earlier run of the command may have started some of them.
+    for (const other of waiting.splice(0).map(partitionKey)) {
+      if (!started.has(other)) errors.set(other, skipped);
+    }
+  }
+}
+
 /** The first replica in a plan is the preferred leader; the leader stays if that replica is not in sync. */
 async function electPreferred(
   admin: Admin,
   wanted: readonly WantedMove[],
 ): Promise<void> {
+  if (wanted.length === 0) return;
   const topics = await admin.describeTopics([
     ...new Set(wanted.map(({ topic }) => topic)),
   ]);

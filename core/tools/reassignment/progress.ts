@@ -25,6 +25,8 @@ export interface MoveLook {
 export interface MoveProgress extends TopicPartition {
   readonly from: readonly number[];
   readonly to: readonly number[];
+  /** Whether the leader's size is known; otherwise the byte counts are 0. */
+  readonly isMeasured: boolean;
   readonly copiedBytes: number;
   readonly totalBytes: number;
   /** `null` until there is a previous sample to compare with. */
@@ -42,15 +44,20 @@ export function progressOf(
       move;
     const copied = copiedBytes(look, move);
     const seconds = earlier === null ? 0 : (look.atMs - earlier.atMs) / 1000;
-    const bytesPerSecond = earlier === null || seconds <= 0 ? null : Math.max(
-      0,
-      Math.round((copied - copiedBytes(earlier, move)) / seconds),
-    );
+    const isMeasured = leaderSize(look, move) !== undefined;
+    const bytesPerSecond = earlier === null || seconds <= 0 || !isMeasured ||
+        leaderSize(earlier, move) === undefined
+      ? null
+      : Math.max(
+        0,
+        Math.round((copied - copiedBytes(earlier, move)) / seconds),
+      );
     return {
       topic,
       partition,
       from: replicas.filter((id) => !addingReplicas.includes(id)),
       to: replicas.filter((id) => !removingReplicas.includes(id)),
+      isMeasured,
       copiedBytes: copied,
       totalBytes: totalBytes(look, move),
       bytesPerSecond,
@@ -59,18 +66,18 @@ export function progressOf(
   });
 }
 
-function leaderSize(look: MoveLook, move: TopicPartition): number {
+function leaderSize(look: MoveLook, move: TopicPartition): number | undefined {
   const key = partitionKey(move);
-  return look.sizes.get(`${look.leaders.get(key)?.leader} ${key}`) ?? 0;
+  return look.sizes.get(`${look.leaders.get(key)?.leader} ${key}`);
 }
 
 function totalBytes(look: MoveLook, move: PartitionReassignment): number {
-  return move.addingReplicas.length * leaderSize(look, move);
+  return move.addingReplicas.length * (leaderSize(look, move) ?? 0);
 }
 
 function copiedBytes(look: MoveLook, move: PartitionReassignment): number {
   const key = partitionKey(move);
-  const whole = leaderSize(look, move);
+  const whole = leaderSize(look, move) ?? 0;
   const isr = look.leaders.get(key)?.isr ?? [];
   return move.addingReplicas.reduce((sum, id) => {
     const size = look.sizes.get(`${id} ${key}`) ?? 0;
@@ -99,7 +106,7 @@ function whyStuck(
     late.some((id) => throttled.includes(`${move.partition}:${id}`));
   if (isThrottled) return "it waits for its share of the throttle";
   return copiedBytes(look, move) < totalBytes(look, move)
-    ? `broker ${late.join(", ")} has received no data`
+    ? `broker ${late.join(", ")} is receiving no data`
     : `broker ${late.join(", ")} is not in sync yet`;
 }
 
@@ -135,15 +142,14 @@ export class MoveTotals {
     this.#count = count;
   }
 
-  /** @param openCount Partitions whose reassignment is not complete, started or not. */
+  /** @param unmoved The keys of the partitions that are waiting, in progress or failed. */
   add(
     look: MoveLook,
     progress: readonly MoveProgress[],
-    openCount: number,
+    unmoved: ReadonlySet<string>,
   ): TotalProgress {
-    const open = new Set(progress.map(partitionKey));
     for (const [key, seen] of this.#seen) {
-      if (!open.has(key)) seen.copied = seen.total;
+      if (!unmoved.has(key)) seen.copied = seen.total;
     }
     for (const each of progress) {
       this.#seen.set(partitionKey(each), {
@@ -159,7 +165,7 @@ export class MoveTotals {
     const [first] = this.#history;
     const seconds = (look.atMs - first.atMs) / 1000;
     return {
-      doneCount: this.#count - openCount,
+      doneCount: this.#count - unmoved.size,
       count: this.#count,
       copiedBytes: copied,
       totalBytes: sum("total"),

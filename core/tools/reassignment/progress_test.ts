@@ -35,6 +35,7 @@ Deno.test("two samples give a partition's progress and copy rate", () => {
     partition: 0,
     from: [1, 2],
     to: [1, 3],
+    isMeasured: true,
     copiedBytes: 700,
     totalBytes: 1000,
     bytesPerSecond: 300,
@@ -45,7 +46,7 @@ Deno.test("two samples give a partition's progress and copy rate", () => {
 Deno.test("the reason why a partition is held up is reported", () => {
   const why = (copied: number, changes: Partial<MoveLook> = {}) =>
     progressOf(lookAt(2000, copied, changes), lookAt(1000, copied))[0].whyStuck;
-  equal(why(10), "broker 3 has received no data");
+  equal(why(10), "broker 3 is receiving no data");
   equal(why(1000), "broker 3 is not in sync yet");
   equal(why(10, { liveBrokers: new Set([1, 2]) }), "broker 3 is offline");
   equal(
@@ -62,18 +63,20 @@ Deno.test("the reason why a partition is held up is reported", () => {
 
 Deno.test("the total counts completed partitions, and estimates the remaining time", () => {
   const totals = new MoveTotals(2);
-  const show = (look: MoveLook, openCount: number) =>
-    totals.add(look, progressOf(look, null), openCount);
+  const show = (look: MoveLook, ...unmoved: string[]) =>
+    totals.add(look, progressOf(look, null), new Set(unmoved));
   equal(
-    progressText(show(lookAt(0, 0), 2)),
+    progressText(show(lookAt(0, 0), "t-0", "t-1")),
     "0 %, 0 of 2 partitions moved, 1 kB left",
   );
-  const half = show(lookAt(2000, 500), 1);
+  const half = show(lookAt(2000, 500), "t-0");
   equal(
     progressText(half),
     "50 %, 1 of 2 partitions moved, 500 B left at 250 B/s, 0:02",
   );
   equal(barOf(half), "[############------------]");
-  const all = show(lookAt(4000, 0, { moving: [] }), 0);
+  const canceled = show(lookAt(3000, 0, { moving: [] }), "t-0");
+  equal(canceled.copiedBytes, 500);
+  const all = show(lookAt(4000, 0, { moving: [] }));
   equal(progressText(all), "100 %, 2 of 2 partitions moved");
 });

@@ -1,0 +1,139 @@
+// What an operator does during a slow reassignment: cancel it, start another, or check its progress.
+
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { sleep } from "../../core/platform/host/host.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../core/testing/fixtures/broker_world.ts";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+
+await loadLazyModules();
+
+const EXECUTE = "reassign execute - --throttle 1KiB";
+
+/** Runs a command, and checks its exit code. */
+type Kq = (
+  exitCode: number,
+  line: string,
+  stdin?: string,
+) => ReturnType<typeof runCommand>;
+
+function planOf(...topics: string[]): string {
+  return JSON.stringify({
+    partitions: topics.map((topic) => ({ topic, partition: 0, replicas: [2] })),
+  });
+}
+
+/** The topics `large` and `small` are on broker 1. */
+function withTopics(
+  test: (kq: Kq, world: BrokerWorld) => Promise<void>,
+): Promise<void> {
+  return withBrokers(2, async (world) => {
+    const kq: Kq = async (wanted, line, stdin) => {
+      const result = await runCommand([...line.split(" "), "-b", "b2:9092"], {
+        host: world.zk.host,
+        stdin,
+      });
+      equal(result.exitCode, wanted, `${line}: ${result.stderr}`);
+      return result;
+    };
+    await world.createTopic("large", [1]);
+    await world.createTopic("small", [1]);
+    await kq(0, "produce large", `${"x".repeat(500_000)}\n`.repeat(12));
+    await test(kq, world);
+  }, {
+    overridesOf: () => ({
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+      "allow.everyone.if.no.acl.found": "true",
+    }),
+  });
+}
+
+async function figuresOf(status: ReturnType<Kq>): Promise<unknown[]> {
+  const [row] = JSON.parse((await status).stdout);
+  return [row.copiedBytes, row.totalBytes, row.bytesPerSecond, row.secondsLeft];
+}
+
+Deno.test("execute starts no more partitions after a cancellation", () =>
+  withTopics(async (kq, { zk }) => {
+    const plan = planOf("large", "small");
+    const running = kq(1, `${EXECUTE} --concurrency 1`, plan);
+    await sleep(zk.host.clock, 8000);
+    await kq(0, "reassign cancel --all");
+    match((await running).stderr, /small-0: skipped, because .* large-0/);
+    await kq(1, "reassign verify -", planOf("small"));
+    await kq(0, "reassign execute - --concurrency 1", plan);
+    await kq(0, "reassign verify -", plan);
+  }));
+
+Deno.test("a resumed execute does not restart a partition that is canceled before its turn", () =>
+  withTopics(async (kq, { zk }) => {
+    await kq(0, `${EXECUTE} --detach`, planOf("large"));
+    const running = kq(
+      1,
+      `${EXECUTE} --concurrency 1`,
+      planOf("small", "large"),
+    );
+    await sleep(zk.host.clock, 8000);
+    await kq(0, "reassign cancel -", planOf("large"));
+    match((await running).stderr, /large-0: it is on 1, not on 2/);
+  }));
+
+Deno.test("execute continues with the other partitions after a topic is deleted", () =>
+  withTopics(async (kq, { zk }) => {
+    const running = kq(
+      1,
+      `${EXECUTE} --concurrency 1`,
+      planOf("large", "small"),
+    );
+    await sleep(zk.host.clock, 8000);
+    await kq(0, "topic delete large --yes");
+    match((await running).stderr, /large-0: its topic was deleted/);
+    await kq(0, "reassign verify -", planOf("small"));
+  }));
+
+Deno.test("a throttle warns of other reassignments on its brokers, and their rate can be restored", () =>
+  withTopics(async (kq) => {
+    const slow = () => kq(0, `${EXECUTE} --detach`, planOf("large"));
+    const rates = async () =>
+      (await kq(0, "config get broker 1 -o csv")).stdout;
+    await slow();
+    const second = await kq(
+      0,
+      "reassign execute - --throttle 2KiB --detach",
+      planOf("small"),
+    );
+    match(second.stderr, /rates are per broker.* large-0/);
+    await kq(0, "reassign cancel -", planOf("small"));
+    match(await rates(), /throttled.rate,2048/);
+    doesNotMatch((await slow()).stderr, /rates are per broker/);
+    match(await rates(), /throttled.rate,1024/);
+  }));
+
+Deno.test("status is incomplete if ACLs hide a topic that is being reassigned", () =>
+  withTopics(async (kq) => {
+    await kq(0, `${EXECUTE} --detach`, planOf("large"));
+    await kq(0, "acl add alice read --topic small");
+    await kq(0, "reassign status");
+    await kq(0, "acl add alice read --topic large");
+    const status = kq(1, "reassign status -o json");
+    deepEqual(await figuresOf(status), [null, null, null, null]);
+    equal(JSON.parse((await status).stdout)[0].isPartial, true);
+    doesNotMatch(
+      (await kq(0, "reassign status --allow-hidden")).stdout,
+      /0 B|0:00/,
+    );
+  }));
+
+Deno.test("status has no figures for a partition without a leader", () =>
+  withTopics(async (kq, world) => {
+    await kq(0, `${EXECUTE} --detach`, planOf("large"));
+    world.kill(1);
+    await sleep(world.zk.host.clock, 30_000);
+    const status = kq(0, "reassign status -o json");
+    deepEqual(await figuresOf(status), [null, null, null, null]);
+    match((await status).stdout, /it has no leader/);
+    await world.start(1);
+  }));
