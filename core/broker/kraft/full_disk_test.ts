@@ -13,6 +13,7 @@ import {
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
 
+const RESERVE_PATH = "/data/coordinator/.reserve";
 const BOTH = "broker,controller";
 const ONE = { 1: BOTH } as const;
 const THREE = { 1: BOTH, 2: BOTH, 3: BOTH } as const;
@@ -97,6 +98,18 @@ Deno.test("a single node that has used up its reserve waits for space, and then 
     disk.capacityBytes = Infinity;
     await sleep(world.host.clock, 20_000);
     await createTopic(world, "t");
-    equal(host.disk.stat("/data/coordinator/.reserve")?.sizeBytes, MIB);
+    equal(host.disk.stat(RESERVE_PATH)?.sizeBytes, MIB);
     deepEqual(failures, []);
   }));
+
+for (const change of ["deleted", "emptied"] as const) {
+  Deno.test(`a running node restores a reserve that an operator has ${change}`, () =>
+    withKraftWorld(ONE, async (world) => {
+      const { disk, host } = world.machine(1);
+      await start(world, []);
+      if (change === "deleted") host.disk.remove(RESERVE_PATH);
+      else disk.writeFile(RESERVE_PATH, new Uint8Array());
+      await createTopic(world, "t");
+      equal(host.disk.stat(RESERVE_PATH)?.sizeBytes, MIB);
+    }));
+}

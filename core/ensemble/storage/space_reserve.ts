@@ -16,13 +16,11 @@ export class SpaceReserve {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #path: string;
-  #sizeBytes: number;
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
     this.#path = `${directory}/.reserve`;
-    this.#sizeBytes = disk.stat(this.#path)?.sizeBytes ?? 0;
   }
 
   /** Call it before files are created. */
@@ -41,7 +39,7 @@ export class SpaceReserve {
       }
     }
     if (
-      this.#sizeBytes < RESERVE_BYTES && this.#freeBytes() > 2 * RESERVE_BYTES
+      this.#sizeBytes() < RESERVE_BYTES && this.#freeBytes() > 2 * RESERVE_BYTES
     ) this.#resize(RESERVE_BYTES);
   }
 
@@ -62,8 +60,8 @@ export class SpaceReserve {
   }
 
   #release(sizeBytes: number): boolean {
-    return this.#sizeBytes > 0 &&
-      this.#resize(Math.max(0, this.#sizeBytes - sizeBytes));
+    const heldBytes = this.#sizeBytes();
+    return heldBytes > 0 && this.#resize(Math.max(0, heldBytes - sizeBytes));
   }
 
   /** @returns Whether it succeeded. The transaction log reports a failed disk. */
@@ -72,7 +70,7 @@ export class SpaceReserve {
       const file = this.#disk.open(this.#path, "secret");
       try {
         // Extending a file by truncation would allocate nothing.
-        if (sizeBytes < this.#sizeBytes) file.truncate(sizeBytes);
+        if (sizeBytes < this.#sizeBytes()) file.truncate(sizeBytes);
         else file.writeAt(new Uint8Array(sizeBytes), 0);
       } finally {
         file.close();
@@ -81,17 +79,25 @@ export class SpaceReserve {
       if (error instanceof HostError) return false;
       throw error;
     }
-    this.#sizeBytes = sizeBytes;
     return true;
   }
 
-  /** `NaN` if the file system does not report it. */
+  /** Not cached, because an operator who needs space may delete the file. */
+  #sizeBytes(): number {
+    return measure(() => this.#disk.stat(this.#path)?.sizeBytes ?? 0);
+  }
+
   #freeBytes(): number {
-    try {
-      return this.#disk.space(this.#directory).freeBytes;
-    } catch (error) {
-      if (error instanceof HostError) return NaN;
-      throw error;
-    }
+    return measure(() => this.#disk.space(this.#directory).freeBytes);
+  }
+}
+
+/** `NaN` if the file system does not report the value. */
+function measure(read: () => number): number {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof HostError) return NaN;
+    throw error;
   }
 }
