@@ -23,7 +23,7 @@ interface PlanFlags {
   readonly concurrency: number | undefined;
   readonly detach: boolean;
   readonly output: OutputFormat;
-  /** The command line that resumes this one after an interrupt. */
+  /** This command without its flags, for messages. */
   readonly again: string;
 }
 

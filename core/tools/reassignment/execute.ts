@@ -47,7 +47,7 @@ interface MoveRunOptions extends CheckOptions {
   readonly isDetached: boolean;
   readonly isDryRun?: boolean;
   readonly output: OutputFormat;
-  /** A command that resumes where this one was interrupted. */
+  /** This command without its flags, for messages. */
   readonly again: string;
 }
 
@@ -278,7 +278,7 @@ async function follow(
         `shows the progress, ${options.again} waits for it again, kq ` +
         "reassign cancel --all cancels it"
       : `${waiting.length} of ${wanted.length} partitions have not started: ` +
-        `${options.again} continues`) +
+        `${options.again} continues; give it the same flags`) +
       (start.hasOwnThrottles ? `; ${throttleStays(options)}` : ""),
   );
 }
