@@ -6,7 +6,8 @@
 // settled.
 
 import { waitForValue } from "../../../core/testing/wait_until.ts";
-import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
+import { KAFKA_4 } from "../../harness/java/apache_kafka.ts";
+import { JavaTools } from "../../harness/java/java_tools.ts";
 import { javaTools } from "../suite/java_client.ts";
 import { type GroupRun, makeTopic, same } from "./group_run.ts";
 
@@ -155,7 +156,10 @@ function memberArgs(run: GroupRun, options: MemberOptions): string[] {
   return [
     ...["--bootstrap-server", run.bootstrap, "--topic", topic, "--verbose"],
     ...["--group-id", group, "--group-protocol", protocol],
-    ...["--session-timeout", String(sessionTimeoutMs)],
+    // With KIP-848, the broker sets the session timeout.
+    ...(protocol === "CLASSIC"
+      ? ["--session-timeout", `${sessionTimeoutMs}`]
+      : []),
     ...(instanceId === undefined ? [] : ["--group-instance-id", instanceId]),
   ];
 }
@@ -179,15 +183,12 @@ async function member(
 }
 
 /** A member with its own JVM, which is stopped by kill -9. */
-async function mortalMember(
-  run: GroupRun,
-  options: MemberOptions,
-): Promise<Member> {
+function mortalMember(run: GroupRun, options: MemberOptions): Member {
   const child = new Deno.Command("java", {
     args: [
       ...["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
       "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-      ...["-cp", await kafkaClassPath() ?? "", CONSUMER],
+      ...["-cp", run.tools.classPath, CONSUMER],
       ...memberArgs(run, options),
     ],
     stdin: "null",
@@ -305,7 +306,7 @@ async function killOne(
   await makeTopic(run, topic, 6);
   const running: Member[] = [];
   try {
-    const mortal = await mortalMember(run, options);
+    const mortal = mortalMember(run, options);
     running.push(mortal);
     for (const name of ["a", "b"]) {
       running.push(await member(run, `${topic}-${name}`, options));
@@ -323,6 +324,19 @@ async function killOne(
   }
 }
 
+/**
+ * Kafka 3.9's KIP-848 consumer ignores the committed offset of a partition that is assigned
+ * while it fetches other offsets (KAFKA-17674), so this runs Kafka 4's.
+ */
+async function killOneWithNewerProtocol(run: GroupRun): Promise<void> {
+  const tools = await JavaTools.open(KAFKA_4);
+  try {
+    await killOne({ ...run, tools }, "CONSUMER");
+  } finally {
+    await tools.close();
+  }
+}
+
 /** Two static members share a topic; one is killed and returns with the same identity. */
 async function killStatic(run: GroupRun): Promise<void> {
   const topic = "group-kill-static";
@@ -336,7 +350,7 @@ async function killStatic(run: GroupRun): Promise<void> {
   const running: Member[] = [];
   try {
     const back = { ...options, instanceId: "two" };
-    running.push(await mortalMember(run, back));
+    running.push(mortalMember(run, back));
     running.push(
       await member(run, `${topic}-a`, { ...options, instanceId: "one" }),
     );
@@ -366,9 +380,10 @@ export async function verifiableFeatures(run: GroupRun): Promise<void> {
     run.feature(javaTools.name, `group: ${name} (VerifiableConsumer)`, check);
   await Promise.all([
     feature("kill -9 of one, another joins", () => killOne(run, "CLASSIC")),
-    feature(
-      "kill -9 of one, another joins, newer protocol",
-      () => killOne(run, "CONSUMER"),
+    run.feature(
+      `Java tools ${KAFKA_4}`,
+      "group: kill -9 of one, another joins, newer protocol (VerifiableConsumer)",
+      () => killOneWithNewerProtocol(run),
     ),
     feature("kill -9 of a static member, it returns", () => killStatic(run)),
   ]);

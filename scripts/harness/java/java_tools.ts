@@ -19,11 +19,14 @@ export interface ToolResult {
 
 /** A JVM that runs tools. */
 export class JavaTools {
+  /** The jars of the tools' release, for a tool that needs its own JVM. */
+  readonly classPath: string;
   readonly #process: LineProcess;
   /** The process responds in order, so each call waits for the previous one. */
   #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(process: LineProcess) {
+  private constructor(classPath: string, process: LineProcess) {
+    this.classPath = classPath;
     this.#process = process;
   }
 
@@ -44,6 +47,7 @@ export class JavaTools {
           : source,
     );
     return new JavaTools(
+      classPath,
       new LineProcess("Java", "java", [
         ...SMALL_JVM,
         "-Xmx1g",
