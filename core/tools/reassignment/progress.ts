@@ -114,6 +114,8 @@ function whyStuck(
 export interface TotalProgress {
   readonly doneCount: number;
   readonly count: number;
+  /** Whether the bytes include every partition that has not moved yet. */
+  readonly hasAllSizes: boolean;
   readonly copiedBytes: number;
   readonly totalBytes: number;
   readonly bytesPerSecond: number | null;
@@ -151,7 +153,7 @@ export class MoveTotals {
     for (const [key, seen] of this.#seen) {
       if (!unmoved.has(key)) seen.copied = seen.total;
     }
-    for (const each of progress) {
+    for (const each of progress.filter(({ isMeasured }) => isMeasured)) {
       this.#seen.set(partitionKey(each), {
         copied: each.copiedBytes,
         total: each.totalBytes,
@@ -167,6 +169,7 @@ export class MoveTotals {
     return {
       doneCount: this.#count - unmoved.size,
       count: this.#count,
+      hasAllSizes: unmoved.isSubsetOf(this.#seen),
       copiedBytes: copied,
       totalBytes: sum("total"),
       bytesPerSecond: seconds > 0

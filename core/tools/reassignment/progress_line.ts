@@ -34,12 +34,10 @@ export class ProgressLine {
   }
 }
 
-function partOf({ copiedBytes, totalBytes, doneCount, count }: TotalProgress) {
-  return totalBytes > 0
-    ? copiedBytes / totalBytes
-    : count === 0
-    ? 1
-    : doneCount / count;
+function partOf(progress: TotalProgress): number {
+  const { hasAllSizes, copiedBytes, totalBytes, doneCount, count } = progress;
+  if (hasAllSizes && totalBytes > 0) return copiedBytes / totalBytes;
+  return count === 0 ? 1 : doneCount / count;
 }
 
 export function barOf(progress: TotalProgress): string {
@@ -56,12 +54,13 @@ export function progressText(progress: TotalProgress): string {
     `${doneCount} of ${count} partition${count === 1 ? "" : "s"} moved`,
   ];
   if (totalBytes > copiedBytes) {
-    const left = `${formatBytes(totalBytes - copiedBytes)} left`;
+    const bound = progress.hasAllSizes ? "" : "at least ";
+    const left = `${bound}${formatBytes(totalBytes - copiedBytes)} left`;
     const seconds = secondsLeft(progress);
     parts.push(
       seconds === null || bytesPerSecond === null
         ? left
-        : `${left} at ${formatBytes(bytesPerSecond)}/s, ${
+        : `${left} at ${formatBytes(bytesPerSecond)}/s, ${bound}${
           formatClock(seconds)
         }`,
     );

@@ -67,7 +67,7 @@ Deno.test("the total counts completed partitions, and estimates the remaining ti
     totals.add(look, progressOf(look, null), new Set(unmoved));
   equal(
     progressText(show(lookAt(0, 0), "t-0", "t-1")),
-    "0 %, 0 of 2 partitions moved, 1 kB left",
+    "0 %, 0 of 2 partitions moved, at least 1 kB left",
   );
   const half = show(lookAt(2000, 500), "t-0");
   equal(
@@ -79,4 +79,19 @@ Deno.test("the total counts completed partitions, and estimates the remaining ti
   equal(canceled.copiedBytes, 500);
   const all = show(lookAt(4000, 0, { moving: [] }));
   equal(progressText(all), "100 %, 2 of 2 partitions moved");
+});
+
+Deno.test("the total does not count an unknown size as zero", () => {
+  const totals = new MoveTotals(2);
+  const show = (look: MoveLook, ...unmoved: string[]) =>
+    progressText(totals.add(look, progressOf(look, null), new Set(unmoved)));
+  show(lookAt(0, 400), "t-0", "t-1");
+  equal(
+    show(lookAt(1000, 0, { sizes: new Map() }), "t-0", "t-1"),
+    "0 %, 0 of 2 partitions moved, at least 600 B left",
+  );
+  equal(
+    show(lookAt(2000, 0, { moving: [] }), "t-1"),
+    "50 %, 1 of 2 partitions moved",
+  );
 });
