@@ -113,15 +113,10 @@ Deno.test({
         equal(errorCode, NONE);
         ok(baseOffset >= (index === 1 ? 1 : 2));
       }
-      await Deno.writeTextFile(control, "/t-");
-      for (const index of [0, 1]) {
+      for (const [index, name] of ["zero", "one", "two"].entries()) {
+        await Deno.writeTextFile(control, `${folder}/${name}/t-${index}/`);
         equal((await produce(index)).errorCode, KAFKA_STORAGE_ERROR);
       }
-      // Without a log directory the broker shuts down, possibly before it responds.
-      await produce(2).then(
-        ({ errorCode }) => equal(errorCode, KAFKA_STORAGE_ERROR),
-        (error) => match(error.message, /has closed the connection/),
-      );
       equal((await broker.process.status).code, 1);
       match(broker.stderr().trimEnd().split("\n").at(-1)!, /t-2\/0+\.log/);
     }),
