@@ -37,6 +37,8 @@ interface Job {
   deliveryCount: number;
   /** As a warning names the record. */
   place: string;
+  /** Stays true if its process is killed in the handler. */
+  isRunning: boolean;
   isHandled: boolean;
 }
 
@@ -61,6 +63,7 @@ export class Jobs {
       seenCount: 0,
       deliveryCount: 0,
       place: "",
+      isRunning: false,
       isHandled: false,
     }));
   }
@@ -77,7 +80,9 @@ export class Jobs {
     job.place = `${TOPIC}:${record.partition} offset ${record.offset},`;
     const attempt = ++job.seenCount;
     const durationMs = attempt === 1 ? job.firstMs : 1;
+    job.isRunning = true;
     if (durationMs > 0) await sleep(clock, durationMs);
+    job.isRunning = false;
     if (!this.isTargetDown && attempt > job.failureCount) {
       return job.isHandled = true;
     }
@@ -96,7 +101,8 @@ export class Jobs {
       );
       if (job.isHandled) continue;
       check(
-        deliveryCount === DELIVERY_LIMIT && job.failureCount === Infinity,
+        deliveryCount === DELIVERY_LIMIT &&
+          (job.failureCount === Infinity || (hasKills && job.isRunning)),
         `Record ${id} fails ${job.failureCount} times, but was discarded after delivery ${deliveryCount}`,
       );
       check(
