@@ -18,6 +18,7 @@ import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { newReplicasOf } from "../../core/tools/reassignment/checks.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +
@@ -78,8 +79,8 @@ export default command({
       }
       context.stopIfIncomplete();
       await openBrokers(admin, ids, true);
-      const begun = moving.filter(({ addingReplicas }) =>
-        addingReplicas.some((id) => ids.includes(id))
+      const begun = moving.filter((move) =>
+        newReplicasOf(move).some((id) => ids.includes(id))
       );
       if (plan.moves.length + begun.length === 0) {
         context.note(

@@ -17,6 +17,7 @@ import {
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
+import { cancelWarnings } from "../../core/tools/reassignment/cancel_warnings.ts";
 import { originOf } from "../../core/tools/reassignment/checks.ts";
 import { tryClearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import {
@@ -78,6 +79,9 @@ export default command({
             [...names].join(", ") || "no partition"
           }`,
         );
+        for (const line of await cancelWarnings(admin, moves)) {
+          context.note(line);
+        }
         return reportItems(context, unknown);
       }
       const results = moves.length === 0
@@ -89,12 +93,12 @@ export default command({
             replicas: null,
           })),
         );
+      const canceled = moves.filter((_, index) =>
+        results[index].error === null
+      );
       const uncleared = flags["preserve-throttles"] || moves.length === 0
         ? []
-        : await tryClearThrottles(
-          admin,
-          moves.filter((_, index) => results[index].error === null),
-        );
+        : await tryClearThrottles(admin, canceled);
       // These come last, because a broker that hangs delays them.
       const { replicas, unknown } = await directoryMoves(admin, plan, moves);
       const returned = await keepDirectories(context, admin, replicas);
@@ -108,6 +112,9 @@ export default command({
           ...errorField(results[index].error),
         })),
       });
+      for (const line of await cancelWarnings(admin, canceled)) {
+        context.note(line);
+      }
       const items = [...results, ...returned].map((result) => ({
         name: partitionKey(result),
         error: result.error,

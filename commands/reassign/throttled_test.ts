@@ -29,8 +29,9 @@ function planOf(...topics: string[]): string {
 /** The topics `large` and `small` are on broker 1. */
 function withTopics(
   test: (kq: Kq, world: BrokerWorld) => Promise<void>,
+  brokerCount: number = 2,
 ): Promise<void> {
-  return withBrokers(2, async (world) => {
+  return withBrokers(brokerCount, async (world) => {
     const kq: Kq = async (wanted, line, stdin) => {
       const result = await runCommand([...line.split(" "), "-b", "b2:9092"], {
         host: world.zk.host,
@@ -137,3 +138,64 @@ Deno.test("status has no figures for a partition without a leader", () =>
     match((await status).stdout, /it has no leader/);
     await world.start(1);
   }));
+
+Deno.test("a resumed execute applies its throttle, and does not skip a partition that has moved", () =>
+  withTopics(async (kq, world) => {
+    await world.createTopic("first", [2]);
+    await world.createTopic("last", [2]);
+    await kq(0, `${EXECUTE} --detach`, planOf("large"));
+    const running = kq(
+      1,
+      "reassign execute - --throttle 2KiB --concurrency 1 -o json",
+      planOf("first", "small", "large", "last"),
+    );
+    await sleep(world.zk.host.clock, 8000);
+    const rates = await kq(0, "config get broker 1 -o csv");
+    await kq(0, "reassign cancel --all");
+    const rows: { moved: boolean }[] = JSON.parse((await running).stdout);
+    match(rates.stdout, /throttled.rate,2048/);
+    deepEqual(rows.map(({ moved }) => moved), [true, false, false, true]);
+  }));
+
+Deno.test("a second cancellation does not undo one that waits for an offline replica", () =>
+  withTopics(async (kq, world) => {
+    await kq(0, `${EXECUTE} --detach`, planOf("large"));
+    doesNotMatch(
+      (await kq(0, "reassign cancel --all --dry-run")).stderr,
+      /warning/,
+    );
+    world.kill(1);
+    await sleep(world.zk.host.clock, 30_000);
+    for (let round = 0; round < 2; round++) {
+      const { stdout, stderr } = await kq(0, "reassign cancel --all -o json");
+      deepEqual(JSON.parse(stdout)[0].replicas, [1]);
+      match(stderr, /large-0: none of its original replicas/);
+    }
+    await world.start(1);
+    await sleep(world.zk.host.clock, 30_000);
+    await kq(0, "reassign verify -", planOf("large").replace("[2]", "[1]"));
+  }));
+
+Deno.test("cancel warns if the original replicas are below min.insync.replicas", () =>
+  withTopics(async (kq, world) => {
+    await kq(
+      0,
+      "topic create t --replica-assignment 1:3 --config min.insync.replicas=2",
+    );
+    world.kill(3);
+    await sleep(world.zk.host.clock, 30_000);
+    await kq(
+      0,
+      "reassign execute - --detach",
+      planOf("t").replace("[2]", "[2,3]"),
+    );
+    await sleep(world.zk.host.clock, 5000);
+    match((await kq(0, "reassign status")).stdout, /broker 3 is offline/);
+    for (const flag of [" --dry-run", ""]) {
+      match(
+        (await kq(0, `reassign cancel --all${flag}`)).stderr,
+        /t-0: with 1 of .* rejects acks=all/,
+      );
+    }
+    await world.start(3);
+  }, 3));

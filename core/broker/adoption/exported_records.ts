@@ -141,7 +141,10 @@ export class ExportedRecords {
           replicas,
           isr: isr.length > 0 ? isr : replicas,
           removingReplicas: partition.removing,
-          addingReplicas: partition.adding,
+          // KRaft never completes a reassignment that adds and removes the same replica.
+          addingReplicas: partition.adding.filter((id) =>
+            !partition.removing.includes(id)
+          ),
           leader: NO_LEADER,
           leaderEpoch: Math.max(0, partition.leaderEpoch),
           partitionEpoch: 0,

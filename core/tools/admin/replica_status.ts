@@ -54,7 +54,8 @@ export async function replicaFacts(
   };
 }
 
-async function minInSyncOf(
+/** The `min.insync.replicas` of the topics whose settings this user may read. */
+export async function minInSyncOf(
   admin: Admin,
   topics: readonly string[],
 ): Promise<Map<string, number>> {

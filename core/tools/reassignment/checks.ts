@@ -154,7 +154,12 @@ export function targetOf(
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-function isOnItsWay(
+/** The replicas that the reassignment adds, without those left from a canceled or replaced one. */
+export function newReplicasOf(move: PartitionReassignment): number[] {
+  return targetOf(move).filter((id) => move.addingReplicas.includes(id));
+}
+
+export function isOnItsWay(
   move: PartitionReassignment,
   replicas: readonly number[],
 ): boolean {

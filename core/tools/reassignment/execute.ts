@@ -14,7 +14,12 @@ import { errorField, reportItems } from "../admin/connect.ts";
 import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { AbandonedMoves } from "./abandoned_moves.ts";
 import { notArrived, ReassignmentCanceled } from "./arrival.ts";
-import { checkMoves, type CheckOptions, originOf } from "./checks.ts";
+import {
+  checkMoves,
+  type CheckOptions,
+  isOnItsWay,
+  originOf,
+} from "./checks.ts";
 import { lookAtMoves } from "./poll.ts";
 import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
 import { throttleFlag, tryClearThrottles } from "./throttle.ts";
@@ -173,10 +178,14 @@ export async function checkedPlan(
   );
   return plan.map((item) => {
     const move = moves.get(partitionKey(item));
-    const before = move === undefined
-      ? placed.get(partitionKey(item))!
-      : originOf(move);
-    return { ...item, before };
+    if (move !== undefined) {
+      const stage = isOnItsWay(move, item.replicas) ? "moving" : "waiting";
+      return { ...item, before: originOf(move), stage };
+    }
+    const before = placed.get(partitionKey(item))!;
+    const isPlaced = before.join() === item.replicas.join() &&
+      !hasDirectories([item]);
+    return { ...item, before, stage: isPlaced ? "placed" : "waiting" };
   });
 }
 
@@ -198,7 +207,9 @@ async function follow(
   const { clock } = context.host;
   const { interrupted } = context;
   const keys = new Set(wanted.map(partitionKey));
-  const waiting = [...wanted];
+  const waiting = wanted.filter(({ stage }) => stage === "waiting");
+  // These are submitted at once, so that a new throttle applies to them.
+  let resumed = wanted.filter(({ stage }) => stage !== "waiting");
   const atOnce = options.concurrency ?? wanted.length;
   const totals = new MoveTotals(wanted.length);
   const abandoned = new AbandonedMoves();
@@ -207,15 +218,16 @@ async function follow(
   const end = () => stop.resolve();
   interrupted.addEventListener("abort", end);
   let heardMs = clock.monotonicMs();
-  let movingCount = 0;
+  let movingCount = wanted.filter(({ stage }) => stage === "moving").length;
   let earlier: MoveLook | null = null;
   try {
     while (!interrupted.aborted) {
       const beganMs = clock.monotonicMs();
       try {
         const next = waiting.slice(0, Math.max(0, atOnce - movingCount));
-        if (next.length > 0) {
-          await begin(next);
+        if (resumed.length + next.length > 0) {
+          await begin([...resumed, ...next]);
+          resumed = [];
           waiting.splice(0, next.length);
           movingCount += next.length;
         }
@@ -277,8 +289,8 @@ async function follow(
       ? `the reassignment continues without this command: ${status} ` +
         `shows the progress, ${options.again} waits for it again, kq ` +
         "reassign cancel --all cancels it"
-      : `${waiting.length} of ${wanted.length} partitions have not started: ` +
-        `${options.again} continues; give it the same flags`) +
+      : `${waiting.length} of ${wanted.length} partitions have not started, ` +
+        `and those in progress continue: ${options.again} starts the rest; give it the same flags`) +
       (start.hasOwnThrottles ? `; ${throttleStays(options)}` : ""),
   );
 }
@@ -307,9 +319,8 @@ async function stopIfCanceled(
       `skipped, because the reassignment of ${key} was canceled or replaced; ` +
         "run the command again to continue",
     );
-    // An earlier run of the command may have started some of them.
-    for (const other of waiting.splice(0).map(partitionKey)) {
-      if (!started.has(other)) errors.set(other, skipped);
+    for (const other of waiting.splice(0)) {
+      errors.set(partitionKey(other), skipped);
     }
   }
 }

@@ -5,6 +5,7 @@
 
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import type { PartitionReassignment } from "../../client/admin/types.ts";
+import { newReplicasOf, originOf, targetOf } from "./checks.ts";
 
 /** One sample of the cluster. */
 export interface MoveLook {
@@ -40,8 +41,7 @@ export function progressOf(
   earlier: MoveLook | null,
 ): MoveProgress[] {
   return look.moving.map((move) => {
-    const { topic, partition, replicas, addingReplicas, removingReplicas } =
-      move;
+    const { topic, partition } = move;
     const copied = copiedBytes(look, move);
     const seconds = earlier === null ? 0 : (look.atMs - earlier.atMs) / 1000;
     const isMeasured = leaderSize(look, move) !== undefined;
@@ -55,8 +55,8 @@ export function progressOf(
     return {
       topic,
       partition,
-      from: replicas.filter((id) => !addingReplicas.includes(id)),
-      to: replicas.filter((id) => !removingReplicas.includes(id)),
+      from: originOf(move),
+      to: targetOf(move),
       isMeasured,
       copiedBytes: copied,
       totalBytes: totalBytes(look, move),
@@ -72,14 +72,14 @@ function leaderSize(look: MoveLook, move: TopicPartition): number | undefined {
 }
 
 function totalBytes(look: MoveLook, move: PartitionReassignment): number {
-  return move.addingReplicas.length * (leaderSize(look, move) ?? 0);
+  return newReplicasOf(move).length * (leaderSize(look, move) ?? 0);
 }
 
 function copiedBytes(look: MoveLook, move: PartitionReassignment): number {
   const key = partitionKey(move);
   const whole = leaderSize(look, move) ?? 0;
   const isr = look.leaders.get(key)?.isr ?? [];
-  return move.addingReplicas.reduce((sum, id) => {
+  return newReplicasOf(move).reduce((sum, id) => {
     const size = look.sizes.get(`${id} ${key}`) ?? 0;
     return sum + (isr.includes(id) ? whole : Math.min(size, whole));
   }, 0);
@@ -93,18 +93,20 @@ function whyStuck(
   const { liveBrokers, leaders } = look;
   const state = leaders.get(partitionKey(move));
   if (state !== undefined && state.leader < 0) return "it has no leader";
-  const offline = move.addingReplicas.filter((id) => !liveBrokers.has(id));
+  const offline = targetOf(move).filter((id) => !liveBrokers.has(id));
   if (offline.length > 0) {
     return `broker${offline.length === 1 ? "" : "s"} ${offline.join(", ")} ` +
       `${offline.length === 1 ? "is" : "are"} offline`;
   }
   if (bytesPerSecond !== 0) return null;
-  const late = move.addingReplicas.filter((id) => !state?.isr.includes(id));
+  const late = targetOf(move).filter((id) => !state?.isr.includes(id));
   if (late.length === 0) return null;
   const throttled = look.throttled.get(move.topic) ?? [];
   const isThrottled = throttled.includes("*") ||
     late.some((id) => throttled.includes(`${move.partition}:${id}`));
-  if (isThrottled) return "it waits for its share of the throttle";
+  if (isThrottled) {
+    return "it waits for its share of the throttle; if this lasts, run kq cluster health";
+  }
   return copiedBytes(look, move) < totalBytes(look, move)
     ? `broker ${late.join(", ")} is receiving no data`
     : `broker ${late.join(", ")} is not in sync yet`;

@@ -56,9 +56,24 @@ Deno.test("the reason why a partition is held up is reported", () => {
   for (const entry of ["0:3", "*"]) {
     equal(
       why(10, { throttled: new Map([["t", [entry]]]) }),
-      "it waits for its share of the throttle",
+      "it waits for its share of the throttle; if this lasts, run kq cluster health",
     );
   }
+});
+
+Deno.test("a reassignment also waits for the replicas that it keeps", () => {
+  const why = (live: number[]) => {
+    const changes = {
+      liveBrokers: new Set(live),
+      leaders: new Map([["t-0", { leader: 3, isr: [2, 3] }]]),
+    };
+    return progressOf(
+      lookAt(2000, 1000, changes),
+      lookAt(1000, 1000, changes),
+    )[0].whyStuck;
+  };
+  equal(why([2, 3]), "broker 1 is offline");
+  equal(why([1, 2, 3]), "broker 1 is not in sync yet");
 });
 
 Deno.test("the total counts completed partitions, and estimates the remaining time", () => {

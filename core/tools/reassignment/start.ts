@@ -17,6 +17,8 @@ import type { Reassignment } from "./reassignment_file.ts";
 /** A partition of a plan, with its current assignment. */
 export interface WantedMove extends Reassignment {
   readonly before: readonly number[];
+  /** How far it was when the plan was checked. */
+  readonly stage: "waiting" | "moving" | "placed";
 }
 
 export function throttledOf(

@@ -12,7 +12,10 @@ import {
   describeQuorumRequest,
   describeQuorumResponse,
 } from "../../../platform/wire/kafka/messages/describe_quorum.ts";
-import { isReassigning } from "../../../replication/controller/reassignment/decide_reassignment.ts";
+import {
+  isReassigning,
+  targetOf,
+} from "../../../replication/controller/reassignment/decide_reassignment.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
 import { isCordoned } from "../../../replication/metadata/cordoned_brokers.ts";
 import { placesOf } from "../../../replication/metadata/failure_domains.ts";
@@ -83,7 +86,7 @@ export async function surveyBrokers(
       isr: each.isr,
       leader: each.leader,
       sizeBytes: sizes.get(partitionName(topic, each.index)) ?? 0,
-      adding: each.addingReplicas,
+      adding: targetOf(each).filter((id) => each.addingReplicas.includes(id)),
       isReassigning: isReassigning(each),
     }))
   );

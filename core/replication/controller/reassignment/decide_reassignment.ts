@@ -47,7 +47,8 @@ export function isReassigning(
 
 /**
  * Starts reassigning a partition. This replaces a reassignment in progress, whose
- * adding replicas are removed at once, unless they are the only ones.
+ * adding replicas are removed at once, unless they may have the only copy. Those stay
+ * as both adding and removing, so that a later cancellation finds the original replicas.
  *
  * @param target The target replicas, the preferred leader first.
  * @param epochOf Returns a broker's epoch; `undefined` if it is offline.
@@ -70,7 +71,7 @@ export function beginReassignment(
     ...stepOf(partition),
     after: {
       replicas: all,
-      adding: all.filter((id) => !origin.includes(id) && target.includes(id)),
+      adding: all.filter((id) => !origin.includes(id)),
       removing: all.filter((id) => !target.includes(id)),
     },
     state: {

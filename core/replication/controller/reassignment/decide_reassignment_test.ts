@@ -75,7 +75,7 @@ Deno.test("a new reassignment replaces one in progress", () => {
   // An adding replica stays if it is the only complete live replica.
   const alone = { ...moving, isr: [3], leader: 3, isrEpochs: [30] };
   const back = beginReassignment(alone, [2, 1], epochOf);
-  deepEqual(back.after, { replicas: [2, 1, 3], adding: [], removing: [3] });
+  deepEqual(back.after, { replicas: [2, 1, 3], adding: [3], removing: [3] });
   deepEqual([back.state.leader, back.state.isr], [3, [3]]);
 });
 
