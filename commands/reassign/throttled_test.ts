@@ -169,7 +169,7 @@ Deno.test("a second cancellation does not undo one that waits for an offline rep
     for (let round = 0; round < 2; round++) {
       const { stdout, stderr } = await kq(0, "reassign cancel --all -o json");
       deepEqual(JSON.parse(stdout)[0].replicas, [1]);
-      match(stderr, /large-0: none of its original replicas/);
+      match(stderr, /large-0: the new replicas may stay/);
     }
     await world.start(1);
     await sleep(world.zk.host.clock, 30_000);
@@ -197,5 +197,20 @@ Deno.test("cancel warns if the original replicas are below min.insync.replicas",
         /t-0: with 1 of .* rejects acks=all/,
       );
     }
+    await world.start(3);
+  }, 3));
+
+Deno.test("a stuck reassignment does not block its replacement under --concurrency", () =>
+  withTopics(async (kq, world) => {
+    await kq(0, `${EXECUTE} --detach`, planOf("large").replace("[2]", "[3]"));
+    world.kill(3);
+    await sleep(world.zk.host.clock, 30_000);
+    const plan = planOf("small", "large");
+    await kq(
+      0,
+      "reassign execute - --additional --concurrency 1 --throttle 10MB",
+      plan,
+    );
+    await kq(0, "reassign verify -", plan);
     await world.start(3);
   }, 3));

@@ -6,7 +6,7 @@ import { asError } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { errorText } from "../admin/connect.ts";
 import { minInSyncOf } from "../admin/replica_status.ts";
-import { originOf } from "./checks.ts";
+import { isOnItsWay, originOf } from "./checks.ts";
 
 /** Only the original replicas count, so the result is the same before and after canceling. */
 export async function cancelWarnings(
@@ -15,19 +15,22 @@ export async function cancelWarnings(
 ): Promise<string[]> {
   if (moves.length === 0) return [];
   const names = [...new Set(moves.map(({ topic }) => topic))];
-  const origins = new Map(
-    moves.map((move) => [partitionKey(move), originOf(move)]),
-  );
   try {
     const [topics, minIsrs] = await Promise.all([
       admin.describeTopics(names),
       minInSyncOf(admin, names),
     ]);
-    return topics.flatMap(({ partitions }) => partitions).flatMap((each) => {
-      const origin = origins.get(partitionKey(each));
-      if (origin === undefined) return [];
-      const isr = each.leader < 0 ? [] : each.isr;
-      const problem = problemOf(origin, isr, minIsrs.get(each.topic) ?? 1);
+    const isrs = new Map(
+      topics.flatMap(({ partitions }) => partitions).map((
+        each,
+      ) => [partitionKey(each), each.leader < 0 ? [] : each.isr]),
+    );
+    return moves.flatMap((each) => {
+      const problem = problemOf(
+        each,
+        isrs.get(partitionKey(each)),
+        minIsrs.get(each.topic),
+      );
       return problem === null
         ? []
         : `warning: ${partitionKey(each)}: ${problem} (kq cluster health)`;
@@ -42,16 +45,23 @@ export async function cancelWarnings(
 }
 
 function problemOf(
-  origin: readonly number[],
-  isr: readonly number[],
-  minIsr: number,
+  move: PartitionReassignment,
+  isr: readonly number[] | undefined,
+  minIsr: number | undefined,
 ): string | null {
-  const inSyncCount = origin.filter((id) => isr.includes(id)).length;
-  if (inSyncCount === 0) {
-    return `none of its original replicas (${origin}) is online and in sync, ` +
-      "so the new replicas may stay until they are";
+  if (isr === undefined) {
+    return "cannot check its ISR, because its topic is hidden or deleted";
   }
-  if (inSyncCount >= Math.min(minIsr, origin.length)) return null;
+  const origin = originOf(move);
+  const inSyncCount = origin.filter((id) => isr.includes(id)).length;
+  if (inSyncCount === origin.length) return null;
+  if (inSyncCount === 0 || isOnItsWay(move, origin)) {
+    return `the new replicas may stay until the original ones (${origin}) are online and in sync`;
+  }
+  if (minIsr === undefined) {
+    return `not all original replicas (${origin}) are in sync`;
+  }
+  if (inSyncCount >= minIsr) return null;
   return `with ${inSyncCount} of its original replicas (${origin}) in sync, it ` +
     `rejects acks=all after the cancellation, because min.insync.replicas is ${minIsr}`;
 }

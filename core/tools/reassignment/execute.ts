@@ -206,9 +206,10 @@ async function follow(
   const { wanted, options, errors, start, begin } = following;
   const { clock } = context.host;
   const { interrupted } = context;
-  const keys = new Set(wanted.map(partitionKey));
+  // Without the waiting partitions, which may still have a reassignment to replace.
+  const started = new Set<string>();
   const waiting = wanted.filter(({ stage }) => stage === "waiting");
-  // These are submitted at once, so that a new throttle applies to them.
+  // Submitted again at once: the throttle may be new, or the metadata stale.
   let resumed = wanted.filter(({ stage }) => stage !== "waiting");
   const atOnce = options.concurrency ?? wanted.length;
   const totals = new MoveTotals(wanted.length);
@@ -225,8 +226,10 @@ async function follow(
       const beganMs = clock.monotonicMs();
       try {
         const next = waiting.slice(0, Math.max(0, atOnce - movingCount));
-        if (resumed.length + next.length > 0) {
-          await begin([...resumed, ...next]);
+        const batch = [...resumed, ...next];
+        if (batch.length > 0) {
+          await begin(batch);
+          for (const move of batch) started.add(partitionKey(move));
           resumed = [];
           waiting.splice(0, next.length);
           movingCount += next.length;
@@ -235,7 +238,7 @@ async function follow(
         const unplaced = await start.placeReplicas();
         const look = await lookAtMoves(
           admin,
-          (partition) => keys.has(partitionKey(partition)),
+          (partition) => started.has(partitionKey(partition)),
         );
         heardMs = clock.monotonicMs();
         if (waiting.length > 0 && earlier !== null) {
@@ -305,8 +308,9 @@ async function stopIfCanceled(
     earlier: MoveLook;
   },
 ): Promise<void> {
-  const started = new Set(earlier.moving.map(partitionKey));
-  const ended = started.difference(new Set(look.moving.map(partitionKey)));
+  const ended = new Set(earlier.moving.map(partitionKey)).difference(
+    new Set(look.moving.map(partitionKey)),
+  );
   const failures = await notArrived(
     admin,
     admin.cluster.host.clock,

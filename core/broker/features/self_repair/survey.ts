@@ -14,7 +14,7 @@ import {
 } from "../../../platform/wire/kafka/messages/describe_quorum.ts";
 import {
   isReassigning,
-  targetOf,
+  newReplicasOf,
 } from "../../../replication/controller/reassignment/decide_reassignment.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
 import { isCordoned } from "../../../replication/metadata/cordoned_brokers.ts";
@@ -86,7 +86,7 @@ export async function surveyBrokers(
       isr: each.isr,
       leader: each.leader,
       sizeBytes: sizes.get(partitionName(topic, each.index)) ?? 0,
-      adding: targetOf(each).filter((id) => each.addingReplicas.includes(id)),
+      adding: newReplicasOf(each),
       isReassigning: isReassigning(each),
     }))
   );

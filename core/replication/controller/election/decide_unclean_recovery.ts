@@ -7,6 +7,7 @@ import type {
 } from "../../metadata/cluster_image.ts";
 import { isrMembers } from "../../metadata/eligible_replicas.ts";
 import { bestLog, type ReplicaLog } from "../../metadata/replica_logs.ts";
+import { newReplicasOf } from "../reassignment/decide_reassignment.ts";
 
 interface RecoveryInput {
   /** The logs reported so far by live replicas. */
@@ -36,7 +37,7 @@ export function missingReplicas(
 ): number[] {
   const members = lastKnownMembers(partition).map(({ id }) => id);
   return partition.replicas.filter((id) =>
-    (members.includes(id) || !partition.addingReplicas.includes(id)) &&
+    (members.includes(id) || !newReplicasOf(partition).includes(id)) &&
     !logs.some(({ brokerId }) => brokerId === id)
   );
 }

@@ -63,7 +63,10 @@ export function beginReassignment(
   const wanted = [...new Set([...target, ...origin])];
   const isWhole = leader !== NO_LEADER &&
     isr.some((id) => wanted.includes(id) && epochOf(id) !== undefined);
-  const all = isWhole ? wanted : [...new Set([...wanted, ...replicas])];
+  const isRepeated = target.join() === targetOf(partition).join();
+  const all = isWhole && !isRepeated
+    ? wanted
+    : [...new Set([...wanted, ...replicas])];
   const stays = (id: number) => all.includes(id);
   const isrNow = isr.filter(stays);
   const before = isr.map((_, place) => partition.isrEpochs?.[place] ?? 0);
@@ -104,6 +107,16 @@ export function targetOf(
   { replicas, removingReplicas }: PartitionImage,
 ): number[] {
   return replicas.filter((id) => !removingReplicas.includes(id));
+}
+
+/** The adding replicas, without those left from a canceled or replaced reassignment. */
+export function newReplicasOf(
+  { addingReplicas, removingReplicas }: Pick<
+    PartitionImage,
+    "addingReplicas" | "removingReplicas"
+  >,
+): number[] {
+  return addingReplicas.filter((id) => !removingReplicas.includes(id));
 }
 
 /**

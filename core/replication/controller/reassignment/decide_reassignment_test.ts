@@ -17,6 +17,8 @@ import {
   decideDomainSpread,
   decideReplicationFactor,
 } from "./decide_replication_factor.ts";
+import { missingReplicas } from "../election/decide_unclean_recovery.ts";
+import { throttledOf } from "./decide_throttle.ts";
 
 function partitionOf(given: Partial<PartitionImage>): PartitionImage {
   return {
@@ -77,6 +79,24 @@ Deno.test("a new reassignment replaces one in progress", () => {
   const back = beginReassignment(alone, [2, 1], epochOf);
   deepEqual(back.after, { replicas: [2, 1, 3], adding: [3], removing: [3] });
   deepEqual([back.state.leader, back.state.isr], [3, [3]]);
+});
+
+const canceled = partitionOf({
+  replicas: [1, 2, 3, 4],
+  addingReplicas: [3, 4],
+  removingReplicas: [3, 4],
+  leader: 3,
+  isr: [3, 1],
+});
+
+Deno.test("a repeated cancellation keeps the replicas that the first one kept", () => {
+  const { before, after, state } = beginReassignment(canceled, [1, 2], epochOf);
+  deepEqual([after, state.isr], [before, [3, 1]]);
+});
+
+Deno.test("replicas that a cancellation kept count in an unclean recovery, and are not throttled", () => {
+  deepEqual(missingReplicas(canceled, []), [1, 2, 3, 4]);
+  deepEqual(throttledOf("t", canceled), []);
 });
 
 Deno.test("a reassignment completes when all target replicas are in sync", () => {

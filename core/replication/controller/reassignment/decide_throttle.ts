@@ -16,6 +16,7 @@ import type {
   PartitionImage,
 } from "../../metadata/cluster_image.ts";
 import { type ConfigEntity, configPath } from "../../metadata/znode_layout.ts";
+import { newReplicasOf } from "./decide_reassignment.ts";
 
 export const SIDES = ["leader", "follower"] as const;
 type Side = (typeof SIDES)[number];
@@ -68,15 +69,16 @@ export interface ThrottleChange {
 /** The fields of a partition that determine whether it is throttled. */
 export type MovingPartition = Pick<
   PartitionImage,
-  "index" | "replicas" | "addingReplicas" | "isr"
+  "index" | "replicas" | "addingReplicas" | "removingReplicas" | "isr"
 >;
 
 /** The replicas of a partition that are throttled during its reassignment. */
 export function throttledOf(
   topic: string,
-  { index, replicas, addingReplicas, isr }: MovingPartition,
+  partition: MovingPartition,
 ): ThrottledReplica[] {
-  const behind = addingReplicas.filter((id) => !isr.includes(id));
+  const { index, replicas, isr } = partition;
+  const behind = newReplicasOf(partition).filter((id) => !isr.includes(id));
   if (behind.length === 0) return [];
   return replicas.map((brokerId) => ({
     topic,

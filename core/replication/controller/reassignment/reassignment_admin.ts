@@ -122,6 +122,7 @@ function throttle(
         index: step.index,
         replicas: step.after.replicas,
         addingReplicas: step.after.adding,
+        removingReplicas: step.after.removing,
         isr: step.state.isr,
       }));
       return [each.topic, partitions] as const;

@@ -8,6 +8,7 @@ import {
   beginReassignment,
   completeReassignment,
   isReassigning,
+  newReplicasOf,
   type ReassignmentStep,
 } from "./decide_reassignment.ts";
 import {
@@ -106,8 +107,8 @@ export class Reassignments {
     // Brokers that are not kq may rely on the existing replicas.
     if (![...brokers.values()].every(({ isKq }) => isKq)) return [];
     // Reassignments that wait for an offline broker would block all others.
-    const inFlight = partitions.filter(({ addingReplicas }) =>
-      addingReplicas.length > 0 && addingReplicas.every((id) => brokers.has(id))
+    const inFlight = partitions.map(newReplicasOf).filter((ids) =>
+      ids.length > 0 && ids.every((id) => brokers.has(id))
     );
     const countMax = RAISED_AT_ONCE - inFlight.length;
     const increases = decideReplicationFactor(topic, factor, {
