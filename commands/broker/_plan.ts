@@ -6,7 +6,7 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import type { MovePlan } from "../../core/replication/planner/plan_types.ts";
-import { targetOf } from "../../core/tools/reassignment/checks.ts";
+import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import { runMoves } from "../../core/tools/reassignment/execute.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";

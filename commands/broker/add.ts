@@ -18,7 +18,7 @@ import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
-import { newReplicasOf } from "../../core/tools/reassignment/checks.ts";
+import { newReplicasOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +

@@ -20,7 +20,7 @@ import { figureOf, mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
 import { quorumHealth } from "../../core/tools/admin/quorum_health.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
 import { dryRunFlag, previewPlan, runPlan } from "./_plan.ts";
-import { targetOf } from "../../core/tools/reassignment/checks.ts";
+import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { moveFlags } from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
@@ -148,8 +148,8 @@ function checkNoneStays({ moving }: Placement, ids: readonly number[]): void {
     throw new ExitError(
       ExitCode.FAILED,
       `${partitionKey(move)} will stay on broker ${id}, ` +
-        "because another reassignment is in progress: wait for that (kq reassign status) " +
-        "or cancel it (kq reassign cancel), and drain again",
+        "because another reassignment is in progress: wait for that (kq reassign status), " +
+        "cancel it (kq reassign cancel) or replace it (kq reassign execute --additional), and drain again",
     );
   }
 }

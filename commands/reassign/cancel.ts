@@ -18,7 +18,7 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { cancelWarnings } from "../../core/tools/reassignment/cancel_warnings.ts";
-import { originOf } from "../../core/tools/reassignment/checks.ts";
+import { originOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { tryClearThrottles } from "../../core/tools/reassignment/throttle.ts";
 import {
   parseReassignments,
@@ -35,7 +35,7 @@ import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
 export default command({
   details: "Cancels reassignments: partitions return to their original " +
     "replicas, and the new\n" +
-    "replicas are deleted. Reassignments that have already completed are not " +
+    "replicas are deleted, unless they may have the only copy.\nReassignments that have already completed are not " +
     "undone.\nMoves between a broker's log directories are canceled too. With --all, that covers\n" +
     "only online brokers and directories; with FILE, an offline one is an error.",
   args: [{

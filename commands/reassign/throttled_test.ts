@@ -214,3 +214,35 @@ Deno.test("a stuck reassignment does not block its replacement under --concurren
     await kq(0, "reassign verify -", plan);
     await world.start(3);
   }, 3));
+
+for (const target of ["[2]", "[1,2]"]) {
+  Deno.test(`execute to ${target} fails after a cancellation that waits for an offline replica`, () =>
+    withTopics(async (kq, world) => {
+      const plan = planOf("large", "small").replace("[2]", target);
+      const running = kq(1, `${EXECUTE} --concurrency 1`, plan);
+      await sleep(world.zk.host.clock, 8000);
+      world.kill(1);
+      await sleep(world.zk.host.clock, 30_000);
+      await kq(0, "reassign cancel --all");
+      const { stderr } = await running;
+      match(stderr, /large-0: it is moving to 1, not to /);
+      match(stderr, /small-0: skipped/);
+      await world.start(1);
+    }));
+}
+
+Deno.test("execute succeeds if a replaced reassignment returns to the plan's target", () =>
+  withTopics(async (kq, { zk }) => {
+    await kq(0, "produce small", `${"x".repeat(500_000)}\n`.repeat(12));
+    const plan = planOf("large", "small");
+    const running = kq(0, EXECUTE, plan);
+    await sleep(zk.host.clock, 4000);
+    await kq(
+      0,
+      `${EXECUTE} --additional --detach`,
+      planOf("large").replace("[2]", "[2,3]"),
+    );
+    await sleep(zk.host.clock, 4000);
+    await kq(0, "reassign execute - --additional --throttle 10MB", plan);
+    await running;
+  }, 3));

@@ -8,6 +8,7 @@ import { KQ_GROUP_SETTINGS } from "../../platform/config/group/group_config.ts";
 import type { MetadataSnapshot } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import { NO_LEADER } from "../../replication/metadata/cluster_image.ts";
 import { decodeName } from "../../replication/metadata/entity_admin.ts";
+import { newReplicasOf } from "../../replication/metadata/reassigning_replicas.ts";
 import type { SavedTopic } from "../../replication/metadata/saved_topic.ts";
 import {
   decodeToken,
@@ -132,6 +133,16 @@ export class ExportedRecords {
           fix: "start the broker that has its log, or delete the topic",
         });
       }
+      // KRaft never completes a reassignment that adds and removes the same replica.
+      const addingReplicas = newReplicasOf({
+        addingReplicas: partition.adding,
+        removingReplicas: partition.removing,
+      });
+      if (addingReplicas.length < partition.adding.length) {
+        this.warnings.push(
+          `${name}-${partitionId} still has replicas of a canceled or replaced reassignment; on Kafka, let its reassignment complete, because canceling it would keep them`,
+        );
+      }
       this.records.push({
         kind: "partition",
         version: this.#level >= FIRST_LEVEL_WITH.directories ? 1 : 0,
@@ -141,10 +152,7 @@ export class ExportedRecords {
           replicas,
           isr: isr.length > 0 ? isr : replicas,
           removingReplicas: partition.removing,
-          // KRaft never completes a reassignment that adds and removes the same replica.
-          addingReplicas: partition.adding.filter((id) =>
-            !partition.removing.includes(id)
-          ),
+          addingReplicas,
           leader: NO_LEADER,
           leaderEpoch: Math.max(0, partition.leaderEpoch),
           partitionEpoch: 0,

@@ -9,8 +9,12 @@ import type { Reassignment } from "./reassignment_file.ts";
 const METADATA_LAG_MAX_MS = 5000;
 const RETRY_MS = 250;
 
-/** A reassignment ended with other replicas than the plan's. */
-export class ReassignmentCanceled extends Error {}
+/** A reassignment ends with other replicas than the plan's. */
+export class ReassignmentCanceled extends Error {
+  constructor(outcome: string) {
+    super(`${outcome}: its reassignment was canceled or replaced`);
+  }
+}
 
 /** The replicas of these partitions' topics, by partition key. */
 export async function assignedReplicas(
@@ -56,7 +60,5 @@ function errorOf(
   if (replicas === undefined) {
     return new Error("its topic was deleted meanwhile");
   }
-  return new ReassignmentCanceled(
-    `it is on ${replicas}, not on ${wanted}: its reassignment was canceled or replaced`,
-  );
+  return new ReassignmentCanceled(`it is on ${replicas}, not on ${wanted}`);
 }

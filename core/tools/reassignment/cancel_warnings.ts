@@ -6,7 +6,8 @@ import { asError } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { errorText } from "../admin/connect.ts";
 import { minInSyncOf } from "../admin/replica_status.ts";
-import { isOnItsWay, originOf } from "./checks.ts";
+import { isOnItsWay } from "./checks.ts";
+import { originOf } from "../../replication/metadata/reassigning_replicas.ts";
 
 /** Only the original replicas count, so the result is the same before and after canceling. */
 export async function cancelWarnings(
@@ -56,7 +57,8 @@ function problemOf(
   const inSyncCount = origin.filter((id) => isr.includes(id)).length;
   if (inSyncCount === origin.length) return null;
   if (inSyncCount === 0 || isOnItsWay(move, origin)) {
-    return `the new replicas may stay until the original ones (${origin}) are online and in sync`;
+    return `the new replicas may stay until the original ones (${origin}) are online and in sync; ` +
+      "if one is lost, choose other replicas with kq reassign execute --additional";
   }
   if (minIsr === undefined) {
     return `not all original replicas (${origin}) are in sync`;

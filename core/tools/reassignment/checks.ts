@@ -9,6 +9,10 @@ import type {
   TopicDescription,
 } from "../../client/admin/types.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import {
+  originOf,
+  targetOf,
+} from "../../replication/metadata/reassigning_replicas.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 
 /** The cluster's state for the partitions of a plan. */
@@ -138,25 +142,6 @@ function missingDirectory(
     if (found.error !== null) return `${path} of broker ${id} is offline`;
   }
   return null;
-}
-
-/** The replicas before the reassignment. */
-export function originOf(
-  { replicas, addingReplicas }: PartitionReassignment,
-): number[] {
-  return replicas.filter((id) => !addingReplicas.includes(id));
-}
-
-/** The replicas after the reassignment. */
-export function targetOf(
-  { replicas, removingReplicas }: PartitionReassignment,
-): number[] {
-  return replicas.filter((id) => !removingReplicas.includes(id));
-}
-
-/** The replicas that the reassignment adds, without those left from a canceled or replaced one. */
-export function newReplicasOf(move: PartitionReassignment): number[] {
-  return targetOf(move).filter((id) => move.addingReplicas.includes(id));
 }
 
 export function isOnItsWay(

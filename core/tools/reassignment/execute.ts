@@ -14,12 +14,11 @@ import { errorField, reportItems } from "../admin/connect.ts";
 import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { AbandonedMoves } from "./abandoned_moves.ts";
 import { notArrived, ReassignmentCanceled } from "./arrival.ts";
+import { checkMoves, type CheckOptions, isOnItsWay } from "./checks.ts";
 import {
-  checkMoves,
-  type CheckOptions,
-  isOnItsWay,
   originOf,
-} from "./checks.ts";
+  targetOf,
+} from "../../replication/metadata/reassigning_replicas.ts";
 import { lookAtMoves } from "./poll.ts";
 import { type MoveLook, MoveTotals, progressOf } from "./progress.ts";
 import { throttleFlag, tryClearThrottles } from "./throttle.ts";
@@ -103,6 +102,7 @@ export async function runMoves(
       errors.set(key, error);
     }
   };
+  let ended = wanted;
   if (options.isDetached) {
     await begin(wanted);
     if (errors.size < wanted.length) {
@@ -120,13 +120,24 @@ export async function runMoves(
       wanted.filter((move) => !errors.has(partitionKey(move))),
     );
     for (const [key, error] of left) errors.set(key, error);
+    if (start.hasOwnThrottles && errors.size > 0) {
+      // Another reassignment of a failed partition still needs its throttle. If the
+      // listing fails, all throttles stay.
+      const moving = new Set(
+        (await admin.listPartitionReassignments().catch(() => wanted)).map(
+          partitionKey,
+        ),
+      );
+      ended = wanted.filter((move) => !moving.has(partitionKey(move)));
+      if (ended.length < wanted.length) context.note(throttleStays(options));
+    }
     await electPreferred(
       admin,
       wanted.filter((move) => !errors.has(partitionKey(move))),
     );
   }
   const uncleared = start.hasOwnThrottles && !options.isDetached
-    ? await tryClearThrottles(admin, wanted)
+    ? await tryClearThrottles(admin, ended)
     : [];
   const items = wanted.map((move) => ({
     move,
@@ -207,7 +218,7 @@ async function follow(
   const { clock } = context.host;
   const { interrupted } = context;
   // Without the waiting partitions, which may still have a reassignment to replace.
-  const started = new Set<string>();
+  const started = new Map<string, WantedMove>();
   const waiting = wanted.filter(({ stage }) => stage === "waiting");
   // Submitted again at once: the throttle may be new, or the metadata stale.
   let resumed = wanted.filter(({ stage }) => stage !== "waiting");
@@ -229,18 +240,16 @@ async function follow(
         const batch = [...resumed, ...next];
         if (batch.length > 0) {
           await begin(batch);
-          for (const move of batch) started.add(partitionKey(move));
+          for (const move of batch) started.set(partitionKey(move), move);
           resumed = [];
           waiting.splice(0, next.length);
           movingCount += next.length;
         }
         start.forget(errors);
         const unplaced = await start.placeReplicas();
-        const look = await lookAtMoves(
-          admin,
-          (partition) => started.has(partitionKey(partition)),
-        );
+        const { look, replaced } = await pollStarted(admin, started, errors);
         heardMs = clock.monotonicMs();
+        for (const key of replaced.keys()) skipWaiting(waiting, errors, key);
         if (waiting.length > 0 && earlier !== null) {
           await stopIfCanceled(admin, following, { waiting, look, earlier });
         }
@@ -266,9 +275,13 @@ async function follow(
           ...pending,
           ...misplaced.keys(),
           ...errors.keys(),
+          ...replaced.keys(),
         ]);
         line.show(totals.add(look, moves, unmoved), moves);
-        if (openCount === 0 && unplaced === 0) return;
+        if (openCount === 0 && unplaced === 0) {
+          for (const [key, error] of replaced) errors.set(key, error);
+          return;
+        }
       } catch (error) {
         const isLasting = clock.monotonicMs() - heardMs > SILENCE_MAX_MS;
         if (!(error instanceof Error) || !mayPass(error) || isLasting) {
@@ -298,6 +311,37 @@ async function follow(
   );
 }
 
+/**
+ * Separates the started partitions that now move to other replicas, as after a cancellation
+ * that waits for the original ones.
+ */
+async function pollStarted(
+  admin: Admin,
+  started: ReadonlyMap<string, WantedMove>,
+  failed: ReadonlyMap<string, Error>,
+): Promise<{ look: MoveLook; replaced: Map<string, Error> }> {
+  const look = await lookAtMoves(
+    admin,
+    (move) => started.has(partitionKey(move)),
+  );
+  const moving = [];
+  const replaced = new Map<string, Error>();
+  for (const move of look.moving) {
+    const key = partitionKey(move);
+    const { replicas } = started.get(key)!;
+    if (isOnItsWay(move, replicas)) moving.push(move);
+    else if (!failed.has(key)) {
+      replaced.set(
+        key,
+        new ReassignmentCanceled(
+          `it is moving to ${targetOf(move)}, not to ${replicas}`,
+        ),
+      );
+    }
+  }
+  return { look: { ...look, moving }, replaced };
+}
+
 /** Empties `waiting` if a reassignment was canceled between the two samples. */
 async function stopIfCanceled(
   admin: Admin,
@@ -318,14 +362,23 @@ async function stopIfCanceled(
   );
   for (const [key, error] of failures) {
     errors.set(key, error);
-    if (!(error instanceof ReassignmentCanceled)) continue;
-    const skipped = new Error(
-      `skipped, because the reassignment of ${key} was canceled or replaced; ` +
-        "run the command again to continue",
-    );
-    for (const other of waiting.splice(0)) {
-      errors.set(partitionKey(other), skipped);
+    if (error instanceof ReassignmentCanceled) {
+      skipWaiting(waiting, errors, key);
     }
+  }
+}
+
+function skipWaiting(
+  waiting: WantedMove[],
+  errors: Map<string, Error>,
+  key: string,
+): void {
+  const skipped = new Error(
+    `skipped, because the reassignment of ${key} was canceled or replaced; ` +
+      "run the command again to continue",
+  );
+  for (const other of waiting.splice(0)) {
+    errors.set(partitionKey(other), skipped);
   }
 }
 

@@ -14,7 +14,7 @@ import type {
   PlannedBroker,
 } from "../../replication/planner/plan_types.ts";
 import { placesOf } from "../../replication/metadata/failure_domains.ts";
-import { targetOf } from "./checks.ts";
+import { targetOf } from "../../replication/metadata/reassigning_replicas.ts";
 import { closedBrokers } from "./cordoned_brokers.ts";
 
 /** The fraction of a disk that reassignments leave free, for data written in the meantime. */

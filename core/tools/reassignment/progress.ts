@@ -5,7 +5,11 @@
 
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import type { PartitionReassignment } from "../../client/admin/types.ts";
-import { newReplicasOf, originOf, targetOf } from "./checks.ts";
+import {
+  newReplicasOf,
+  originOf,
+  targetOf,
+} from "../../replication/metadata/reassigning_replicas.ts";
 
 /** One sample of the cluster. */
 export interface MoveLook {

@@ -8,7 +8,7 @@ import type {
 } from "../../client/admin/types.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { assignedReplicas } from "./arrival.ts";
-import { originOf } from "./checks.ts";
+import { originOf } from "../../replication/metadata/reassigning_replicas.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 
 export function directoriesOf(

@@ -49,6 +49,7 @@ export interface OfflineBroker {
 
 export interface RepairPartition extends PlacedPartition {
   readonly adding: readonly number[];
+  readonly target: readonly number[];
   readonly isReassigning: boolean;
 }
 
@@ -100,8 +101,9 @@ export function decideRepair(input: RepairInput): RepairDecision {
       `${brokerList(offlineIds)} may still return within auto.repair.grace.ms`,
     );
   }
-  if (partitions.some(({ isReassigning }) => isReassigning)) {
-    return cancelStuck(input) ?? wait("a reassignment is in progress");
+  const moving = partitions.filter(({ isReassigning }) => isReassigning);
+  if (moving.length > 0) {
+    return cancelStuck(input) ?? repairOthers(input, moving);
   }
   if (offline.length > 0) return replaceDead(input);
   if (partitions.some(({ isr, replicas }) => isr.length < replicas.length)) {
@@ -158,6 +160,34 @@ function cancelStuck({ offline, partitions }: RepairInput): RepairStep | null {
   };
 }
 
+/**
+ * A reassignment that needs a dead original replica must not hold up other partitions. It
+ * is left to the operator, because replacing it can remove replicas that are in sync.
+ */
+function repairOthers(
+  input: RepairInput,
+  moving: readonly RepairPartition[],
+): RepairDecision {
+  const isDead = (id: number) => input.offline.some((each) => each.id === id);
+  const isBlocked = (
+    { replicas, target, adding, isr, leader }: RepairPartition,
+  ) =>
+    input.live.some(({ id }) => id === leader)
+      ? target.some(isDead) && adding.every((id) => isr.includes(id))
+      : replicas.some(isDead);
+  if (!moving.every(isBlocked)) return wait("a reassignment is in progress");
+  const decision = replaceDead(input);
+  if (decision.kind === "step") return decision;
+  const { topic, partition, replicas } =
+    moving.find(({ leader }) => leader >= 0) ?? moving[0];
+  return wait(
+    `the reassignment of ${topic}-${partition} waits for the offline ${
+      brokerList(replicas.filter(isDead))
+    }; ` +
+      "if the partition has a leader, give it other replicas with kq reassign execute --additional",
+  );
+}
+
 function replaceDead(input: RepairInput): RepairDecision {
   const { live, offline, partitions } = input;
   const ids = offline.map(({ id }) => id);
@@ -169,14 +199,17 @@ function replaceDead(input: RepairInput): RepairDecision {
     even: [],
     share: URGENT_SHARE,
   };
-  const candidates = partitions.filter(({ replicas, leader }) => {
-    const spareCount = live.filter(({ id, isCordoned }) =>
-      !isCordoned && !replicas.includes(id)
-    ).length;
-    const lostCount = replicas.filter((id) => ids.includes(id)).length;
-    return lostCount > 0 && lostCount <= spareCount &&
-      goal.holders.includes(leader);
-  }).sort((a, b) => a.isr.length - b.isr.length || a.sizeBytes - b.sizeBytes)
+  const candidates = partitions.filter(
+    ({ replicas, leader, isReassigning }) => {
+      const spareCount =
+        live.filter(({ id, isCordoned }) =>
+          !isCordoned && !replicas.includes(id)
+        ).length;
+      const lostCount = replicas.filter((id) => ids.includes(id)).length;
+      return !isReassigning && lostCount > 0 && lostCount <= spareCount &&
+        goal.holders.includes(leader);
+    },
+  ).sort((a, b) => a.isr.length - b.isr.length || a.sizeBytes - b.sizeBytes)
     .slice(0, STEP_PARTITIONS_MAX);
   // One partition that fits nowhere must not hold up the others.
   for (let count = candidates.length; count > 0; count >>= 1) {

@@ -40,6 +40,7 @@ function partitionsOn(...assignments: number[][]): RepairPartition[] {
     leader: replicas[0],
     sizeBytes: 1 + partition,
     adding: [],
+    target: replicas,
     isReassigning: false,
   }));
 }
@@ -98,6 +99,28 @@ Deno.test("each kind of repair moves only what it must", () => {
   );
 });
 
+Deno.test("a reassignment that needs a dead replica does not hold up other repairs", () => {
+  const [first, other] = partitionsOn([1, 4, 2], [3, 4]);
+  const canceled = {
+    ...first,
+    target: [1, 4],
+    isr: [1, 2],
+    isReassigning: true,
+  };
+  const copied = { ...canceled, adding: [2], target: [2, 4] };
+  const leaderless = { ...copied, target: [2], isr: [4], leader: -1 };
+  const offline = [dead(4)];
+  for (const blocked of [canceled, copied, leaderless]) {
+    match(decide({ offline, partitions: [blocked, other] }), /^1:[12],3$/);
+    match(
+      decide({ offline, partitions: [blocked] }),
+      /t-0 waits for the offline broker 4/,
+    );
+  }
+  const copying = { ...copied, isr: [1] };
+  match(decide({ offline, partitions: [copying, other] }), /in progress/);
+});
+
 Deno.test("replicas that share a node move to another node of their rack", () => {
   const live = ["a", "a", "b", "b"].map((node, index) =>
     broker(index + 1, { node, domain: "rack 1" })
@@ -136,7 +159,7 @@ Deno.test("nothing is repaired while the cluster is in doubt", () => {
   match(
     decide({
       ...ONE_DEAD,
-      partitions: [{ ...partitions[0], isReassigning: true }],
+      partitions: [{ ...partitions[0], target: [1], isReassigning: true }],
     }),
     /in progress/,
   );

@@ -12,10 +12,11 @@ import {
   describeQuorumRequest,
   describeQuorumResponse,
 } from "../../../platform/wire/kafka/messages/describe_quorum.ts";
+import { isReassigning } from "../../../replication/controller/reassignment/decide_reassignment.ts";
 import {
-  isReassigning,
   newReplicasOf,
-} from "../../../replication/controller/reassignment/decide_reassignment.ts";
+  targetOf,
+} from "../../../replication/metadata/reassigning_replicas.ts";
 import type { ClusterImage } from "../../../replication/metadata/cluster_image.ts";
 import { isCordoned } from "../../../replication/metadata/cordoned_brokers.ts";
 import { placesOf } from "../../../replication/metadata/failure_domains.ts";
@@ -87,6 +88,7 @@ export async function surveyBrokers(
       leader: each.leader,
       sizeBytes: sizes.get(partitionName(topic, each.index)) ?? 0,
       adding: newReplicasOf(each),
+      target: targetOf(each),
       isReassigning: isReassigning(each),
     }))
   );

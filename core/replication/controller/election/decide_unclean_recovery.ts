@@ -7,7 +7,7 @@ import type {
 } from "../../metadata/cluster_image.ts";
 import { isrMembers } from "../../metadata/eligible_replicas.ts";
 import { bestLog, type ReplicaLog } from "../../metadata/replica_logs.ts";
-import { newReplicasOf } from "../reassignment/decide_reassignment.ts";
+import { newReplicasOf } from "../../metadata/reassigning_replicas.ts";
 
 interface RecoveryInput {
   /** The logs reported so far by live replicas. */

@@ -23,11 +23,8 @@ import {
 } from "../../metadata/cluster_image.ts";
 import { decidePreferred } from "../election/preferred_leaders.ts";
 import type { PartitionChange } from "../election/decide_changes.ts";
-import {
-  isReassigning,
-  type ReassignmentStep,
-  targetOf,
-} from "./decide_reassignment.ts";
+import { isReassigning, type ReassignmentStep } from "./decide_reassignment.ts";
+import { targetOf } from "../../metadata/reassigning_replicas.ts";
 import { decideStep } from "./reassignment_admin.ts";
 import { writeMoves } from "./reassignment_writes.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";

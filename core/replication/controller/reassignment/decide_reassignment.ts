@@ -14,6 +14,7 @@ import {
   recoveryOf,
   type RecoveryState,
 } from "../../metadata/cluster_image.ts";
+import { originOf, targetOf } from "../../metadata/reassigning_replicas.ts";
 import type { LeaderState } from "../election/election.ts";
 
 /** A partition's replicas, and which of them are being added or removed. */
@@ -49,6 +50,7 @@ export function isReassigning(
  * Starts reassigning a partition. This replaces a reassignment in progress, whose
  * adding replicas are removed at once, unless they may have the only copy. Those stay
  * as both adding and removing, so that a later cancellation finds the original replicas.
+ * Repeating the current target, in any order, removes no replica.
  *
  * @param target The target replicas, the preferred leader first.
  * @param epochOf Returns a broker's epoch; `undefined` if it is offline.
@@ -63,7 +65,8 @@ export function beginReassignment(
   const wanted = [...new Set([...target, ...origin])];
   const isWhole = leader !== NO_LEADER &&
     isr.some((id) => wanted.includes(id) && epochOf(id) !== undefined);
-  const isRepeated = target.join() === targetOf(partition).join();
+  const isRepeated =
+    target.toSorted().join() === targetOf(partition).sort().join();
   const all = isWhole && !isRepeated
     ? wanted
     : [...new Set([...wanted, ...replicas])];
@@ -93,30 +96,6 @@ export function beginReassignment(
       ),
     },
   };
-}
-
-/** The replicas from before the reassignment in progress. */
-export function originOf(
-  { replicas, addingReplicas }: PartitionImage,
-): number[] {
-  return replicas.filter((id) => !addingReplicas.includes(id));
-}
-
-/** The replicas after the reassignment in progress, if any, completes. */
-export function targetOf(
-  { replicas, removingReplicas }: PartitionImage,
-): number[] {
-  return replicas.filter((id) => !removingReplicas.includes(id));
-}
-
-/** The adding replicas, without those left from a canceled or replaced reassignment. */
-export function newReplicasOf(
-  { addingReplicas, removingReplicas }: Pick<
-    PartitionImage,
-    "addingReplicas" | "removingReplicas"
-  >,
-): number[] {
-  return addingReplicas.filter((id) => !removingReplicas.includes(id));
 }
 
 /**

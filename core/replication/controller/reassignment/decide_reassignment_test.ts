@@ -92,6 +92,7 @@ const canceled = partitionOf({
 Deno.test("a repeated cancellation keeps the replicas that the first one kept", () => {
   const { before, after, state } = beginReassignment(canceled, [1, 2], epochOf);
   deepEqual([after, state.isr], [before, [3, 1]]);
+  deepEqual(beginReassignment(canceled, [2, 1], epochOf).state.isr, [3, 1]);
 });
 
 Deno.test("replicas that a cancellation kept count in an unclean recovery, and are not throttled", () => {

@@ -16,7 +16,7 @@ import type {
   PartitionImage,
 } from "../../metadata/cluster_image.ts";
 import { type ConfigEntity, configPath } from "../../metadata/znode_layout.ts";
-import { newReplicasOf } from "./decide_reassignment.ts";
+import { newReplicasOf } from "../../metadata/reassigning_replicas.ts";
 
 export const SIDES = ["leader", "follower"] as const;
 type Side = (typeof SIDES)[number];

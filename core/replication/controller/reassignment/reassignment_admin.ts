@@ -17,9 +17,9 @@ import {
 import {
   beginReassignment,
   isReassigning,
-  originOf,
   type ReassignmentStep,
 } from "./decide_reassignment.ts";
+import { originOf } from "../../metadata/reassigning_replicas.ts";
 import { writeMoves } from "./reassignment_writes.ts";
 import type { ReassignmentThrottles } from "./reassignment_throttles.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";

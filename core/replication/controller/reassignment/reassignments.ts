@@ -8,9 +8,9 @@ import {
   beginReassignment,
   completeReassignment,
   isReassigning,
-  newReplicasOf,
   type ReassignmentStep,
 } from "./decide_reassignment.ts";
+import { newReplicasOf } from "../../metadata/reassigning_replicas.ts";
 import {
   decideDomainSpread,
   decideReplicationFactor,
