@@ -16,6 +16,8 @@ import { freeMachinePorts } from "./machine.ts";
 export const KRAFT_CLUSTER_ID = "a3Eta3JhZnQtaGFybmVzcw";
 
 const START_TIMEOUT_MS = 300_000;
+/** If the other voters stop first, Kafka waits five minutes for them, and then shuts down cleanly. */
+const STOP_TIMEOUT_MS = 420_000;
 
 /** The value of `process.roles`. */
 type Roles = "broker,controller" | "broker" | "controller";
@@ -195,7 +197,9 @@ export class KraftCluster {
     const controllers = nodes.filter((node) => !isBroker(node));
     for (const group of [nodes.filter(isBroker), controllers]) {
       await Promise.all(
-        group.map(({ id }) => this.#processes.get(id)?.end(signal)),
+        group.map(({ id }) =>
+          this.#processes.get(id)?.end(signal, STOP_TIMEOUT_MS)
+        ),
       );
     }
   }
