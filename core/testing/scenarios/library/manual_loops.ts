@@ -5,7 +5,7 @@
 //
 //   producer        a record is stored, or `flush` throws
 //   consumer loop   every stored record is handled
-//   queue loop      every stored record is handled, or was seen on its last attempt and is
+//   queue loop      every stored record is handled, or has used up its attempts and is
 //                   reported; without kills, a delivery count is the number of times seen
 
 import { createAdmin } from "../../../client/admin.ts";
@@ -108,7 +108,10 @@ async function story(world: BrokerWorld, run: ScenarioRun): Promise<void> {
       jobs.isTargetDown = false;
     },
     ...hasKills && {
-      "kill": () => replace((program) => program.kill()),
+      "kill": () => {
+        jobs.countKill();
+        return replace((program) => program.kill());
+      },
       "broker crash": () => crashBrokers([1 + random.below(3)], 10_000),
       "cluster outage": () => crashBrokers([1, 2, 3], CLUSTER_OUTAGE_MS),
     },

@@ -35,6 +35,8 @@ interface Job {
   readonly failureCount: number;
   seenCount: number;
   deliveryCount: number;
+  /** Kills since its handler last started. Each can use up one unseen attempt. */
+  laterKillCount: number;
   /** As a warning names the record. */
   place: string;
   /** Stays true if its process is killed in the handler. */
@@ -62,6 +64,7 @@ export class Jobs {
       failureCount: id === poison ? Infinity : random.chance(0.1) ? 1 : 0,
       seenCount: 0,
       deliveryCount: 0,
+      laterKillCount: 0,
       place: "",
       isRunning: false,
       isHandled: false,
@@ -77,6 +80,7 @@ export class Jobs {
   ): Promise<boolean> {
     const job = this.all[Number(decodeUtf8(record.value!))];
     job.deliveryCount = record.deliveryCount ?? 0;
+    job.laterKillCount = 0;
     job.place = `${TOPIC}:${record.partition} offset ${record.offset},`;
     const attempt = ++job.seenCount;
     const durationMs = attempt === 1 ? job.firstMs : 1;
@@ -92,6 +96,10 @@ export class Jobs {
     throw new HandlerError();
   }
 
+  countKill(): void {
+    for (const job of this.all) job.laterKillCount++;
+  }
+
   /** A kill can use up attempts of unseen records, and can precede a warning. */
   checkQueue(hasKills: boolean): void {
     for (const { id, seenCount, deliveryCount, place, ...job } of this.all) {
@@ -100,10 +108,12 @@ export class Jobs {
         `Record ${id} was seen ${seenCount} times, but has delivery count ${deliveryCount}`,
       );
       if (job.isHandled) continue;
+      const unseenCount = DELIVERY_LIMIT - deliveryCount;
       check(
-        deliveryCount === DELIVERY_LIMIT &&
-          (job.failureCount === Infinity || (hasKills && job.isRunning)),
-        `Record ${id} fails ${job.failureCount} times, but was discarded after delivery ${deliveryCount}`,
+        unseenCount === 0
+          ? job.failureCount === Infinity || (hasKills && job.isRunning)
+          : unseenCount > 0 && unseenCount <= job.laterKillCount,
+        `Record ${id} fails ${job.failureCount} times, but was discarded after delivery ${deliveryCount} and ${job.laterKillCount} later kills`,
       );
       check(
         hasKills ||
