@@ -142,6 +142,12 @@ export function hasNewDiskSince(broker: Registered, epoch: number): boolean {
     epoch < resolve(broker.start.diskSince, broker);
 }
 
+/** Whether a broker's current registration began on an empty disk. */
+export function hasStartedEmpty(broker: Registered): boolean {
+  return broker.start !== undefined &&
+    resolve(broker.start.diskSince, broker) === broker.epoch;
+}
+
 function resolve(since: number, { epoch }: Registered): number {
   return since === THIS_EPOCH ? epoch : since;
 }

@@ -9,7 +9,10 @@
 
 import { ERROR, type Logger, WARN } from "../../../platform/base/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
-import { hasNewDiskSince } from "../../metadata/broker_start.ts";
+import {
+  hasNewDiskSince,
+  hasStartedEmpty,
+} from "../../metadata/broker_start.ts";
 import {
   type ClusterImage,
   NO_LEADER,
@@ -232,8 +235,13 @@ export class UncleanRecovery {
       isTimedOut: waitedMs >= waitMs &&
         (isComplete || waitedMs >= UNCLEAN_WAIT_MS),
       isUncleanAllowed,
-      hasNewDisk: ({ id, epoch }) =>
-        hasNewDiskSince(image.brokers.get(id)!, epoch),
+      hasNewDisk: ({ id, epoch }) => {
+        const broker = image.brokers.get(id)!;
+        if (epoch !== 0) return hasNewDiskSince(broker, epoch);
+        // A metadata recovery leaves no epoch to compare with.
+        return hasStartedEmpty(broker) &&
+          attempt.reports.get(id)?.log?.logEndOffset === 0;
+      },
     });
     if (recovery !== null) {
       return this.#changeOf(image, attempt.topic, partition, recovery, logs);
