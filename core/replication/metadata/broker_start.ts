@@ -19,7 +19,10 @@ import { encodeJson, LayoutError, parseObject } from "./znode_layout.ts";
 /** Stands for the epoch of the registration itself, which is unknown until it is written. */
 const THIS_EPOCH = -1;
 
-/** Lower than every broker epoch. An ISR member with epoch 0 is never trusted. */
+/** The epoch of an ISR member after a metadata recovery. Such a member is never trusted. */
+export const UNKNOWN_EPOCH = 0;
+
+/** Lower than every broker epoch. */
 const FIRST_EPOCH = 1;
 
 /** What a broker found in its log directories when it started. */
@@ -136,16 +139,16 @@ export function isIntactSince(broker: Registered, epoch: number): boolean {
     epoch >= resolve(broker.start.intactSince, broker);
 }
 
-/** Whether a broker has started on an empty disk since an earlier broker epoch. */
+/**
+ * Whether a broker is known to have started on an empty disk since an earlier broker epoch.
+ * If that epoch is unknown, only the current registration is certain to be later.
+ */
 export function hasNewDiskSince(broker: Registered, epoch: number): boolean {
-  return broker.start !== undefined && epoch >= FIRST_EPOCH &&
-    epoch < resolve(broker.start.diskSince, broker);
-}
-
-/** Whether a broker's current registration began on an empty disk. */
-export function hasStartedEmpty(broker: Registered): boolean {
-  return broker.start !== undefined &&
-    resolve(broker.start.diskSince, broker) === broker.epoch;
+  if (broker.start === undefined) return false;
+  const since = resolve(broker.start.diskSince, broker);
+  return epoch === UNKNOWN_EPOCH
+    ? since === broker.epoch
+    : epoch >= FIRST_EPOCH && epoch < since;
 }
 
 function resolve(since: number, { epoch }: Registered): number {

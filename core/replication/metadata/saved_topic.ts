@@ -11,6 +11,7 @@ import {
   type PartitionImage,
   type TopicImage,
 } from "./cluster_image.ts";
+import { UNKNOWN_EPOCH } from "./broker_start.ts";
 import { ZERO_UUID } from "./uuid.ts";
 import {
   arrayOf,
@@ -120,7 +121,7 @@ export function leaderlessState(
   { isr, leaderEpoch }: SavedPartition,
   controllerEpoch: number,
 ): PartitionState {
-  const isrEpochs = isr.map(() => 0);
+  const isrEpochs = isr.map(() => UNKNOWN_EPOCH);
   return { controllerEpoch, leader: NO_LEADER, leaderEpoch, isr, isrEpochs };
 }
 

@@ -1,7 +1,9 @@
 // Decides when to stop waiting for replicas, and whom to elect, after the logs of an
 // offline partition were requested. Pure.
 
+import { hasNewDiskSince, UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import type {
+  ClusterImage,
   PartitionImage,
   ReplicaEpoch,
 } from "../../metadata/cluster_image.ts";
@@ -16,13 +18,18 @@ interface RecoveryInput {
   readonly isTimedOut: boolean;
   /** Whether a replica may lead while all of the last ISR and ELR are offline. */
   readonly isUncleanAllowed: boolean;
-  readonly hasNewDisk: (member: ReplicaEpoch) => boolean;
+  readonly brokers: ClusterImage["brokers"];
 }
 
 export interface Recovery {
   readonly elected: ReplicaLog;
   /** Replicas whose logs were not compared. */
   readonly missing: readonly number[];
+  /**
+   * The compared members of the last ISR and ELR, if all of them have lost their disks.
+   * Their high watermarks are gone too, so the logs cannot show the loss.
+   */
+  readonly wiped: readonly number[];
 }
 
 /** The last ISR and ELR: the replicas that had every committed record. */
@@ -45,7 +52,7 @@ export function missingReplicas(
 /** Returns `null` to keep waiting. */
 export function decideRecovery(
   partition: PartitionImage,
-  { logs, isTimedOut, isUncleanAllowed, hasNewDisk }: RecoveryInput,
+  { logs, isTimedOut, isUncleanAllowed, brokers }: RecoveryInput,
 ): Recovery | null {
   if (logs.length === 0) return null;
   const members = lastKnownMembers(partition);
@@ -54,12 +61,28 @@ export function decideRecovery(
     logs.filter(({ brokerId }) => brokerId === id)
   );
   const elected = bestLog(ordered, members.map(({ id }) => id));
-  if (missing.length === 0) return { elected, missing };
-  if (!isTimedOut) return null;
+  const hasRecords = elected.logEndOffset > 0;
+  const reported = members.filter(({ id }) =>
+    logs.some(({ brokerId }) => brokerId === id)
+  );
+  const hasNewDisk = ({ id, epoch }: ReplicaEpoch) =>
+    hasNewDiskSince(brokers.get(id)!, epoch);
+  // A metadata recovery may have lost the record of a new disk, so any empty log may be one.
+  const mayAllBeWiped = reported.every((member) =>
+    member.epoch === UNKNOWN_EPOCH
+      ? logs.some((log) => log.brokerId === member.id && log.logEndOffset === 0)
+      : hasNewDisk(member)
+  );
   // An empty disk says nothing about what was committed, so it never ends the wait.
-  const reported = members.filter(({ id }) => !missing.includes(id));
-  const isJustified = isUncleanAllowed ||
-    reported.some((member) => !hasNewDisk(member)) ||
-    (reported.length === members.length && elected.logEndOffset > 0);
-  return isJustified ? { elected, missing } : null;
+  const mayEndWait = isUncleanAllowed || !mayAllBeWiped ||
+    (reported.length === members.length && hasRecords);
+  if (missing.length > 0 && !(isTimedOut && mayEndWait)) return null;
+  // Empty logs alone prove no loss: the partition may never have had records.
+  const areAllWiped = mayAllBeWiped &&
+    (hasRecords || reported.every(hasNewDisk));
+  return {
+    elected,
+    missing,
+    wiped: areAllWiped ? reported.map(({ id }) => id) : [],
+  };
 }

@@ -10,10 +10,6 @@
 import { ERROR, type Logger, WARN } from "../../../platform/base/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
 import {
-  hasNewDiskSince,
-  hasStartedEmpty,
-} from "../../metadata/broker_start.ts";
-import {
   type ClusterImage,
   NO_LEADER,
   type PartitionImage,
@@ -180,7 +176,7 @@ export class UncleanRecovery {
       logs,
       isTimedOut: true,
       isUncleanAllowed: true,
-      hasNewDisk: () => false,
+      brokers: image.brokers,
     });
     return recovery &&
       this.#changeOf(image, name, partition, recovery, [...logs]);
@@ -235,13 +231,7 @@ export class UncleanRecovery {
       isTimedOut: waitedMs >= waitMs &&
         (isComplete || waitedMs >= UNCLEAN_WAIT_MS),
       isUncleanAllowed,
-      hasNewDisk: ({ id, epoch }) => {
-        const broker = image.brokers.get(id)!;
-        if (epoch !== 0) return hasNewDiskSince(broker, epoch);
-        // A metadata recovery leaves no epoch to compare with.
-        return hasStartedEmpty(broker) &&
-          attempt.reports.get(id)?.log?.logEndOffset === 0;
-      },
+      brokers: image.brokers,
     });
     if (recovery !== null) {
       return this.#changeOf(image, attempt.topic, partition, recovery, logs);
@@ -251,7 +241,7 @@ export class UncleanRecovery {
       const missing = brokerList(missingReplicas(partition, logs));
       logger(
         `${attempt.topic}-${attempt.index} has no replica that is known to be complete. Waiting for ${missing} ` +
-          `to compare logs (${waitMs} ms; without limit if only an empty disk is back). To elect now and risk data loss, run kq election unclean`,
+          `to compare logs (${waitMs} ms; without limit if only empty logs are back). To elect now and risk data loss, run kq election unclean`,
         WARN,
       );
     }
@@ -262,7 +252,7 @@ export class UncleanRecovery {
     { brokers }: ClusterImage,
     topic: string,
     partition: PartitionImage,
-    { elected, missing }: Recovery,
+    { elected, missing, wiped }: Recovery,
     logs: readonly ReplicaLog[],
   ): RecoveryChange {
     const { clock, onLoss, logger } = this.#options;
@@ -273,7 +263,6 @@ export class UncleanRecovery {
       ...recoveredState(partition, elected.brokerId, { isUnclean }),
       isrEpochs: [brokers.get(elected.brokerId)!.epoch],
     };
-    const wiped = wipedMembers(brokers, partition, missing);
     const announce = () => {
       const compared = logs.map((log) =>
         `broker ${log.brokerId}: epoch ${
@@ -333,25 +322,6 @@ export class UncleanRecovery {
     const topic = this.#options.image().topicsById.get(topicId);
     return topic?.partitions[index]?.leaderEpoch === leaderEpoch;
   }
-}
-
-/**
- * The compared members of the last ISR and ELR, if all of them have lost their disks.
- * Their high watermarks are gone too, so the logs cannot show the loss.
- */
-function wipedMembers(
-  brokers: ClusterImage["brokers"],
-  partition: PartitionImage,
-  missing: readonly number[],
-): number[] {
-  // A partition's only replica reports the loss itself when it starts.
-  if (partition.replicas.length === 1) return [];
-  const compared = lastKnownMembers(partition)
-    .filter(({ id }) => brokers.has(id) && !missing.includes(id));
-  const areAllWiped = compared.every(({ id, epoch }) =>
-    hasNewDiskSince(brokers.get(id)!, epoch)
-  );
-  return areAllWiped ? compared.map(({ id }) => id) : [];
 }
 
 function needsRecovery(
