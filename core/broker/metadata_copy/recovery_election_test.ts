@@ -110,6 +110,7 @@ Deno.test("After a metadata recovery, the loss of all replicas' disks is reporte
 
 Deno.test("After a metadata recovery, the loss of the last ISR member's disk is reported even if it restarts", () =>
   withTopics(async (world, recover) => {
+    await sleep(world.zk.host.clock, 2000);
     await world.broker(2).stop();
     await produceOne(await world.broker(1).connect(), "t", batchOf(["b"]));
     await recover([1], [1]);
@@ -118,4 +119,23 @@ Deno.test("After a metadata recovery, the loss of the last ISR member's disk is 
     for (const id of [1, 2]) await world.start(id);
     await untilInSync(world);
     deepEqual(lostTopics(world), ["t"]);
+  }));
+
+Deno.test("After a metadata recovery, an uncommitted record outside the ISR is no sign of a loss", () =>
+  withTopics(async (world, recover) => {
+    await untilInSync(world);
+    const client = await world.broker(1).connect();
+    const log = world.broker(1).broker.logDirs.log("unused", 0)!;
+    const append = log.append.bind(log);
+    log.append = (...args) => {
+      queueMicrotask(() => world.kill(1));
+      return append(...args);
+    };
+    produceOne(client, "unused", batchOf(["a"])).catch(() => {});
+    await until(world.zk.host, () => stateOf(world, "unused").leader === 2);
+    equal(world.broker(2).broker.logDirs.log("unused", 0)!.logEndOffset, 0);
+    await recover([], [1, 2]);
+    await untilInSync(world);
+    equal(world.broker(2).broker.logDirs.log("unused", 0)!.logEndOffset, 1);
+    deepEqual(lostTopics(world), []);
   }));

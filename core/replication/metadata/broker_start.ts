@@ -19,7 +19,7 @@ import { encodeJson, LayoutError, parseObject } from "./znode_layout.ts";
 /** Stands for the epoch of the registration itself, which is unknown until it is written. */
 const THIS_EPOCH = -1;
 
-/** The epoch of an ISR member after a metadata recovery. Such a member is never trusted. */
+/** The epoch of an ISR member after a metadata recovery or a partial undelete. Such a member is never trusted. */
 export const UNKNOWN_EPOCH = 0;
 
 /** Lower than every broker epoch. */
@@ -140,8 +140,8 @@ export function isIntactSince(broker: Registered, epoch: number): boolean {
 }
 
 /**
- * Whether a broker is known to have started on an empty disk since an earlier broker epoch.
- * If that epoch is unknown, only the current registration is certain to be later.
+ * Whether a broker has started on an empty disk since an earlier broker epoch.
+ * If that epoch is unknown, only the current registration counts.
  */
 export function hasNewDiskSince(broker: Registered, epoch: number): boolean {
   if (broker.start === undefined) return false;

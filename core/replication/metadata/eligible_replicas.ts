@@ -15,6 +15,7 @@ import type {
   ReplicaEpoch,
   TopicImage,
 } from "./cluster_image.ts";
+import { UNKNOWN_EPOCH } from "./broker_start.ts";
 
 const MIN_ISR = "min.insync.replicas";
 
@@ -22,7 +23,10 @@ type Membership = Pick<PartitionImage, "isr" | "isrEpochs" | "elr">;
 
 /** The ISR, each member with the broker epoch under which it was last in sync. */
 export function isrMembers({ isr, isrEpochs }: Membership): ReplicaEpoch[] {
-  return isr.map((id, place) => ({ id, epoch: isrEpochs?.[place] ?? 0 }));
+  return isr.map((id, place) => ({
+    id,
+    epoch: isrEpochs?.[place] ?? UNKNOWN_EPOCH,
+  }));
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   type PartitionImage,
   type TopicImage,
 } from "../../metadata/cluster_image.ts";
+import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { decideLeader, type LeaderState } from "./election.ts";
 import { hasStaleBrokerEpoch } from "../../metadata/broker_epoch.ts";
 import { isIntactSince } from "../../metadata/broker_start.ts";
@@ -102,6 +103,6 @@ function epochsOf(
 ): number[] {
   return isr.map((id) =>
     (leader === NO_LEADER ? undefined : brokers.get(id)?.epoch) ??
-      before.isrEpochs?.[before.isr.indexOf(id)] ?? 0
+      before.isrEpochs?.[before.isr.indexOf(id)] ?? UNKNOWN_EPOCH
   );
 }

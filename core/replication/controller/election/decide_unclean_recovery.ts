@@ -61,13 +61,12 @@ export function decideRecovery(
     logs.filter(({ brokerId }) => brokerId === id)
   );
   const elected = bestLog(ordered, members.map(({ id }) => id));
-  const hasRecords = elected.logEndOffset > 0;
   const reported = members.filter(({ id }) =>
     logs.some(({ brokerId }) => brokerId === id)
   );
   const hasNewDisk = ({ id, epoch }: ReplicaEpoch) =>
     hasNewDiskSince(brokers.get(id)!, epoch);
-  // A metadata recovery may have lost the record of a new disk, so any empty log may be one.
+  // Without an epoch to compare with, any empty log may be on a new disk.
   const mayAllBeWiped = reported.every((member) =>
     member.epoch === UNKNOWN_EPOCH
       ? logs.some((log) => log.brokerId === member.id && log.logEndOffset === 0)
@@ -75,11 +74,11 @@ export function decideRecovery(
   );
   // An empty disk says nothing about what was committed, so it never ends the wait.
   const mayEndWait = isUncleanAllowed || !mayAllBeWiped ||
-    (reported.length === members.length && hasRecords);
+    (reported.length === members.length && elected.logEndOffset > 0);
   if (missing.length > 0 && !(isTimedOut && mayEndWait)) return null;
-  // Empty logs alone prove no loss: the partition may never have had records.
+  // Empty logs alone prove no loss: the partition may never have committed a record.
   const areAllWiped = mayAllBeWiped &&
-    (hasRecords || reported.every(hasNewDisk));
+    (logs.some((log) => log.highWatermark > 0) || reported.every(hasNewDisk));
   return {
     elected,
     missing,

@@ -16,6 +16,7 @@ import {
   partitionOf,
   recoveryOf,
 } from "../../metadata/cluster_image.ts";
+import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { effectiveMinIsr } from "../../metadata/eligible_replicas.ts";
 import type { LeaderState } from "./election.ts";
 import { mayLeadAsPreferred } from "./preferred_leaders.ts";
@@ -125,7 +126,7 @@ function decide(
     : uncleanLeader(partition, now);
   const isrEpochs = state.isr.map((id) =>
     partition.isrEpochs?.[partition.isr.indexOf(id)] ??
-      now.brokers.get(id)?.epoch ?? 0
+      now.brokers.get(id)?.epoch ?? UNKNOWN_EPOCH
   );
   assertNextState(partition, state);
   return {

@@ -241,7 +241,7 @@ export class UncleanRecovery {
       const missing = brokerList(missingReplicas(partition, logs));
       logger(
         `${attempt.topic}-${attempt.index} has no replica that is known to be complete. Waiting for ${missing} ` +
-          `to compare logs (${waitMs} ms; without limit if only empty logs are back). To elect now and risk data loss, run kq election unclean`,
+          `to compare logs (${waitMs} ms; without limit if the live ones may have lost their disks). To elect now and risk data loss, run kq election unclean`,
         WARN,
       );
     }

@@ -14,6 +14,7 @@ import {
   recoveryOf,
   type RecoveryState,
 } from "../../metadata/cluster_image.ts";
+import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { originOf, targetOf } from "../../metadata/reassigning_replicas.ts";
 import type { LeaderState } from "../election/election.ts";
 
@@ -72,7 +73,9 @@ export function beginReassignment(
     : [...new Set([...wanted, ...replicas])];
   const stays = (id: number) => all.includes(id);
   const isrNow = isr.filter(stays);
-  const before = isr.map((_, place) => partition.isrEpochs?.[place] ?? 0);
+  const before = isr.map((_, place) =>
+    partition.isrEpochs?.[place] ?? UNKNOWN_EPOCH
+  );
   return {
     ...stepOf(partition),
     after: {
