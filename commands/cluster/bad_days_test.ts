@@ -211,7 +211,7 @@ Deno.test("election unclean shows what is lost, and log dump reads the truncated
     deepEqual([preview.code, preview.stdout], [0, ""]);
     match(
       preview.stderr,
-      /t-0: broker 3 has the best log and would lead; if it does, records from offset 1 on that only broker 2 had are lost/,
+      /t-0: broker 3 has the best log and would lead; if it does, any records from offset 1 on that only broker 2 had are lost/,
     );
     const elected = await kq(world, "election unclean t:0 --yes");
     equal(elected.code, 0);

@@ -126,7 +126,9 @@ export function waitReason(
   }
   return `this controller has no metadata, so all of the controllers ${ids} must run and reach each other: ` +
     `a missing one may hold the cluster${problems}. If one is gone for good, create the file ` +
-    `"${view!.config.dataDir}/initialize" and restart this node`;
+    `"${
+      view!.config.dataDir
+    }/initialize" and restart this node; what only the lost nodes had is then lost`;
 }
 
 function hasVoter(voters: readonly Voter[], nodeId: number): boolean {

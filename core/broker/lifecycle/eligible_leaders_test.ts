@@ -116,7 +116,7 @@ for (const how of ["wipe", "power"] as const) {
       for (const { message } of losses) {
         match(
           message,
-          /empty disk, so records from offset 2 on that only broker 1 had/,
+          /empty log, so any records from offset 2 on that only broker 1 had/,
         );
       }
     }));

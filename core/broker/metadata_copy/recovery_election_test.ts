@@ -110,6 +110,7 @@ Deno.test("After a metadata recovery, the loss of all replicas' disks is reporte
 
 Deno.test("After a metadata recovery, the loss of the last ISR member's disk is reported even if it restarts", () =>
   withTopics(async (world, recover) => {
+    // Broker 2 must learn the high watermark, which is the only evidence after the restart.
     await sleep(world.zk.host.clock, 2000);
     await world.broker(2).stop();
     await produceOne(await world.broker(1).connect(), "t", batchOf(["b"]));
@@ -139,3 +140,29 @@ Deno.test("After a metadata recovery, an uncommitted record outside the ISR is n
     equal(world.broker(2).broker.logDirs.log("unused", 0)!.logEndOffset, 1);
     deepEqual(lostTopics(world), []);
   }));
+
+for (const wiped of [[1], [1, 2]]) {
+  Deno.test(`A minority of a recovered ISR waits or reports a loss, with wiped brokers ${wiped}`, () =>
+    withTopics(async (world, recover) => {
+      const { host } = world.zk;
+      const name = "wide", assignments = new Map([[0, IDS]]);
+      await world.broker(1).broker.cluster.createTopic({ name, assignments });
+      const client = await world.broker(1).connect();
+      await produceOne(client, name, batchOf(["a"]));
+      await sleep(host.clock, 2000);
+      world.kill(3);
+      await sleep(host.clock, 8000);
+      await produceOne(client, name, batchOf(["b"]));
+      await recover(wiped, wiped);
+      await sleep(host.clock, 3 * WAIT_MS);
+      const isLost = wiped.includes(2);
+      if (!isLost) {
+        await world.broker(1).stop();
+        await sleep(host.clock, 3 * WAIT_MS);
+        for (const id of [1, 2]) await world.start(id);
+      }
+      await until(host, () => stateOf(world, name).leader > 0);
+      equal(stateOf(world, name).leader, isLost ? 3 : 2);
+      equal(lostTopics(world).includes(name), isLost);
+    }));
+}

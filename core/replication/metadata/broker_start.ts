@@ -19,7 +19,7 @@ import { encodeJson, LayoutError, parseObject } from "./znode_layout.ts";
 /** Stands for the epoch of the registration itself, which is unknown until it is written. */
 const THIS_EPOCH = -1;
 
-/** The epoch of an ISR member after a metadata recovery or a partial undelete. Such a member is never trusted. */
+/** Of an ISR member with no recorded epoch, as after a metadata recovery or a partial undelete. It is never trusted. */
 export const UNKNOWN_EPOCH = 0;
 
 /** Lower than every broker epoch. */

@@ -7,7 +7,7 @@
 //
 // Source: KIP-966.
 
-import { isIntactSince } from "./broker_start.ts";
+import { isIntactSince, UNKNOWN_EPOCH } from "./broker_start.ts";
 import type {
   BrokerImage,
   ClusterImage,
@@ -15,7 +15,6 @@ import type {
   ReplicaEpoch,
   TopicImage,
 } from "./cluster_image.ts";
-import { UNKNOWN_EPOCH } from "./broker_start.ts";
 
 const MIN_ISR = "min.insync.replicas";
 

@@ -100,7 +100,7 @@ export function describeLoss(
       } are lost`,
     ],
     ...missing.length === 0 ? [] : [
-      `records from offset ${logEndOffset} on that only ${
+      `any records from offset ${logEndOffset} on that only ${
         brokerList(missing)
       } had are lost`,
     ],

@@ -6,10 +6,9 @@ import {
   type PartitionImage,
   type TopicImage,
 } from "../../metadata/cluster_image.ts";
-import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { decideLeader, type LeaderState } from "./election.ts";
 import { hasStaleBrokerEpoch } from "../../metadata/broker_epoch.ts";
-import { isIntactSince } from "../../metadata/broker_start.ts";
+import { isIntactSince, UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { effectiveMinIsr } from "../../metadata/eligible_replicas.ts";
 
 /** A partition's next state. */

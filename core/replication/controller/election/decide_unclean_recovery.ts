@@ -26,7 +26,7 @@ export interface Recovery {
   /** Replicas whose logs were not compared. */
   readonly missing: readonly number[];
   /**
-   * The compared members of the last ISR and ELR, if all of them have lost their disks.
+   * The members of the last ISR and ELR that may have lost their disks, if no other log can stand in for them.
    * Their high watermarks are gone too, so the logs cannot show the loss.
    */
   readonly wiped: readonly number[];
@@ -67,21 +67,27 @@ export function decideRecovery(
   const hasNewDisk = ({ id, epoch }: ReplicaEpoch) =>
     hasNewDiskSince(brokers.get(id)!, epoch);
   // Without an epoch to compare with, any empty log may be on a new disk.
-  const mayAllBeWiped = reported.every((member) =>
+  const emptied = reported.filter((member) =>
     member.epoch === UNKNOWN_EPOCH
       ? logs.some((log) => log.brokerId === member.id && log.logEndOffset === 0)
       : hasNewDisk(member)
   );
+  const keptCount = reported.length - emptied.length;
+  // A recovered ISR may come from the outdated copy of a broker that had already left it.
+  const mayBeOutdated = 2 * keptCount < members.length &&
+    members.some(({ epoch }) => epoch === UNKNOWN_EPOCH);
+  const mayHaveLostIsr = keptCount === 0 || mayBeOutdated;
   // An empty disk says nothing about what was committed, so it never ends the wait.
-  const mayEndWait = isUncleanAllowed || !mayAllBeWiped ||
-    (reported.length === members.length && elected.logEndOffset > 0);
+  const mayEndWait = isUncleanAllowed || !mayHaveLostIsr ||
+    (!mayBeOutdated && reported.length === members.length &&
+      elected.logEndOffset > 0);
   if (missing.length > 0 && !(isTimedOut && mayEndWait)) return null;
   // Empty logs alone prove no loss: the partition may never have committed a record.
-  const areAllWiped = mayAllBeWiped &&
-    (logs.some((log) => log.highWatermark > 0) || reported.every(hasNewDisk));
+  const isLoss = mayHaveLostIsr &&
+    (logs.some((log) => log.highWatermark > 0) || emptied.every(hasNewDisk));
   return {
     elected,
     missing,
-    wiped: areAllWiped ? reported.map(({ id }) => id) : [],
+    wiped: isLoss ? emptied.map(({ id }) => id) : [],
   };
 }

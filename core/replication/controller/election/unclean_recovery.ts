@@ -241,7 +241,7 @@ export class UncleanRecovery {
       const missing = brokerList(missingReplicas(partition, logs));
       logger(
         `${attempt.topic}-${attempt.index} has no replica that is known to be complete. Waiting for ${missing} ` +
-          `to compare logs (${waitMs} ms; without limit if the live ones may have lost their disks). To elect now and risk data loss, run kq election unclean`,
+          `to compare logs (${waitMs} ms; without limit if too few ISR members are back with their data). To elect now and risk data loss, run kq election unclean`,
         WARN,
       );
     }
@@ -271,9 +271,7 @@ export class UncleanRecovery {
       ).join("; ");
       const cause = wiped.length === 0
         ? ""
-        : `${
-          brokerList(wiped)
-        } of the last ISR started with an empty disk, so `;
+        : `${brokerList(wiped)} of the last ISR started with an empty log, so `;
       const message =
         `Elected broker ${elected.brokerId} as leader of ${topic}-${index} by comparing logs (${compared}): ${cause}${
           describeLoss(elected, logs, [...wiped, ...missing])
