@@ -1,6 +1,6 @@
 // Combined nodes in a dynamic quorum, with TLS, SCRAM and ACLs on both listeners.
 
-import { deepEqual, ok, rejects, strictEqual } from "node:assert/strict";
+import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { KraftNode } from "../../../core/broker/kraft/node.ts";
 import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
@@ -140,8 +140,11 @@ export class CombinedLayout implements Layout {
     }
     for (const id of THREE) this.start(id);
     await site.untilHealthy();
-    await site.createTopic("newer", 3);
-    await site.stopNodes(THREE);
+    // The loss report below depends on the last ISR, and on node 3 knowing the high watermark.
+    await site.kq("topic create newer --replica-assignment 3:1:2");
+    await site.kq("produce newer", RECORDS);
+    await site.stopNodes([3]);
+    await site.stopNodes([1, 2]);
     for (const id of [1, 2]) {
       Deno.removeSync(site.data(id), { recursive: true });
       Deno.renameSync(`${site.root}/snapshot${id}`, site.data(id));
@@ -165,7 +168,15 @@ export class CombinedLayout implements Layout {
         Deno.removeSync(`${directory}/${name}`, { recursive: true });
       }
     }
+    // Nodes 1 and 2 could have acknowledged more records after node 3 stopped.
+    const health = await site.kq("cluster health").catch(String);
+    const onlyProblem =
+      /partitions\nbroker (\d): Elected broker 3 as leader of newer-0 .* any records from offset 3 on .* are lost\nsurvives /;
+    match(health, onlyProblem);
     await site.kq("topic delete newer --purge --yes");
+    const reporter = Number(onlyProblem.exec(health)![1]);
+    await site.stopNodes([reporter]);
+    this.start(reporter);
     await site.verify("restore from volume snapshots");
   }
 
