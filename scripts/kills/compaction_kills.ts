@@ -108,9 +108,8 @@ class Client {
     const beganMs = performance.now();
     while (this.#sentCount < this.#count) {
       const due = Math.min(this.#count, (performance.now() - beganMs) * perMs);
-      for (; !this.isPaused && this.#sentCount < due; this.#sentCount++) {
-        this.#send();
-      }
+      // Without backpressure, catching up can block the event loop for longer in each round.
+      while (!this.isPaused && this.#sentCount < due) await this.#send();
       if (this.#failure !== null) throw this.#failure;
       await pause(TICK_MS);
     }
@@ -135,9 +134,9 @@ class Client {
     }
   }
 
-  #send(): void {
-    const update = this.#sentCount;
-    void this.#producer.sendNoWait({
+  #send(): Promise<void> | undefined {
+    const update = this.#sentCount++;
+    return this.#producer.sendNoWait({
       topic: TOPIC,
       key: this.keyOf(update),
       value: `${this.index}:${update}:`.padEnd(VALUE_BYTES, "."),
