@@ -115,6 +115,7 @@ async function runColumn(
       // It serves no clients before it is a member.
       second.configure(SETTINGS, lines);
       second.spawn();
+      await second.untilListens(LIMIT_MS);
     }
     const asked: Asked = {
       server: `127.0.0.1:${first.clientPort}`,

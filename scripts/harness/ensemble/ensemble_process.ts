@@ -172,6 +172,15 @@ export class ServerProcess {
     return (/^Mode: (\w+)/m.exec(text ?? "")?.[1] ?? null) as Mode | null;
   }
 
+  /** Waits for a server that may not be a member yet. @throws If it exits, or does not respond in time. */
+  async untilListens(limitMs: number): Promise<void> {
+    await this.#child!.waitUntilReady(
+      this.name,
+      async () => await this.word("srvr") !== null,
+      { timeoutMs: limitMs, intervalMs: 20 },
+    );
+  }
+
   /** @throws If it exits, or does not serve in time. */
   async untilServes(limitMs: number): Promise<Mode> {
     let mode: Mode | null = null;
