@@ -135,7 +135,7 @@ async function medianDelayMs(side: Side, topic: string): Promise<number> {
         ;
         count < Math.min(performance.now() - beganMs, STEADY_COUNT);
         count++
-      ) producer.sendNoWait({ topic, value: "x".repeat(100) });
+      ) await producer.sendNoWait({ topic, value: "x".repeat(100) });
     }
   };
   const read = async () => {
