@@ -73,10 +73,13 @@ expect "a wrong variable is named" "2 KAFKA_NUM_PARTITIONS" "$status $(cut -d ' 
 mkdir bundle/rootfs/mounted
 echo log.retention.hours=many >bundle/rootfs/mounted/server.properties
 doctor() {
-  $apart sh -c "$enter" bundle/rootfs env -i "$@" ${contained#env -i} /entrypoint.sh doctor --from-env --only keys </dev/null 2>&1 || :
+  $apart sh -c "$enter" bundle/rootfs env -i "$@" ${contained#env -i} /entrypoint.sh doctor --from-env --only keys </dev/null >doctor.log 2>&1 &&
+    status=0 || status=$?
 }
-expect "doctor runs the variables' commands" 1 "$(doctor KAFKA_NODE_ID_COMMAND='echo first' | grep -c 'got "first"')"
-expect "doctor reads a mounted file" 1 "$(doctor KAFKA_MOUNTED_CONF_DIR=/mounted | grep -c 'mounted/server.properties.*got "many"')"
+doctor KAFKA_NODE_ID_COMMAND='echo first'
+expect "doctor runs the variables' commands" "1 1" "$status $(grep -c 'got "first"' doctor.log)"
+doctor KAFKA_MOUNTED_CONF_DIR=/mounted
+expect "doctor reads a mounted file" "1 1" "$status $(grep -c 'mounted/server.properties.*got "many"' doctor.log)"
 start KAFKA_MOUNTED_CONF_DIR=/mounted
 ended
 expect "the start reads it too" "2 1" "$status $(grep -c 'mounted/server.properties.*got "many"' broker.log)"

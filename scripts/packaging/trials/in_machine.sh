@@ -1,7 +1,7 @@
 # What systemd.sh does inside the emulated machine.
 . /opt/trials/shared.sh
 kind=systemd work=/tmp results=/tmp/results
-trap 'cat "$results"; ! grep -q "1 failed" "$results" || journalctl -u "kq*" -n 60 --no-pager' EXIT
+trap 'expect "the script exits with 0" 0 $?; cat "$results"; ! grep -q "1 failed" "$results" || journalctl -u "kq*" -n 60 --no-pager' EXIT
 shown() { systemctl show kq --value -p "$1"; }
 # becomes PROPERTY VALUE NAME
 becomes() {
@@ -37,4 +37,5 @@ echo num.partitions=many >>/etc/kq/server.properties
 systemctl start kq 2>/dev/null
 expect "a wrong configuration is not tried again" "failed 2" "$(shown ActiveState) $(shown ExecMainStatus)"
 quietly dpkg --remove kq
+expect "it can be removed" 0 $?
 expect "removing it stops the servers" inactive "$(systemctl is-active kq-coordinator)"

@@ -39,6 +39,8 @@ wait "$broker"
 
 echo "# mine" >>/etc/kq/server.properties
 quietly dpkg -i /kq.deb
+expect "it upgrades" 0 $?
 expect "an upgrade keeps the configuration" "# mine" "$(tail -n 1 /etc/kq/server.properties)"
 quietly dpkg --purge kq
+expect "it can be purged" 0 $?
 expect "a purge leaves the data alone" /var/lib/kq/orders-0 "$(ls -d /usr/*/kq /etc/kq /var/lib/kq/orders-0 2>/dev/null)"

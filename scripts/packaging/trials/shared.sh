@@ -15,9 +15,9 @@ total() {
 quietly() {
   "$@" >"$work/log" 2>&1 || { status=$?; printf 'FAIL %s\n' "$*"; tail -n 40 "$work/log"; return "$status"; }
 }
-# counted COMMAND…: one that ends with counts of its own, which are added.
+# counted COMMAND…: adds the counts that the command prints. A non-zero exit code is a failure, since the counts may be partial.
 counted() {
-  "$@" >"$work/counted" || :
+  "$@" >"$work/counted" || expect "$1 exits with 0" 0 $?
   grep -v '^[0-9]* passed' "$work/counted" || :
   grep '^[0-9]* passed' "$work/counted" >>"$results"
 }
