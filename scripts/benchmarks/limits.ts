@@ -16,6 +16,7 @@ import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { TestClient } from "../../core/testing/fixtures/broker_fixture.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { startKq } from "../harness/brokers/single_broker.ts";
 import { memoryLimit } from "../harness/environment/memory_limit.ts";
 import { memoryMb } from "../harness/probe.ts";
@@ -271,7 +272,11 @@ async function measureHeapLimit(): Promise<void> {
 }
 
 /** Runs a command that must reject its input. Bash's `times` prints the CPU time of its children last. */
-async function measureCommand(title: string, args: string[]): Promise<void> {
+async function measureCommand(
+  title: string,
+  expectedCode: number,
+  args: string[],
+): Promise<void> {
   const { code, stdout, stderr } = await new Deno.Command("bash", {
     args: ["-c", '"$@"; code=$?; times; exit $code', "bash", limited, ...args],
   }).output();
@@ -283,8 +288,8 @@ async function measureCommand(title: string, args: string[]): Promise<void> {
       (sum, [, minutes, seconds]) => sum + 60_000 * +minutes + 1000 * +seconds,
       0,
     );
-  // It was killed, as at the memory limit.
-  if (code > 128) Deno.exitCode = 1;
+  // It accepted the input, or was killed, as at the memory limit.
+  if (code !== expectedCode) Deno.exitCode = 1;
   print([
     title,
     `exit code ${code}: ${
@@ -300,7 +305,7 @@ async function measureFiles(location: string): Promise<void> {
     const [title, path] = [`apply file, ${name}`, `${work}/apply.yaml`];
     if (!only.test(title)) continue;
     await Deno.writeTextFile(path, text());
-    await measureCommand(title, [
+    await measureCommand(title, ExitCode.USAGE, [
       "apply",
       path,
       "--dry-run",
@@ -316,7 +321,12 @@ async function measureFiles(location: string): Promise<void> {
       `${location}/backups/${backupId}`,
       packedManifest(json()),
     );
-    await measureCommand(title, ["backup", "verify", "--from", location]);
+    await measureCommand(title, ExitCode.FAILED, [
+      "backup",
+      "verify",
+      "--from",
+      location,
+    ]);
   }
 }
 

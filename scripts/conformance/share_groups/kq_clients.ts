@@ -125,9 +125,10 @@ export const kqClients: readonly Scenario[] = [{
     await waitUntil(() => jobs().length === 1, "the job").finally(() =>
       process.end("SIGKILL")
     );
-    const { stderr } = await scene.attempt(
+    const { exitCode, stderr } = await scene.attempt(
       worker(scene, "killed", "-n 1 --job-timeout 1s", "exec sleep 30").argv,
     );
+    strictEqual(exitCode, 0, stderr);
     match(stderr, /attempt 2: timed out after 1000 ms; released/);
   },
 }, {
@@ -154,7 +155,8 @@ export const kqClients: readonly Scenario[] = [{
       await scene.kq("top --view groups --once --interval 200ms"),
       / 6 +0 +0 +Empty +lag$/m,
     );
-    const { stdout } = await scene.attempt(["doctor"]);
+    const { exitCode, stdout } = await scene.attempt(["doctor"]);
+    strictEqual(exitCode, 1, stdout);
     match(stdout, /group "lag" has no members and a lag of 6/);
     match(
       stdout,

@@ -136,6 +136,7 @@ export const COMMAND_ROWS: readonly CommandRow[] = [
     equal(await done(`zk get /r/own ${auth}`, asked), "mine");
     const rejected = await begin(["zk", "get", "/r/own", "-z", asked.server])
       .ended;
+    equal(rejected.exitCode, 1, rejected.stderr);
     match(rejected.stderr, /^kq zk get: .*NO_AUTH.*\n$/);
   }),
   row("zk get", async (asked) => {

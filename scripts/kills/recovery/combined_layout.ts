@@ -1,6 +1,13 @@
 // Combined nodes in a dynamic quorum, with TLS, SCRAM and ACLs on both listeners.
 
-import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
+import {
+  deepEqual,
+  fail,
+  match,
+  ok,
+  rejects,
+  strictEqual,
+} from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { KraftNode } from "../../../core/broker/kraft/node.ts";
 import { loadBrokerConfig } from "../../../core/platform/config/broker/broker_config_load.ts";
@@ -169,7 +176,10 @@ export class CombinedLayout implements Layout {
       }
     }
     // Nodes 1 and 2 could have acknowledged more records after node 3 stopped.
-    const health = await site.kq("cluster health").catch(String);
+    const health = await site.kq("cluster health").then(
+      (output) => fail(`cluster health exited with 0: ${output}`),
+      String,
+    );
     const onlyProblem =
       /partitions\nbroker (\d): Elected broker 3 as leader of newer-0 .* any records from offset 3 on .* are lost\nsurvives /;
     match(health, onlyProblem);
