@@ -43,36 +43,21 @@ import {
 } from "../segment/segment.ts";
 import { SegmentList } from "../segment/segment_list.ts";
 import { newSegmentOptions } from "../segment/segment_writer.ts";
-import { findGaps, type Gap, syncedEndOffset } from "../manifest/find_gaps.ts";
-import type { LogFindings } from "../manifest/log_integrity.ts";
-import type {
-  ListedSegment,
-  ManifestEntry,
-} from "../manifest/manifest_file.ts";
-import { type Survey, surveySegments } from "../manifest/survey_segments.ts";
+import { syncedEndOffset } from "../manifest/find_gaps.ts";
+import { type Expectation, LogInspection } from "../manifest/log_inspection.ts";
 import { isSmall, SMALL_LOG_BYTES } from "./small_log.ts";
 import { sweepFolder } from "./sweep_folder.ts";
 
 /** What the log directory knows of a log. */
-interface LoadOptions extends LogIdentity {
-  /** Whether the last shutdown was clean. */
-  readonly isClean: boolean;
+interface LoadOptions extends LogIdentity, Expectation {
   /** Whether only the process ended, and the page cache has all that was written: see `boot_id.ts`. */
   readonly wasKilled?: boolean;
   /** From the checkpoint; 0 if it has none. */
   readonly recoveryPoint: number;
-  /** From the checkpoint; 0 if it has none. */
-  readonly logStartOffset: number;
   /** Whether the checkpoint has one. */
   readonly isStartSaved?: boolean;
-  /** From the checkpoint; `null` if it has none. */
-  readonly highWatermark: number | null;
   /** From the checkpoint; `null` or omitted if it has none. */
   readonly cleanedOffset?: number | null;
-  /** From the manifest; omitted if it is unknown what the log should hold. */
-  readonly expected?: ManifestEntry;
-  /** Whether the manifest is missing or corrupt, although no other broker software has used the directory. */
-  readonly isManifestLost?: boolean;
   /** Reports corruption and truncation, one line each. */
   readonly report: (text: string) => void;
 }
@@ -198,11 +183,13 @@ class LogLoader {
     const history = this.#readRemote();
     const { options } = this.#view();
     this.#dropDeleted();
-    const gaps = this.#findGaps();
-    const known = options.isManifestLost
-      ? surveySegments(this.#segments.all())
-      : options.expected ?? {};
-    const hasIndexes = this.#checkTransactionIndexes(known);
+    const inspection = new LogInspection(
+      this.#segments,
+      options,
+      this.#recoveryPoint,
+    );
+    this.#firstUnindexed = inspection.firstUnindexed;
+    const hasIndexes = inspection.firstUnindexed === Infinity;
     if (this.#segments.count === 0) this.#startAt(options.logStartOffset);
     else if (!options.isClean || !hasIndexes || !this.#takeCleanEnd()) {
       const isDone = options.wasKilled === true && this.#recover("headers");
@@ -242,7 +229,10 @@ class LogLoader {
         this.#logEndOffset,
       ),
       isTruncated: this.#isTruncated,
-      findings: this.#findings(gaps, known),
+      findings: inspection.findings(
+        this.#logEndOffset,
+        this.#hasUnexplainedGap,
+      ),
       epochs: this.#epochs,
       savedEpochs: this.#savedEpochs,
       areEpochsSynced: options.isClean && !isSmall(this.#segments),
@@ -266,70 +256,6 @@ class LogLoader {
     return Math.max(logStartOffset, Math.min(baseOffset, listed ?? Infinity));
   }
 
-  #findGaps(): Gap[] {
-    const { expected, logStartOffset } = this.#options;
-    if (expected === undefined) return [];
-    const segments = this.#segments;
-    const listed = [...expected.segments ?? [], ...this.#unlistedSegments()];
-    return findGaps({ ...expected, segments: listed }, {
-      startOffset: logStartOffset,
-      sizes: new Map(
-        segments.all().map((each) => [each.baseOffset, each.sizeBytes]),
-      ),
-      endOffsetOf: (base) =>
-        endOffsetOf(segments.at(segments.floorIndex(base))!),
-    });
-  }
-
-  /**
-   * After a clean shutdown, the checkpoints and the manifest reach the last segment. If none
-   * does, an old copy was restored over newer files, and has shortened the segment that was
-   * active then. The candidates are returned with sizes that make `findGaps` check their ends.
-   */
-  #unlistedSegments(): ListedSegment[] {
-    const { isClean, highWatermark } = this.#options;
-    if (!isClean || highWatermark === null) return [];
-    const segments = this.#segments;
-    const index = segments.floorIndex(
-      Math.max(highWatermark, this.#recoveryPoint),
-    );
-    const later = segments.all().slice(Math.max(0, index));
-    return later.slice(0, -1).map((
-      each,
-      at,
-    ) => [each.baseOffset, later[at + 1].baseOffset, each.sizeBytes + 1]);
-  }
-
-  /** Without its `.txnindex`, a segment's aborted records would be served. Recovery rebuilds it. */
-  #checkTransactionIndexes(known: Partial<Survey>): boolean {
-    const listed = new Set(known.transactionIndexes);
-    const index = this.#segments.all().findIndex((each) =>
-      listed.has(each.baseOffset) && each.transactions.isEmpty
-    );
-    if (index >= 0) this.#firstUnindexed = index;
-    return index < 0;
-  }
-
-  #findings(gaps: readonly Gap[], known: Partial<Survey>): LogFindings {
-    const { expected, highWatermark, isManifestLost, logStartOffset } =
-      this.#options;
-    const reachedOffset = Math.max(
-      highWatermark ?? 0,
-      expected?.lostEndOffset ?? 0,
-      gaps.at(-1)?.endOffset ?? 0,
-    );
-    return {
-      gaps: gaps.filter(({ startOffset }) => startOffset < this.#logEndOffset),
-      lostEndOffset: reachedOffset > this.#logEndOffset ? reachedOffset : -1,
-      isUnfinishedCopy: expected?.isUnfinishedCopy,
-      isStartUnknown: isManifestLost
-        ? this.#segments.first.baseOffset > logStartOffset
-        : expected?.isStartUnknown,
-      hasUnexplainedGap: known.hasUnexplainedGap || this.#hasUnexplainedGap,
-      corruptOffset: expected?.corruptOffset,
-    };
-  }
-
   /** Reads `remote-log-checkpoint`, and completes the local deletion that it commits. */
   #readRemote(): RemoteHistory | null {
     if (!this.#names.includes(REMOTE_CHECKPOINT)) return null;
@@ -347,7 +273,7 @@ class LogLoader {
     const last = this.#segments.all().at(-1);
     if (last === undefined || last.baseOffset < offset) {
       // Only a broker that ignores the checkpoint writes past it in an earlier segment.
-      if (last !== undefined && endOffsetOf(last) > offset) return history;
+      if (last !== undefined && last.scanEndOffset() > offset) return history;
       for (const segment of this.#segments.removeFrom(0)) segment.remove();
       this.#segments.push(this.#newSegment(offset));
       this.#epochs.clear();
@@ -639,16 +565,6 @@ class LogLoader {
       return null;
     }
   }
-}
-
-/** The offset after a segment's last whole batch. Does not rely on its indexes. */
-function endOffsetOf(segment: Segment): number {
-  let endOffset = segment.baseOffset;
-  const scan = segment.scan(0);
-  for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-    endOffset = batch.lastOffset + 1;
-  }
-  return endOffset;
 }
 
 function nameOf(identity: LogIdentity): string {

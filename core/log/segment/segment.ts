@@ -365,6 +365,16 @@ export class Segment {
     return { offset, fault: scan.fault };
   }
 
+  /** The offset after the last whole batch. Unlike {@link findEnd}, it does not rely on the indexes. */
+  scanEndOffset(): number {
+    let endOffset = this.baseOffset;
+    const scan = this.scan(0);
+    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      endOffset = batch.lastOffset + 1;
+    }
+    return endOffset;
+  }
+
   /**
    * Drops the batches from the one that holds an offset on.
    *
