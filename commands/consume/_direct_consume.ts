@@ -1,0 +1,125 @@
+// Reads partitions without joining a group or committing offsets.
+
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { Admin } from "../../core/client/admin.ts";
+import { createConsumer } from "../../core/client/consumer.ts";
+import { startsOfLast } from "./_last_records.ts";
+import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
+import {
+  noteEarlyEnds,
+  noteStartsOutside,
+  planReading,
+} from "../../core/tools/admin/read_plan.ts";
+import {
+  onlinePartitions,
+  skippedPartitions,
+  withoutSkipped,
+} from "../../core/tools/admin/online_partitions.ts";
+import { readAll } from "./_poll_loop.ts";
+import { lookingUp } from "../../core/tools/admin/wait_reporter.ts";
+import { newestPrinter } from "./_summaries.ts";
+import { IN_PLACE } from "./_chunk_cursor.ts";
+import { chosenPartitions, partitionsNow } from "./_topic_choice.ts";
+import type { ReadJob } from "./_read_job.ts";
+
+/** Without a group, no poll interval limits the time for printing them. */
+const POLL_RECORDS = 6000;
+
+/** @returns The exit code. */
+export async function readDirectly(
+  context: CommandContext,
+  job: ReadJob,
+): Promise<number> {
+  const { flags, args, config, expressions, hasEnd, isByHand, group } = job;
+  const { isolationLevel, countMax, limits, printer, search, decoder } = job;
+  const parquet = flags.output !== "parquet"
+    ? null
+    : await (await import("./_parquet_printer.ts")).parquetPrinter(
+      context,
+      flags["output-to"],
+      flags.decode ?? (flags.schema && "value"),
+    );
+  if (!config.has("max.poll.records")) {
+    config.set("max.poll.records", `${POLL_RECORDS}`);
+  }
+  const consumer = createConsumer(context.host, config, IN_PLACE);
+  const saying = <T>(use: () => Promise<T>) =>
+    lookingUp(context, consumer.cluster, use);
+  try {
+    const admin = new Admin(consumer.cluster);
+    const all = await saying(() =>
+      chosenPartitions(context, admin, args, flags)
+    );
+    const partitions = isByHand
+      ? all
+      : await onlinePartitions(context, admin, all);
+    const { from } = expressions;
+    // The last N records, with a limit no higher than their total: they all exist
+    // already.
+    const areLast = from.kind === "beforeEnd" &&
+      countMax <= from.count * partitions.length;
+    const held = await saying(() => job.awaitTransactions(admin, partitions));
+    const readings = await saying(() =>
+      planReading(admin, {
+        partitions,
+        ...expressions,
+        untilEnd: flags["until-end"] || areLast,
+        group,
+        isolationLevel,
+        startsOfLast: (count, ends) =>
+          startsOfLast(context, {
+            admin,
+            partitions,
+            count,
+            ends,
+            config,
+            isolationLevel,
+            limits,
+          }),
+      })
+    );
+    noteStartsOutside(context, readings);
+    const isEndless = !hasEnd && countMax === Infinity &&
+      flags["idle-timeout"] === undefined &&
+      flags["max-scanned"] === undefined;
+    if (isEndless && context.process.stderrIsTerminal) {
+      context.note(
+        "reading new records until Ctrl-C; --until-end stops at the current end",
+      );
+    }
+    noteEarlyEnds(
+      context,
+      expressions.to,
+      readings.map((reading) => ({ ...reading, end: reading.to })),
+    );
+    return await readAll(context, {
+      consumer,
+      readings,
+      offline: skippedPartitions(all, partitions),
+      held,
+      allowsPartial: flags["allow-partial"],
+      printer: flags.last === undefined
+        ? parquet ?? printer
+        : newestPrinter(parquet ?? printer, flags.last),
+      search,
+      decoder,
+      countMax,
+      idleMs: flags["idle-timeout"] ?? Infinity,
+      limits,
+      source: isByHand || hasEnd || areLast ? null : {
+        list: () =>
+          partitionsNow(admin, args, flags.regex).then(
+            withoutSkipped(all, partitions),
+          ),
+        intervalMs: Number(
+          config.get("metadata.max.age.ms") ?? LOOK_INTERVAL_MS,
+        ),
+        forgets: flags.regex,
+      },
+    });
+  } finally {
+    consumer.close();
+    await parquet?.close();
+    decoder?.noteSkipped();
+  }
+}

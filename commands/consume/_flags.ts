@@ -1,0 +1,171 @@
+// The flags of `consume`, and the combinations that contradict each other.
+
+import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
+import {
+  connectionFlags,
+  type FlagValues,
+  listingFlags,
+  OUTPUT_FORMATS,
+} from "../../core/tools/cli/args/flags.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { parquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
+
+export const FLAGS = {
+  "from-offset": {
+    kind: "text",
+    short: "s",
+    also: ["offset"],
+    value: "OFFSET",
+    doc: "Start offset: earliest (default), latest, stored, N, -N, +N, " +
+      "@TIME; with a group, only for partitions without a committed offset",
+  },
+  "to-offset": {
+    kind: "text",
+    short: "e",
+    value: "OFFSET",
+    hint: "to stop at the end, as kcat -e does, use --until-end",
+    doc: "Stop offset (exclusive), in the same forms, or the end offset at " +
+      "startup",
+  },
+  "from-beginning": { kind: "switch", doc: "Start at the earliest offset" },
+  "until-end": {
+    kind: "switch",
+    doc: "Stop at the end offsets as of startup",
+  },
+  "allow-partial": {
+    kind: "switch",
+    doc: "Exit with 0 even if some records up to the end could not be read",
+  },
+  "allow-hidden": listingFlags["allow-hidden"],
+  "max-messages": {
+    kind: "whole",
+    short: "n",
+    min: 0,
+    value: "N",
+    doc: "Stop after N records",
+  },
+  last: {
+    kind: "whole",
+    also: ["tail"],
+    min: 1,
+    value: "N",
+    doc: "Print the newest N records of all partitions by timestamp, and exit",
+  },
+  count: {
+    kind: "switch",
+    doc: "Print the number of records up to the end offsets, and exit",
+  },
+  grep: {
+    kind: "text",
+    many: true,
+    value: "TEXT",
+    doc: "Only records whose key, value or headers contain this text " +
+      "(case-insensitive)",
+  },
+  where: {
+    kind: "text",
+    many: true,
+    value: "CONDITION",
+    doc:
+      "Only records that match this condition, such as 'value.order.id == 7'",
+  },
+  "max-scanned": {
+    kind: "whole",
+    min: 1,
+    value: "N",
+    doc: "Stop after scanning N records, printed or not",
+  },
+  "idle-timeout": {
+    kind: "duration",
+    doc: "Exit with 5 if no record arrives for this long",
+  },
+  partition: {
+    kind: "whole",
+    short: "p",
+    also: ["partitions"],
+    min: 0,
+    many: true,
+    doc: "Only this partition; same as TOPIC:N",
+  },
+  regex: {
+    kind: "switch",
+    short: "r",
+    doc: "Treat the names as regular expressions",
+  },
+  group: {
+    kind: "text",
+    short: "g",
+    doc: "Join this consumer group: resume from its offsets and commit what " +
+      "was printed",
+  },
+  share: {
+    kind: "switch",
+    doc: "Treat --group as a share group, and acknowledge each printed record",
+  },
+  "isolation-level": {
+    kind: "choice",
+    of: ["read_uncommitted", "read_committed"],
+    doc:
+      "Whether to read open and aborted transactions; if not, a read with an end " +
+      "waits for open ones for --timeout, and then exits with 5",
+  },
+  format: {
+    kind: "text",
+    short: "f",
+    doc: "Record format, such as '%k: %v\\n' (default '%v\\n')",
+  },
+  output: {
+    kind: "choice",
+    short: "o",
+    of: ["text", ...OUTPUT_FORMATS, "parquet"],
+    default: "text",
+    value: "FORMAT",
+    hint: "the start offset is -s",
+    doc: "Output format",
+  },
+  ...parquetFlags,
+  decode: {
+    kind: "text",
+    value: "value|key|both|auto",
+    doc:
+      "Decode Avro, Protobuf or JSON Schema to JSON; auto skips what it cannot decode",
+  },
+  schema: {
+    kind: "text",
+    value: "FILE",
+    doc: "Decode with this .avsc, .proto or .json schema instead of a registry",
+  },
+  ...registryFlags,
+  ...connectionFlags,
+} as const;
+
+export type ConsumeFlags = FlagValues<typeof FLAGS>;
+
+/** `--count` or `--last`, if given. @throws {UsageError} If another flag contradicts it. */
+export function summaryFlag(flags: ConsumeFlags): string | null {
+  if (!flags.count && flags.last === undefined) return null;
+  const name = flags.count ? "--count" : "--last";
+  const conflict = Object.entries({
+    "--max-messages": flags["max-messages"] !== undefined,
+    "--last": flags.count && flags.last !== undefined,
+    "--format": flags.count && flags.format !== undefined,
+    "-o parquet": flags.count && flags.output === "parquet",
+  }).find(([, isGiven]) => isGiven);
+  if (conflict === undefined) return name;
+  throw new UsageError(`${name} and ${conflict[0]} are mutually exclusive`);
+}
+
+export function startText(flags: {
+  readonly "from-offset": string | undefined;
+  readonly "from-beginning": boolean;
+}): string | undefined {
+  if (flags["from-offset"] === undefined) {
+    return flags["from-beginning"] ? "earliest" : undefined;
+  }
+  if (flags["from-beginning"]) {
+    throw new UsageError(
+      "--from-beginning and --from-offset are mutually exclusive",
+    );
+  }
+  return flags["from-offset"];
+}

@@ -1,0 +1,157 @@
+// Turns the command line of `consume` into what every way of reading needs.
+
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { resolveConfig } from "../../core/tools/cli/connection.ts";
+import {
+  type OffsetExpression,
+  parseOffset,
+} from "../../core/tools/cli/expressions/offset_expression.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import type { IsolationLevel } from "../../core/client/list_offsets.ts";
+import type { TopicPartition } from "../../core/client/metadata.ts";
+import { type RecordPrinter, recordPrinter } from "./_record_printer.ts";
+import type { RecordSearch, SearchFlags } from "./_record_search.ts";
+import {
+  type WaitLimits,
+  waitLimits,
+} from "../../core/tools/admin/wait_reporter.ts";
+import { checkParquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
+import { awaitOpenTransactions } from "../../core/tools/admin/open_transactions.ts";
+import { readMode } from "./_read_mode.ts";
+import { countPrinter } from "./_summaries.ts";
+import { type ConsumeFlags, startText, summaryFlag } from "./_flags.ts";
+import type { RecordDecoder } from "./_record_decoder.ts";
+
+export interface ReadJob {
+  readonly flags: ConsumeFlags;
+  readonly args: readonly string[];
+  readonly config: Map<string, string>;
+  readonly expressions: {
+    readonly from: OffsetExpression;
+    readonly to: OffsetExpression | null;
+  };
+  readonly hasEnd: boolean;
+  /** Whether the command line names partitions. */
+  readonly isByHand: boolean;
+  readonly group: string | undefined;
+  /** If false, the group's offsets are only read. */
+  readonly commits: boolean;
+  readonly isolationLevel: IsolationLevel;
+  readonly countMax: number;
+  readonly limits: WaitLimits;
+  readonly printer: RecordPrinter;
+  readonly search: RecordSearch | null;
+  readonly decoder: RecordDecoder | null;
+  /** Waits for the open transactions that hold back records before the end. */
+  readonly awaitTransactions: (
+    admin: Admin,
+    partitions: readonly TopicPartition[],
+  ) => ReturnType<typeof awaitOpenTransactions>;
+}
+
+/** @throws {UsageError} If a flag is invalid, or contradicts another. */
+export async function readJob(
+  context: CommandContext,
+  given: ConsumeFlags,
+  args: readonly string[],
+): Promise<ReadJob> {
+  const summary = summaryFlag(given);
+  const flags = summary === null ? given : { ...given, "until-end": true };
+  if (flags.format !== undefined && flags.output !== "text") {
+    throw new UsageError("--format and --output are mutually exclusive");
+  }
+  checkParquetFlags(flags);
+  const nowMs = context.host.clock.wallMs();
+  const output = flags.output === "parquet" ? "text" : flags.output;
+  const printer = flags.count
+    ? countPrinter(context.out, output)
+    : recordPrinter(context.out, output, flags.format ?? "%v\\n");
+  const to = flags["to-offset"] === undefined
+    ? null
+    : parseOffset(flags["to-offset"], nowMs);
+  const hasEnd = flags["until-end"] || to !== null;
+  const search = await searchOf(flags, nowMs);
+  const readsTails = flags.last !== undefined && search === null &&
+    to === null;
+  const { config, sources } = await resolveConfig(context, flags);
+  // A second member with this id would fence the application's consumer.
+  if (sources.get("group.instance.id") === "file") {
+    config.delete("group.instance.id");
+  }
+  const { start, group, commits, notes } = readMode({
+    group: flags.group,
+    isShare: flags.share,
+    start: startText(flags) ?? (readsTails ? `-${flags.last}` : undefined),
+    hasEnd,
+    survey: summary ??
+      (flags.output === "parquet"
+        ? "-o parquet"
+        : search && !flags.share
+        ? "a search"
+        : null),
+  }, { config, sources });
+  const expressions = { from: parseOffset(start, nowMs), to };
+  for (const line of notes) context.note(line);
+  if (flags["isolation-level"] !== undefined) {
+    config.set("isolation.level", flags["isolation-level"]);
+  }
+  const decoder = (flags.decode ?? flags.schema) === undefined
+    ? null
+    : await (await import("./_record_decoder.ts")).RecordDecoder.open(
+      context,
+      config,
+      flags,
+    );
+  const isolationLevel =
+    (config.get("isolation.level") ?? "read_uncommitted") as IsolationLevel;
+  if (!config.has("auto.offset.reset")) {
+    config.set("auto.offset.reset", "none");
+  }
+  // Consuming must not auto-create topics.
+  if (!config.has("allow.auto.create.topics")) {
+    config.set("allow.auto.create.topics", "false");
+  }
+  const countMax = flags["max-messages"] ?? Infinity;
+  const limits = waitLimits(flags.timeout, hasEnd || countMax < Infinity);
+  const awaitTransactions = (
+    admin: Admin,
+    partitions: readonly TopicPartition[],
+  ) =>
+    hasEnd && isolationLevel === "read_committed"
+      ? awaitOpenTransactions(admin, partitions, {
+        to: expressions.to,
+        waitMs: flags["allow-partial"] ? 0 : limits.clusterMs,
+      })
+      : Promise.resolve([]);
+  const isByHand = flags.partition.length > 0 ||
+    args.some((text) => text.includes(":"));
+  return {
+    flags,
+    args,
+    config,
+    expressions,
+    hasEnd,
+    isByHand,
+    group,
+    commits,
+    isolationLevel,
+    countMax,
+    limits,
+    printer,
+    search,
+    decoder,
+    awaitTransactions,
+  };
+}
+
+async function searchOf(
+  flags: SearchFlags,
+  nowMs: number,
+): Promise<RecordSearch | null> {
+  const isSearch = flags.grep.length + flags.where.length > 0 ||
+    flags["max-scanned"] !== undefined;
+  if (!isSearch) return null;
+  const { RecordSearch } = await import("./_record_search.ts");
+  return new RecordSearch(flags, nowMs);
+}
