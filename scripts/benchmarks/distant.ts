@@ -1,6 +1,6 @@
 // Everyday commands on a large, distant cluster: 2,000 topics of 3 partitions and 1,000 groups,
-// behind a round trip of 50 ms. Each runs once. Then one partition is loaded, with the batch
-// size that kq chooses and with Kafka's default.
+// behind a round trip of 50 ms. Each runs once; the second backup finds no change. Then one
+// partition is loaded, with the batch size that kq chooses and with Kafka's default.
 //
 // usage: scripts/bench distant [KQ]
 // short: KQ_BENCH_QUICK=1 scripts/bench distant
@@ -48,6 +48,13 @@ const COMMANDS = [
   "topic delete -r 't1.*' --yes",
 ];
 
+/** The reads must print all their records. */
+const LINE_COUNTS: Readonly<Record<string, number>> = {
+  "consume t7 --from-offset 2 --until-end": 9,
+  "consume -r 't.*' --until-end": 15 * TOPIC_COUNT,
+  "consume big --until-end": 2000 * FILE_MB,
+};
+
 const farPort = freePort(), far = `127.0.0.1:${farPort + 1}`;
 using _proxy = delayProxy(farPort + 1, farPort, ROUND_TRIP_MS);
 await using bench = await shellBench(Deno.args[0] ?? "dist/kq", (near) => ({
@@ -81,9 +88,14 @@ await bench.run(
 async function secondsOf(command: string): Promise<number> {
   // The doctor may have findings on such a broker.
   const tolerated = command === "doctor" ? " || [ $? = 1 ]" : "";
-  return (await bench.run(
-    `$KQ ${command} --bootstrap-server ${far}${tolerated}`,
-  )).wallS;
+  // A slow command is a row that misses its target, and does not end the run.
+  const timeout = command.startsWith("kafka-") ? "120000" : "2m";
+  const { wallS } = await bench.run(
+    `$KQ ${command} --bootstrap-server ${far} --timeout ${timeout}${tolerated}`,
+    LINE_COUNTS[command],
+  );
+  console.error(`${wallS.toFixed(1)} s: ${command}`);
+  return wallS;
 }
 
 const rows: Row[] = [];

@@ -1,6 +1,6 @@
 // kq produce and kq consume beside kcat, on a million keyed JSON lines in 12 partitions; then
 // the options that kcat lacks. Times are those of the whole command. The two kcats copy only
-// keys and values.
+// keys and values. Both producers are idempotent and choose their own batch sizes.
 //
 // usage: scripts/bench kcat [KQ]
 // short: KQ_BENCH_QUICK=1 scripts/bench kcat
@@ -25,23 +25,24 @@ const consume = "$KQ consume read --until-end", produce = "$KQ produce written";
 const server = "--bootstrap-server $KQ_BOOTSTRAP_SERVER";
 const avro = "--schema $WORK/order.avsc";
 
+// The result is the number of lines printed, or the topic that gets all records.
 // deno-fmt-ignore
-const LOADS: readonly [name: string, lineCount: number, kq: string, kcat?: string, ratioMax?: number][] = [
-  ["produce", 0, `${produce} $WORK/in`, `${write} -l $WORK/in`],
-  ["produce with keys", 0, `${produce} -k '|' $WORK/in`, `${write} -K '|' -l $WORK/in`],
-  ["produce with keys, zstd", 0, `${produce} -k '|' -z zstd $WORK/in`, `${write} -K '|' -z zstd -l $WORK/in`],
+const LOADS: readonly [name: string, result: number | string, kq: string, kcat?: string, ratioMax?: number][] = [
+  ["produce", "written", `${produce} $WORK/in`, `${write} -l $WORK/in`],
+  ["produce with keys", "written", `${produce} -k '|' $WORK/in`, `${write} -K '|' -l $WORK/in`],
+  ["produce with keys, zstd", "written", `${produce} -k '|' -z zstd $WORK/in`, `${write} -K '|' -z zstd -l $WORK/in`],
   ["consume", COUNT, consume, read],
   ["consume with a format", COUNT, `${consume} -f '%p %o %k %v\\n'`, `${read} -f '%p %o %k %s\\n'`],
   ["consume as JSON", COUNT, `${consume} -o ndjson`, `${read} -J`, 0.5],
   ["search", 1, `${consume} --grep '"id": 7777,'`, `${read} | grep -iF '"id": 7777,'`],
-  ["copy a topic", 0, `${consume} -o ndjson | ${produce} -i ndjson`, `${read} -K '|' | ${write} -K '|'`, 2],
+  ["copy a topic", "written", `${consume} -o ndjson | ${produce} -i ndjson`, `${read} -K '|' | ${write} -K '|'`, 2],
   ["consume --group", COUNT, `${consume} --group g$$`],
   ["consume --where", 1, `${consume} --where 'value.id == 7777'`],
   ["consume as CSV", COUNT + 1, `${consume} -o csv`],
   ["consume as Parquet", 0, `${consume} -o parquet >/dev/null`],
-  ["produce as Avro", 0, `$KQ produce avro -k '|' ${avro} --schema-id 1 $WORK/in`],
+  ["produce as Avro", "avro", `$KQ produce avro -k '|' ${avro} --schema-id 1 $WORK/in`],
   ["consume from Avro", COUNT, `$KQ consume avro -n ${COUNT} ${avro}`],
-  ["kafka-console-producer.sh", 0, `$KQ kafka-console-producer.sh ${server} --topic written <$WORK/in`],
+  ["kafka-console-producer.sh", "written", `$KQ kafka-console-producer.sh ${server} --topic written <$WORK/in`],
   ["kafka-console-consumer.sh", COUNT, `$KQ kafka-console-consumer.sh ${server} --topic read --from-beginning --max-messages ${COUNT}`],
   ["produce one record", 0, `echo a | ${produce}`],
   ["consume one record", 1, "$KQ consume read -n 1"],
@@ -69,11 +70,17 @@ await bench.run(
 );
 
 const walls: Row[] = [], cpus: Row[] = [];
-for (const [name, lineCount, ours, theirs, ratioMax = 1] of LOADS) {
+for (const [name, result, ours, theirs, ratioMax = 1] of LOADS) {
+  const run = (line: string) =>
+    typeof result === "string"
+      ? bench.load(line, result, COUNT)
+      : bench.run(line, result);
   const own = [], other = [];
   for (let turn = 0; turn < TURNS; turn++) {
-    own.push(await bench.run(ours, lineCount));
-    if (theirs !== undefined) other.push(await bench.run(theirs, lineCount));
+    // They take turns to go first, since the second may meet the first one's disk writes.
+    if (turn % 2 === 0) own.push(await run(ours));
+    if (theirs !== undefined) other.push(await run(theirs));
+    if (turn % 2 === 1) own.push(await run(ours));
   }
   const kq = mediansOf(own),
     peer = theirs === undefined ? null : mediansOf(other);

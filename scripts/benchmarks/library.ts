@@ -20,8 +20,10 @@ const { node, directory } = await nodeWith([
 await using bench = await shellBench(Deno.args[0] ?? "dist/kq");
 await bundle("library.ts", `${bench.work}/library.mjs`);
 const run = (client: string, job: string, topic: string) =>
-  bench.run(
+  bench.load(
     `'${node}' scripts/benchmarks/programs/node_clients.mjs ${client} ${job} ${bench.address} ${topic} ${COUNT} '${directory}' $WORK/library.mjs`,
+    topic,
+    job === "produce" ? COUNT : 0,
   );
 
 await bench.run("$KQ topic create read written -p 12");

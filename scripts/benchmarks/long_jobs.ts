@@ -1,10 +1,12 @@
 // Time and peak memory of kq produce and kq consume with one and with ten million records.
-// The slow pipe reads nothing at first, and then at most 50 MB/s.
+// The slow pipe reads nothing for two seconds, which are not counted, and then at most 50 MB/s.
+// Each read must print every record, which also checks the load.
 //
 // usage: scripts/bench long-jobs [KQ]
 // short: KQ_BENCH_QUICK=1 scripts/bench long-jobs
 
 import { pause } from "../../core/testing/wait_until.ts";
+import { positionsOf } from "../../core/tools/cli/formats/byte_positions.ts";
 import { memoryMb } from "../harness/probe.ts";
 import { IS_QUICK, shellBench, writeOrders } from "./loads/shell_bench.ts";
 import { format, printHead, printRow, ratio } from "./report/table.ts";
@@ -13,16 +15,24 @@ const COUNT = IS_QUICK ? 10_000 : 1_000_000;
 const MEMORY_MB_MAX = 200;
 const SLOW_BYTES_PER_MS = 50_000;
 const BLOCKED_MS = 2000;
+const LINE_FEED = 10;
 
 const kq = Deno.args[0] ?? "dist/kq";
 await using bench = await shellBench(kq);
 await writeOrders(`${bench.work}/in`, COUNT);
 await bench.run("$KQ topic create t1 t10 -p 12");
+// The first group creates the offsets topic, which would inflate the time of the small read.
+await bench.run(
+  "echo a | $KQ produce first && $KQ consume first --group first -n 1",
+  1,
+);
 
 async function measure(
-  args: readonly string[],
+  argsOf: (scale: number) => string[],
+  scale: number,
   isSlow: boolean,
 ): Promise<{ s: number; mb: number }> {
+  const args = argsOf(scale);
   const startMs = performance.now();
   const child = new Deno.Command(kq, {
     args: [...args, "-b", bench.address],
@@ -30,7 +40,7 @@ async function measure(
     stderr: "piped",
   }).spawn();
   const errors = new Response(child.stderr).text();
-  let mb = 0, dueMs = startMs + BLOCKED_MS;
+  let mb = 0, lineCount = 0, dueMs = startMs + BLOCKED_MS;
   const sampler = setInterval(() => {
     try {
       mb = Math.max(mb, memoryMb(child.pid, "VmHWM"));
@@ -38,15 +48,25 @@ async function measure(
       // The process has ended.
     }
   }, 20);
-  for await (const { length } of child.stdout) {
-    dueMs += length / SLOW_BYTES_PER_MS;
+  for await (const bytes of child.stdout) {
+    lineCount += positionsOf(LINE_FEED, bytes).length;
+    dueMs += bytes.length / SLOW_BYTES_PER_MS;
     if (isSlow && dueMs > performance.now()) {
       await pause(dueMs - performance.now());
     }
   }
   clearInterval(sampler);
   if (!(await child.status).success) throw new Error(await errors);
-  return { s: (performance.now() - startMs) / 1000, mb };
+  const expected = args[0] === "consume" ? scale * COUNT : 0;
+  if (lineCount !== expected) {
+    throw new Error(
+      `kq ${args.join(" ")}: expected ${expected} lines, got ${lineCount}`,
+    );
+  }
+  return {
+    s: (performance.now() - startMs - (isSlow ? BLOCKED_MS : 0)) / 1000,
+    mb,
+  };
 }
 
 const consume = (...flags: string[]) => (scale: number) => [
@@ -87,8 +107,8 @@ printHead(
   `linear, below ${MEMORY_MB_MAX} MB`,
 );
 for (const [name, argsOf, isSlow = false] of LOADS) {
-  const small = await measure(argsOf(1), isSlow),
-    large = await measure(argsOf(10), isSlow);
+  const small = await measure(argsOf, 1, isSlow),
+    large = await measure(argsOf, 10, isSlow);
   const isMet = large.s <= 11 * small.s && large.mb > 0 &&
     large.mb < MEMORY_MB_MAX;
   printRow(

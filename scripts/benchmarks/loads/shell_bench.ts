@@ -17,6 +17,12 @@ export interface ShellBench extends AsyncDisposable {
     line: string,
     lineCount?: number,
   ): Promise<Record<"wallS" | "cpuS", number>>;
+  /** As `run`. @throws If the line does not add exactly this many records to the topic. */
+  load(
+    line: string,
+    topic: string,
+    recordCount: number,
+  ): Promise<Record<"wallS" | "cpuS", number>>;
 }
 
 export async function shellBench(
@@ -33,8 +39,21 @@ export async function shellBench(
   };
   const broker = await startKq({ command: kq, port, work, settings });
   stack.defer(() => broker.stop());
+  const countOf = async (topic: string) => {
+    const { stdout } = await timed(kq, [
+      "kafka-get-offsets.sh",
+      "--bootstrap-server",
+      address,
+      "--topic",
+      topic,
+    ]);
+    return stdout.trim().split("\n").reduce(
+      (sum, row) => sum + Number(row.split(":")[2]),
+      0,
+    );
+  };
   const owned = stack.move();
-  return {
+  const bench: ShellBench = {
     work,
     address,
     async run(line, lineCount) {
@@ -42,7 +61,8 @@ export async function shellBench(
         `KQ=${kq}`,
         `WORK=${work}`,
         `KQ_BOOTSTRAP_SERVER=${address}`,
-        "LC_NUMERIC=C",
+        // In a UTF-8 locale, `grep -i` can be several times slower.
+        "LC_ALL=C",
         ...[
           "bash",
           "-o",
@@ -62,8 +82,18 @@ export async function shellBench(
       );
       return { wallS: ms / 1000, cpuS };
     },
+    async load(line, topic, recordCount) {
+      const before = await countOf(topic);
+      const times = await bench.run(line);
+      const count = await countOf(topic) - before;
+      if (count === recordCount) return times;
+      throw new Error(
+        `${line}: expected ${recordCount} new records in ${topic}, got ${count}`,
+      );
+    },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
+  return bench;
 }
 
 /** Writes lines of about 145 bytes: a key, `|` and an order as JSON. They are the same in every run. */
