@@ -11,8 +11,9 @@ export type JsonMap = { readonly [name: string]: unknown };
 
 const STRING_OR_NUMBER =
   /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
-/** Matches every number that may not survive a conversion, and some strings. */
-const MAY_BE_INEXACT = /\d[\d.]{15}|\.\d*0(?!\d)|\d[eE][+-]?\d|0\.0{6}/;
+/** Matches every number that may not survive a conversion, and few strings. */
+const MAY_BE_INEXACT =
+  /(?:^|[:,[])\s*-?\d(?:[\d.]{15}|\d*\.\d*0(?!\d)|[\d.]*[eE]|\.0{6})/;
 const MARKER = "\0number";
 
 /**

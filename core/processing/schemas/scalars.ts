@@ -62,7 +62,9 @@ export function toInteger(
       throw mismatch(name, value);
     }
   }
-  const fitted = (isSigned ? BigInt.asIntN : BigInt.asUintN)(bits, integer);
+  const fitted = isSigned
+    ? BigInt.asIntN(bits, integer)
+    : BigInt.asUintN(bits, integer);
   // SQL has no unsigned type: a negative BIGINT stands for the upper half of a uint64.
   const isUpperHalf = style === "sql" && !isSigned && bits === 64 &&
     BigInt.asIntN(bits, integer) === integer;
@@ -73,6 +75,7 @@ export function toInteger(
 }
 
 export function toDouble(value: unknown, style: JsonStyle): number {
+  if (typeof value === "number") return value;
   const isAccepted = isNumber(value) || style === "sql" ||
     NOT_FINITE.includes(value as string);
   if (!isAccepted) throw mismatch("a number", value);

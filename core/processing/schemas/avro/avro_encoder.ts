@@ -2,6 +2,7 @@
 // encodes.
 
 import { encodeLatin1 } from "../../../platform/base/bytes.ts";
+import { newBytes } from "../../../platform/base/new_bytes.ts";
 import { SchemaMismatchError, shortened, within } from "../errors.ts";
 import { ExactNumber, isJsonMap, type JsonMap } from "../exact_json.ts";
 import { VALUE_DEPTH_MAX } from "../limits.ts";
@@ -43,6 +44,23 @@ const LONG = { name: "long", bits: 64, isSigned: true } as const;
 /** Unions and defaults can multiply the work for a small value. */
 const STEPS_MAX = 5_000_000;
 
+const SCRATCH_BYTES = 16 * 1024;
+/** Values are encoded here first, because allocating a buffer takes longer than encoding a small value. */
+let scratch: Buffer | undefined;
+
+function encodeDatum(type: AvroType, datum: unknown): Uint8Array {
+  scratch ??= Buffer.from(new ArrayBuffer(SCRATCH_BYTES));
+  const size = type.encode(datum, scratch);
+  const bytes = newBytes(size < 0 ? SCRATCH_BYTES - size : size);
+  if (size < 0) {
+    type.encode(
+      datum,
+      Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
+    );
+  } else bytes.set(new Uint8Array(scratch.buffer, 0, size));
+  return bytes;
+}
+
 export class AvroEncoder {
   readonly #fields = new Map<AvroType, readonly AvroField[]>();
   #steps = 0;
@@ -59,8 +77,7 @@ export class AvroEncoder {
 
   encode(type: AvroType, value: unknown, form: Form): Uint8Array {
     this.#steps = 0;
-    const bytes = type.toBuffer(this.#datum(type, value, form, 0));
-    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    return encodeDatum(type, this.#datum(type, value, form, 0));
   }
 
   #datum(type: AvroType, value: unknown, form: Form, depth: number): unknown {
@@ -77,6 +94,7 @@ export class AvroEncoder {
       case "boolean":
         return toBoolean(value, style);
       case "int":
+        if (typeof value === "number" && value === (value | 0)) return value;
         return Number(integerOf(type, value, form));
       case "long":
         return integerOf(type, value, form);
@@ -148,7 +166,8 @@ export class AvroEncoder {
     const datum: Record<string, unknown> = {};
     const given = fields.map(({ name }) => lookUp(name));
     if (form === "plain") rejectUnknown(type, fields, value, given);
-    for (const [index, field] of fields.entries()) {
+    for (let index = 0; index < fields.length; index++) {
+      const field = fields[index];
       const { name, key } = field;
       // In SQL, a missing value is a NULL, which takes precedence over the default.
       const usesDefault = given[index] === undefined &&

@@ -33,7 +33,8 @@ export interface AvroType {
   readonly valuesType: AvroType;
   readonly symbols: readonly string[];
   readonly size: number;
-  toBuffer(datum: unknown): Uint8Array;
+  /** @returns The size; if the target is too small, the missing bytes as a negative number. */
+  encode(datum: unknown, target: Buffer): number;
 }
 
 export interface AvroField {
@@ -60,11 +61,6 @@ const NAME = /^[A-Za-z_]\w*$/;
 const PRIMITIVE = /^(null|boolean|int|long|float|double|bytes|string)$/;
 const NAMED = ["record", "error", "enum", "fixed"];
 const DEFINITIONS = [...NAMED, "array", "map"];
-const KINDS: { readonly [typeName: string]: AvroKind } = {
-  "abstract:long": "long",
-  "union:wrapped": "union",
-  "error": "record",
-};
 
 const attributes = new WeakMap<AvroType, JsonMap>();
 
@@ -85,7 +81,9 @@ export function nameOf(type: AvroType): string {
 }
 
 export function kindOf({ typeName }: AvroType): AvroKind {
-  return KINDS[typeName] ?? typeName;
+  if (typeName === "abstract:long") return "long";
+  if (typeName === "union:wrapped") return "union";
+  return typeName === "error" ? "record" : typeName as AvroKind;
 }
 
 /** The JSON object that defined a type. Empty for a union and for a bare primitive. */
@@ -348,10 +346,12 @@ class Parser {
 
   /** A `long` whose values are bigints. avsc's own cannot hold more than 53 bits. */
   #long(): AvroType {
+    // avsc copies each value out of these bytes at once.
+    const view = new DataView(new ArrayBuffer(8)),
+      bytes = Buffer.from(view.buffer);
     return this.#avsc.builtins.LongType.__with({
       toBuffer(value: bigint) {
-        const bytes = Buffer.alloc(8);
-        bytes.writeBigInt64LE(value);
+        view.setBigInt64(0, value, true);
         return bytes;
       },
       fromBuffer: (bytes: Buffer) => bytes.readBigInt64LE(),
