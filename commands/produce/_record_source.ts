@@ -188,11 +188,14 @@ function sizeOf({ host }: CommandContext, path: string): number {
   }
 }
 
+/** Each chunk costs several promises, and a larger one would leave the CPU's cache. */
+const FILE_CHUNK_BYTES = 256 * 1024;
+
 function fileChunks(
   file: File,
   onRead: (sizeBytes: number) => void,
 ): ReadChunk {
-  const chunk = new Uint8Array(CHUNK_BYTES);
+  const chunk = new Uint8Array(FILE_CHUNK_BYTES);
   let position = 0;
   return () => {
     const size = file.readAt(chunk, position);

@@ -44,7 +44,7 @@ export function positionsOf(
     if (finder === undefined) finder = load();
     if (finder === null) break;
     const { find, input, found } = finder;
-    const size = Math.min(end - at, PAGE_BYTES) & ~15;
+    const size = Math.min(end - at, PAGE_BYTES) & ~63;
     input.set(bytes.subarray(at, at + size));
     const count = find(byte, size);
     for (let i = 0; i < count; i++) positions.push(at + found[i]);

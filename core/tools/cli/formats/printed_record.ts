@@ -53,7 +53,6 @@ export function withContent(
 
 /** A record as commands read it, to be sent. Its bytes are valid until the next one is read. */
 export interface InputRecord {
-  readonly topic?: string;
   readonly partition?: number;
   readonly timestampMs?: number;
   /** As in `PrintedRecord`. */

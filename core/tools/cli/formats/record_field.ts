@@ -19,7 +19,6 @@ const decoder = new TextDecoder();
 export interface Fields {
   key: Uint8Array | null;
   value: Uint8Array | null;
-  topic: Uint8Array | null;
   /** `null` until there is one. */
   numbers: Map<string, number> | null;
   /** The timestamp with full precision, if a number cannot hold it. */
@@ -32,7 +31,6 @@ export function noFields(): Fields {
   return {
     key: null,
     value: null,
-    topic: null,
     numbers: null,
     headers: NO_HEADERS,
   };
@@ -56,7 +54,6 @@ export function setField(
     const bytes = part.form === "raw" ? text : bytesOf(part.form, text, place);
     if (part.field === "value") fields.value = bytes;
     else if (part.field === "key") fields.key = bytes;
-    else fields.topic = bytes;
   }
 }
 

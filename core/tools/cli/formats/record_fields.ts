@@ -25,7 +25,10 @@ export type OmittedValue = (
 export class RecordFields {
   /** The bytes that were parsed last, and their JSON. */
   #parsed: Uint8Array | null = null;
+  #text = "";
   #document: unknown = null;
+  /** Whether the long integers of the document are known to have all their digits. */
+  #isExact = false;
 
   constructor(
     private readonly record: PrintedRecord,
@@ -73,8 +76,21 @@ export class RecordFields {
   #inside(bytes: Uint8Array | null, path: readonly string[]): unknown[] {
     if (bytes === null) return follow(null, path);
     if (path.length === 0) return [decodeUtf8Lossy(bytes)];
-    if (bytes !== this.#parsed) this.#document = documentOf(bytes);
-    this.#parsed = bytes;
+    if (bytes !== this.#parsed) {
+      this.#parsed = bytes;
+      this.#text = decodeUtf8Lossy(
+        bytes[0] === 0 ? bytes.subarray(SCHEMA_ID_BYTES) : bytes,
+      );
+      this.#document = documentOf(this.#text);
+      this.#isExact = false;
+    }
+    const found = follow(this.#document, path);
+    if (this.#isExact || !mayBeRounded(found[0])) return found;
+    // A reviver makes parsing several times slower.
+    if (/\d{16}/.test(this.#text)) {
+      this.#document = documentOf(this.#text, keepDigits);
+    }
+    this.#isExact = true;
     return follow(this.#document, path);
   }
 }
@@ -94,15 +110,19 @@ function follow(root: unknown, path: readonly string[]): unknown[] {
   return [found];
 }
 
+/** Whether a value may be, or contain, an integer of 16 or more digits. */
+function mayBeRounded(value: unknown): boolean {
+  return typeof value === "number"
+    ? Math.abs(value) >= 1e15
+    : value instanceof Object;
+}
+
 /** `null` for a value that has no fields. */
-function documentOf(bytes: Uint8Array): unknown {
-  const text = decodeUtf8Lossy(
-    bytes[0] === 0 ? bytes.subarray(SCHEMA_ID_BYTES) : bytes,
-  );
-  // An exception costs more than parsing, and a reviver several times as much.
+function documentOf(text: string, reviver?: typeof keepDigits): unknown {
+  // An exception costs more than parsing.
   if (!/^\s*[[{]/.test(text)) return null;
   try {
-    return JSON.parse(text, /\d{16}/.test(text) ? keepDigits : undefined);
+    return JSON.parse(text, reviver);
   } catch {
     return null;
   }

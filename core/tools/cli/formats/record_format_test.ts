@@ -131,8 +131,8 @@ Deno.test("recordReader reads sizes, numbers and headers", async () => {
     "a 3 99 \0\0\0\x02k\n\0\x03v=;1 h=x;\n",
   );
   deepEqual(
-    [record.topic, record.partition, record.timestampMs],
-    ["a", 3, 99],
+    [record.partition, record.timestampMs],
+    [3, 99],
   );
   deepEqual([text(record.key!), text(record.value!)], ["k\n", "v=;"]);
   deepEqual(record.headers, [{ key: "h", value: bytes("x") }]);
@@ -226,13 +226,12 @@ Deno.test("a record survives a JSON round trip: text, bytes, null, empty, header
   });
   fc.assert(fc.property(record, (input) => {
     const line = JSON.stringify(recordToJson({ ...RECORD, ...input }));
-    const { key, value, headers, topic, partition, timestampMs } = fromJson(
+    const { key, value, headers, partition, timestampMs } = fromJson(
       line,
       "line 1",
     );
     deepEqual({ key, value, headers }, input);
-    deepEqual([topic, partition, timestampMs], [
-      "orders",
+    deepEqual([partition, timestampMs], [
       2,
       RECORD.timestampMs,
     ]);

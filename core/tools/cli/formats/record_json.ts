@@ -135,7 +135,7 @@ const parser = new JsonObjectParser(FIELDS);
 
 /**
  * Parses the output of `recordToJson`. Offset, leader epoch and timestamp type are
- * skipped, because the broker assigns them.
+ * skipped, because the broker assigns them. So is the topic, which the command line names.
  *
  * @param place The line's name in errors.
  * @returns `null` for a blank line. The bytes are valid until the next call.
@@ -179,7 +179,6 @@ export function recordFromJson(
   const isWide = typeof timestamp === "bigint" && timestamp > 0 &&
     toInt64(timestamp) === timestamp;
   return {
-    topic: topic && decodeUtf8(topic),
     partition: optionalWhole(partition, place, "partition"),
     timestampMs: isWide
       ? Number(timestamp)

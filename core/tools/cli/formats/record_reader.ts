@@ -56,10 +56,8 @@ export function recordReader(
 }
 
 function recordOf(fields: Fields): InputRecord {
-  const { topic } = fields;
   const timestampMs = fields.numbers?.get("timestamp");
   return {
-    topic: topic ? decodeUtf8(topic) : undefined,
     partition: fields.numbers?.get("partition"),
     timestampMs: timestampMs === undefined || timestampMs < 0
       ? undefined
