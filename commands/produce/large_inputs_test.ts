@@ -1,8 +1,10 @@
 // Loading and reading megabytes, on a simulated broker.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { FaultInjector } from "../../core/broker/features/faults/injector.ts";
 import { createConsumer } from "../../core/client/consumer.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { compress } from "../../core/platform/compress/codecs.ts";
 import { type Host, sleep } from "../../core/platform/host/host.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { TestBroker } from "../../core/testing/fixtures/broker_fixture.ts";
@@ -24,13 +26,18 @@ async function scene(
   await loadLazyModules();
   const sim = simHost(1);
   await sim.run(async () => {
-    const broker = await TestBroker.start(sim.host, {
-      "listeners": "PLAINTEXT://localhost:9092",
-      "offsets.topic.num.partitions": 1,
-      "group.initial.rebalance.delay.ms": 0,
-      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
-      "allow.everyone.if.no.acl.found": "true",
-    });
+    const broker = await TestBroker.start(
+      sim.host,
+      {
+        "listeners": "PLAINTEXT://localhost:9092",
+        "offsets.topic.num.partitions": 1,
+        "group.initial.rebalance.delay.ms": 0,
+        "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+        "allow.everyone.if.no.acl.found": "true",
+      },
+      undefined,
+      { wrapApis: new FaultInjector(sim.host).wrap },
+    );
     await job(async (line, process = new FakeProcess(), exitCode = 0) => {
       const words = [...line.split(" "), "-b", "localhost:9092"];
       equal(
@@ -180,6 +187,54 @@ Deno.test("a throttled file load shows its progress, and no record times out in 
     const { stderr } = await kq("produce t /lines --timeout 30s", process);
     match(stderr, /\r\d+%, [\d,]+ records, [\d,]+ records\/s, \d+ s left/);
     match(stderr, /(\[K|\n)20000 records sent/);
+    deepEqual(process.waits, [
+      "waiting: broker 1 is throttling this client, which is over its quota (see kq quota list)",
+    ]);
+  }));
+
+Deno.test("a load that advances by splitting batches reports no wait", () =>
+  scene(async (kq, { clock }) => {
+    await kq("topic create t -p 1 -c max.message.bytes=700");
+    await kq("fault add --api Produce --delay 200ms");
+    const startMs = clock.monotonicMs();
+    const { waits } = await kq("produce t", input(lines(100).join("")));
+    ok(clock.monotonicMs() - startMs > 10_000);
+    deepEqual(waits, []);
+  }));
+
+Deno.test("a load reports a broker that stops responding", () =>
+  scene(async (kq) => {
+    await kq("topic create t -p 1");
+    await kq("fault add --api Produce --delay 8s --skip 2 --count 1");
+    const { waits } = await kq("produce t", input(lines(300).join("")));
+    deepEqual(waits, ["waiting: t:0: broker 1 has not answered yet"]);
+  }));
+
+Deno.test("batches stay in order when other threads finish compressing them in any order", () =>
+  scene(async (kq, host) => {
+    let callCount = 0;
+    const compressZstd = async (bytes: Uint8Array) => {
+      const fails = ++callCount % 5 === 0;
+      await sleep(host.clock, 100 * host.random());
+      return fails ? null : compress("zstd", bytes);
+    };
+    Object.assign(host, { threads: { ...host.threads, compressZstd } });
+    const text = lines(4000).join("");
+    for (
+      const [index, flags] of [
+        "--acks 1",
+        "--acks all",
+        "--transactional-id t --commit-every 900",
+      ].entries()
+    ) {
+      await kq(`topic create t${index} -p 1`);
+      await kq(
+        `produce t${index} -z zstd -X batch.size=50000 ${flags}`,
+        input(text),
+      );
+      ok((await kq(`consume t${index} --until-end`)).stdout === text, flags);
+    }
+    ok(callCount > 100);
   }));
 
 Deno.test("a read into a slow pipe shows its progress, and does not time out", () =>

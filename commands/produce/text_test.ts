@@ -52,7 +52,7 @@ Deno.test("produce accepts Windows text files, and with --exact keeps lines unch
 Deno.test("produce reports the file and line of invalid input", () =>
   withTopic(async (broker, directory) => {
     const path = `${directory}/lines`;
-    const long = "x".repeat(200_000);
+    const long = "x".repeat(400_000);
     const limit = ["-X", "max.request.size=100000"];
     const cases: [flags: string[], text: string, said: RegExp][] = [
       [

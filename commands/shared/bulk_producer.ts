@@ -44,6 +44,8 @@ const STEP_BYTES = 512 * KIB;
 const BATCH_BYTES_MAX = 500_000;
 /** Long enough to fill the batches of many partitions. */
 const LINGER_MS = 20;
+/** Records without a key stay on a partition for this share of its bytes so far, so a load of any size is spread. */
+const STICKY_SHARE = 1 / 32;
 /** Records that are read together share a reading of the clock. */
 const RECORDS_PER_TIME = 64;
 
@@ -91,6 +93,13 @@ export class BulkProducer {
       : new SendWindow();
     this.#settings = {
       ...settings,
+      sender: {
+        ...settings.sender,
+        compressor: settings.format.compression === "zstd"
+          ? context.host.threads?.compressZstd
+          : undefined,
+      },
+      stickyBytes: settings.format.maxBytes,
       recordMaxBytes: recordBytesMaxOf(config),
       memoryBytes: this.#window === null ? settings.memoryBytes : Infinity,
     };
@@ -196,6 +205,15 @@ export class BulkProducer {
     if (limit === null && accumulator.splitCount > 0) {
       this.#settings.format = this.#initialFormat;
     }
+    this.#settings.stickyBytes = Math.min(
+      this.#settings.format.maxBytes,
+      Math.max(
+        this.#initialFormat.maxBytes,
+        Math.floor(
+          accumulator.writtenBytes * STICKY_SHARE / this.#partitionCount,
+        ),
+      ),
+    );
     while (this.#window !== null) {
       let openBytes = 0;
       for (const { sizeBytes } of accumulator.undone) openBytes += sizeBytes;
@@ -209,6 +227,11 @@ export class BulkProducer {
     }
   }
 
+  get #partitionCount(): number {
+    return this.producer.cluster.metadata.topics.get(this.#topic)?.partitions
+      .length || 1;
+  }
+
   /** Changes to large batches, once. */
   async #adapt(): Promise<TopicLimit | null> {
     if (this.#limit !== undefined) return this.#limit;
@@ -220,15 +243,13 @@ export class BulkProducer {
     if (
       this.#config.has("batch.size") || limit === null && !settings.isIdempotent
     ) return limit;
-    const partitionCount =
-      cluster.metadata.topics.get(this.#topic)?.partitions.length ?? 1;
     const maxBytes = Math.min(
       BATCH_BYTES_MAX,
       // Compression enlarges random data, and the broker may compress too.
       0.8 * (limit?.bytes ?? Infinity),
       settings.sender.requestMaxBytes / 2,
       Math.max(
-        settings.memoryBytes / (8 * partitionCount),
+        settings.memoryBytes / (8 * this.#partitionCount),
         settings.format.maxBytes,
       ),
     );

@@ -189,7 +189,8 @@ export class Producer {
       isUrgent: () => this.#isClosed || this.#waiting.isShortOfMemory,
     });
     this.#choice = new PartitionChoice({
-      switchBytes: Math.max(settings.format.maxBytes, 1),
+      switchBytes: () =>
+        Math.max(settings.stickyBytes ?? settings.format.maxBytes, 1),
       ignoresKeys: settings.ignoresKeys,
       isAdaptive: settings.isAdaptive,
       random: cluster.host.random,
@@ -254,7 +255,16 @@ export class Producer {
     if (batch === undefined) return [];
     const dueAtMs = batch.createdMs + this.#settings.lingerMs;
     const leader = leaderOf(this.cluster, batch);
-    return [obstacleOfBatch(batch, leader, dueAtMs)];
+    return [
+      obstacleOfBatch(
+        batch,
+        leader instanceof Error
+          ? leader
+          : { id: leader, activity: this.#sender.activityOf(leader) },
+        Math.max(dueAtMs, this.#accumulator.queue(batch).advancedAtMs),
+        this.cluster.host.clock.monotonicMs(),
+      ),
+    ];
   }
 
   /**

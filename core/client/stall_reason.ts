@@ -5,11 +5,12 @@
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import type { TopicPartition } from "./metadata.ts";
 import type { PartitionPosition } from "./consumer/position.ts";
+import type { BrokerActivity } from "./producer/broker_activity.ts";
 import type { ProducerBatch } from "./producer/producer_batch.ts";
 
 /** Why `poll` returns no records although there may be some. */
 export interface Obstacle {
-  /** `null` if it concerns the group. */
+  /** `null` if it concerns the group, or a quota. */
   readonly partition: TopicPartition | null;
   /** What is being waited for: a cluster failure to pass, or other clients. */
   readonly kind: "cluster" | "others";
@@ -62,17 +63,39 @@ export function obstacleOf(
  * What keeps a batch from being acknowledged.
  *
  * @param leader The leader of its partition, or why there is none.
+ * @param sinceMs When the batch was due, or its partition last advanced.
  */
 export function obstacleOfBatch(
   batch: ProducerBatch,
-  leader: number | Error,
+  leader: { readonly id: number; readonly activity: BrokerActivity } | Error,
   sinceMs: number,
+  nowMs: number,
 ): Obstacle {
-  const { topic, partition, failure } = batch;
-  const reason = leader instanceof Error ? leader : failure ??
-    new KafkaError(
-      "REQUEST_TIMED_OUT",
-      `broker ${leader} has not answered yet`,
+  const partition = { topic: batch.topic, partition: batch.partition };
+  const kind = "cluster";
+  if (leader instanceof Error) {
+    return { partition, kind, reason: leader, sinceMs };
+  }
+  if (batch.failure !== null) {
+    return { partition, kind, reason: batch.failure, sinceMs };
+  }
+  const { id, activity } = leader;
+  const throttledSinceMs = activity.throttledSinceMs(nowMs);
+  if (throttledSinceMs !== null) {
+    const reason = new KafkaError(
+      "THROTTLING_QUOTA_EXCEEDED",
+      `broker ${id} is throttling this client, which is over its quota (see kq quota list)`,
     );
-  return { partition: { topic, partition }, kind: "cluster", reason, sinceMs };
+    return { partition: null, kind, reason, sinceMs: throttledSinceMs };
+  }
+  const reason = new KafkaError(
+    "REQUEST_TIMED_OUT",
+    `broker ${id} has not answered yet`,
+  );
+  return {
+    partition,
+    kind,
+    reason,
+    sinceMs: Math.max(sinceMs, activity.silentSinceMs),
+  };
 }

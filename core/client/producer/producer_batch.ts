@@ -10,6 +10,7 @@
 import { assert } from "../../platform/base/assert.ts";
 import type { CompressionName } from "../../platform/compress/codecs.ts";
 import {
+  type BackgroundCompressor,
   BatchBuilder,
   type BatchProducer,
 } from "../../platform/record/batch_builder.ts";
@@ -19,6 +20,9 @@ import type { Receipt, RecordMetadata } from "./producer_record.ts";
 
 /** Sequence numbers wrap to 0 after this one. */
 const SEQUENCE_MAX = 2 ** 31 - 1;
+
+/** A smaller batch is not worth the hand-over to another thread. */
+const BACKGROUND_BYTES_MIN = 32 * 1024;
 
 /** The sequence number that follows after `count` records. */
 export function sequenceAfter(sequence: number, count: number): number {
@@ -149,6 +153,13 @@ export class ProducerBatch implements TopicPartition {
     this.#bytes = null;
   }
 
+  /** Compresses a large batch ahead of `bytes`. */
+  async compressWith(compressor: BackgroundCompressor): Promise<void> {
+    assert(!this.#isOpen, "Only a closed batch is compressed");
+    if (this.#bytes !== null || this.sizeBytes < BACKGROUND_BYTES_MIN) return;
+    await this.#builder.compressWith(compressor);
+  }
+
   /** The batch as it is sent: the same bytes each time, while the sequence is unchanged. */
   bytes(): Uint8Array {
     this.#isOpen = false;
@@ -250,6 +261,8 @@ export class PartitionQueue implements TopicPartition {
   nextSequence = 0;
   /** The base offset of the last acknowledged batch; -1 if there is none. */
   lastBaseOffset = -1;
+  /** When a batch was last acknowledged or split, on the monotonic clock. */
+  advancedAtMs = -Infinity;
   /** True once the leader has records with sequence numbers of this producer and epoch. */
   isNumbered = false;
   /** True if the leader rejects the sequence numbers that its batches have. */

@@ -8,6 +8,8 @@
 // Source: Kafka protocol guide, "Produce API"; KIP-98, KIP-360.
 
 import { backoffMs } from "../../platform/base/backoff.ts";
+import type { BackgroundCompressor } from "../../platform/record/batch_builder.ts";
+import { BrokerActivity } from "./broker_activity.ts";
 import type { KafkaConnection } from "../../platform/rpc/client.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Accumulator } from "./accumulator.ts";
@@ -48,6 +50,8 @@ export interface SenderOptions {
   readonly retryCountMax: number;
   readonly deliveryTimeoutMs: number;
   readonly format: BatchFormat;
+  /** Without it, batches are compressed on the calling thread. */
+  readonly compressor?: BackgroundCompressor;
 }
 
 export interface SenderParts {
@@ -69,8 +73,9 @@ export interface SenderParts {
 interface Lane {
   inFlightCount: number;
   isConnecting: boolean;
-  /** The broker has throttled the producer until this time. */
-  restUntilMs: number;
+  readonly activity: BrokerActivity;
+  /** Resolves when the batches of all requests so far are compressed. */
+  compressed: Promise<unknown>;
 }
 
 export class Sender {
@@ -131,6 +136,10 @@ export class Sender {
       this.#finish(batch, () => batch.fail(() => error));
     }
     this.#parts.onProgress();
+  }
+
+  activityOf(nodeId: number): BrokerActivity {
+    return this.#lane(nodeId).activity;
   }
 
   #nowMs(): number {
@@ -232,7 +241,12 @@ export class Sender {
   #lane(nodeId: number): Lane {
     let lane = this.#lanes.get(nodeId);
     if (lane === undefined) {
-      lane = { inFlightCount: 0, isConnecting: false, restUntilMs: 0 };
+      lane = {
+        inFlightCount: 0,
+        isConnecting: false,
+        activity: new BrokerActivity(),
+        compressed: Promise.resolve(),
+      };
       this.#lanes.set(nodeId, lane);
     }
     return lane;
@@ -242,7 +256,8 @@ export class Sender {
   #serve(node: ClusterNode, queues: PartitionQueue[], nowMs: number): void {
     const { cluster, options, isUrgent } = this.#parts;
     const lane = this.#lane(node.id);
-    if (lane.restUntilMs > nowMs) return this.wakeAt(lane.restUntilMs);
+    const { throttledUntilMs } = lane.activity;
+    if (throttledUntilMs > nowMs) return this.wakeAt(throttledUntilMs);
     const connection = cluster.openConnectionTo(node, "main");
     if (connection === null) return this.#connect(node, lane);
     let open = queues;
@@ -313,7 +328,11 @@ export class Sender {
     this.#inFlightCount++;
     const { options: { acks }, transactions: transaction } = this.#parts;
     const timeoutMs = this.#parts.cluster.settings.requestTimeoutMs;
-    sendProduce(connection, batches, { acks, timeoutMs, transaction })
+    this.#afterCompression(
+      lane,
+      batches,
+      () => sendProduce(connection, batches, { acks, timeoutMs, transaction }),
+    )
       .then((response) => this.#onResponse(lane, batches, response))
       .catch((error) => this.#lost(batches, asError(error)))
       .finally(() => {
@@ -325,20 +344,34 @@ export class Sender {
       });
   }
 
+  /** A request counts as in flight while it is compressed, and never overtakes an earlier request. */
+  #afterCompression<T>(
+    lane: Lane,
+    batches: readonly ProducerBatch[],
+    send: () => Promise<T>,
+  ): Promise<T> {
+    const { compressor } = this.#parts.options;
+    if (compressor === undefined) return send();
+    const own = Promise.all(
+      batches.map((batch) => batch.compressWith(compressor)),
+    );
+    lane.compressed = lane.compressed.then(() => own);
+    return lane.compressed.then(send);
+  }
+
   #onResponse(
     lane: Lane,
     batches: readonly ProducerBatch[],
     response: ProduceResponse | null,
   ): void {
+    const nowMs = this.#nowMs();
+    lane.activity.noteResponse(nowMs, response?.throttleTimeMs ?? 0);
     if (response === null) {
       for (const batch of batches) {
         this.#finish(batch, () => batch.succeed(-1, -1));
         this.#parts.accumulator.written(batch);
       }
       return;
-    }
-    if (response.throttleTimeMs > 0) {
-      lane.restUntilMs = this.#nowMs() + response.throttleTimeMs;
     }
     this.#parts.cluster.noteNodes(
       response.nodeEndpoints.map(({ nodeId, host, port, rack }) => ({
@@ -366,6 +399,7 @@ export class Sender {
           this.#parts.watch.requestRefresh();
         }
         queue.lastBaseOffset = part.baseOffset;
+        queue.advancedAtMs = nowMs;
         this.#finish(
           batch,
           () => batch.succeed(part.baseOffset, part.logAppendTimeMs),
@@ -449,6 +483,7 @@ export class Sender {
         if (batch.baseSequence >= 0) identity?.renew("epoch");
         return this.#finish(batch, () => batch.fail(errorOf));
       case "split":
+        accumulator.queue(batch).advancedAtMs = this.#nowMs();
         return accumulator.replace(batch, splitBatch(batch, options.format));
       case "renew":
       case "reidentify":

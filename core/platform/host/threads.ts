@@ -44,6 +44,15 @@ export interface Threads {
     program: ThreadProgram<Request, Reply>,
     handlers: WorkerHandlers<Reply>,
   ): WorkerThread<Request>;
+  /**
+   * Compresses bytes to a zstd frame on another thread. They must not change meanwhile.
+   *
+   * @returns `null` if that is not possible, and the caller has to compress them.
+   */
+  readonly compressZstd?: (
+    bytes: Uint8Array,
+    level?: number,
+  ) => Promise<Uint8Array | null>;
   /** The heap limit of a service's thread, which dies if it needs more. */
   serviceHeapBytes?(): number;
   /** The CPU time of all threads so far. */

@@ -41,6 +41,12 @@ export interface BatchProducer {
   readonly isTransactional?: boolean;
 }
 
+/** Compresses with the batch's codec on another thread. Never rejects; `null` leaves the work to the caller. */
+export type BackgroundCompressor = (
+  bytes: Uint8Array,
+  level?: number,
+) => Promise<Uint8Array | null>;
+
 const START_BYTES = 512;
 
 /** Collects the records of one batch. */
@@ -49,6 +55,8 @@ export class BatchBuilder {
   readonly #compression: CompressionName;
   readonly #compressionLevel: number | undefined;
   #bytes: Uint8Array;
+  /** The result of `compressWith`, until `build` uses it. */
+  #compressed: Uint8Array | null = null;
   #sizeBytes = BATCH_HEADER_BYTES;
   #recordCount = 0;
   #baseTimestampMs: Int64 = NO_TIMESTAMP;
@@ -109,6 +117,14 @@ export class BatchBuilder {
     return true;
   }
 
+  /** Compresses the records for the next `build`. No record may be added from now on. */
+  async compressWith(compressor: BackgroundCompressor): Promise<void> {
+    this.#compressed = await compressor(
+      this.#bytes.subarray(BATCH_HEADER_BYTES, this.#sizeBytes),
+      this.#compressionLevel,
+    );
+  }
+
   /**
    * The finished batch with offsets from 0; there is at least one record. Without
    * compression it is a view of the builder's own memory. May be called again,
@@ -117,11 +133,12 @@ export class BatchBuilder {
   build(producer: BatchProducer = {}): Uint8Array {
     let batch = this.#bytes.subarray(0, this.#sizeBytes);
     if (this.#compression !== "none") {
-      const inside = compress(
+      const inside = this.#compressed ?? compress(
         this.#compression,
         batch.subarray(BATCH_HEADER_BYTES),
         { level: this.#compressionLevel },
       );
+      this.#compressed = null;
       batch = new Uint8Array(BATCH_HEADER_BYTES + inside.length);
       batch.set(inside, BATCH_HEADER_BYTES);
     }

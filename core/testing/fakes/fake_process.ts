@@ -146,6 +146,13 @@ export class FakeProcess implements Process {
     return joined(this.#stdout);
   }
 
+  /** All notes about waits. */
+  get waits(): string[] {
+    return new TextDecoder().decode(joined(this.#stderr)).match(
+      /waiting: .*/g,
+    ) ?? [];
+  }
+
   /** Standard error, without the notes about slow responses, which a busy machine can cause in any command. */
   get stderr(): string {
     return new TextDecoder().decode(joined(this.#stderr))

@@ -2,6 +2,7 @@
 // `_thread.ts`. From source it is loaded by its path. The build bundles each one alone
 // into `globalThis.KQ_THREADS`, so a thread loads only the code that it imports.
 
+import { compressZstdOnThread } from "../linux/zstd.ts";
 import { HostError } from "../host.ts";
 import { idleCoreMs, preemptedMs } from "../linux/cores.ts";
 import type {
@@ -36,6 +37,7 @@ export function denoThreads(): Threads | undefined {
     preemptedMs,
     bytesOf: (memory) => sharedBytes(memory, 0),
     start: ({ entry }, handlers) => startWorker(entry, handlers),
+    compressZstd: compressZstdOnThread,
     serviceHeapBytes,
     cpuMs() {
       const { user, system } = process.cpuUsage();

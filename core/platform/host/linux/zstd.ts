@@ -1,5 +1,6 @@
-// Zstd decompression with the system's libzstd. It takes two thirds of the time of the
-// runtime's build, which can only decode as a stream.
+// Zstd with the system's libzstd. Decompression takes two thirds of the time of the runtime's
+// build, which can only decode as a stream. Compression runs on another thread, while even the
+// asynchronous functions of Deno's node:zlib run on the calling thread.
 //
 // Source: zstd.h, "Simple API" and "Explicit context".
 
@@ -13,6 +14,12 @@ const CALLS = {
     parameters: ["pointer", "buffer", "usize", "buffer", "usize"],
     result: "i32",
   },
+  ZSTD_compressBound: { parameters: ["usize"], result: "i32" },
+  ZSTD_compress: {
+    parameters: ["buffer", "usize", "buffer", "usize", "i32"],
+    result: "i32",
+    nonblocking: true,
+  },
 } as const;
 
 /** 1.5.0. */
@@ -23,26 +30,72 @@ interface Decoder {
   decompress(source: Uint8Array, target: Uint8Array): Uint8Array | null;
 }
 
-/** @returns `null` if the system has no such library, or an old one. */
-export function systemZstd(): Decoder | null {
+type Symbols = Deno.DynamicLibrary<typeof CALLS>["symbols"];
+
+let loaded: Symbols | null | undefined;
+
+function library(): Symbols | null {
   if (!usesFastPaths()) return null;
+  if (loaded !== undefined) return loaded;
   try {
     const { symbols } = Deno.dlopen("libzstd.so.1", CALLS);
-    if (symbols.ZSTD_versionNumber() < VERSION_MIN) return null;
-    const context = symbols.ZSTD_createDCtx();
-    return context === null ? null : {
-      decompress(source, target) {
-        const sizeBytes = symbols.ZSTD_decompressDCtx(
-          context,
-          target as Uint8Array<ArrayBuffer>,
-          BigInt(target.length),
-          source as Uint8Array<ArrayBuffer>,
-          BigInt(source.length),
-        );
-        return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
-      },
-    };
+    return loaded = symbols.ZSTD_versionNumber() < VERSION_MIN ? null : symbols;
   } catch {
-    return null; // No such library, or no permission to call it.
+    return loaded = null; // No such library, or no permission to call it.
   }
+}
+
+/** @returns `null` if the system has no such library, or an old one. */
+export function systemZstd(): Decoder | null {
+  const symbols = library();
+  if (symbols === null) return null;
+  const context = symbols.ZSTD_createDCtx();
+  return context === null ? null : {
+    decompress(source, target) {
+      const sizeBytes = symbols.ZSTD_decompressDCtx(
+        context,
+        target as Uint8Array<ArrayBuffer>,
+        BigInt(target.length),
+        source as Uint8Array<ArrayBuffer>,
+        BigInt(source.length),
+      );
+      return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
+    },
+  };
+}
+
+/** Each call in progress has a thread and a compression context, which has megabytes at high levels. */
+const THREAD_COUNT_MAX = 4;
+
+/** The most recent calls, oldest first. */
+const calls: Promise<unknown>[] = [];
+
+/**
+ * Compresses to one frame. The source must not change until the promise has resolved.
+ *
+ * @param level 0 is the default level.
+ * @returns `null` without the library, or if it fails.
+ */
+export function compressZstdOnThread(
+  source: Uint8Array,
+  level: number = 0,
+): Promise<Uint8Array | null> {
+  const symbols = library();
+  if (symbols === null) return Promise.resolve(null);
+  const compress = async () => {
+    const sourceBytes = BigInt(source.length);
+    const target = new Uint8Array(symbols.ZSTD_compressBound(sourceBytes));
+    const sizeBytes = await symbols.ZSTD_compress(
+      target,
+      BigInt(target.length),
+      source as Uint8Array<ArrayBuffer>,
+      sourceBytes,
+      level,
+    );
+    return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
+  };
+  const earlier = calls.length < THREAD_COUNT_MAX ? undefined : calls.shift();
+  const call = Promise.resolve(earlier).then(compress).catch(() => null);
+  calls.push(call);
+  return call;
 }

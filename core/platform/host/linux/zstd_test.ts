@@ -1,7 +1,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import fc from "fast-check";
-import { systemZstd } from "./zstd.ts";
+import { compressZstdOnThread, systemZstd } from "./zstd.ts";
 
 const decoder = systemZstd();
 const WITH_LIBRARY = { ignore: decoder === null };
@@ -44,6 +44,21 @@ Deno.test(
         return;
       }
       if (ours !== null) deepStrictEqual(ours, theirs);
+    }));
+  },
+);
+
+Deno.test(
+  "concurrent compressions each return the frame of their own bytes",
+  WITH_LIBRARY,
+  async () => {
+    const sources = [
+      ...fc.sample(contents, { numRuns: 20, seed: 1 }),
+      crypto.getRandomValues(new Uint8Array(60_000)).subarray(61),
+    ];
+    await Promise.all(sources.map(async (source, index) => {
+      const frame = await compressZstdOnThread(source, index - 5);
+      deepStrictEqual(new Uint8Array(zstdDecompressSync(frame!)), source);
     }));
   },
 );
