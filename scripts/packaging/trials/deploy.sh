@@ -10,18 +10,14 @@ quietly helm lint --strict "$chart" --set "$secured,metrics.podMonitor=true,metr
 # Kubernetes has no schema for a PodMonitor.
 for values in replicas=3 replicas=1,controllers=1,storage.className=fast "$secured"; do
   helm template kq "$chart" --set "$values" >"$work/rendered.yaml"
-  status=0
-  quietly kubernetes-validate --strict "$work/rendered.yaml" || status=$?
-  expect "Kubernetes' schemas accept the chart with $values" 0 "$status"
+  succeeds "Kubernetes' schemas accept the chart with $values" kubernetes-validate --strict "$work/rendered.yaml"
 done
 made image
 unpack_image
 set -- "$root/scripts/deno" run --quiet --cached-only --frozen -A --config "$root/deno.json" "$root/scripts/packaging/containers/scenarios.ts"
 for scenario in $("$@"); do
   mkdir "$work/$scenario"
-  status=0
-  quietly $apart --mount-proc "$@" "$work/bundle" "$work/$scenario" "$scenario" || status=$?
-  expect "$scenario" 0 "$status"
+  succeeds "$scenario" $apart --mount-proc "$@" "$work/bundle" "$work/$scenario" "$scenario"
 done
 
 # try_compose FILE: the last line that the runner prints.

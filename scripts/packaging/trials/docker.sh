@@ -10,15 +10,13 @@ round_trip='kq wait cluster >/dev/null && kq topic create orders >/dev/null && e
 
 for name in single-node three-nodes; do
   set -- docker compose -p "kq-trial-$$" -f "$root/deploy/compose/$name.yaml"
-  status=0
-  quietly "$@" up -d --wait || status=$?
-  expect "$name.yaml starts" 0 "$status"
-  expect "$name.yaml serves" a "$(docker exec "$("$@" ps -q | head -n 1)" sh -c "$round_trip")"
+  succeeds "$name.yaml starts" "$@" up -d --wait
+  expect "$name.yaml serves" a "$(output docker exec "$("$@" ps -q | head -n 1)" sh -c "$round_trip")"
   quietly "$@" down -v
 done
 
 container=$(docker run -d --user 1000670000:0 --read-only --tmpfs /tmp "$KQ_IMAGE")
-expect "an arbitrary user of group 0 serves" a "$(docker exec "$container" sh -c "$round_trip")"
+expect "an arbitrary user of group 0 serves" a "$(output docker exec "$container" sh -c "$round_trip")"
 quietly docker stop "$container"
 expect "docker stop shuts it down cleanly" 0 "$(docker inspect -f '{{.State.ExitCode}}' "$container")"
 quietly docker rm -v "$container"
@@ -28,4 +26,4 @@ quietly docker tag "$KQ_IMAGE" kq:7.6.0
 cd "$work"
 cp "$root/scripts/packaging/containers/with_testcontainers.mjs" .
 quietly npm install --no-save --prefix . @testcontainers/kafka@12.2.0 kafkajs@2.2.4
-expect "Testcontainers starts it, and KafkaJS writes to it" 1 "$(node with_testcontainers.mjs kq:7.6.0)"
+expect "Testcontainers starts it, and KafkaJS writes to it" 1 "$(output node with_testcontainers.mjs kq:7.6.0)"

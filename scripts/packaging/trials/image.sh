@@ -65,7 +65,7 @@ start KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=PLAINTEXT://:19092,C
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT KAFKA_HEAP_OPTS=-Xmx1G \
   KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9093 KAFKA_NODE_ID=1 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1
 await_broker inside kq cluster info -b localhost:19092
-expect "variables count, and records stay" a "$(inside kq consume orders -s earliest --until-end -b localhost:19092)"
+expect "variables count, and records stay" a "$(output inside kq consume orders -s earliest --until-end -b localhost:19092)"
 kill -TERM $(first)
 ended
 

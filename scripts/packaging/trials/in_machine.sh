@@ -17,8 +17,7 @@ systemctl start kq 2>/dev/null
 journalctl --sync
 expect "without its ensemble a broker ends with 7" 1 "$(journalctl -u kq | grep -c -m 1 "status=7")"
 becomes NRestarts 1 "a broker whose ensemble is away is tried again"
-quietly systemctl start kq-coordinator
-expect "the coordinator says that it is ready" 0 $?
+succeeds "the coordinator says that it is ready" systemctl start kq-coordinator
 becomes ActiveState active "the broker says that it is ready"
 expect "its status tells where" 1 "$(shown StatusText | grep -c 'ready on PLAINTEXT://127.0.0.1:9092')"
 fed=$(shown WatchdogTimestampMonotonic)
@@ -29,13 +28,12 @@ expect "the watchdog hears of it" 1 $(($(shown WatchdogTimestampMonotonic) > fed
 restarts=$(shown NRestarts)
 kill -9 "$(shown MainPID)"
 becomes NRestarts $((restarts + 1)) "a broker that was killed is started again"
-expect "records stay" a "$(kq consume orders -s earliest --until-end --timeout 3m 2>/dev/null)"
+expect "records stay" a "$(output kq consume orders -s earliest --until-end --timeout 3m 2>/dev/null)"
 systemctl stop kq
 expect "it stops cleanly" success "$(shown Result)"
 
 echo num.partitions=many >>/etc/kq/server.properties
 systemctl start kq 2>/dev/null
 expect "a wrong configuration is not tried again" "failed 2" "$(shown ActiveState) $(shown ExecMainStatus)"
-quietly dpkg --remove kq
-expect "it can be removed" 0 $?
+succeeds "it can be removed" dpkg --remove kq
 expect "removing it stops the servers" inactive "$(systemctl is-active kq-coordinator)"

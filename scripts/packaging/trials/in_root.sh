@@ -3,10 +3,9 @@
 kind=deb work=/tmp results=/tmp/results
 trap 'cat "$results"' EXIT
 
-quietly dpkg -i /kq.deb
-expect "it installs" 0 $?
+succeeds "it installs" dpkg -i /kq.deb
 counted /opt/smoke /usr/bin/kq
-expect "systemd takes the units" "" "$(systemd-analyze verify kq.service kq-coordinator.service kq-backup.service kq-backup.timer 2>&1)"
+expect "systemd takes the units" "" "$(output systemd-analyze verify kq.service kq-coordinator.service kq-backup.service kq-backup.timer 2>&1)"
 expect "man finds a command's page" 1 "$(man kq topic-create | grep -c '^ *kq-topic-create - ')"
 
 install -d -o kq /var/lib/kq
@@ -36,11 +35,10 @@ done
 expect "no name is run" "" "$(ls /tmp/ran 2>/dev/null)"
 kill "$broker"
 wait "$broker"
+expect "SIGTERM stops it cleanly" 0 $?
 
 echo "# mine" >>/etc/kq/server.properties
-quietly dpkg -i /kq.deb
-expect "it upgrades" 0 $?
+succeeds "it upgrades" dpkg -i /kq.deb
 expect "an upgrade keeps the configuration" "# mine" "$(tail -n 1 /etc/kq/server.properties)"
-quietly dpkg --purge kq
-expect "it can be purged" 0 $?
+succeeds "it can be purged" dpkg --purge kq
 expect "a purge leaves the data alone" /var/lib/kq/orders-0 "$(ls -d /usr/*/kq /etc/kq /var/lib/kq/orders-0 2>/dev/null)"

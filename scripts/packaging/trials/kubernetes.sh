@@ -26,12 +26,13 @@ await_broker kubectl get --raw /readyz
 quietly kubectl create namespace shop
 quietly kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted pod-security.kubernetes.io/warn=restricted
 
+# admitted COMMAND…: for `succeeds`, whose log must have no Pod Security warning.
+admitted() { "$@" && ! grep -q PodSecurity "$work/log"; }
 # accepts NAME HELM_ARGUMENT…
 accepts() {
-  name=$1 status=0
+  name=$1
   shift
-  quietly helm "$@" || status=$?
-  expect "$name" "0 0" "$status $(grep -c PodSecurity "$work/log" || :)"
+  succeeds "$name" admitted helm "$@"
 }
 # rejects NAME REASON HELM_ARGUMENT…
 rejects() {
@@ -47,9 +48,7 @@ names() { kubectl get "$1" -l "app.kubernetes.io/instance=$2" -o 'jsonpath={.ite
 ln -s "$root/deploy" deploy
 for file in tls.crt tls.key ca.crt node-password passwords; do echo example >"$file"; done
 grep -E '^(kubectl|helm) ' "$root/docs/operate/containers.md" >manual.sh
-status=0
-quietly sh -e manual.sh || status=$?
-expect "the manual's installation with TLS and SCRAM" "0 0" "$status $(grep -c PodSecurity "$work/log" || :)"
+succeeds "the manual's installation with TLS and SCRAM" admitted sh -e manual.sh
 for volume in tls scram; do
   secret=$(kubectl get statefulset kq -o "jsonpath={.spec.template.spec.volumes[?(@.name=='$volume')].secret.secretName}")
   expect "the manual's $volume Secret has the files that the pods read" \

@@ -4,7 +4,7 @@
 # library_checks PART…: of scripts/packaging/library/check.
 library_checks() {
   for part; do
-    expect "$part on Node $(node --version)" "" "$(quietly "$root/scripts/packaging/library/check" "$package" "$part")"
+    succeeds "$part on Node $(node --version)" "$root/scripts/packaging/library/check" "$package" "$part"
   done
 }
 

@@ -20,19 +20,19 @@ node_modules/.bin/kq broker start --override "listeners=PLAINTEXT://127.0.0.1:$p
 broker=$!
 await_broker node_modules/.bin/kq cluster info -b "127.0.0.1:$port"
 wanted="created, TOPIC_ALREADY_EXISTS, 0, 1, two apples, a pear, two apples, a pear"
-expect "the library in Node" "$wanted" "$(node compiled/example.js "127.0.0.1:$port" node 2>&1)"
+expect "the library in Node" "$wanted" "$(output node compiled/example.js "127.0.0.1:$port" node 2>&1)"
 deno=$(ls node_modules/@deno/*/deno)
-expect "the library in Deno" "$wanted" "$("$deno" run --quiet --check -A example.ts "127.0.0.1:$port" deno 2>&1)"
+expect "the library in Deno" "$wanted" "$(output "$deno" run --quiet --check -A example.ts "127.0.0.1:$port" deno 2>&1)"
 # Whether its state comes from the disk depends on Node's version.
-expect "streams in Node" "be: 4" "$(node --no-warnings compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1 | sed 's/, from.*//')"
-expect "streams in Deno" "be: 4, from the disk" "$("$deno" run --quiet -A streams_example.ts "127.0.0.1:$port" in-deno state 2>&1)"
+expect "streams in Node" "be: 4" "$(output node --no-warnings compiled/streams_example.js "127.0.0.1:$port" in-node state 2>&1 | sed 's/, from.*//')"
+expect "streams in Deno" "be: 4, from the disk" "$(output "$deno" run --quiet -A streams_example.ts "127.0.0.1:$port" in-deno state 2>&1)"
 
 # The examples of docs/develop/use-in-tests.md, as a user runs them.
 quietly npm install kafkajs@2.2.4 vitest@3.2.4
 cp "$root"/examples/testing/*.test.* .
-quietly node --test node.test.mjs
-quietly node_modules/.bin/vitest run vitest.test.mjs
-quietly "$deno" test --quiet -A deno.test.ts
+succeeds "node:test" node --test node.test.mjs
+succeeds Vitest node_modules/.bin/vitest run vitest.test.mjs
+succeeds "deno test" "$deno" test --quiet -A deno.test.ts
 cp "$root/scripts/packaging/tls_example.mjs" .
-expect "TLS in Node" "0, 1, untrusted" "$(node tls_example.mjs 2>&1)"
-expect "kq run" orders "$(node_modules/.bin/kq run --topic orders -- node_modules/.bin/kq topic list -o name)"
+expect "TLS in Node" "0, 1, untrusted" "$(output node tls_example.mjs 2>&1)"
+expect "kq run" orders "$(output node_modules/.bin/kq run --topic orders -- node_modules/.bin/kq topic list -o name)"

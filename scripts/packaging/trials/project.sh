@@ -6,7 +6,7 @@ packed
 cp -R "$root/examples/order-enrichment" "$work/project"
 cd "$work/project"
 quietly npm install --no-audit --prefer-offline "$package"
-expect "the project's tests" "" "$(quietly npm test)"
+succeeds "the project's tests" npm test
 
 PATH=$work/project/node_modules/.bin:$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
 export PGHOST=127.0.0.1 PGPORT="$(a_port)" PGUSER=shop PGDATABASE=postgres PGDATA="$work/postgres" XDG_CONFIG_HOME="$work"
@@ -20,13 +20,13 @@ quietly psql -v ON_ERROR_STOP=1 -f schema.sql
 
 # Runs the application in its arguments until a bad record stops it.
 cat >"$work/session" <<'END'
+set -e
 kq topic create orders enriched-orders
 echo '{"id":7,"customerId":1}' | kq produce orders
 timeout 180 "$@" &
 timeout 120 kq consume enriched-orders --from-beginning -n 1
 echo 'not JSON' | kq produce orders
-wait $!
-echo "exit code $?"
+wait $! || echo "exit code $?"
 END
 for start in "node dist/src/main.js" "kq streams run src/app.ts"; do
   quietly kq run -- sh "$work/session" $start

@@ -1,25 +1,50 @@
 # What the trials of scripts/packaging/installed share. Each has the folder $work; counts are lines of the file $results.
 
+kind=${0##*/} results=/dev/null
+
+pass() { echo "1 passed, 0 failed" >>"$results"; }
+# fail NAME
+fail() {
+  echo "0 passed, 1 failed" >>"$results"
+  printf 'FAIL %s: %s\n' "$kind" "$1"
+}
 # expect NAME WANTED GOT
 expect() {
-  if [ "$2" = "$3" ]; then echo "1 passed, 0 failed" >>"$results"; else
-    echo "0 passed, 1 failed" >>"$results"
-    printf 'FAIL %s: %s\n  wanted: %s\n  got:    %s\n' "$kind" "$1" "$2" "$3"
+  if [ "$2" = "$3" ]; then pass; else
+    fail "$1"
+    printf '  wanted: %s\n  got:    %s\n' "$2" "$3"
   fi
 }
-# Prints the counts; fails where anything has.
-total() {
-  awk '{ passed += $1; failed += $3 } END { print passed " passed, " failed " failed"; exit failed > 0 }' "$results"
+# output COMMAND…: adds a non-zero exit code to the command's output, so that `expect` checks both.
+output() { "$@" || echo "exit code $?"; }
+# succeeds NAME COMMAND…: a check that the command exits with 0. Its output is in $work/log.
+succeeds() {
+  if (shift && "$@") >"$work/log" 2>&1; then pass; else
+    fail "$1 (exit code $?)"
+    tail -n 40 "$work/log"
+  fi
 }
-# quietly COMMAND…: its output only where it fails.
+# quietly COMMAND…: a step that later checks need. If it fails, that counts, and under `set -e` the trial ends.
 quietly() {
-  "$@" >"$work/log" 2>&1 || { status=$?; printf 'FAIL %s\n' "$*"; tail -n 40 "$work/log"; return "$status"; }
+  "$@" >"$work/log" 2>&1 || { fail "$* (exit code $?)"; tail -n 40 "$work/log"; return 1; }
 }
-# counted COMMAND…: adds the counts that the command prints. A non-zero exit code is a failure, since the counts may be partial.
+# counted COMMAND…: adds the counts that the command prints. If it counts no failure, it must exit with 0 and pass a check.
 counted() {
-  "$@" >"$work/counted" || expect "$1 exits with 0" 0 $?
+  code=0
+  "$@" >"$work/counted" || code=$?
   grep -v '^[0-9]* passed' "$work/counted" || :
-  grep '^[0-9]* passed' "$work/counted" >>"$results"
+  grep '^[0-9]* passed' "$work/counted" >>"$results" || :
+  ! grep -q '^[0-9]* passed, [1-9]' "$work/counted" || return 0
+  if [ "$code" != 0 ]; then
+    fail "$1 (exit code $code)"
+  elif ! grep -q '^[1-9][0-9]* passed' "$work/counted"; then
+    fail "$1 ran no check"
+  fi
+}
+failure_count() { awk '{ failed += $3 } END { print failed + 0 }' "$results"; }
+# Prints the counts; fails if a check has failed, or none has run.
+total() {
+  awk '{ passed += $1; failed += $3 } END { printf "%d passed, %d failed\n", passed, failed; exit (failed > 0 || passed == 0) }' "$results"
 }
 smoke() { counted "$root/scripts/checks/smoke" "$1"; }
 # made KIND: makes a package, whose path is then $package.
@@ -51,8 +76,13 @@ unpack_image() {
 }
 # await_broker COMMAND…: until that succeeds; $broker is the process, which writes $work/broker.log.
 await_broker() {
-  until "$@" >/dev/null 2>&1; do
-    kill -0 "$broker" 2>/dev/null || { echo "FAIL the broker does not start"; cat "$work/broker.log"; exit 1; }
+  deadline=$(($(date +%s) + 300))
+  until "$@" >"$work/log" 2>&1; do
+    if ! kill -0 "$broker" 2>/dev/null || [ "$(date +%s)" -gt "$deadline" ]; then
+      fail "the broker is not ready for $*"
+      cat "$work/log" "$work/broker.log"
+      exit 1
+    fi
     sleep 0.1
   done
 }
