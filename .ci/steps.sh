@@ -50,12 +50,13 @@ counted() {
   f=$(grep -oE '[0-9]+ failed' <<<"$line" | grep -oE '[0-9]+')
   s=$(grep -oE '[0-9]+ (skipped|ignored)' <<<"$line" | grep -oE '[0-9]+')
   passed=$((passed + ${p:-0})) failed=$((failed + ${f:-0})) skipped=$((skipped + ${s:-0}))
-  # A command that broke without counting a failure is one.
-  [ "$status" -eq 0 ] || [ "${f:-0}" -gt 0 ] || failed=$((failed + 1))
-  [ "$status" -ne 0 ] || [ -n "${p:-}" ] || { failed=$((failed + 1)); status=1; }
-  if [ "$status" -eq 0 ]; then
-    echo "ok   $name: ${line:-} ($((SECONDS - start)) s)"
+  if ((status == 0 && f == 0 && p > 0)); then
+    echo "ok   $name: $line ($((SECONDS - start)) s)"
+  elif ((status == 0 && f == 0 && s > 0)); then
+    echo "skip $name: $line"
   else
+    # A command that broke without counting a failure, or that checked nothing, is one failure.
+    ((f > 0)) || failed=$((failed + 1))
     failure "$name" "$work/counted.log"
     echo "FAIL $name: ${line:-no counts} ($((SECONDS - start)) s)"
     sed 's/\x1b\[[0-9;]*m//g' "$work/counted.log" | grep -vE '^(ok|skip) |\.\.\. (ok|ignored)|  pass  ' | tail -n 150 | sed 's/^/     /'

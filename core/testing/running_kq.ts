@@ -12,6 +12,7 @@ const LIMIT_MS = 300_000;
 export class RunningKq {
   readonly #child: Deno.ChildProcess;
   readonly #read: Promise<unknown>;
+  #isOutputClosed = false;
   /** Its output so far. */
   output = "";
 
@@ -27,7 +28,7 @@ export class RunningKq {
     this.#read = Promise.all([stdout, stderr].map(async (stream) => {
       const decoder = new TextDecoder();
       for await (const chunk of stream) this.output += decoder.decode(chunk);
-    }));
+    })).finally(() => this.#isOutputClosed = true);
   }
 
   /** Waits until the output matches a pattern. */
@@ -36,6 +37,7 @@ export class RunningKq {
     for (;;) {
       const found = pattern.exec(this.output);
       if (found !== null) return found;
+      ok(!this.#isOutputClosed, `kq exited before ${pattern}: ${this.output}`);
       ok(performance.now() < deadlineMs, `${pattern} in ${this.output}`);
       await new Promise((done) => setTimeout(done, 10));
     }

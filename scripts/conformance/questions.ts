@@ -1,6 +1,7 @@
 // Runs docs/start/questions.md on Apache Kafka 4.4, as a user with ACLs for the prefix `shop.`.
 // Each command must exit with 0, and those that read records must print what the page shows.
 // Then it checks the lag behind a transaction marker, which Kafka does not report.
+// The commands run from source in this process, so the variable KQ has no effect.
 //
 //   --show   prints the output of each command
 //

@@ -104,7 +104,7 @@ async function startCluster(name: string, isKafka: boolean, isSingle: boolean) {
     const cluster = new BrokerCluster({
       name: "kq",
       directory,
-      kq: "scripts/kq",
+      kq: Deno.env.get("KQ") ?? "scripts/kq",
       classPath: "",
     });
     cleanUps.push(() => cluster.end());
@@ -165,6 +165,7 @@ async function backUpUnderLoad(bootstrap: string): Promise<Workload> {
     const logs = ["a", "b"].map((name) => `follow-${round}${name}.log`);
     for (const follower of await Promise.all(logs.map(follow))) {
       await pause(random.between(0, 1500));
+      ok(!follower.hasEnded, `a backup exited by itself: see ${logs}`);
       await follower.end("SIGKILL");
     }
   }
@@ -184,9 +185,11 @@ async function restore(name: string, bootstrap: string): Promise<void> {
     PATIENCE,
   );
   await pause(random.between(0, 200));
+  if (first.hasEnded) equal(await first.finished, 0, `see ${name}.log`);
   await first.end("SIGKILL");
-  const { exitCode, stderr } = await runCommand(words, { env });
-  ok(exitCode === 0 || /already exists/.test(stderr), stderr);
+  const exitCode = await spawn(`${name}-resumed.log`, words).finished;
+  const output = Deno.readTextFileSync(`${work}/${name}-resumed.log`);
+  ok(exitCode === 0 || /already exists/.test(output), output);
 }
 
 async function groupOffsets(bootstrap: string): Promise<Map<string, number>> {

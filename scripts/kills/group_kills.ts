@@ -199,6 +199,7 @@ async function killMembers(admin: Admin): Promise<void> {
       continue;
     }
     const [victim] = members.splice(random.below(members.length), 1);
+    if (victim.hasEnded) problems.push(`${victim.name} has ended by itself`);
     await victim.end("SIGKILL");
     checkpoints.push(await checkpoint(admin));
     const mayOverlap = random.chance(0.25);
@@ -262,7 +263,13 @@ try {
   for (const member of members) {
     if (member.hasEnded) problems.push(`${member.name} has ended by itself`);
   }
-  await Promise.all(members.map((member) => member.end("SIGTERM")));
+  await Promise.all(members.map(async (member) => {
+    const code = await member.end("SIGTERM");
+    // 130 is a clean stop. A member that is still starting exits with 143.
+    if (![0, 130, 143].includes(code)) {
+      problems.push(`${member.name} exited with ${code} after SIGTERM`);
+    }
+  }));
   admin.close();
   isDone = true;
 } finally {

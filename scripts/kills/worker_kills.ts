@@ -44,6 +44,11 @@ function startWorker(index: number): ManagedProcess {
     ], files);
 }
 
+/** The other workers would finish the queue, and so hide a worker that has crashed. */
+function checkRunning(index: number): void {
+  if (workers[index].hasEnded) problem(`worker ${index} exited by itself`);
+}
+
 function doneJobs(): string[] {
   return Deno.readTextFileSync(target).split("\n").slice(0, -1);
 }
@@ -113,6 +118,7 @@ const faults: (readonly [string, () => Promise<void>])[] = [
   }],
   ...[0, 1, 2].map((index) =>
     [`kill of worker ${index}`, async () => {
+      checkRunning(index);
       await workers[index].end("SIGKILL");
       workers[index] = startWorker(index);
     }] as const
@@ -149,6 +155,7 @@ try {
     "a lag of 0",
     WAIT,
   );
+  workers.keys().forEach(checkRunning);
   // A job with a truncated input must not make up for a lost one.
   const done = doneJobs().filter((id) => /^\d+$/.test(id));
   if (done.length < doneJobs().length) problem("a job ran without its input");

@@ -103,8 +103,11 @@ for text, result in zip(queries, results):
     if ours != theirs:
         differences += 1
         print(f"FAIL {text}", ours, theirs, sep="\n  ")
-if run.returncode != 0:
+passed = min(len(results), len(queries)) - differences
+failed = len(queries) - passed
+if run.returncode != 0 or len(results) != len(queries):
+    print(f"FAIL kq sql exited with {run.returncode} after {len(results)} of {len(queries)} results")
     print(run.stderr, *queries[len(results):][:1])
-failed = differences + int(count) - len(results)
-print(f"{int(count) - failed} passed, {failed} failed, 0 skipped")
+    failed = max(failed, 1)
+print(f"{passed} passed, {failed} failed, 0 skipped")
 sys.exit(failed > 0 or run.returncode != 0)

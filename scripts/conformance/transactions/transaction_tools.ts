@@ -2,6 +2,7 @@
 // them, and the one that operators look at them with.
 
 import { debianTool } from "../../harness/install/install.ts";
+import { timed } from "../../harness/probe.ts";
 import { kafkaClassPath } from "../../harness/java/apache_kafka.ts";
 import { JavaTools } from "../../harness/java/java_tools.ts";
 import type { Transcripts } from "../groups/consumer_group_command.ts";
@@ -131,15 +132,11 @@ async function kcatLines(
   topic: string,
   level: string,
 ): Promise<string[]> {
-  const { stdout } = await new Deno.Command(await debianTool("kcat"), {
-    args: [
-      ...["-b", bootstrap, "-m", "30", "-C", "-e", "-q", "-t", topic],
-      ...["-X", `isolation.level=${level}`],
-    ],
-    stdin: "null",
-    stderr: "null",
-  }).output();
-  return new TextDecoder().decode(stdout).trim().split("\n");
+  const { stdout } = await timed(await debianTool("kcat"), [
+    ...["-b", bootstrap, "-m", "30", "-C", "-e", "-q", "-t", topic],
+    ...["-X", `isolation.level=${level}`],
+  ]);
+  return stdout.trim().split("\n");
 }
 
 async function measure(run: GroupRun, writer: Writer): Promise<void> {
