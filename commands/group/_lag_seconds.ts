@@ -20,6 +20,8 @@ import {
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 
+/** Each read has its own connections. With a thousand at once, many would miss their deadline. */
+export const AGE_READS_MAX = 200;
 /** The maximum wait for the records of all partitions. */
 const FETCH_MS = 3000;
 /** Only one record per partition is needed; brokers return at least a whole batch. */

@@ -3,7 +3,7 @@
 //
 // Source: Kafka protocol guide, "FindCoordinator"; KIP-699 (several at once).
 
-import { inParts } from "../platform/base/concurrency.ts";
+import { inParts, READS_IN_FLIGHT } from "../platform/base/concurrency.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
 import { tooOld } from "../platform/rpc/too_old.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
@@ -239,7 +239,7 @@ async function askOnce<T>(
     try {
       const ask = (part: readonly string[]) => call.ask(nodeId, part);
       const responses = call.isRead
-        ? inParts(asked, KEYS_PER_REQUEST, ask)
+        ? inParts(asked, KEYS_PER_REQUEST, ask, READS_IN_FLIGHT)
         : ask(asked);
       for (const result of await responses) {
         const { group, errorCode, errorMessage, value } = result;

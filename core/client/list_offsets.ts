@@ -5,7 +5,7 @@
 // KIP-405, KIP-1005 (the special timestamps).
 
 import { byTopic } from "../platform/base/by_topic.ts";
-import { inParts } from "../platform/base/concurrency.ts";
+import { inParts, READS_IN_FLIGHT } from "../platform/base/concurrency.ts";
 import { withTime } from "../platform/record/record.ts";
 import { exchange } from "../platform/rpc/exchange.ts";
 import { tooOld } from "../platform/rpc/too_old.ts";
@@ -110,6 +110,7 @@ export async function listOffsets(
               asked,
               PARTITIONS_PER_REQUEST,
               (part) => askOne(cluster, { nodeId, asked: part, ...options }),
+READS_IN_FLIGHT,
             ),
         },
       );

@@ -34,20 +34,25 @@ export async function mapConcurrently<T, R>(
   return results;
 }
 
+/** For parts that are one small read request each, so that a distant broker does not cost a round trip per part. */
+export const READS_IN_FLIGHT = 4;
+
 /**
- * Runs `run` on a limited number of items at a time, one part after another, so that no
- * single request keeps a server busy for long.
+ * Runs `run` on a limited number of items at a time, so that no single request keeps a
+ * server busy for long.
  *
+ * @param inFlightMax How many parts may be in progress at once.
  * @returns All results, in order.
  */
 export async function inParts<T, R>(
   items: readonly T[],
   size: number,
   run: (part: readonly T[]) => Promise<readonly R[]>,
+  inFlightMax: number = 1,
 ): Promise<R[]> {
-  const results: R[] = [];
+  const parts: T[][] = [];
   for (let start = 0; start < items.length; start += size) {
-    results.push(...await run(items.slice(start, start + size)));
+    parts.push(items.slice(start, start + size));
   }
-  return results;
+  return (await mapConcurrently(parts, inFlightMax, run)).flat();
 }

@@ -10,7 +10,7 @@ import {
   spansOf,
 } from "../../client/topic_lookups.ts";
 import type { Admin } from "../../client/admin.ts";
-import { inParts } from "../../platform/base/concurrency.ts";
+import { inParts, READS_IN_FLIGHT } from "../../platform/base/concurrency.ts";
 import { ifSupported, orThrow } from "./read_errors.ts";
 import { isUnsupported } from "../../client/client_error.ts";
 
@@ -39,7 +39,7 @@ export function readSettings(
     return slice.map((_, index) =>
       read === null || isUnsupported(read[index]) ? NO_SETTINGS : read[index]
     );
-  });
+  }, READS_IN_FLIGHT);
 }
 
 /** Topics as last seen in the metadata, with their current settings. */
