@@ -40,7 +40,9 @@ export async function readDirectly(
       flags.decode ?? (flags.schema && "value"),
     );
   if (!config.has("max.poll.records")) {
-    config.set("max.poll.records", `${POLL_RECORDS}`);
+    // A short read does not decode thousands of records that it will not print.
+    const neededCount = search === null ? Math.max(countMax, 1) : Infinity;
+    config.set("max.poll.records", `${Math.min(POLL_RECORDS, neededCount)}`);
   }
   const consumer = createConsumer(context.host, config, IN_PLACE);
   const saying = <T>(use: () => Promise<T>) =>
