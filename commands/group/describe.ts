@@ -30,7 +30,12 @@ import {
   warnOfSkippedRecords,
 } from "../../core/tools/admin/groups.ts";
 import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
-import { AGE_READS_MAX, type GroupRate, groupRates, unreadAges } from "./_lag_seconds.ts";
+import {
+  AGE_READS_MAX,
+  type GroupRate,
+  groupRates,
+  unreadAges,
+} from "./_lag_seconds.ts";
 import {
   SHARE_COUNT_FIELDS,
   shareCountsOf,
@@ -91,7 +96,11 @@ export default command({
             (isActive(group) && (totalLag(partitions) ?? 0) > 0))
         );
         const [ages, rates] = await Promise.all([
-          mapConcurrently(found, AGE_READS_MAX, ({ partitions }) => unreadAges(context, config, partitions)),
+          mapConcurrently(
+            found,
+            AGE_READS_MAX,
+            ({ partitions }) => unreadAges(context, config, partitions),
+          ),
           sampleMs === 0 || moving.length === 0
             ? new Map<string, GroupRate>()
             : groupRates(context.host, admin, moving, sampleMs),

@@ -44,8 +44,6 @@ const STEP_BYTES = 512 * KIB;
 const BATCH_BYTES_MAX = 500_000;
 /** Long enough to fill the batches of many partitions. */
 const LINGER_MS = 20;
-/** Records without a key stay on a partition for this share of its bytes so far, so a load of any size is spread. */
-const STICKY_SHARE = 1 / 32;
 /** Records that are read together share a reading of the clock. */
 const RECORDS_PER_TIME = 64;
 
@@ -99,7 +97,6 @@ export class BulkProducer {
           ? context.host.threads?.compressZstd
           : undefined,
       },
-      stickyBytes: settings.format.maxBytes,
       recordMaxBytes: recordBytesMaxOf(config),
       memoryBytes: this.#window === null ? settings.memoryBytes : Infinity,
     };
@@ -205,15 +202,6 @@ export class BulkProducer {
     if (limit === null && accumulator.splitCount > 0) {
       this.#settings.format = this.#initialFormat;
     }
-    this.#settings.stickyBytes = Math.min(
-      this.#settings.format.maxBytes,
-      Math.max(
-        this.#initialFormat.maxBytes,
-        Math.floor(
-          accumulator.writtenBytes * STICKY_SHARE / this.#partitionCount,
-        ),
-      ),
-    );
     while (this.#window !== null) {
       let openBytes = 0;
       for (const { sizeBytes } of accumulator.undone) openBytes += sizeBytes;
@@ -227,11 +215,6 @@ export class BulkProducer {
     }
   }
 
-  get #partitionCount(): number {
-    return this.producer.cluster.metadata.topics.get(this.#topic)?.partitions
-      .length || 1;
-  }
-
   /** Changes to large batches, once. */
   async #adapt(): Promise<TopicLimit | null> {
     if (this.#limit !== undefined) return this.#limit;
@@ -243,13 +226,15 @@ export class BulkProducer {
     if (
       this.#config.has("batch.size") || limit === null && !settings.isIdempotent
     ) return limit;
+    const partitionCount =
+      cluster.metadata.topics.get(this.#topic)?.partitions.length ?? 1;
     const maxBytes = Math.min(
       BATCH_BYTES_MAX,
       // Compression enlarges random data, and the broker may compress too.
       0.8 * (limit?.bytes ?? Infinity),
       settings.sender.requestMaxBytes / 2,
       Math.max(
-        settings.memoryBytes / (8 * this.#partitionCount),
+        settings.memoryBytes / (8 * partitionCount),
         settings.format.maxBytes,
       ),
     );

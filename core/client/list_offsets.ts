@@ -110,7 +110,7 @@ export async function listOffsets(
               asked,
               PARTITIONS_PER_REQUEST,
               (part) => askOne(cluster, { nodeId, asked: part, ...options }),
-READS_IN_FLIGHT,
+              READS_IN_FLIGHT,
             ),
         },
       );

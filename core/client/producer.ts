@@ -189,8 +189,7 @@ export class Producer {
       isUrgent: () => this.#isClosed || this.#waiting.isShortOfMemory,
     });
     this.#choice = new PartitionChoice({
-      switchBytes: () =>
-        Math.max(settings.stickyBytes ?? settings.format.maxBytes, 1),
+      switchBytes: Math.max(settings.format.maxBytes, 1),
       ignoresKeys: settings.ignoresKeys,
       isAdaptive: settings.isAdaptive,
       random: cluster.host.random,

@@ -11,7 +11,7 @@ import {
 /** The producer settings that the choice depends on. */
 export interface ChoiceOptions {
   /** The bytes after which records without a key switch to another partition. */
-  readonly switchBytes: () => number;
+  readonly switchBytes: number;
   readonly ignoresKeys: boolean;
   readonly isAdaptive: boolean;
   readonly random: () => number;
@@ -29,8 +29,7 @@ export class PartitionChoice {
   readonly #options: ChoiceOptions;
   readonly #sticky = new Map<string, StickyPartitioner>();
 
-  /** The topic of the last record without a key, and its partitioner. */
-  #chosenTopic = "";
+  /** The partitioner of the last record without a key. */
   #chosen: StickyPartitioner | null = null;
 
   constructor(options: ChoiceOptions) {
@@ -42,9 +41,6 @@ export class PartitionChoice {
     if (!this.#isUnkeyed(record)) {
       return partitionForKey(record.key!, partitionCount);
     }
-    if (record.topic === this.#chosenTopic && this.#chosen !== null) {
-      return this.#chosen.partition(partitionCount);
-    }
     let sticky = this.#sticky.get(record.topic);
     if (sticky === undefined) {
       const { switchBytes, isAdaptive, random, loadOf } = this.#options;
@@ -52,7 +48,6 @@ export class PartitionChoice {
       sticky = new StickyPartitioner({ switchBytes, isAdaptive, random, load });
       this.#sticky.set(record.topic, sticky);
     }
-    this.#chosenTopic = record.topic;
     this.#chosen = sticky;
     return sticky.partition(partitionCount);
   }

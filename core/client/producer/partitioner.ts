@@ -21,7 +21,7 @@ export interface PartitionLoad {
 
 export interface StickyOptions {
   /** The bytes after which another partition is picked. */
-  readonly switchBytes: () => number;
+  readonly switchBytes: number;
   /** Weights the choice by queue length; otherwise all partitions are equally likely. */
   readonly isAdaptive: boolean;
   readonly load: PartitionLoad;
@@ -34,7 +34,6 @@ export class StickyPartitioner {
   readonly #options: StickyOptions;
   #current = -1;
   #bytes = 0;
-  #switchBytes = 0;
   #partitionCount = 0;
 
   constructor(options: StickyOptions) {
@@ -59,7 +58,7 @@ export class StickyPartitioner {
     sizeBytes: number,
     place: { readonly isBatchEnd: boolean; readonly partitionCount: number },
   ): void {
-    const switchBytes = this.#switchBytes;
+    const { switchBytes } = this.#options;
     this.#bytes += sizeBytes;
     const isDue = place.isBatchEnd
       ? this.#bytes >= switchBytes
@@ -70,7 +69,6 @@ export class StickyPartitioner {
   #draw(partitionCount: number): void {
     const { random, isAdaptive, load } = this.#options;
     this.#bytes = 0;
-    this.#switchBytes = this.#options.switchBytes();
     this.#partitionCount = partitionCount;
     const available: number[] = [];
     for (let partition = 0; partition < partitionCount; partition++) {

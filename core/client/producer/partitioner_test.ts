@@ -14,7 +14,7 @@ function draws(options: {
     return state / 2 ** 31;
   };
   const partitioner = new StickyPartitioner({
-    switchBytes: () => 100,
+    switchBytes: 100,
     isAdaptive: options.isAdaptive ?? true,
     random,
     load: {
@@ -70,7 +70,7 @@ Deno.test("StickyPartitioner stays until a batch's worth is sent, and at most fo
       (records) => {
         let drawCount = 0;
         const partitioner = new StickyPartitioner({
-          switchBytes: () => 100,
+          switchBytes: 100,
           isAdaptive: false,
           random: () => (drawCount++, 0.5),
           load: { queueLength: () => 0, isAvailable: () => true },

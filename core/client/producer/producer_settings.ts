@@ -32,8 +32,6 @@ export interface ProducerSettings {
   readonly mayCreateTopic?: (topic: string) => boolean;
   /** Not configurable either: the size of a record that may be sent in a request of its own. Default: `max.request.size`. */
   readonly recordMaxBytes?: number;
-  /** Not configurable either: the bytes after which records without a key switch partitions. Default: `batch.size`. */
-  readonly stickyBytes?: number;
   readonly ignoresKeys: boolean;
   readonly isAdaptive: boolean;
   /** 0: partitions are never left out for being slow. */
