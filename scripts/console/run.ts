@@ -74,7 +74,13 @@ const browser = await startBrowser();
 ending.defer(() => browser.close());
 
 const shop = new Shop(kq, `${folder}/shop`);
-ending.defer(() => shop.stop());
+// An error that is thrown here would hide the error that ended the run.
+ending.defer(() =>
+  shop.stop().catch((error) => {
+    console.error(error);
+    Deno.exitCode = 1;
+  })
+);
 await shop.start();
 const tab = await Tab.open(browser, pictures);
 for (const each of STEPS) await step(each.name, tab, () => each(tab, shop));
