@@ -27,6 +27,19 @@ await bench.run(
   1,
 );
 
+async function countSlowly(
+  output: ReadableStream<Uint8Array>,
+): Promise<number> {
+  let lineCount = 0, dueMs = performance.now() + BLOCKED_MS;
+  for await (const bytes of output) {
+    lineCount += positionsOf(LINE_FEED, bytes).length;
+    dueMs += bytes.length / SLOW_BYTES_PER_MS;
+    const waitMs = dueMs - performance.now();
+    if (waitMs > 0) await pause(waitMs);
+  }
+  return lineCount;
+}
+
 async function measure(
   argsOf: (scale: number) => string[],
   scale: number,
@@ -34,13 +47,15 @@ async function measure(
 ): Promise<{ s: number; mb: number }> {
   const args = argsOf(scale);
   const startMs = performance.now();
-  const child = new Deno.Command(kq, {
-    args: [...args, "-b", bench.address],
+  // This process reads a pipe more slowly than kq writes it, so wc counts the lines at full speed.
+  const line = isSlow ? 'exec "$@"' : 'exec "$@" > >(wc -l)';
+  const child = new Deno.Command("bash", {
+    args: ["-c", line, "bash", kq, ...args, "-b", bench.address],
     stdout: "piped",
     stderr: "piped",
   }).spawn();
   const errors = new Response(child.stderr).text();
-  let mb = 0, lineCount = 0, dueMs = startMs + BLOCKED_MS;
+  let mb = 0;
   const sampler = setInterval(() => {
     try {
       mb = Math.max(mb, memoryMb(child.pid, "VmHWM"));
@@ -48,13 +63,9 @@ async function measure(
       // The process has ended.
     }
   }, 20);
-  for await (const bytes of child.stdout) {
-    lineCount += positionsOf(LINE_FEED, bytes).length;
-    dueMs += bytes.length / SLOW_BYTES_PER_MS;
-    if (isSlow && dueMs > performance.now()) {
-      await pause(dueMs - performance.now());
-    }
-  }
+  const lineCount = isSlow
+    ? await countSlowly(child.stdout)
+    : parseInt(await new Response(child.stdout).text());
   clearInterval(sampler);
   if (!(await child.status).success) throw new Error(await errors);
   const expected = args[0] === "consume" ? scale * COUNT : 0;
