@@ -18,6 +18,7 @@ import { lowWatermark } from "./leader/low_watermark.ts";
 import type { FollowerFetch } from "./leader/follower_progress.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type DiskContext, ReplicaDisk } from "./replica_disk.ts";
+import { Acknowledgements } from "./acknowledgements.ts";
 import { WaitList } from "./purgatory.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { RecoveryState } from "../metadata/cluster_image.ts";
@@ -105,6 +106,7 @@ export class Partition {
   readonly writers = new WaitList();
   /** Deletions that wait until followers have advanced their log start offsets. */
   readonly deleters = new WaitList();
+  readonly acks: Acknowledgements = new Acknowledgements(this);
   readonly disk: ReplicaDisk;
   readonly #brokerId: number;
   readonly #isFenced: () => boolean;
@@ -118,14 +120,6 @@ export class Partition {
   #safeEnd = 0;
   #leadershipId = 0;
   #leadershipStart = { leaderEpoch: -1, offset: 0 };
-  /** The end of the last append that was acknowledged with acks=1; -1 if none counts. */
-  #leaderAckedEnd = -1;
-  /** The end of this leadership's last append with acks=1, whose response may be pending; -1 for none. */
-  #leaderAckAppendEnd = -1;
-  /** An earlier run of this broker may have acknowledged any record below. */
-  #inheritedEnd = 0;
-  /** The log end offset at `restoreAcknowledged`; -1 after a truncation. */
-  #restoredEnd = -1;
   #isCompared = false;
   /** An ISR member may become leader at any time, so other brokers must be able to reach it. */
   readonly #joinRules = {
@@ -200,7 +194,7 @@ export class Partition {
         (!isNews || state.isr.includes(this.#brokerId))) ||
       (log !== null && log.logStartOffset === log.logEndOffset);
     if (log !== this.#log || !this.isLeader) this.#leaderState = null;
-    if (log !== this.#log) this.#inheritedEnd = log?.logEndOffset ?? 0;
+    if (log !== this.#log) this.acks.logReplaced(log?.logEndOffset ?? 0);
     this.#log = log;
     if (log !== null) {
       log.leaderClock = this.isLeader ? null : this.#leaderWallMs;
@@ -229,43 +223,9 @@ export class Partition {
     this.#isCompared = true;
   }
 
-  /** Records below were acknowledged to a producer, as far as this replica knows. */
-  get acknowledgedEndOffset(): number {
-    return Math.max(this.#log?.highWatermark ?? 0, this.#leaderAckedEnd);
-  }
-
-  /** From now on only the high watermark counts for `acknowledgedEndOffset`. */
-  forgetAcknowledged(): void {
-    this.#leaderAckedEnd = this.#restoredEnd = -1;
-    this.#inheritedEnd = Math.min(
-      this.#inheritedEnd,
-      this.#log?.logEndOffset ?? 0,
-    );
-  }
-
-  /** Takes over `acknowledgedEndOffset` from a clean shutdown. */
-  restoreAcknowledged(endOffset: number): void {
-    this.#leaderAckedEnd = endOffset;
-    this.#restoredEnd = this.#inheritedEnd;
-    this.#inheritedEnd = 0;
-  }
-
-  /** Whether `acknowledgedEndOffset` also covers what earlier runs of this broker acknowledged. */
-  get knowsOwnAcks(): boolean {
-    return this.#inheritedEnd <= this.acknowledgedEndOffset;
-  }
-
-  /** Whether the log is unchanged since `restoreAcknowledged`. */
-  get isAsAtCleanShutdown(): boolean {
-    return this.#restoredEnd === this.#log?.logEndOffset;
-  }
-
   /** Whether this leader has accepted records with acks=1 that a member of the ISR lacks. */
   get hasUnreplicatedAcks(): boolean {
-    const endOffset = Math.min(
-      this.#leaderAckAppendEnd,
-      this.#log?.logEndOffset ?? -1,
-    );
+    const endOffset = this.acks.acceptedEndOffset;
     const followers = this.#leaderState?.followers;
     return this.#leadership.isr.some((id) =>
       (followers?.get(id)?.endOffset ?? Infinity) < endOffset
@@ -300,7 +260,7 @@ export class Partition {
     log.assignLeaderEpoch(leaderEpoch);
     if (this.#leaderState === null) {
       this.#leadershipId += 1;
-      this.#leaderAckAppendEnd = -1;
+      this.acks.leadershipStarted();
       this.#leadershipStart = { leaderEpoch, offset: log.logEndOffset };
       this.#settle(log);
     }
@@ -684,9 +644,7 @@ export class Partition {
     isLeaderAck = false,
   ): Appended {
     const endOffset = result.lastOffset + 1;
-    if (isLeaderAck && endOffset > this.#leaderAckAppendEnd) {
-      this.#leaderAckAppendEnd = endOffset;
-    }
+    if (isLeaderAck) this.acks.accepted(endOffset);
     if (this.#hasFollowers) this.#tellFollowersWhenWritten(log);
     let durable: Promise<void> | null = null;
     if (result.durable === null) {
@@ -748,9 +706,7 @@ export class Partition {
   #onDurable(log: PartitionLog, offset: number, isLeaderAck = false): void {
     if (log !== this.#log || this.#leaderState === null) return;
     const endOffset = Math.min(offset, log.writtenEndOffset);
-    if (isLeaderAck) {
-      this.#leaderAckedEnd = Math.max(this.#leaderAckedEnd, endOffset);
-    }
+    if (isLeaderAck) this.acks.acknowledged(endOffset);
     if (endOffset > this.#safeEnd) this.#safeEnd = endOffset;
     this.#advanceHighWatermark(log);
   }

@@ -47,10 +47,10 @@ export class ReplicaTruncator {
     // The high watermark is only a lower bound, and after a crash it is seconds old.
     const { recoveryEpoch = -1, elrElectionEpoch = -1 } = partition.leadership;
     // A leader from the ELR lacks only records with acks=1, which a clean shutdown has listed.
-    const lossyEpoch = partition.isAsAtCleanShutdown
+    const lossyEpoch = partition.acks.isAsAtCleanShutdown
       ? recoveryEpoch
       : Math.max(recoveryEpoch, elrElectionEpoch);
-    return isEpochReused || offset < partition.acknowledgedEndOffset ||
+    return isEpochReused || offset < partition.acks.endOffset ||
       log.leaderEpochs.epochOf(offset) < lossyEpoch;
   }
 
@@ -83,7 +83,7 @@ export class ReplicaTruncator {
       return;
     }
     if (isWanted()) log.truncateFullyTo(leaderStartOffset);
-    partition.forgetAcknowledged();
+    partition.acks.forget();
     if (path === null) this.#logger(note, INFO);
     else this.#logger(`${note}. The old records are kept in "${path}"`, WARN);
   }
@@ -96,7 +96,7 @@ export class ReplicaTruncator {
   ): Promise<void> {
     const { offset, reason, isWanted, isEpochReused } = truncation;
     const { logEndOffset } = log;
-    const knownEnd = Math.min(partition.acknowledgedEndOffset, logEndOffset);
+    const knownEnd = Math.min(partition.acks.endOffset, logEndOffset);
     const acknowledgedEnd = isEpochReused ? logEndOffset : knownEnd;
     const summary =
       `Truncated ${log.name} from offset ${logEndOffset} to ${offset}: ${reason}`;
@@ -108,7 +108,7 @@ export class ReplicaTruncator {
       if (path !== null) this.#host.disk.removeTree(path);
       return;
     }
-    partition.forgetAcknowledged();
+    partition.acks.forget();
     if (path === null) return this.#logger(summary, INFO);
     const kept =
       `The records are kept in "${path}"; read them with kq log dump`;

@@ -21,8 +21,8 @@ const NAME = ".kq-tails";
 /** Call it when nothing is appended any more. */
 export function saveTails(disk: Disk, partitions: Iterable<Partition>): void {
   forEachFile(partitions, (path, withTail) => {
-    const entries = withTail.filter((each) => each.knowsOwnAcks)
-      .map((each) => [keyOf(each.log!), each.acknowledgedEndOffset]);
+    const entries = withTail.filter((each) => each.acks.coversEarlierRuns)
+      .map((each) => [keyOf(each.log!), each.acks.endOffset]);
     if (entries.length > 0) {
       replaceFileUnsynced(disk, path, formatCheckpoint(entries));
     }
@@ -41,7 +41,7 @@ export function loadTails(disk: Disk, partitions: Iterable<Partition>): void {
     );
     for (const partition of withTail) {
       const offset = offsets.get(keyOf(partition.log!));
-      if (offset !== undefined) partition.restoreAcknowledged(offset);
+      if (offset !== undefined) partition.acks.restore(offset);
     }
   });
 }

@@ -641,7 +641,7 @@ export class ReplicaFetcher {
       this.#session.leave(partition);
       const done = log.remote.restartFrom(seed, isWanted).then(() => {
         if (log.logEndOffset !== seed.localStartOffset) return;
-        partition.forgetAcknowledged();
+        partition.acks.forget();
         logger(
           `Restarted ${log.name} (end offset ${logEndOffset}) at offset ${seed.localStartOffset}: ` +
             (divergence ?? "earlier records are in tiered storage"),
