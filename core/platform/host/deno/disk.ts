@@ -3,8 +3,8 @@
 // Measured in Deno 2.9.6: `Deno.FsFile` needs a seek before a read or a write at a
 // given position (0.4 µs), where node:fs has positional calls; but to load node:fs
 // costs 25 ms and 11 MB at start. So each file remembers its cursor position, and
-// appending, which is nearly all that a broker does, needs no seek. On Linux, reads of a
-// file that is also written use pread (`positional_read.ts`). Only `space` loads
+// appending, which is nearly all that a broker does, needs no seek. On Linux, a file
+// that is written often uses pread and pwrite (`positional_io.ts`). Only `space` loads
 // node:fs, on first use, and not on Linux.
 
 import { hostError } from "./error.ts";
@@ -19,7 +19,8 @@ import {
   isDescriptorOf,
   nextDescriptor,
   readAtPosition,
-} from "../linux/positional_read.ts";
+  writeAtPosition,
+} from "../linux/positional_io.ts";
 import { hasRecordLock, tryRecordLock } from "../linux/record_lock.ts";
 import {
   type Disk,
@@ -39,6 +40,9 @@ const UNKNOWN_POSITION = -1;
 const CACHED_READ_MS = 0.5;
 const CACHED_BYTES_PER_MS = 1_000_000;
 
+/** Testing a descriptor does not pay for a file with fewer writes. */
+const FEW_WRITES = 8;
+
 class DenoFile implements File {
   readonly path: string;
   readonly #file: Deno.FsFile;
@@ -46,9 +50,10 @@ class DenoFile implements File {
   #cursor = 0;
   #isOpen = true;
 
-  /** -1 if it is unknown. It is a guess until the first read. */
+  /** -1 if it is unknown. It is a guess until it is tested. */
   #descriptor: number;
   #isDescriptorTested = false;
+  #untestedWriteCount = 0;
 
   constructor(path: string, file: Deno.FsFile, descriptor: number) {
     this.#descriptor = descriptor;
@@ -95,9 +100,10 @@ class DenoFile implements File {
     this.#mustBeOpen();
     const beganMs = monotonicMs();
     try {
-      this.#seek(position);
-      let count = 0;
+      // Deno's write finishes a short one, and reports an error.
+      let count = this.#writeWithoutSeek(source, position);
       while (count < source.length) {
+        this.#seek(position + count);
         const written = this.#file.writeSync(
           count === 0 ? source : source.subarray(count),
         );
@@ -144,14 +150,30 @@ class DenoFile implements File {
   }
 
   #readWithoutSeek(target: Uint8Array, position: number): number {
-    if (this.#descriptor < 0 || position === this.#cursor) return 0;
-    if (!this.#isDescriptorTested) {
-      this.#cursor = UNKNOWN_POSITION;
-      if (!isDescriptorOf(this.#descriptor, this.#file)) this.#descriptor = -1;
-      this.#isDescriptorTested = true;
-      if (this.#descriptor < 0) return 0;
-    }
+    if (position === this.#cursor || !this.#hasDescriptor()) return 0;
     return Math.max(0, readAtPosition(this.#descriptor, target, position));
+  }
+
+  #writeWithoutSeek(source: Uint8Array, position: number): number {
+    const isRare = !this.#isDescriptorTested &&
+      ++this.#untestedWriteCount < FEW_WRITES;
+    if (isRare || !this.#hasDescriptor()) return 0;
+    return Math.max(0, writeAtPosition(this.#descriptor, source, position));
+  }
+
+  #hasDescriptor(): boolean {
+    if (!this.#isDescriptorTested) this.#testDescriptor();
+    return this.#descriptor >= 0;
+  }
+
+  #testDescriptor(): void {
+    const guess = this.#descriptor;
+    this.#descriptor = -1;
+    this.#isDescriptorTested = true;
+    // A pipe or a terminal cannot seek.
+    if (guess < 0 || !this.#file.statSync().isFile) return;
+    this.#cursor = UNKNOWN_POSITION;
+    if (isDescriptorOf(guess, this.#file)) this.#descriptor = guess;
   }
 
   #seek(position: number): void {

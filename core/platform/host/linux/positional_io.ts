@@ -1,5 +1,6 @@
-// Reads a file that Deno has opened at a position, in one system call. With Deno's own
-// calls, a read between two appends takes a seek, and another one back to the end.
+// Reads and writes a file that Deno has opened at a position, in one system call. With Deno's
+// own calls, a read between two appends takes two seeks, and every call searches a table of
+// all open files, which adds a fifth to a small write if there are thousands.
 //
 // Deno hides a file's descriptor. It is the lowest one that was free, unless another thread
 // has opened or closed something meanwhile, so the guess is tested.
@@ -39,4 +40,15 @@ export function readAtPosition(
   const bytes = target as Uint8Array<ArrayBuffer>;
   const sizeBytes = BigInt(bytes.length);
   return linux()!.pread(descriptor, bytes, sizeBytes, BigInt(position));
+}
+
+/** @returns How many bytes were written; below 0 after an error. */
+export function writeAtPosition(
+  descriptor: number,
+  source: Uint8Array,
+  position: number,
+): number {
+  const bytes = source as Uint8Array<ArrayBuffer>;
+  const sizeBytes = BigInt(bytes.length);
+  return linux()!.pwrite(descriptor, bytes, sizeBytes, BigInt(position));
 }
