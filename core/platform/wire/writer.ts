@@ -30,8 +30,8 @@ export interface LeftOut {
   readonly file: FileRange;
 }
 
-/** Below this size, copying is cheaper than opening the file again. */
-const LEFT_OUT_MIN_BYTES = 32 * 1024;
+/** Below this size, copying is cheaper than opening the file again and sending the range on its own. */
+const LEFT_OUT_MIN_BYTES = 96 * 1024;
 
 /** The input for a field of type `records`: bytes, or their source. */
 export type RecordData = Uint8Array | RecordSource | null;
