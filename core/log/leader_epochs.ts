@@ -34,11 +34,13 @@ export interface EpochEnd {
 /** The leader epochs of one log, in order. */
 export class LeaderEpochs {
   #entries: LeaderEpoch[];
+  #latestEpoch: number;
   /** Counts changes, so that the owner knows when the file is behind. */
   revision = 0;
 
   constructor(entries: readonly LeaderEpoch[] = []) {
     this.#entries = [...entries];
+    this.#latestEpoch = entries.at(-1)?.epoch ?? NO_EPOCH;
   }
 
   /** @throws {CorruptFileError} If the file is malformed. */
@@ -70,8 +72,7 @@ export class LeaderEpochs {
 
   /** -1 if none is known. */
   get latestEpoch(): number {
-    const count = this.#entries.length;
-    return count === 0 ? NO_EPOCH : this.#entries[count - 1].epoch;
+    return this.#latestEpoch;
   }
 
   /**
@@ -87,6 +88,7 @@ export class LeaderEpochs {
     }
     this.#entries.length = count;
     this.#entries.push({ epoch, startOffset });
+    this.#latestEpoch = epoch;
     this.revision++;
   }
 
@@ -142,6 +144,7 @@ export class LeaderEpochs {
       entries.every((entry, i) => entry === this.#entries[i]);
     if (isSame) return;
     this.#entries = entries;
+    this.#latestEpoch = entries.at(-1)?.epoch ?? NO_EPOCH;
     this.revision++;
   }
 }

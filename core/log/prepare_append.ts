@@ -133,7 +133,10 @@ export function prepareReplicaAppend(
     batches.push(batch);
     at += batch.sizeBytes;
   }
-  return { bytes: bytes.subarray(0, at), batches };
+  return {
+    bytes: at === bytes.length ? bytes : bytes.subarray(0, at),
+    batches,
+  };
 }
 
 /** Whether a batch already has the topic's timestamp type and compression. */

@@ -189,6 +189,8 @@ export class MetadataPublisher {
     this.#options.onAdded();
   }
 
+  readonly #isFenced = (): boolean => this.#options.cluster.isFenced;
+
   readonly #assertReady: LeaderCheck = (partition, log) =>
     this.#options.partitions.leaderCheck?.(partition, log);
 
@@ -199,7 +201,7 @@ export class MetadataPublisher {
       topicId: topic.topicId,
       partition: image.index,
       brokerId: cluster.brokerId,
-      isFenced: () => cluster.isFenced,
+      isFenced: this.#isFenced,
       assertReady: this.#assertReady,
       context,
     };

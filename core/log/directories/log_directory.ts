@@ -47,6 +47,7 @@ import type { PartitionLog } from "../partition_log.ts";
 import { makeDirectoryDurably, replaceFile } from "../replace_file.ts";
 import { isRenewed, markRenewed, RENEWED_LOG } from "./recreated_logs.ts";
 import { readRetired, RETIRED_FILE, type RetiredLog } from "./retired_logs.ts";
+import type { LogEnvironment } from "../log_parts.ts";
 import { SharedSync } from "../shared_sync.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { Logger } from "../../platform/base/logger.ts";
@@ -102,6 +103,8 @@ export class LogDirectory {
   readonly removals: LogRemovals;
   readonly checkpoints: DirectoryCheckpoints;
   readonly #options: LogDirectoryOptions;
+  /** All logs share it. */
+  readonly #environment: LogEnvironment;
   readonly #writes = new Serial();
   readonly #names: SharedSync;
   #lock: { release(): void } | null = null;
@@ -143,9 +146,10 @@ export class LogDirectory {
     });
     this.freeSpace = new FreeSpace(options);
     this.writer = writerOf(options.host.disk, options.path);
+    this.#environment = this.#createEnvironment();
     this.futures = new FutureLogs({
       ...options,
-      environment: () => this.#environment(),
+      environment: () => this.#environment,
     });
   }
 
@@ -226,7 +230,7 @@ export class LogDirectory {
     this.#checkUnused(name);
     const log = this.state.guard(() =>
       createLog(
-        this.#environment(),
+        this.#environment,
         { ...options, place: { path: `${this.path}/${name}` } },
         options.topicId,
         { isRenewed: this.checkpoints.recreated.has(name) },
@@ -326,7 +330,7 @@ export class LogDirectory {
       removeIfThere(disk, `${retired.place.path}/${RENEWED_LOG}`);
       disk.rename(retired.place.path, path);
       this.removals.retired.delete(retired);
-      const log = loadLog(this.#environment(), {
+      const log = loadLog(this.#environment, {
         ...retired,
         ...wanted,
         place: { path },
@@ -457,7 +461,7 @@ export class LogDirectory {
       if (host.disk.stat(path)?.isDirectory !== true) continue;
       if (isRenewed(host.disk, path)) this.checkpoints.recreated.add(name);
       this.#options.onLoading?.(this.path, this.logs.size, count);
-      const log = loadLog(this.#environment(), {
+      const log = loadLog(this.#environment, {
         ...partition,
         place: { path },
         config: configOf(partition.topic),
@@ -503,7 +507,7 @@ export class LogDirectory {
     }
   }
 
-  #environment() {
+  #createEnvironment(): LogEnvironment {
     return {
       host: this.#options.host,
       pool: this.#options.pool,

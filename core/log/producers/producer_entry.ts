@@ -11,12 +11,11 @@ import type { ProducerSnapshotEntry } from "./producer_snapshot.ts";
 export const BATCHES_KEPT = 5;
 
 const NONE = -1;
-const SEQUENCE_COUNT = 2 ** 31;
+const SEQUENCE_MASK = 0x7fff_ffff;
 
 /** The sequence number `delta` records after (or before) another. */
 export function sequenceAfter(sequence: number, delta: number): number {
-  return ((sequence + delta) % SEQUENCE_COUNT + SEQUENCE_COUNT) %
-    SEQUENCE_COUNT;
+  return (sequence + delta) & SEQUENCE_MASK;
 }
 
 /** What is needed to recognize a retry of an appended batch. */

@@ -45,9 +45,11 @@ export class RecentStates {
   ): void {
     const producers = this.#producers;
     this.#appendedBytes += sizeBytes;
+    const maxBytes = segmentBytes / 4;
+    if (this.#appendedBytes < Math.min(INTERVAL_BYTES, maxBytes)) return;
     const intervalBytes = Math.min(
       INTERVAL_BYTES + INTERVAL_BYTES_PER_PRODUCER * producers.count,
-      segmentBytes / 4,
+      maxBytes,
     );
     if (
       this.#appendedBytes < intervalBytes || producers.count > PRODUCERS_MAX ||

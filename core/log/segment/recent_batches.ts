@@ -39,17 +39,20 @@ export class RecentBatches {
   /** The first batch that ends at or after an offset; `null` if all end before it. */
   find(offset: number): FoundBatch | null {
     const fields = this.#fields;
-    for (let number = this.#oldest; number < this.#addedCount; number++) {
-      const at = fieldsOf(number);
-      if (fields[at + LAST_OFFSET] < offset) continue;
-      return {
-        position: fields[at + POSITION],
-        sizeBytes: fields[at + SIZE_BYTES],
-        baseOffset: fields[at + BASE_OFFSET],
-        lastOffset: fields[at + LAST_OFFSET],
-      };
-    }
-    return null;
+    const oldest = this.#oldest;
+    let number = this.#addedCount;
+    // Most readers want one of the newest.
+    while (
+      number > oldest && fields[fieldsOf(number - 1) + LAST_OFFSET] >= offset
+    ) number--;
+    if (number === this.#addedCount) return null;
+    const at = fieldsOf(number);
+    return {
+      position: fields[at + POSITION],
+      sizeBytes: fields[at + SIZE_BYTES],
+      baseOffset: fields[at + BASE_OFFSET],
+      lastOffset: fields[at + LAST_OFFSET],
+    };
   }
 
   get #oldest(): number {

@@ -99,6 +99,8 @@ export class Segment {
   #sizeBytes: number | null = null;
   #recent: RecentBatches | null = null;
   #bytesSinceEntry = 0;
+  /** A `segment.index.bytes` under which both indexes have space; -1 after a new entry. */
+  #sufficientIndexBytes = -1;
   #largest: TimeEntry | null = null;
   #firstTimestampMs: Int64 | null = null;
   #isFinished = false;
@@ -213,7 +215,11 @@ export class Segment {
   /** Whether an index has no space for another entry. */
   hasFullIndex(config: SegmentConfig): boolean {
     const maxBytes = config["segment.index.bytes"];
-    return this.offsetIndex.isFull(maxBytes) || this.timeIndex.isFull(maxBytes);
+    if (maxBytes === this.#sufficientIndexBytes) return false;
+    const isFull = this.offsetIndex.isFull(maxBytes) ||
+      this.timeIndex.isFull(maxBytes);
+    if (!isFull) this.#sufficientIndexBytes = maxBytes;
+    return isFull;
   }
 
   /** Whether a sync has something to do. */
@@ -267,6 +273,7 @@ export class Segment {
       };
     }
     if (this.#bytesSinceEntry > config["index.interval.bytes"]) {
+      this.#sufficientIndexBytes = -1;
       this.#preallocate(config);
       this.offsetIndex.append(batch.lastOffset, position);
       const { timestampMs, offset } = this.#largest!;
@@ -416,6 +423,7 @@ export class Segment {
 
   /** Ends appending: the indexes get their last entry and their final size. */
   finish(): void {
+    this.#sufficientIndexBytes = -1;
     this.#recent = null;
     const { timestampMs, offset } = this.largestTimestamp;
     this.timeIndex.maybeAppend(timestampMs, offset);

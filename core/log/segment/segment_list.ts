@@ -6,6 +6,7 @@ import type { Segment } from "./segment.ts";
 /** Segments in ascending order; the last one is active. */
 export class SegmentList {
   readonly #segments: Segment[] = [];
+  #active: Segment | undefined;
   #revision = 0;
 
   /** Changes whenever the list does. */
@@ -23,7 +24,7 @@ export class SegmentList {
 
   /** The one that is appended to. */
   get active(): Segment {
-    return this.#segments[this.#segments.length - 1];
+    return this.#active!;
   }
 
   at(index: number): Segment | undefined {
@@ -59,8 +60,7 @@ export class SegmentList {
       this.count === 0 || this.active.baseOffset < segment.baseOffset,
       `Segment ${segment.baseOffset} is not after the last one`,
     );
-    this.#revision++;
-    this.#segments.push(segment);
+    this.#splice(this.count, 0, segment);
   }
 
   /** Replaces `count` adjacent segments with one. */
@@ -69,20 +69,24 @@ export class SegmentList {
       this.at(index)?.baseOffset === segment.baseOffset,
       `Segment ${segment.baseOffset} cannot take the place of others`,
     );
-    this.#revision++;
-    this.#segments.splice(index, count, segment);
+    this.#splice(index, count, segment);
   }
 
   /** Removes `count` segments from the front. */
   removeFirst(count: number): Segment[] {
     assert(count < this.count, "The active segment is never removed");
-    this.#revision++;
-    return this.#segments.splice(0, count);
+    return this.#splice(0, count);
   }
 
   /** Removes all segments from an index on. */
   removeFrom(index: number): Segment[] {
+    return this.#splice(index, Infinity);
+  }
+
+  #splice(index: number, count: number, ...added: Segment[]): Segment[] {
+    const removed = this.#segments.splice(index, count, ...added);
+    this.#active = this.#segments.at(-1);
     this.#revision++;
-    return this.#segments.splice(index);
+    return removed;
   }
 }

@@ -109,6 +109,7 @@ export class QueuedFile implements File {
 
   /** The last queued change of the file's content; `null` if there is none. */
   get lastQueued(): QueuedCall | null {
+    if (this.#context.writer.isIdle) return null;
     return this.#node.pending.at(-1) ?? null;
   }
 

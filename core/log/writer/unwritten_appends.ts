@@ -28,6 +28,7 @@ export class UnwrittenAppends {
   readonly #rollBack: (to: AppendStart) => void;
   /** Oldest first. They finish in this order, and all after a failed one fail. */
   readonly #appends: Append[] = [];
+  /** `null` only if there are no appends. */
   #written: Promise<void> | null = null;
 
   /** @param rollBack Drops everything from an append on. */
@@ -82,10 +83,12 @@ export class UnwrittenAppends {
   }
 
   #oldest(): Append | undefined {
+    if (this.#written === null) return undefined;
     const appends = this.#appends;
     while (appends[0]?.queued.isDone && appends[0].queued.error === null) {
       appends.shift();
     }
+    if (appends.length === 0) this.#written = null;
     return appends[0];
   }
 

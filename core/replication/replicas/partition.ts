@@ -112,7 +112,10 @@ export class Partition {
   readonly #isFenced: () => boolean;
   readonly #assertReady: LeaderCheck | undefined;
   readonly #context: LeaderContext;
-  #leadership: Leadership;
+  #leadership!: Leadership;
+  /** Both follow from `#leadership`, and every append and read needs them. */
+  #isLeader = false;
+  #hasFollowers = false;
   #log: PartitionLog | null = null;
   /** `null` if this broker does not lead. */
   #leaderState: LeaderState | null = null;
@@ -137,7 +140,7 @@ export class Partition {
     this.#isFenced = identity.isFenced ?? (() => false);
     this.#context = identity.context;
     this.#assertReady = identity.assertReady;
-    this.#leadership = leadership;
+    this.#setLeadership(leadership);
     this.disk = new ReplicaDisk(this, identity.brokerId, identity.context);
   }
 
@@ -146,7 +149,7 @@ export class Partition {
   }
 
   get isLeader(): boolean {
-    return this.#leadership.leaderId === this.#brokerId;
+    return this.#isLeader;
   }
 
   get isReplica(): boolean {
@@ -187,7 +190,7 @@ export class Partition {
       : leadership;
     const isNews = state.leaderEpoch !== before.leaderEpoch ||
       state.leaderId !== before.leaderId || log !== this.#log;
-    this.#leadership = state;
+    this.#setLeadership(state);
     // Two members of an ISR have one history, because the later one was compared when it joined.
     this.#isCompared = this.isLeader ||
       (this.#isCompared && log === this.#log &&
@@ -288,7 +291,7 @@ export class Partition {
   close(): void {
     this.#log = null;
     this.#leaderState = null;
-    this.#leadership = { ...this.#leadership, leaderId: -1, replicas: [] };
+    this.#setLeadership({ ...this.#leadership, leaderId: -1, replicas: [] });
     this.#context.tellFollowers(this, true);
     this.deleters.wake();
     this.#wakeAll();
@@ -485,8 +488,10 @@ export class Partition {
     return Math.min(log.config["min.insync.replicas"], count);
   }
 
-  get #hasFollowers(): boolean {
-    return this.#leadership.replicas.length > 1;
+  #setLeadership(leadership: Leadership): void {
+    this.#leadership = leadership;
+    this.#isLeader = leadership.leaderId === this.#brokerId;
+    this.#hasFollowers = leadership.replicas.length > 1;
   }
 
   /** Called before an append. */
@@ -627,6 +632,7 @@ export class Partition {
 
   /** Advances the high watermark as far as all replicas that count have the log. */
   #advanceHighWatermark(log: PartitionLog): void {
+    if (this.#safeEnd <= log.highWatermark) return;
     const end = this.#hasFollowers
       ? this.#leaderState?.highWatermark(
         this.#safeEnd,

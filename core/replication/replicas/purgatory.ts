@@ -31,18 +31,20 @@ export interface Watcher {
  * one that its owner has abandoned costs nothing after the next event.
  */
 export class WaitList {
-  #watchers: Watcher[] = [];
+  #watchers: Watcher[] | null = null;
   #isWakeDue = false;
 
   get size(): number {
-    return this.#watchers.length;
+    return this.#watchers?.length ?? 0;
   }
 
   add(watcher: Watcher): void {
-    this.#watchers.push(watcher);
+    if (this.#watchers === null) this.#watchers = [watcher];
+    else this.#watchers.push(watcher);
   }
 
   delete(watcher: Watcher): void {
+    if (this.#watchers === null) return;
     const index = this.#watchers.indexOf(watcher);
     if (index >= 0) this.#watchers.splice(index, 1);
   }
@@ -50,8 +52,8 @@ export class WaitList {
   /** Notifies all watchers of an event. */
   wake(): void {
     const watchers = this.#watchers;
-    if (watchers.length === 0) return;
-    this.#watchers = [];
+    if (watchers === null) return;
+    this.#watchers = null;
     for (const watcher of watchers) watcher.changed(this);
   }
 

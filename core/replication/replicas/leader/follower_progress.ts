@@ -51,6 +51,7 @@ export function newProgress(
     fetchedMs: -Infinity,
     leaderEndThen: 0,
     isRejected: false,
+    hasLeftIsr: false,
   };
 }
 

@@ -149,10 +149,12 @@ export class LeaderState {
   highWatermark(
     leaderEnd: number,
     isrMin: number,
-    rules: LeaderRules,
+    { nowMs, lagMaxMs, isLive }: LeaderRules,
   ): number | null {
     return decideHighWatermark({
-      ...rules,
+      nowMs,
+      lagMaxMs,
+      isLive,
       leaderEnd,
       isrMin,
       followers: this.#followers.values(),
