@@ -15,8 +15,9 @@ const CALLS = {
     result: "i32",
   },
   ZSTD_compressBound: { parameters: ["usize"], result: "i32" },
-  ZSTD_compress: {
-    parameters: ["buffer", "usize", "buffer", "usize", "i32"],
+  ZSTD_createCCtx: { parameters: [], result: "pointer" },
+  ZSTD_compressCCtx: {
+    parameters: ["pointer", "buffer", "usize", "buffer", "usize", "i32"],
     result: "i32",
     nonblocking: true,
   },
@@ -69,6 +70,8 @@ const THREAD_COUNT_MAX = 4;
 
 /** The most recent calls, oldest first. */
 const calls: Promise<unknown>[] = [];
+/** Contexts that no call uses. A new context costs page faults for all its tables. */
+const spareContexts: Deno.PointerObject[] = [];
 
 /**
  * Compresses to one frame. The source must not change until the promise has resolved.
@@ -85,13 +88,17 @@ export function compressZstdOnThread(
   const compress = async () => {
     const sourceBytes = BigInt(source.length);
     const target = new Uint8Array(symbols.ZSTD_compressBound(sourceBytes));
-    const sizeBytes = await symbols.ZSTD_compress(
+    const context = spareContexts.pop() ?? symbols.ZSTD_createCCtx();
+    if (context === null) return null;
+    const sizeBytes = await symbols.ZSTD_compressCCtx(
+      context,
       target,
       BigInt(target.length),
       source as Uint8Array<ArrayBuffer>,
       sourceBytes,
       level,
     );
+    spareContexts.push(context);
     return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
   };
   const earlier = calls.length < THREAD_COUNT_MAX ? undefined : calls.shift();
