@@ -24,6 +24,18 @@ export class ClusterUnreachableError extends HostError {
   }
 }
 
+/** A healthy broker that is distant or busy may need this long for a lookup. */
+const LOOKUP_MS = 1000;
+
+/**
+ * True if a lookup timed out with too little time to show that the cluster is unreachable.
+ * A call whose retry ends like this reports the failure that it was retrying.
+ */
+export function isCutShort(error: unknown): boolean {
+  return error instanceof ClusterUnreachableError &&
+    error.kind === "timedOut" && error.timeoutMs < LOOKUP_MS;
+}
+
 /** True if the same call may succeed later, or on another broker. */
 export function isRetriable(error: unknown): boolean {
   if (error instanceof KafkaError) {

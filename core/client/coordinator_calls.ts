@@ -13,7 +13,12 @@ import {
 } from "../platform/wire/kafka/messages/find_coordinator.ts";
 import type { MessageSchema } from "../platform/wire/kafka/schema.ts";
 import type { Lane } from "./broker_pool.ts";
-import { asError, errorOfCode, isNetworkFailure } from "./client_error.ts";
+import {
+  asError,
+  errorOfCode,
+  isCutShort,
+  isNetworkFailure,
+} from "./client_error.ts";
 import type { Cluster } from "./cluster.ts";
 import type { ClusterWait } from "./cluster_waits.ts";
 
@@ -186,8 +191,13 @@ async function askUntilDone<T>(
   const results = new Map<string, GroupResult<T>>();
   const inDoubt = new Set<string>();
   let open = [...new Set(groups)];
+  let failures = new Map<string, Error>();
   for (let attempt = 1; open.length > 0; attempt++) {
-    const failures = await askOnce(cluster, open, call, results);
+    try {
+      failures = await askOnce(cluster, open, call, results);
+    } catch (error) {
+      if (attempt === 1 || !isCutShort(error)) throw error;
+    }
     open = open.filter((group) => {
       const error = failures.get(group);
       if (error === undefined) return false;

@@ -3,7 +3,7 @@ import { FakeCluster } from "../testing/fakes/fake_broker.ts";
 import { serveGroups } from "../testing/fakes/fake_group.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { apiKeys } from "../platform/wire/kafka/api_keys.ts";
-import { ErrorCode } from "../platform/wire/kafka/errors.ts";
+import { ErrorCode, type KafkaError } from "../platform/wire/kafka/errors.ts";
 import { type Admin, createAdmin } from "./admin.ts";
 
 async function withAdmin(
@@ -82,6 +82,42 @@ Deno.test("an error that lasts until the deadline is reported per group", () =>
     const [[, message]] = await offsets(admin, ["a"]);
     strictEqual(String(message).startsWith("Group a: "), true, `${message}`);
   }));
+
+for (const delayMs of [500, 600, 700, 800, 900]) {
+  Deno.test(`the deadline during a lookup of ${delayMs} ms does not hide the retried error`, () =>
+    withAdmin(async (admin, fake) => {
+      fake.state.createTopic("t");
+      const group = {
+        groupId: "a",
+        topics: [],
+        errorCode: ErrorCode.NOT_COORDINATOR,
+      };
+      const partitions = [{
+        partitionIndex: 0,
+        errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      }];
+      for (const broker of fake.brokers) {
+        for (let count = 0; count < 20; count++) {
+          broker.script(apiKeys.FindCoordinator, { delayMs });
+          broker.script(apiKeys.Metadata, { delayMs });
+          broker.script(apiKeys.OffsetFetch, {
+            respond: () => ({ groups: [group] }),
+          });
+          broker.script(apiKeys.ListOffsets, {
+            respond: () => ({ topics: [{ name: "t", partitions }] }),
+          });
+        }
+      }
+      const results = [
+        ...await admin.listGroupOffsets([{ group: "a", partitions: [T0] }]),
+        ...await admin.listOffsets([{ ...T0, timestampMs: -1 }]),
+      ];
+      deepStrictEqual(
+        results.map(({ error }) => (error as KafkaError).errorName),
+        ["NOT_COORDINATOR", "NOT_LEADER_OR_FOLLOWER"],
+      );
+    }));
+}
 
 Deno.test("brokers that support only one group per request get a request for each", () =>
   withAdmin(async (admin, fake) => {

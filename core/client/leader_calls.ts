@@ -7,6 +7,7 @@ import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import {
   asError,
   errorOfCode,
+  isCutShort,
   isNetworkFailure,
   isRetriable,
   isTransient,
@@ -84,17 +85,33 @@ async function askUntilDone<P extends TopicPartition, T>(
     });
     if (open.length === 0) break;
     wait.text = failures.get(partitionKey(open[0]))!.message;
-    if (!await cluster.pause(attempt, call.deadlineMs)) {
+    const canRetry = await cluster.pause(attempt, call.deadlineMs) &&
+      await refreshInTime(cluster, open, call.deadlineMs);
+    if (!canRetry) {
       for (const partition of open) {
         const error = failures.get(partitionKey(partition))!;
         results.set(partitionKey(partition), failed(partition, error));
       }
       break;
     }
-    const topics = [...new Set(open.map((partition) => partition.topic))];
-    await cluster.fetchMetadata(topics, { deadlineMs: call.deadlineMs });
   }
   return partitions.map((partition) => results.get(partitionKey(partition))!);
+}
+
+/** Looks up the leaders again. @returns False if the deadline was too near for that. */
+async function refreshInTime(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  deadlineMs: number,
+): Promise<boolean> {
+  const topics = [...new Set(partitions.map(({ topic }) => topic))];
+  try {
+    await cluster.fetchMetadata(topics, { deadlineMs });
+    return true;
+  } catch (error) {
+    if (isCutShort(error)) return false;
+    throw error;
+  }
 }
 
 /** One round over all leaders at once; failures by partition. */
