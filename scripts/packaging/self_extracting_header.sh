@@ -18,7 +18,7 @@ else
 fi
 home=$cache/@ID@
 for kq_folder in "$cache" "$home"; do
-  make_folder "$kq_folder" || fail "cannot make the cache $cache; name a writable one in KQ_CACHE"
+  make_folder "$kq_folder" || fail "cannot create the cache $cache; name a writable one in KQ_CACHE"
   is_trusted "$kq_folder" || fail "the cache $kq_folder belongs to another user; name your own in KQ_CACHE"
 done
 [ ! -L "$home" ] || fail "the cache $home is a link, which another user may have created; name your own cache in KQ_CACHE"
@@ -27,8 +27,13 @@ if ! is_complete "$home"; then
   work=$(mktemp -d "$home/unpack.XXXXXX" 2>/dev/null) || fail "cannot write to the cache $cache; name a writable one in KQ_CACHE"
   trap 'rm -rf "$work"' EXIT
   trap 'exit 1' HUP INT TERM
-  tail -n +@LINES@ "$0" | { gzip -dc || : >"$work/failed"; } | tar -xmof - -C "$work" && [ ! -e "$work/failed" ] && is_complete "$work" ||
-    fail "cannot unpack into $cache: the disk is full, or $0 is corrupt"
+  payload() { tail -n +@LINES@ "$0"; }
+  unpack() { payload | { gzip -dc || : >"$work/failed"; } | tar -xmof - -C "$work"; }
+  if ! errors=$(unpack 2>&1) || [ -e "$work/failed" ] || ! is_complete "$work"; then
+    command -v gzip >/dev/null && command -v tar >/dev/null || fail "the first run needs gzip and tar in the PATH"
+    { payload | gzip -t; } 2>/dev/null || fail "$0 is incomplete or corrupt; copy it again"
+    fail "cannot unpack into $cache ($(echo "$errors" | head -n 1)); free some space, or name another folder in KQ_CACHE"
+  fi
   # Each file is on the disk before it gets its name, so neither a power cut nor another first start finds half of it.
   # If another start has finished meanwhile, its files stay: a process whose executable was replaced cannot start itself.
   sync "$work"/* && { is_complete "$home" || mv -f "$work"/* "$home"; } && is_complete "$home" || fail "cannot unpack into $home; remove that folder"

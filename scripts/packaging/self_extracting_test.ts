@@ -69,7 +69,7 @@ Deno.test("a self-extracting file reports the cache directory that it cannot cre
     strictEqual(code, 1);
     strictEqual(
       stderr.trim().split("\n").at(-1),
-      `kq: cannot make the cache ${directory}/cache; name a writable one in KQ_CACHE`,
+      `kq: cannot create the cache ${directory}/cache; name a writable one in KQ_CACHE`,
     );
   } finally {
     await Deno.remove(directory, { recursive: true });
@@ -137,7 +137,7 @@ Deno.test("a truncated self-extracting file fails", () =>
     );
     const { code, stderr } = await run(directory, []);
     strictEqual(code, 1);
-    match(stderr, /is corrupt/);
+    match(stderr, /^kq: .* is incomplete or corrupt; copy it again\s*$/);
   }));
 
 Deno.test("a self-extracting file does not follow a link in its cache", () =>
