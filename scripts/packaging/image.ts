@@ -28,7 +28,7 @@ import {
 
 const MEDIA = "application/vnd.oci.image";
 const USER = 1000;
-const BASE = [
+export const BASE: readonly string[] = [
   ...["libc6", "libgcc-s1", "libzstd1", "tini"],
   // For health checks and start commands.
   ...["bash", "libtinfo6", "busybox", "netcat-openbsd", "libbsd0", "libmd0"],
