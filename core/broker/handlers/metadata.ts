@@ -190,11 +190,7 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
  * for one on a broker without a name.
  */
 function isReady(topic: TopicImage): boolean {
-  return topic.partitions.some(hasHadLeader);
-}
-
-function hasHadLeader({ partitionEpoch }: PartitionImage): boolean {
-  return partitionEpoch !== -1;
+  return topic.partitions.some(({ partitionEpoch }) => partitionEpoch !== -1);
 }
 
 function missing(
@@ -229,7 +225,8 @@ function describe(topic: TopicImage, view: View): TopicResponse {
     name: topic.name,
     topicId: topic.topicId,
     isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.filter(hasHadLeader).map((partition) =>
+    // Also those that await their first leader, because producers hash keys by the count.
+    partitions: topic.partitions.map((partition) =>
       describePartition(topic.name, partition, view)
     ),
     ...operations(topic.name, view),

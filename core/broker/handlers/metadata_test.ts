@@ -215,9 +215,8 @@ Deno.test("Metadata returns broker addresses for the client's listener", async (
   });
 });
 
-Deno.test("Metadata shows a new topic with its leaders, not before", async () => {
-  await withBroker(async ({ broker }) => {
-    const context = {
+function contextOf(broker: TestBroker["broker"]): RequestContext {
+    return {
       broker,
       connection: { listenerName: "PLAINTEXT" },
       isFromBroker: false,
@@ -228,6 +227,11 @@ Deno.test("Metadata shows a new topic with its leaders, not before", async () =>
       apiKey: metadata.key,
       apiVersion: 9,
     } as unknown as RequestContext;
+}
+
+Deno.test("Metadata shows a new topic with its leaders, not before", async () => {
+  await withBroker(async ({ broker }) => {
+    const context = contextOf(broker);
     const seen = new Set<string>();
     // The request is sent as soon as the broker knows of the topic, which has no leader
     // yet.
@@ -256,3 +260,15 @@ Deno.test("Metadata shows a new topic with its leaders, not before", async () =>
     ]);
   });
 });
+
+Deno.test("Metadata never shows only some partitions of a new topic", () =>
+  withBroker(async ({ broker }) => {
+    const counts = new Set<number>();
+    broker.cluster.onChange(() => {
+      const { topics } = metadata.handle({ topics: null }, contextOf(broker)) as MetadataResponse;
+      for (const { partitions } of topics) counts.add(partitions.length);
+    });
+    // The controller elects their leaders in several writes.
+    await broker.cluster.createTopic({ name: "t", partitionCount: 170, replicationFactor: 1 });
+    deepStrictEqual([...counts], [170]);
+  }));
