@@ -216,17 +216,17 @@ Deno.test("Metadata returns broker addresses for the client's listener", async (
 });
 
 function contextOf(broker: TestBroker["broker"]): RequestContext {
-    return {
-      broker,
-      connection: { listenerName: "PLAINTEXT" },
-      isFromBroker: false,
-      authorizer: new Authorizer(broker, {
-        principal: "User:a",
-        peerHost: "b1",
-      }),
-      apiKey: metadata.key,
-      apiVersion: 9,
-    } as unknown as RequestContext;
+  return {
+    broker,
+    connection: { listenerName: "PLAINTEXT" },
+    isFromBroker: false,
+    authorizer: new Authorizer(broker, {
+      principal: "User:a",
+      peerHost: "b1",
+    }),
+    apiKey: metadata.key,
+    apiVersion: 9,
+  } as unknown as RequestContext;
 }
 
 Deno.test("Metadata shows a new topic with its leaders, not before", async () => {
@@ -265,10 +265,17 @@ Deno.test("Metadata never shows only some partitions of a new topic", () =>
   withBroker(async ({ broker }) => {
     const counts = new Set<number>();
     broker.cluster.onChange(() => {
-      const { topics } = metadata.handle({ topics: null }, contextOf(broker)) as MetadataResponse;
+      const { topics } = metadata.handle(
+        { topics: null },
+        contextOf(broker),
+      ) as MetadataResponse;
       for (const { partitions } of topics) counts.add(partitions.length);
     });
     // The controller elects their leaders in several writes.
-    await broker.cluster.createTopic({ name: "t", partitionCount: 170, replicationFactor: 1 });
+    await broker.cluster.createTopic({
+      name: "t",
+      partitionCount: 170,
+      replicationFactor: 1,
+    });
     deepStrictEqual([...counts], [170]);
   }));
