@@ -5,7 +5,11 @@
 
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
 import type { DescribedPartition } from "../../client/admin/types.ts";
-import { isUnsupported } from "../../client/client_error.ts";
+import {
+  ClusterUnreachableError,
+  isNetworkFailure,
+  isUnsupported,
+} from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 export type Trouble =
@@ -23,7 +27,7 @@ export type Trouble =
 
 /** Facts that a partition's description does not include. */
 export interface ReplicaFacts {
-  /** -1 if there is none. */
+  /** -1 if there is none, or it cannot be reached. */
   readonly controllerId: number;
   readonly liveBrokers: ReadonlySet<number>;
   /** `min.insync.replicas` by topic; omitted if the broker does not report it. */
@@ -41,16 +45,26 @@ export async function replicaFacts(
   const [minInSync, moves] = await Promise.all([
     minInSyncOf(admin, topics),
     // Only the controller knows about reassignments; without one, none makes progress.
-    controllerId < 0 ? [] : ifAvailable(admin.listPartitionReassignments()),
+    controllerId < 0
+      ? []
+      : ifAvailable(admin.listPartitionReassignments()).catch((error) => {
+        // Without a quorum, the brokers keep naming a controller that has stopped.
+        const isDown = isNetworkFailure(error) &&
+          !(error instanceof ClusterUnreachableError);
+        if (isDown) return null;
+        throw error;
+      }),
   ]);
   return {
-    controllerId,
+    controllerId: moves === null ? -1 : controllerId,
     liveBrokers: new Set(nodes.map(({ id }) => id)),
     minInSync,
-    adding: new Map(moves.map(({ topic, partition, addingReplicas }) => [
-      `${topic}:${partition}`,
-      addingReplicas.length,
-    ])),
+    adding: new Map(
+      moves?.map(({ topic, partition, addingReplicas }) => [
+        `${topic}:${partition}`,
+        addingReplicas.length,
+      ]),
+    ),
   };
 }
 
