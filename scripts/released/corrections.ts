@@ -1,5 +1,6 @@
 // Released behavior that later versions changed on purpose: the only exceptions that
-// released_test.ts allows, each with its reason.
+// released_test.ts and programs_test.ts allow. Only a wrong value, lost data, or a protection
+// that the user asked for and did not get may be corrected.
 
 /** Reasons by subject and fact, as the test reports a missing fact. */
 export const corrections: { readonly [loss: string]: string } = {
@@ -40,4 +41,90 @@ function causedBy(
   losses: readonly string[],
 ): { readonly [loss: string]: string } {
   return Object.fromEntries(losses.map((loss) => [loss, reason]));
+}
+
+interface WrongResult {
+  /** The recorded releases that gave the wrong result. The others are still compared. */
+  readonly releases: readonly string[];
+  readonly wrongResult: string;
+  /** The calls in programs/ that show it, if there are any. */
+  readonly calls?: RegExp;
+}
+
+const wrongResults: readonly WrongResult[] = [
+  {
+    releases: ["v0.9.9"],
+    wrongResult: "consume committed although enable.auto.commit was false",
+    calls: /manual\.properties/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult: "a rejected purge printed the offsets that it did not purge",
+    calls: /^kq topic purge prices/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult: "consumed bytes became a list of numbers when used as text",
+    calls: /\^bytes as text/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult: "serdes.json() changed the digits of long integers",
+    calls: /\^long integer/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult: "ROUND(x * 10) / 10 dropped the fraction",
+    calls: /as tenths/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "a job with group.id in its client file got the same records at every run, or none with --share",
+    calls: /(cron|steps|queue)\.properties|export cron/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "a pattern skipped a user's own topics if their names began with two underscores",
+    calls: /-r '__scratch-/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "a user who may not read the audit topic got no backup",
+    calls: /--to without-audit/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "a complete failover was reported as failed",
+    calls: /^kq mirror (check|promote)/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "consumed bytes were not equal to the bytes sent",
+    calls: /\^equal bytes/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "valid subscriptions, long decimals and projects were rejected",
+    calls: /\^subscribe|\^long decimal|describe app\/app\.ts/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "ROUND and TRUNC printed integers as 20.0 or 1.7E9",
+    calls: /round\(sum|cast\(round|from_unixtime\(round/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "a windowed table dropped windows that its topic still had",
+    calls: /select ago from daily/,
+  },
+];
+
+/** Whether the result that a release gave for this call is known to be wrong. */
+export function isCorrected(release: string, call: string): boolean {
+  return wrongResults.some(({ releases, calls }) =>
+    releases.includes(release) && calls?.test(call)
+  );
 }

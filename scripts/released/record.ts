@@ -1,28 +1,33 @@
 // Records this tree's public surface, so that released_test.ts can check later versions
 // against it. testdata/released/NAME/ gets the facts; the data that this tree's servers
 // leave on disk when stopped, and when killed with a transaction open; and the data of
-// each scenario in scenarios/.
+// each scenario in scenarios/; its examples; and the values that each program in programs/ gets.
 //
-// usage: scripts/deno run -A scripts/released/record.ts NAME
+// usage: scripts/deno run -A scripts/released/record.ts NAME [CHECKOUT [PROGRAM…]]
+//
+// With the checkout of an earlier release, it records only programs. Use that after adding one.
 
+import { rmSync } from "node:fs";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { pack } from "./archive.ts";
 import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
+import { programs } from "./programs.ts";
 import { scenarios } from "./scenarios/mod.ts";
 import { recordScenario, verifyScenario } from "./scenarios/scenario.ts";
 import { startBroker } from "./servers.ts";
+import { THIS_TREE } from "./source_tree.ts";
 
-const [name] = Deno.args;
+const [name, checkout, ...selected] = Deno.args;
 if (name === undefined) {
-  console.error("usage: record.ts NAME");
+  console.error("usage: record.ts NAME [CHECKOUT [PROGRAM…]]");
   Deno.exit(2);
 }
 const target = new URL(`../../testdata/released/${name}`, import.meta.url)
   .pathname;
 const work = await Deno.makeTempDir({ prefix: "kq-released-" });
-await Deno.mkdir(target, { recursive: true });
+await Deno.mkdir(`${target}/programs`, { recursive: true });
 
 function keep(archive: string, folder: string): Promise<void> {
   return pack(folder, `${target}/${archive}.tar.gz`);
@@ -32,7 +37,7 @@ function keep(archive: string, folder: string): Promise<void> {
 async function twice(run: (work: string) => Promise<Offers>): Promise<Offers> {
   const first = await run(`${work}/first`);
   const second = await run(`${work}/second`);
-  await Deno.remove(`${work}/second`, { recursive: true });
+  rmSync(`${work}/second`, { recursive: true, force: true });
   return Object.fromEntries(
     Object.entries(first).map(([subject, facts]) => [
       subject,
@@ -52,38 +57,51 @@ async function writeOffers(file: string, offers: Offers): Promise<void> {
   );
 }
 
-const sessions = await twice(offersOfSessions);
-await keep("stopped", `${work}/first/broker`);
-await keep("coordinator", `${work}/first/coordinator`);
+async function recordInterfacesAndData(): Promise<void> {
+  const sessions = await twice(offersOfSessions);
+  await keep("stopped", `${work}/first/broker`);
+  await keep("coordinator", `${work}/first/coordinator`);
 
-const broker = await startBroker(`${work}/first/broker`);
-const env = { KQ_BOOTSTRAP_SERVER: broker.address };
-runCommand(["produce", "payments", "--transactional-id", "open"], {
-  env,
-  stdin: "never committed\n",
-  stdinStaysOpen: true,
-});
-const last = ["consume", "payments", "-s", "-1", "--until-end"];
-while (!/never/.test((await runCommand(last, { env })).stdout));
-await keep("killed", `${work}/first/broker`);
-await Deno.remove(`${work}/first`, { recursive: true });
-
-const offers = {
-  ...await offersOfTables(),
-  ...await offersOfLibrary(),
-  ...sessions,
-  ...await twice((folder) => offersOfData(target, folder)),
-};
-await writeOffers("offers", offers);
-
-for (const scenario of scenarios) {
+  const broker = await startBroker(`${work}/first/broker`);
+  const env = { KQ_BOOTSTRAP_SERVER: broker.address };
+  runCommand(["produce", "payments", "--transactional-id", "open"], {
+    env,
+    stdin: "never committed\n",
+    stdinStaysOpen: true,
+  });
+  const last = ["consume", "payments", "-s", "-1", "--until-end"];
+  while (!/never/.test((await runCommand(last, { env })).stdout));
+  await keep("killed", `${work}/first/broker`);
   await Deno.remove(`${work}/first`, { recursive: true });
-  await recordScenario(scenario, target, `${work}/${scenario.name}`);
-  await writeOffers(
-    scenario.name,
-    await twice((folder) => verifyScenario(scenario, target, folder)),
-  );
+
+  const offers = {
+    ...await offersOfTables(),
+    ...await offersOfLibrary(),
+    ...sessions,
+    ...await twice((folder) => offersOfData(target, folder)),
+  };
+  await writeOffers("offers", offers);
+
+  for (const scenario of scenarios) {
+    await Deno.remove(`${work}/first`, { recursive: true });
+    await recordScenario(scenario, target, `${work}/${scenario.name}`);
+    await writeOffers(
+      scenario.name,
+      await twice((folder) => verifyScenario(scenario, target, folder)),
+    );
+  }
 }
+
+async function recordPrograms(root: string): Promise<void> {
+  await keep("examples", `${root}examples`);
+  for (const { name, run } of programs) {
+    if (selected.length > 0 && !selected.includes(name)) continue;
+    await writeOffers(`programs/${name}`, await twice(() => run(root, target)));
+  }
+}
+
+if (checkout === undefined) await recordInterfacesAndData();
+await recordPrograms(`${Deno.realPathSync(checkout ?? THIS_TREE)}/`);
 await Deno.remove(work, { recursive: true });
 // A producer with an open transaction would keep the process alive.
 Deno.exit(0);

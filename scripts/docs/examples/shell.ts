@@ -3,19 +3,17 @@
 
 import { equal } from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { commands } from "../../../commands/mod.ts";
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
-import { denoHost } from "../../../core/platform/host/deno_host.ts";
 import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
-import { run } from "../../../core/tools/cli/run.ts";
 import {
   DEADLINE_MS,
   overrides,
   type Service,
   startBroker,
 } from "../../released/servers.ts";
+import { runFromTree } from "../../released/source_tree.ts";
 import { ROOT } from "../manual.ts";
 
 /** What a server has logged when the next example may run. */
@@ -57,6 +55,9 @@ export class Shell implements AsyncDisposable {
   readonly before = new Map<string, (string | (() => unknown))[]>();
   /** Further parts of the output that differ from run to run. */
   readonly masks: RegExp[] = [];
+  /** Further environment variables. */
+  readonly env: Record<string, string> = {};
+  readonly #root: string;
   readonly #state = `${this.work}/.shell`;
   readonly #previousFolder = Deno.cwd();
   readonly #listener = Deno.listen({
@@ -66,7 +67,9 @@ export class Shell implements AsyncDisposable {
   readonly #serving = this.#serve();
   #exitCode = 0;
 
-  constructor() {
+  /** @param root The source tree that serves the `kq` commands. */
+  constructor(root: string = ROOT) {
+    this.#root = root;
     this.write(".shell/variables", "");
     Deno.chdir(this.work);
   }
@@ -131,14 +134,18 @@ export class Shell implements AsyncDisposable {
         AWS_EC2_METADATA_DISABLED: "true",
         EXAMPLE_STATE: this.#state,
         EXAMPLE_PORT: String(this.#listener.addr.port),
+        ...this.env,
       },
       stdin: "null",
     }).output();
     this.#exitCode = code;
-    let output = Deno.readTextFileSync(`${this.#state}/screen`).replaceAll(
-      this.work,
-      "",
-    );
+    const screen = Deno.readTextFileSync(`${this.#state}/screen`);
+    return { exitCode: code, output: this.delocalize(screen) };
+  }
+
+  /** Replaces the test's addresses and paths with the manual's. */
+  delocalize(text: string): string {
+    let output = text.replaceAll(this.work, "");
     for (const [name, address] of this.addresses) {
       // The padding keeps the columns of a table aligned.
       output = output.replaceAll(
@@ -146,7 +153,7 @@ export class Shell implements AsyncDisposable {
         `${name.padEnd(address.length)}  `,
       ).replaceAll(address, name);
     }
-    return { exitCode: code, output };
+    return output;
   }
 
   async #serve(): Promise<void> {
@@ -191,7 +198,7 @@ export class Shell implements AsyncDisposable {
   async #runKq(argv: string[], process: FakeProcess): Promise<number> {
     argv.push(...byStart(this.extraFlags, `kq ${argv.join(" ")}`));
     let hasExited = false;
-    const running = run(argv, { host: denoHost(), process, table: commands })
+    const running = runFromTree(this.#root, argv, process)
       .finally(() => hasExited = true);
     const stop = (): Promise<number> => {
       process.signal("SIGTERM");

@@ -1,0 +1,102 @@
+// Runs users' programs, and returns the values that they get: exit codes and standard output.
+//
+// Each file in programs/ is one bash session with a command per line, which may use the functions
+// of programs/files/functions.sh. Each `localhost:PORT` stands for a free port. Of a line that ends
+// with `# varies`, only the exit code and the JSON field names count. A recorded line must not change.
+
+import { ok } from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
+import { Shell } from "../docs/examples/shell.ts";
+import type { Offers } from "./offers.ts";
+import { fieldsOf, valuesOf } from "./outcomes.ts";
+import { freeAddress } from "./servers.ts";
+import { BROKER_FLAGS } from "./session.ts";
+
+const FOLDER = `${import.meta.dirname}/programs`;
+
+/** Longer output is recorded as a hash. */
+const OUTPUT_MAX_BYTES = 6000;
+
+/** A report may gain JSON fields. Records and query results must keep their bytes. */
+const PRINTS_JSON_REPORT = /^kq (?!consume|sql).* -o json( # .*)?$/;
+
+export interface Program {
+  readonly name: string;
+  /** Whether it uses a release's own files, and so runs once for each release. */
+  readonly usesRelease: boolean;
+  /**
+   * @param root The source tree of the kq to use.
+   * @param release A folder in testdata/released/.
+   */
+  run(root: string, release: string): Promise<Offers>;
+}
+
+export const programs: readonly Program[] = readdirSync(FOLDER)
+  .filter((file) => file.endsWith(".sh")).sort().map(shellProgram);
+
+function shellProgram(file: string): Program {
+  const text = Deno.readTextFileSync(`${FOLDER}/${file}`);
+  return {
+    name: file.replace(/\.sh$/, ""),
+    usesRelease: text.includes("$RELEASE"),
+    run: (root, release) => runLines(text, root, release),
+  };
+}
+
+async function runLines(
+  text: string,
+  root: string,
+  release: string,
+): Promise<Offers> {
+  await using shell = new Shell(root);
+  cpSync(`${FOLDER}/files`, shell.work, { recursive: true });
+  const names = ["localhost:9092", ...text.match(/localhost:\d{4}/g) ?? []];
+  for (const name of new Set(names)) shell.addresses.set(name, freeAddress());
+  Object.assign(shell.env, {
+    ROOT: root,
+    RELEASE: release,
+    DENO: Deno.execPath(),
+    DENO_DIR: Deno.env.get("DENO_DIR") ?? "",
+    BROKER_FLAGS: BROKER_FLAGS.join(" "),
+    KQ_BOOTSTRAP_SERVER: shell.addresses.get("localhost:9092"),
+    TZ: "UTC",
+  });
+  const offers: { [line: string]: string[] } = {};
+  for (const line of text.match(/^[^#\n].*/gm)!) {
+    ok(!(line in offers), `add a comment to tell this line apart: ${line}`);
+    const { exitCode, output: stderr } = await shell.execute(
+      `. ./functions.sh; { ${line}\n} >.stdout`,
+    );
+    // Latin-1 keeps every byte.
+    const stdout = shell.delocalize(
+      readFileSync(`${shell.work}/.stdout`, "latin1"),
+    );
+    if (Deno.env.has("KQ_TRACE")) {
+      const start = stdout.slice(0, OUTPUT_MAX_BYTES);
+      console.log(`$ ${line}\n${start}${stderr}[exit code ${exitCode}]`);
+    }
+    offers[line] = [`exit code ${exitCode}`, ...factsOf(line, stdout)];
+  }
+  return offers;
+}
+
+function factsOf(line: string, stdout: string): string[] {
+  const varies = line.endsWith("# varies");
+  if (PRINTS_JSON_REPORT.test(line) && stdout !== "") {
+    const json: unknown = JSON.parse(stdout);
+    if (varies) return [...new Set(fieldsOf(json))];
+    const count = Array.isArray(json) ? [`${json.length} items`] : [];
+    return [...count, ...valuesOf(json)];
+  }
+  if (varies) return [];
+  if (stdout.length > OUTPUT_MAX_BYTES) {
+    const hash = createHash("sha256").update(stdout, "latin1").digest("hex");
+    return [`${stdout.length} bytes with the SHA-256 ${hash}`];
+  }
+  const lines = stdout.match(/[^\n]*\n|[^\n]+/g) ?? [];
+  return [
+    `${lines.length} lines`,
+    ...lines.map((text, index) => `${index + 1}: ${text}`),
+  ];
+}

@@ -1,0 +1,46 @@
+// Programs that were written for a release get the same values from this tree.
+// record.ts records the values, and corrections.ts lists the exceptions.
+// KQ_TRACE=1 prints each command with its output.
+
+import { ok } from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
+import { isCorrected } from "./corrections.ts";
+import type { Offers } from "./offers.ts";
+import { programs } from "./programs.ts";
+import { THIS_TREE } from "./source_tree.ts";
+
+const RELEASES = `${THIS_TREE}testdata/released/`;
+
+/** The first few facts that only `facts` has. */
+function onlyIn(facts: readonly string[], other: readonly string[]): string[] {
+  return facts.filter((fact) => !other.includes(fact)).slice(0, 5)
+    .map((fact) => JSON.stringify(fact));
+}
+
+function breaksOf(release: string, recorded: Offers, now: Offers): string[] {
+  return Object.entries(recorded).flatMap(([call, facts]) => {
+    const current = now[call] ?? ["the program no longer has this call"];
+    const lost = onlyIn(facts, current);
+    return lost.length === 0 || isCorrected(release, call)
+      ? []
+      : [`${call}\n  ${release}: ${lost}\n  now: ${onlyIn(current, facts)}`];
+  });
+}
+
+for (const { name, usesRelease, run } of programs) {
+  Deno.test(`released programs keep their results: ${name}`, async () => {
+    const breaks: string[] = [];
+    let now: Offers | null = null;
+    for (const release of readdirSync(RELEASES)) {
+      const file = `${RELEASES}${release}/programs/${name}.json`;
+      if (!existsSync(file)) continue;
+      if (now === null || usesRelease) {
+        now = await run(THIS_TREE, RELEASES + release);
+      }
+      const recorded: Offers = JSON.parse(await Deno.readTextFile(file));
+      breaks.push(...breaksOf(release, recorded, now));
+    }
+    ok(now !== null, "no release has recorded this program: see record.ts");
+    ok(breaks.length === 0, `results changed:\n${breaks.join("\n")}`);
+  });
+}
