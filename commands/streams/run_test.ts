@@ -1,14 +1,16 @@
 // A stream application run by `kq streams run` on a broker, and killed while it is
 // processing.
 
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { createAdmin, createConsumer, createProducer } from "../../library.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";
 
-const EXAMPLE = new URL("../../examples/exactly_once_copy.ts", import.meta.url)
-  .pathname;
+const EXAMPLE = fileURLToPath(
+  new URL("../../examples/exactly_once_copy.ts", import.meta.url),
+);
 const ORDERS = 2000;
 
 Deno.test("the example that copies exactly once does so under kill -9", async () => {

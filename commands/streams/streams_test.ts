@@ -1,13 +1,15 @@
 // An application's lifecycle through the commands: run with hooks and metrics, inspect,
 // reset.
 
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { RunningKq } from "../../core/testing/running_kq.ts";
 import { createAdmin, createProducer } from "../../library.ts";
 
-const EXAMPLE =
-  new URL("../../examples/word_count.ts", import.meta.url).pathname;
+const EXAMPLE = fileURLToPath(
+  new URL("../../examples/word_count.ts", import.meta.url),
+);
 
 Deno.test("an application is run, measured, inspected and reset", async () => {
   const folder = Deno.makeTempDirSync();

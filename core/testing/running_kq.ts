@@ -1,9 +1,10 @@
 // Runs `kq` in its own process until it is stopped, for tests of commands that start
 // other processes.
 
+import { fileURLToPath } from "node:url";
 import { ok } from "node:assert/strict";
 
-const MAIN = new URL("../../main.ts", import.meta.url).pathname;
+const MAIN = fileURLToPath(new URL("../../main.ts", import.meta.url));
 const RUN = ["run", "--quiet", "--no-prompt", "--cached-only", "-A", MAIN];
 
 /** Longer than startup takes on any machine. */

@@ -1,8 +1,9 @@
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { dirname } from "node:path/posix";
 
-const ROOT = new URL("../../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const long = Deno.readTextFileSync(`${ROOT}scripts/checks/long_tests.txt`)
   .trimEnd().split("\n").filter((line) => !line.startsWith("#"));
 

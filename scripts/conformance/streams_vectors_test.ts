@@ -1,5 +1,6 @@
 // kq's topologies against the output of Kafka Streams 3.9.1 for the same random programs.
 
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { checkVector, KEPT_WINDOWS } from "./streams/streams_vector.ts";
 import { readVectors } from "./streams_vectors.ts";
@@ -10,7 +11,7 @@ const FILE = new URL(
 );
 
 Deno.test("topologies write the same bytes as those of Kafka Streams", () => {
-  const vectors = readVectors(FILE.pathname);
+  const vectors = readVectors(fileURLToPath(FILE));
   ok(vectors.length >= 2000);
   const differences = vectors.map(checkVector).filter((text) => text !== null);
   const others = differences.filter((text) => text !== KEPT_WINDOWS);

@@ -1,6 +1,7 @@
 // The library API reference: `deno doc` finds the exports and their doc comments, and
 // signatures are taken from the source.
 
+import { fileURLToPath } from "node:url";
 import { run } from "../packaging/bundle.ts";
 import { code, escapeText, page, table } from "./markdown.ts";
 
@@ -89,7 +90,7 @@ export async function libraryPage(
   const files = [...Object.values(entries), ...Object.values(CLIENT_FILES)];
   const { nodes } = JSON.parse(
     await run(Deno.execPath(), ["doc", "--quiet", "--json", ...files], {
-      cwd: ROOT.pathname,
+      cwd: fileURLToPath(ROOT),
     }),
   );
   const symbolsOf = (file: string): ExportedSymbol[] =>

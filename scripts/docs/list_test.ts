@@ -1,7 +1,8 @@
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { describeScript, filesOf } from "./list.ts";
 
-const ROOT = new URL("../..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 Deno.test("describeScript() reads a script's own header", () => {
   const shell = "#!/bin/sh\n# Makes a thing: one file.\n#\n" +

@@ -1,8 +1,9 @@
 // The pages of the manual, for the tests that check them.
 
+import { fileURLToPath } from "node:url";
 import { filesOf } from "./list.ts";
 
-export const ROOT: string = new URL("../..", import.meta.url).pathname;
+export const ROOT: string = fileURLToPath(new URL("../..", import.meta.url));
 
 /** The generated pages, whose examples do not run. */
 export const GENERATED: readonly string[] = [

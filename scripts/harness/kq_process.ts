@@ -1,8 +1,9 @@
 // Runs kq and other scripts of the project.
 
+import { fileURLToPath } from "node:url";
 import { ManagedProcess, type OutputFiles } from "./process.ts";
 
-const ROOT = new URL("../../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const RUN = [
   "run",
   "--quiet",

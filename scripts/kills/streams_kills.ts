@@ -12,6 +12,7 @@
 //
 // short: scripts/deno run -A scripts/kills/streams_kills.ts --seed 1 --seconds 60
 
+import { fileURLToPath } from "node:url";
 import { SimRandom } from "../../core/testing/sim/random.ts";
 import { pause } from "../../core/testing/wait_until.ts";
 import { createAdmin } from "../../library.ts";
@@ -32,8 +33,9 @@ const flags = numberFlags(Deno.args.slice(isNamed ? 1 : 0), {
   "broker-kills": 0,
 });
 const GROUP = "EosTest";
-const APPLICATION =
-  new URL(`streams/${judge.application}`, import.meta.url).pathname;
+const APPLICATION = fileURLToPath(
+  new URL(`streams/${judge.application}`, import.meta.url),
+);
 /** Time for the last transactions, and for replicas that are still warming up. */
 const SETTLE_MS = 120_000;
 

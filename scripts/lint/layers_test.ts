@@ -1,7 +1,8 @@
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, match, strictEqual } from "node:assert/strict";
 import { formatMap, layerOf, whyNotImport } from "./layers.ts";
 
-const ROOT = new URL("../..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 Deno.test("layerOf() finds the group, or its folder", () => {
   strictEqual(

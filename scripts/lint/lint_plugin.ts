@@ -9,11 +9,12 @@
 //
 // Tests, benchmarks, core/testing and scripts are exempt from `world` and `cost`.
 
+import { fileURLToPath } from "node:url";
 import { isTest, whyNotImport } from "./layers.ts";
 import { importsUnder, ringThrough } from "./rings.ts";
 import { whyNotName } from "./vocabulary.ts";
 
-const ROOT = new URL("../..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 interface Ban {
   /** What to use instead, or why not. */

@@ -1,9 +1,10 @@
+import { fileURLToPath } from "node:url";
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import plugin from "./lint_plugin.ts";
 
 /** The messages for a file at a path from the project's root. */
 function lint(path: string, source: string): string[] {
-  const filename = new URL(`../../${path}`, import.meta.url).pathname;
+  const filename = fileURLToPath(new URL(`../../${path}`, import.meta.url));
   return Deno.lint.runPlugin(plugin, filename, source)
     .map(({ id, message }) => `${id}: ${message}`);
 }

@@ -1,6 +1,7 @@
 // Builds the library's type declarations from those of all its modules. `deno transpile`
 // writes one beside each module, including comments and paths of this machine.
 
+import { fileURLToPath } from "node:url";
 import { dirname, join, relative } from "node:path/posix";
 
 /** Matches a declaration's reference to another module. */
@@ -23,7 +24,7 @@ function portable(
   const rewrite = (code: string) =>
     code.replace(IMPORT, (whole, before, specifier, after) => {
       const target = specifier.startsWith("file:")
-        ? relative(root, new URL(specifier).pathname)
+        ? relative(root, fileURLToPath(new URL(specifier)))
         : specifier.startsWith(".")
         ? join(dirname(path), specifier)
         : null;

@@ -1,6 +1,7 @@
 // Each kq doctor check on real brokers: silent while they are healthy, then with a
 // problem injected.
 
+import { fileURLToPath } from "node:url";
 import {
   deepStrictEqual,
   doesNotMatch,
@@ -43,7 +44,7 @@ type Found = (
 ) => Promise<string>;
 type Breakage = (scene: DoctorScene, found: Found) => Promise<void>;
 
-const KQ = new URL("../../../scripts/kq", import.meta.url).pathname;
+const KQ = fileURLToPath(new URL("../../../scripts/kq", import.meta.url));
 const ACL_SETTINGS = [
   "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
   "super.users=User:ANONYMOUS",

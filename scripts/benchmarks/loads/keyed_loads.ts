@@ -1,10 +1,11 @@
 // The loads of the keyed benchmark, and their driver in programs/keyed.
 
+import { fileURLToPath } from "node:url";
 import { findGo } from "../../harness/go.ts";
 import { timed } from "../../harness/probe.ts";
 import type { NodeSetup, NodesTarget } from "./warm_servers.ts";
 
-const SOURCES = new URL("../programs/keyed/", import.meta.url).pathname;
+const SOURCES = fileURLToPath(new URL("../programs/keyed/", import.meta.url));
 
 /** The rate at which producers send as fast as they can. */
 export const SATURATED = 0;

@@ -1,11 +1,12 @@
 // Builds and runs the load generator in programs/load, and encodes the batches that it sends.
 
+import { fileURLToPath } from "node:url";
 import { encodeUtf8 } from "../../../core/platform/base/bytes.ts";
 import type { CompressionName } from "../../../core/platform/compress/codecs.ts";
 import { encodeBatch } from "../../../core/platform/record/record_batch.ts";
 import { timed } from "../../harness/probe.ts";
 
-const SOURCES = new URL("../programs/load/", import.meta.url).pathname;
+const SOURCES = fileURLToPath(new URL("../programs/load/", import.meta.url));
 const STATES = ["created", "paid", "shipped", "returned"];
 const REGIONS = ["europe", "america", "asia"];
 const CHANNELS = ["mobile", "desktop", "partner"];

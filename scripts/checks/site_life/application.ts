@@ -1,10 +1,11 @@
 // A team's application, which uses librdkafka and knows only its password and the CA.
 
+import { fileURLToPath } from "node:url";
 import { equal } from "node:assert/strict";
 import { ManagedProcess } from "../../harness/process.ts";
 import { type Site, TIMEOUT_MS } from "./site.ts";
 
-const PROGRAM = new URL("team.py", import.meta.url).pathname;
+const PROGRAM = fileURLToPath(new URL("team.py", import.meta.url));
 
 export class Application implements AsyncDisposable {
   #process: ManagedProcess | null = null;

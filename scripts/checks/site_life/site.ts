@@ -1,5 +1,6 @@
 // The administrator's shell, and the guide's machines as folders and loopback ports.
 
+import { fileURLToPath } from "node:url";
 import { existsSync } from "node:fs";
 import { freePorts } from "../../../core/testing/free_ports.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
@@ -7,7 +8,7 @@ import { kqCommand } from "../../harness/kq_process.ts";
 import type { ObjectServer } from "../../harness/object_servers.ts";
 
 export const TIMEOUT_MS = 300_000;
-const STAND_INS = new URL("bin", import.meta.url).pathname;
+const STAND_INS = fileURLToPath(new URL("bin", import.meta.url));
 const HOSTS = ["kq1", "kq2", "kq3", "kq4"];
 
 export class Site implements AsyncDisposable {

@@ -2,6 +2,7 @@
 // what Apache ZooKeeper left behind and vice versa, down to every Stat field, both
 // standalone and as an ensemble member.
 
+import { fileURLToPath } from "node:url";
 import {
   EnsembleProcesses,
   type ServerKind,
@@ -30,7 +31,9 @@ import { createContainer, createTtl, restrict } from "./znode_kinds.ts";
 
 export const DIRECTORIES = "coordinator directories";
 
-const GOLDEN = new URL("../../../testdata/quorum/", import.meta.url).pathname;
+const GOLDEN = fileURLToPath(
+  new URL("../../../testdata/quorum/", import.meta.url),
+);
 const LIMIT_MS = 60_000;
 /** Long enough for sessions to outlive the server that created them. */
 const SESSION_MS = 40_000;

@@ -4,6 +4,7 @@
 //   RELEASE OPTION/version-2/…    as it was left by kill -9
 //   RELEASE OPTION/tree.json      [[path, data, access control list, Stat], …]
 
+import { fileURLToPath } from "node:url";
 import type { Tree } from "../../harness/ensemble/znode_dump.ts";
 import {
   OPTIONS,
@@ -11,10 +12,12 @@ import {
   type Release,
 } from "./release_directories.ts";
 
-const ARCHIVE = new URL(
-  "../../../testdata/quorum/releases.tar.gz",
-  import.meta.url,
-).pathname;
+const ARCHIVE = fileURLToPath(
+  new URL(
+    "../../../testdata/quorum/releases.tar.gz",
+    import.meta.url,
+  ),
+);
 
 /** One for each file format. */
 const KEPT: readonly (readonly [Release, string])[] = [

@@ -8,6 +8,7 @@
 //
 // It disappears when its last process has exited.
 
+import { fileURLToPath } from "node:url";
 import { canRun } from "../../../core/testing/fakes/disk_shim.ts";
 
 const INSIDE = "KQ_OWN_NETWORK";
@@ -31,7 +32,7 @@ export async function enterOwnNetwork(
   if (Deno.uid() !== 0) apart.push("--map-root-user");
   const bridging = ["ip", "link", "add", "bridge", "type", "bridge"];
   if (!canRun("tc", "-V") || !canRun("unshare", ...apart, ...bridging)) return;
-  const script = new URL(Deno.mainModule).pathname;
+  const script = fileURLToPath(new URL(Deno.mainModule));
   const { code } = await new Deno.Command("unshare", {
     args: [...apart, Deno.execPath(), "run", "-A", script, ...scriptArgs],
     env: { [INSIDE]: "1" },

@@ -1,6 +1,7 @@
 // A succession of copiers. Each is a process that is killed, or exits after a fatal
 // producer error, and is then replaced by the next.
 
+import { fileURLToPath } from "node:url";
 import type { SimRandom } from "../../../core/testing/sim/random.ts";
 import { pythonWith } from "../../harness/install/install.ts";
 import { newerClientsClassPath } from "../../harness/java/apache_kafka.ts";
@@ -40,7 +41,7 @@ export async function librdkafkaCopier(): Promise<CopierKind> {
   return {
     command: [
       await pythonWith("confluent-kafka-2.16.1", packages),
-      new URL("copier.py", import.meta.url).pathname,
+      fileURLToPath(new URL("copier.py", import.meta.url)),
     ],
     argsOf: asJson,
     haste: { ...HASTE, "socket.timeout.ms": "1500" },
@@ -56,7 +57,7 @@ export async function javaCopier(): Promise<CopierKind> {
       "java",
       "-cp",
       classPath,
-      new URL("Copier.java", import.meta.url).pathname,
+      fileURLToPath(new URL("Copier.java", import.meta.url)),
     ],
     argsOf: ({ consumer, producer, ...others }) => [
       ...Object.entries(others).map(([key, value]) => `${key}=${value}`),

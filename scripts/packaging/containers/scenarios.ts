@@ -3,6 +3,7 @@
 // usage: scenarios.ts BUNDLE WORK SCENARIO, as process 1 of new namespaces (see trials/deploy.sh)
 // The -root tag is in BUNDLE-root.
 
+import { fileURLToPath } from "node:url";
 import { match, rejects, strictEqual } from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
 import { run } from "../bundle.ts";
@@ -16,7 +17,7 @@ import {
 import { MODULES, runModule } from "./testcontainers.ts";
 
 const [bundle, work, scenario] = Deno.args;
-const DEPLOY = new URL("../../../deploy", import.meta.url).pathname;
+const DEPLOY = fileURLToPath(new URL("../../../deploy", import.meta.url));
 const DOMAIN = "kq-nodes.default.svc.cluster.local";
 
 interface Probe {

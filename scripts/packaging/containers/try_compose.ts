@@ -4,6 +4,7 @@
 //
 // usage: try_compose.ts BUNDLE WORK ARGUMENTS…, with the -root tag in BUNDLE-root (see ../try_compose)
 
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { createAdmin } from "../../../core/client/admin.ts";
 import { denoHost } from "../../../core/platform/host/deno_host.ts";
@@ -44,7 +45,7 @@ const { values: flags, positionals: [bundle, work, ...paths] } = parseArgs({
 async function enterNamespaces({ zookeeper }: ForeignSetup): Promise<number> {
   // The first call downloads the jars, and the namespaces have no route out.
   if (zookeeper.length > 0) await zookeeperClassPath();
-  const config = new URL("../../../deno.json", import.meta.url).pathname;
+  const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const { code } = await new Deno.Command("unshare", {
     args: [
       ...["--mount", "--net", "--pid", "--kill-child", "--mount-proc"],

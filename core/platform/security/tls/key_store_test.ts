@@ -1,6 +1,7 @@
 // The stores in testdata/certificates are keytool's and openssl's: all hold the key of
 // server.pem, except rsa.p12 and ed25519.jks.
 
+import { fileURLToPath } from "node:url";
 import {
   deepEqual,
   equal,
@@ -18,7 +19,7 @@ import { pemBlocks } from "./pem.ts";
 import { type SslConfig, tlsVersions } from "./ssl_config.ts";
 
 const folder = new URL("../../../../testdata/certificates/", import.meta.url);
-const pathOf = (name: string) => new URL(name, folder).pathname;
+const pathOf = (name: string) => fileURLToPath(new URL(name, folder));
 const textOf = (name: string) => Deno.readTextFileSync(pathOf(name));
 
 /** Setting names without the `ssl.` prefix. */
