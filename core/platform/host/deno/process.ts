@@ -24,6 +24,14 @@ const HAS_PARENT = "KQ_HAS_PARENT";
 
 class DenoProcess implements Process {
   readonly id = Deno.pid;
+  /**
+   * Is read at the start, because the system no longer reports the path once an upgrade has
+   * replaced the file. macOS gives the link that was called, and under a name such as
+   * kafka-topics.sh a compiled kq runs that script.
+   */
+  readonly #runtimePath = Deno.build.os === "darwin"
+    ? Deno.realPathSync(Deno.execPath())
+    : Deno.execPath();
   /** True while a write to standard output is pending. */
   #isWriting = false;
 
@@ -145,7 +153,7 @@ class DenoProcess implements Process {
     onLine: (line: string) => void,
   ): ChildProcess {
     try {
-      return startChild(words, onLine);
+      return startChild(this.#runtimePath, words, onLine);
     } catch (error) {
       throw hostError("start another process", error);
     }
@@ -158,7 +166,7 @@ class DenoProcess implements Process {
           "-c",
           'exec "$@" >>"$0" 2>&1',
           outputPath,
-          runtimePath(),
+          this.#runtimePath,
           ...argumentsOf(words),
         ],
         stdin: "null",
@@ -214,11 +222,6 @@ const RUN_BUNDLE = [
 ];
 const RUN_SOURCE = ["run", "--quiet", "--no-prompt", "--cached-only", "-A"];
 
-/** macOS gives the link that was called, and under a name such as kafka-topics.sh a compiled kq runs that script. */
-function runtimePath(): string {
-  return Deno.realPathSync(Deno.execPath());
-}
-
 /** The runtime's arguments for running this program with these arguments. */
 function argumentsOf(words: readonly string[]): string[] {
   const main = Deno.mainModule;
@@ -227,10 +230,11 @@ function argumentsOf(words: readonly string[]): string[] {
 }
 
 function startChild(
+  runtimePath: string,
   words: readonly string[],
   onLine: (line: string) => void,
 ): ChildProcess {
-  const child = new Deno.Command(runtimePath(), {
+  const child = new Deno.Command(runtimePath, {
     args: argumentsOf(words),
     env: { [HAS_PARENT]: "1" },
     stdin: "piped",
