@@ -1,6 +1,11 @@
-# How every package starts kq, once $deno and $program are known.
+# How every package starts kq, once $kq_deno and $kq_program are known.
 # Called through a link such as kafka-topics.sh, it runs that script.
 case ${0##*/} in kafka-* | zookeeper-* | zkServer*) set -- "${0##*/}" "$@" ;; esac
+# Commands that kq runs for its caller get the caller's values back: see core/platform/host/deno/caller_env.ts. For the
+# same reason, the launchers' own variables start with kq_.
+export KQ_CALLER_DENO_V8_FLAGS="${DENO_V8_FLAGS+=$DENO_V8_FLAGS}" \
+  KQ_CALLER_DENO_TOKIO_EVENT_INTERVAL="${DENO_TOKIO_EVENT_INTERVAL+=$DENO_TOKIO_EVENT_INTERVAL}" \
+  KQ_CALLER_DENO_NO_UPDATE_CHECK="${DENO_NO_UPDATE_CHECK+=$DENO_NO_UPDATE_CHECK}"
 # One set of V8 flags for all commands, because `deno compile` allows no more; build.ts reads this line. Little outlives a
 # request, so a small young generation is enough, and helper threads of the collector cost more than they save. The memory
 # reducer would drop the object shapes of requests after a few idle seconds, and all optimized code of the request path with
@@ -10,15 +15,15 @@ export DENO_V8_FLAGS="--no-parallel-scavenge,--max-semi-space-size=8,--heap-grow
 # Deno polls in every 61st round.
 export DENO_TOKIO_EVENT_INTERVAL="${DENO_TOKIO_EVENT_INTERVAL:-5}"
 # Everyday client commands start faster from a smaller program, if the package has it. bundle.ts reads this list.
-name=${1:-}
-case "${name%.sh}" in
+kq_name=${1:-}
+case "${kq_name%.sh}" in
 topic | produce | consume | group | offset | txn | wait | config | acl | quota | version | \
   kafka-topics | kafka-console-producer | kafka-console-consumer | kafka-consumer-groups | kafka-get-offsets | kafka-configs | kafka-acls | kafka-broker-api-versions)
   case "$*" in
-  *--encode* | *--decode* | *--schema*) ;;
-  *) [ ! -f "${program%.js}-client.js" ] || program=${program%.js}-client.js ;;
+  *--encode* | *--decode* | *--schema* | *--licenses*) ;;
+  *) [ ! -f "${kq_program%.js}-client.js" ] || kq_program=${kq_program%.js}-client.js ;;
   esac
   ;;
 esac
 export DENO_NO_UPDATE_CHECK=1
-exec "$deno" run --quiet --no-prompt --no-config --no-lock --no-remote --no-npm -A "$program" "$@"
+exec "$kq_deno" run --quiet --no-prompt --no-config --no-lock --no-remote --no-npm -A "$kq_program" "$@"

@@ -4,8 +4,7 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path/posix";
 import { kafkaScripts } from "../../commands/kafka_scripts/mod.ts";
-import { bundle, bundleClient, bundleProgram, run } from "./bundle.ts";
-import { copyrightOf } from "./copyright.ts";
+import { bundleClient, bundleProgram, run } from "./bundle.ts";
 
 /** The name that both Debian and OCI use. */
 export const ARCHITECTURE = Deno.build.arch === "aarch64" ? "arm64" : "amd64";
@@ -53,14 +52,9 @@ export async function putProgram(
 ): Promise<void> {
   const home = "/usr/lib/kq";
   put(`${root}${home}/deno`, Deno.readFileSync(Deno.execPath()), 0o755);
-  const program = `${root}${home}/kq.js`;
-  const libraries = new Set([
-    // The program contains the page minified, without the names of its libraries.
-    ...await bundle("page/page.tsx", program),
-    ...await bundleProgram(kind, program),
-  ]);
+  const notices = await bundleProgram(kind, `${root}${home}/kq.js`);
   await bundleClient(kind, root + home);
-  const start = `#!/bin/sh\ndeno=${home}/deno program=${home}/kq.js\n`;
+  const start = `#!/bin/sh\nkq_deno=${home}/deno kq_program=${home}/kq.js\n`;
   put(`${root}/usr/bin/kq`, start + prologue + ownText("launch.sh"), 0o755);
   // Not in /usr/bin, where they could shadow an installed Apache Kafka.
   Deno.mkdirSync(`${root}${SCRIPTS_FOLDER}`);
@@ -74,5 +68,8 @@ export async function putProgram(
       0o755,
     );
   }
-  put(`${root}/usr/share/doc/kq/copyright`, copyrightOf([...libraries]));
+  put(
+    `${root}/usr/share/doc/kq/copyright`,
+    `${notices}\nThe Apache License is in /usr/share/common-licenses/Apache-2.0.\n`,
+  );
 }

@@ -3,7 +3,7 @@
 # Without a cache that it can write to, Deno scans the program at each start, which takes a second and 120 MB.
 if [ "${DENO_DIR:-}" = /cache ]; then
   if [ ! -w /cache ] && mkdir -p -m 700 "/tmp/kq-cache-$UID" 2>/dev/null && [ -O "/tmp/kq-cache-$UID" ]; then DENO_DIR=/tmp/kq-cache-$UID; fi
-  for seed in /usr/lib/kq/cache/*; do
-    [ -e "$DENO_DIR/${seed##*/}" ] || { cp "$seed" "$DENO_DIR/new-$$" && mv -n "$DENO_DIR/new-$$" "$DENO_DIR/${seed##*/}"; } 2>/dev/null
+  for kq_seed in /usr/lib/kq/cache/*; do
+    [ -e "$DENO_DIR/${kq_seed##*/}" ] || { cp "$kq_seed" "$DENO_DIR/new-$$" && mv -n "$DENO_DIR/new-$$" "$DENO_DIR/${kq_seed##*/}"; } 2>/dev/null
   done
 fi

@@ -1,5 +1,6 @@
 // What `kq run`, its test cluster and `kq queue work` need beyond a Host: other programs and a temporary directory.
 
+import { restoreCallerEnv } from "./caller_env.ts";
 import type { ChildProcess, Job, JobStarter } from "../host.ts";
 import { hostError } from "./error.ts";
 
@@ -21,6 +22,7 @@ export function startCommand(
   [program, ...args]: readonly string[],
   env: Readonly<Record<string, string>>,
 ): Pick<ChildProcess, "ended" | "signal"> {
+  restoreCallerEnv();
   try {
     const child = new Deno.Command(program, { args, env, stdin: "inherit" })
       .spawn();
@@ -65,6 +67,7 @@ export class JobRunner implements JobStarter {
 
   /** @throws {HostError} If there is no shell. */
   constructor() {
+    restoreCallerEnv();
     this.#watchdog = spawnDetached(["/bin/sh", "-c", WATCHDOG], {
       stdout: "null",
       stderr: "null",

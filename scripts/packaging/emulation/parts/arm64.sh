@@ -19,7 +19,7 @@ exec qemu-aarch64 -cpu neoverse-n1 -L /usr/aarch64-linux-gnu -E 'LD_LIBRARY_PATH
 END
 cat - "$root/scripts/packaging/launch.sh" >kq-arm64 <<END
 #!/bin/sh
-deno='$work/deno' program='$work/kq.js'
+kq_deno='$work/deno' kq_program='$work/kq.js'
 END
 chmod +x deno kq-arm64
 ln -s "$common/executable" kq
