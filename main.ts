@@ -38,6 +38,7 @@ if (KAFKA_SCRIPT.test(args[0] ?? "")) {
   const { runScript } = await import("./core/tools/cli/run_script.ts");
   Deno.exit(await runScript(args, world, kafkaScripts));
 }
+// A broker starts this program with RUNNER_WORD as the process that runs its console's commands.
 const exitCode = args[0] === RUNNER_WORD
   ? await (await import("./core/tools/console_runner/runner_jobs.ts")).runJobs(
     world,

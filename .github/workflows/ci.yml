@@ -33,19 +33,23 @@ jobs:
           - { runner: macos-15-intel, target: macos-x64 }
           - { runner: macos-15, target: macos-arm64 }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 20
-    env:
-      TARGET: ${{ matrix.target }}
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      - run: scripts/build --compile
+      - run: scripts/package archive
+      - run: dist/kq version | grep 'deno compile'
       # Also checks the worker threads and the kafka-*.sh links of the compiled file.
       - run: scripts/checks/smoke dist/kq
-      - run: tar -czf "kq-$TARGET.tar.gz" LICENSE NOTICE -C dist kq
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update && scripts/package deb image
+      # These are the same on all platforms.
+      - if: matrix.target == 'linux-x64'
+        run: scripts/package npm script wheel
       - uses: actions/upload-artifact@v4
         with:
           name: kq-${{ matrix.target }}
-          path: kq-${{ matrix.target }}.tar.gz
+          path: dist/kq?*
+          if-no-files-found: error
 
   containers:
     runs-on: ubuntu-24.04
@@ -75,7 +79,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
-      - run: sha256sum kq-*.tar.gz > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes kq-*.tar.gz SHA256SUMS
+      - run: sha256sum kq?* > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes kq?* SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}

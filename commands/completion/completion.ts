@@ -47,7 +47,7 @@ export default command({
     },
   },
   examples: [
-    "source <(kq completion bash)",
+    'eval "$(kq completion bash)"',
     "source <(kq completion zsh)",
     "kq completion fish | source",
   ],

@@ -1,5 +1,7 @@
 // Builds the packages: see scripts/package.
 
+import { NOTICES_FILE } from "./notices.ts";
+import { makeWheel } from "./wheel.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { bundleProgram, run } from "./bundle.ts";
 import { makeDeb } from "./deb.ts";
@@ -9,10 +11,10 @@ import { sha256 } from "./tree.ts";
 /** Each builds one file in an empty folder, and returns its name. */
 const PACKAGES = new Map<string, (work: string) => Promise<string>>([
   ["executable", async (work) => {
-    await run("scripts/build", []);
-    await Deno.copyFile("dist/kq", `${work}/kq`);
+    await copyExecutable(work);
     return "kq";
   }],
+  ["archive", makeArchive],
   ["npm", async (work) => {
     await run("npm", ["pack", "--pack-destination", work]);
     return `kq-${VERSION}.tgz`;
@@ -21,9 +23,30 @@ const PACKAGES = new Map<string, (work: string) => Promise<string>>([
     await bundleProgram("script", `${work}/kq.js`);
     return "kq.js";
   }],
+  ["wheel", makeWheel],
   ["deb", makeDeb],
   ["image", makeImage],
 ]);
+
+let built: Promise<unknown> | undefined;
+
+async function copyExecutable(work: string): Promise<void> {
+  await (built ??= run("scripts/build", []));
+  await Deno.copyFile("dist/kq", `${work}/kq`);
+}
+
+async function makeArchive(work: string): Promise<string> {
+  await copyExecutable(work);
+  const notices = await run(`${work}/kq`, ["version", "--licenses"], {
+    env: { KQ_CACHE: `${work}/cache` },
+  });
+  await Deno.writeTextFile(`${work}/${NOTICES_FILE}`, `${notices}\n`);
+  const system = Deno.build.os === "darwin" ? "macos" : Deno.build.os;
+  const name = `kq-${system}-${process.arch}.tar.gz`;
+  const files = ["LICENSE", "NOTICE", "-C", work, "kq", NOTICES_FILE];
+  await run("tar", ["-czf", `${work}/${name}`, ...files]);
+  return name;
+}
 
 async function make(kind: string): Promise<void> {
   const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });

@@ -1,5 +1,6 @@
 // Bundles a program and all its imports into one file.
 
+import { noticesOf } from "./notices.ts";
 import { crc32OfText } from "../../core/platform/base/crc32.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
@@ -47,13 +48,14 @@ export async function bundle(
  * worker threads in front.
  *
  * @param kind How it is packed, in the words of `kq version`.
- * @returns The folders of the libraries that are in it.
+ * @returns The notices of what it contains.
  */
 export async function bundleProgram(
   kind: string,
   output: string,
-): Promise<string[]> {
-  const libraries: string[] = [];
+): Promise<string> {
+  // The program contains the page minified, without the names of its libraries.
+  const libraries = await bundle("page/page.tsx", output);
   const threads: Record<string, string> = {};
   for (const entry of threadEntries("core")) {
     libraries.push(...await bundle(entry, output));
@@ -61,12 +63,14 @@ export async function bundleProgram(
     threads[entry] = await Deno.readTextFile(output);
   }
   libraries.push(...await bundle("main.ts", output));
+  const notices = noticesOf(libraries);
   await finishProgram(output, {
     KQ_BUILD: await buildOf(kind),
+    KQ_LICENSES: `${notices}\n${await Deno.readTextFile("LICENSE")}`,
     KQ_PAGE: await builtPage(),
     KQ_THREADS: threads,
   });
-  return [...new Set(libraries)].sort();
+  return notices;
 }
 
 /** The entry modules of worker threads under a folder: see core/platform/host/deno/worker.ts. */

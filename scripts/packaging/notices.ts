@@ -1,28 +1,45 @@
 // The copyright notices and licenses of the code in a package.
 
-const OWN =
-  `Licensed under the Apache License, Version 2.0; on Debian its text is in
-/usr/share/common-licenses/Apache-2.0.
+/** The name of the file that holds them. */
+export const NOTICES_FILE = "THIRD-PARTY-NOTICES";
 
-/usr/lib/kq/deno is Deno ${Deno.version.deno}, unchanged: copyright the Deno authors, under
-the MIT license (https://github.com/denoland/deno/blob/main/LICENSE.md).
+const APACHE_LICENSE = /^\s*Apache License\s+Version 2\.0/;
 
-/usr/lib/kq/kq.js and kq-client.js contain these libraries:
-`;
-
-/** @param libraries Folders of the npm packages that were bundled. */
-export function copyrightOf(libraries: readonly string[]): string {
-  const [notice] = Deno.readTextFileSync("NOTICE").split(/^The files under/m);
-  return [notice + OWN, ...libraries.map(termsOf)].join("\n");
+/**
+ * The notices of kq, Deno and the libraries, without the text of the Apache License.
+ *
+ * @param libraries The folders of the packages in deno.lock that the bundler has read.
+ */
+export function noticesOf(libraries: readonly string[]): string {
+  const [own] = Deno.readTextFileSync("NOTICE").split(/^The files under/m);
+  return [
+    `${own}kq is licensed under the Apache License, Version 2.0. It contains the libraries\n` +
+    "below. The executable, the Debian package and the image also contain Deno.\n",
+    `== Deno ${Deno.version.deno}: MIT\n`,
+    Deno.readTextFileSync(new URL("licenses/deno.txt", import.meta.url)),
+    ...[...new Set(libraries)].sort().map(termsOf),
+  ].join("\n");
 }
 
+/** @throws If the library has no license text. */
 function termsOf(folder: string): string {
-  const read = (name: string) => Deno.readTextFileSync(`${folder}/${name}`);
+  const read = (name: string) =>
+    Deno.readTextFileSync(`${folder}/${name}`).replaceAll("\r", "");
+  const textsOf = (pattern: RegExp) =>
+    [...Deno.readDirSync(folder)]
+      .filter(({ name, isFile }) => isFile && pattern.test(name))
+      .map(({ name }) => name).sort().map(read);
   const { name, version, license } = JSON.parse(read("package.json"));
-  const texts = [...Deno.readDirSync(folder)]
-    .filter(({ name, isFile }) => isFile && /^licen[cs]e/i.test(name))
-    .map(({ name }) => read(name).replaceAll("\r", ""))
-    // Debian ships that license text once for all packages.
-    .filter((text) => !/^\s*Apache License\s+Version 2\.0/.test(text));
-  return [`== ${name} ${version}: ${license}\n`, ...texts].join("\n");
+  const files = textsOf(/^(licen[cs]e|copying|notice)/i);
+  const texts = files.length > 0 ? files : textsOf(/^readme/i)
+    .flatMap((text) => text.match(/^#+ Licen[cs]e[^]*/im) ?? []);
+  if (texts.length === 0) {
+    throw new Error(
+      `${name} ${version} has no license file, and no license in its README: use another library`,
+    );
+  }
+  return [
+    `== ${name} ${version}: ${license}\n`,
+    ...texts.filter((text) => !APACHE_LICENSE.test(text)),
+  ].join("\n");
 }

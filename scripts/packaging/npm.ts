@@ -3,6 +3,7 @@
 //
 //   scripts/deno run -A scripts/packaging/npm.ts
 
+import { NOTICES_FILE } from "./notices.ts";
 import { bundleClient, bundleProgram } from "./bundle.ts";
 import { buildLibrary } from "./library_bundles.ts";
 
@@ -11,7 +12,8 @@ const OUTPUT = "dist/npm";
 await Deno.mkdir("dist", { recursive: true });
 /** A private folder for this run, so that no other process sees a partial package. */
 const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
-await bundleProgram("npm package", `${work}/kq.js`);
+const notices = await bundleProgram("npm package", `${work}/kq.js`);
+await Deno.writeTextFile(`${work}/${NOTICES_FILE}`, notices);
 await bundleClient("npm package", work);
 await buildLibrary(work);
 await Deno.chmod(work, 0o755);

@@ -46,7 +46,16 @@ failure_count() { awk '{ failed += $3 } END { print failed + 0 }' "$results"; }
 total() {
   awk '{ passed += $1; failed += $3 } END { printf "%d passed, %d failed\n", passed, failed; exit (failed > 0 || passed == 0) }' "$results"
 }
-smoke() { counted "$root/scripts/checks/smoke" "$1"; }
+smoke() {
+  counted "$root/scripts/checks/smoke" "$1"
+  check_package "$1"
+}
+# check_package KQ: it has the notices, and its launcher leaves the environment of the user's command alone.
+check_package() {
+  expect "the notices" 4 "$("$1" version --licenses | grep -cE '^== (Deno|ajv|preact|node-rsa) [0-9]')"
+  expect "the environment of kq run" "DENO_V8_FLAGS=--expose-gc name=mine" \
+    "$(DENO_V8_FLAGS=--expose-gc name=mine "$1" run -- env | grep -E '^(DENO_(DIR|V8|TOKIO)|KQ_CALLER|name=)' | LC_ALL=C sort | xargs)"
+}
 # made KIND: makes a package, whose path is then $package.
 made() {
   quietly "$root/scripts/package" "$1"

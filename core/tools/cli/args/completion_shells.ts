@@ -7,7 +7,7 @@ export const SHELLS = ["bash", "zsh", "fish"] as const;
 type Shell = typeof SHELLS[number];
 
 export const SCRIPTS: Readonly<Record<Shell, string>> = {
-  bash: `# bash completion of kq: source <(kq completion bash)
+  bash: `# bash completion of kq: eval "$(kq completion bash)"
 _kq() {
   local word
   COMPREPLY=()
@@ -25,7 +25,10 @@ _kq() {
   found=(\${(f)"$(\${~words[1]} completion zsh --line="$line" 2>/dev/null)"})
   _describe kq found || _files
 }
-if [ "$funcstack[1]" = _kq ]; then _kq; else compdef _kq kq; fi
+if [ "$funcstack[1]" = _kq ]; then _kq; else
+  (( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i; }
+  compdef _kq kq
+fi
 `,
   fish: `# fish completion of kq: kq completion fish | source
 function __kq_complete

@@ -1,0 +1,16 @@
+# The wheel in a new virtual environment whose path has a space, with pytest and confluent-kafka.
+
+made wheel
+bin="$work/my project/bin"
+quietly python3 -m venv "$work/my project"
+quietly "$bin/pip" install "$package" pytest==8.4.2 confluent-kafka==2.12.0
+empty_home
+cd "$HOME"
+mkdir tmp
+cp "$root/examples/testing/test_orders.py" .
+succeeds pytest env TMPDIR="$HOME/tmp" "$bin/pytest" -W error
+expect "the fixture deletes its data" "" "$(find tmp -name '*.log')"
+expect "a misspelled option is an error" 1 \
+  "$("$bin/python" -c 'import kq_kafka; kq_kafka.start_broker(topic=["a"])' 2>&1 | grep -c 'BrokerError: Cannot start.*topic')"
+expect "kq run" orders "$(output "$bin/kq" run --topic orders -- "$bin/kq" topic list -o name)"
+check_package "$bin/kq"

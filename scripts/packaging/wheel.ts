@@ -1,0 +1,80 @@
+// The package for Python: kq.js, the `kq` command and pytest fixtures. Deno comes from its own
+// wheel. The name `kq` belongs to another project on PyPI.
+//
+// Source: the Python Packaging User Guide, "Binary distribution format".
+
+import { createHash } from "node:crypto";
+import { VERSION } from "../../core/platform/base/version.ts";
+import { filesOf } from "../docs/list.ts";
+import { bundleClient, bundleProgram, run } from "./bundle.ts";
+import { NOTICES_FILE } from "./notices.ts";
+import { ownText, put, sourceDate, SUMMARY } from "./tree.ts";
+
+const MODULE = "kq_kafka";
+const INFO = `${MODULE}-${VERSION}.dist-info`;
+const TAG = "py3-none-any";
+
+const METADATA = `Metadata-Version: 2.4
+Name: kq-kafka
+Version: ${VERSION}
+Summary: A ${SUMMARY}, with pytest fixtures
+License-Expression: Apache-2.0
+License-File: LICENSE
+License-File: ${NOTICES_FILE}
+Classifier: Framework :: Pytest
+Classifier: Operating System :: POSIX
+Requires-Python: >=3.10
+Requires-Dist: deno==${Deno.version.deno}
+`;
+
+const ENTRY_POINTS = `[console_scripts]
+kq = ${MODULE}.command:main
+
+[pytest11]
+${MODULE} = ${MODULE}.fixtures
+`;
+
+/** @returns The name of the file in `work`. */
+export async function makeWheel(work: string): Promise<string> {
+  const root = `${work}/root`;
+  const [module, info] = [`${root}/${MODULE}`, `${root}/${INFO}`];
+  for (
+    const name of ["__init__.py", "broker.py", "command.py", "fixtures.py"]
+  ) {
+    put(`${module}/${name}`, ownText(`python/${name}`));
+  }
+  put(`${module}/py.typed`, "");
+  put(`${module}/launch.sh`, ownText("launch.sh"));
+  const notices = await bundleProgram("wheel", `${module}/kq.js`);
+  await bundleClient("wheel", module);
+  put(`${info}/licenses/${NOTICES_FILE}`, notices);
+  put(`${info}/licenses/LICENSE`, Deno.readFileSync("LICENSE"));
+  put(`${info}/METADATA`, METADATA);
+  put(`${info}/entry_points.txt`, ENTRY_POINTS);
+  put(
+    `${info}/WHEEL`,
+    `Wheel-Version: 1.0\nGenerator: kq\nRoot-Is-Purelib: true\nTag: ${TAG}\n`,
+  );
+  put(`${info}/RECORD`, recordOf(root));
+
+  const date = await sourceDate();
+  for (const path of [...filesOf(root), module, info, `${info}/licenses`]) {
+    Deno.utimeSync(path, date, date);
+  }
+  const name = `${MODULE}-${VERSION}-${TAG}.whl`;
+  await run("python3", ["-m", "zipfile", "-c", `../${name}`, MODULE, INFO], {
+    cwd: root,
+    env: { TZ: "UTC" },
+  });
+  return name;
+}
+
+/** The list of all files, with their hashes and sizes. */
+function recordOf(root: string): string {
+  const rows = [...filesOf(root)].map((path) => {
+    const bytes = Deno.readFileSync(path);
+    const hash = createHash("sha256").update(bytes).digest("base64url");
+    return `${path.slice(root.length + 1)},sha256=${hash},${bytes.length}\n`;
+  });
+  return `${rows.join("")}${INFO}/RECORD,,\n`;
+}
