@@ -2,6 +2,7 @@
 // written and the runtime itself exits. So connections and segment files together leave
 // a reserve for everything else, and neither takes what the other needs.
 
+import { secondDescriptorsMax } from "../../platform/host/linux/positional_io.ts";
 import { decodeUtf8Lossy } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { FilePool } from "./file_pool.ts";
@@ -63,7 +64,8 @@ export function sharedFiles(disk: Disk, connectionCount: () => number) {
 }
 
 function othersOf(limit: number): number {
-  return Math.min(Math.max(Math.floor(limit / 8), OTHERS_MIN), OTHERS_MAX);
+  return Math.min(Math.max(Math.floor(limit / 8), OTHERS_MIN), OTHERS_MAX) +
+    secondDescriptorsMax(limit);
 }
 
 /** The file has no size, so that it is read up to a limit. */

@@ -16,8 +16,8 @@ import { TESTED_DENO } from "./runtime_probe.ts";
 import { uncache } from "../linux/page_cache.ts";
 import { isReadingCold, noteSlowRead, prefetch } from "../linux/prefetch.ts";
 import {
-  isDescriptorOf,
-  nextDescriptor,
+  closeDescriptor,
+  openSecondDescriptor,
   readAtPosition,
   writeAtPosition,
 } from "../linux/positional_io.ts";
@@ -40,7 +40,7 @@ const UNKNOWN_POSITION = -1;
 const CACHED_READ_MS = 0.5;
 const CACHED_BYTES_PER_MS = 1_000_000;
 
-/** Testing a descriptor does not pay for a file with fewer writes. */
+/** A second descriptor does not pay for a file with fewer writes. */
 const FEW_WRITES = 8;
 
 class DenoFile implements File {
@@ -50,13 +50,11 @@ class DenoFile implements File {
   #cursor = 0;
   #isOpen = true;
 
-  /** -1 if it is unknown. It is a guess until it is tested. */
-  #descriptor: number;
-  #isDescriptorTested = false;
-  #untestedWriteCount = 0;
+  /** For positional calls; -1 if there is none. */
+  #descriptor = -1;
+  #writeCount = 0;
 
-  constructor(path: string, file: Deno.FsFile, descriptor: number) {
-    this.#descriptor = descriptor;
+  constructor(path: string, file: Deno.FsFile) {
     this.path = path;
     this.#file = file;
   }
@@ -110,6 +108,9 @@ class DenoFile implements File {
         count += written;
         this.#cursor += written;
       }
+      if (count > 0 && ++this.#writeCount === FEW_WRITES) {
+        this.#descriptor = openSecondDescriptor(this.path, this.#file);
+      }
     } catch (error) {
       throw this.#failure("write", error);
     } finally {
@@ -145,35 +146,19 @@ class DenoFile implements File {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     const beganMs = monotonicMs();
+    if (this.#descriptor >= 0) closeDescriptor(this.#descriptor);
     this.#file.close();
     diskCallEnded(beganMs, "close", this.path);
   }
 
   #readWithoutSeek(target: Uint8Array, position: number): number {
-    if (position === this.#cursor || !this.#hasDescriptor()) return 0;
+    if (this.#descriptor < 0) return 0;
     return Math.max(0, readAtPosition(this.#descriptor, target, position));
   }
 
   #writeWithoutSeek(source: Uint8Array, position: number): number {
-    const isRare = !this.#isDescriptorTested &&
-      ++this.#untestedWriteCount < FEW_WRITES;
-    if (isRare || !this.#hasDescriptor()) return 0;
+    if (this.#descriptor < 0) return 0;
     return Math.max(0, writeAtPosition(this.#descriptor, source, position));
-  }
-
-  #hasDescriptor(): boolean {
-    if (!this.#isDescriptorTested) this.#testDescriptor();
-    return this.#descriptor >= 0;
-  }
-
-  #testDescriptor(): void {
-    const guess = this.#descriptor;
-    this.#descriptor = -1;
-    this.#isDescriptorTested = true;
-    // A pipe or a terminal cannot seek.
-    if (guess < 0 || !this.#file.statSync().isFile) return;
-    this.#cursor = UNKNOWN_POSITION;
-    if (isDescriptorOf(guess, this.#file)) this.#descriptor = guess;
   }
 
   #seek(position: number): void {
@@ -217,7 +202,6 @@ export class DenoDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): File {
-    const descriptor = mode === "read" ? -1 : nextDescriptor();
     return new DenoFile(
       path,
       attempt("open", path, () => {
@@ -235,7 +219,6 @@ export class DenoDisk implements Disk {
         }
         return file;
       }),
-      descriptor,
     );
   }
 

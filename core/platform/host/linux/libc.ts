@@ -8,11 +8,6 @@ const CALLS = {
   access: { parameters: ["buffer", "i32"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   fcntl: { parameters: ["i32", "i32"], result: "i32" },
-  fcntlNumber: {
-    name: "fcntl",
-    parameters: ["i32", "i32", "i32"],
-    result: "i32",
-  },
   fcntlLock: {
     name: "fcntl",
     parameters: ["i32", "i32", "buffer"],
@@ -71,7 +66,7 @@ export type Linux = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 const O_CLOEXEC = 0o2000000;
 const F_OK = 0;
 const ENOENT = 2;
-const ACCESS = { read: 0, write: 1 };
+const ACCESS = { read: 0, write: 1, update: 2 };
 const utf8 = new TextEncoder();
 /** PATH_MAX. */
 const pathBytes = new Uint8Array(4096);

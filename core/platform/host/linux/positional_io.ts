@@ -2,33 +2,45 @@
 // own calls, a read between two appends takes two seeks, and every call searches a table of
 // all open files, which adds a fifth to a small write if there are thousands.
 //
-// Deno hides a file's descriptor. It is the lowest one that was free, unless another thread
-// has opened or closed something meanwhile, so the guess is tested.
+// Deno hides a file's descriptor, so a busy file is opened a second time. Syncs and the
+// reporting of errors stay with Deno's descriptor.
 //
 // Source: pread(2), open(2).
 
-import { linux } from "./libc.ts";
+import { linux, openDescriptor } from "./libc.ts";
+import { openFilesLimit } from "./posix.ts";
 
-const F_DUPFD_CLOEXEC = 1030;
-const SEEK_CUR = 1;
-
-/** The descriptor that the next open will probably get; -1 if it is unknown. */
-export function nextDescriptor(): number {
-  const system = linux();
-  if (system === null) return -1;
-  const descriptor = system.fcntlNumber(0, F_DUPFD_CLOEXEC, 0);
-  if (descriptor >= 0) system.close(descriptor);
-  return descriptor;
+/** How many second descriptors a process with this limit of open files may hold. */
+export function secondDescriptorsMax(limit: number): number {
+  return limit < 16_384 || limit === Infinity ? 0 : Math.floor(limit / 8);
 }
 
-/** Whether a descriptor is that of a file. It moves the file's cursor. */
-export function isDescriptorOf(descriptor: number, file: Deno.FsFile): boolean {
-  // No other file's cursor is at two random places in a row.
-  return descriptor >= 0 && [0, 1].every(() => {
-    const position = 1 + Math.floor(Math.random() * 2 ** 30);
-    file.seekSync(position, Deno.SeekMode.Start);
-    return Number(linux()!.lseek(descriptor, 0n, SEEK_CUR)) === position;
-  });
+/** @returns -1 if descriptors are scarce, or if the path no longer names this regular file. */
+export function openSecondDescriptor(path: string, file: Deno.FsFile): number {
+  const system = linux();
+  if (system === null) return -1;
+  const info = file.statSync();
+  const descriptor = info.isFile ? openDescriptor(system, path, "update") : -1;
+  if (descriptor < 0) return -1;
+  // The system assigns the lowest free number, and each of these files has two.
+  const isSpare = descriptor < 2 * secondDescriptorsMax(openFilesLimit() ?? 0);
+  if (isSpare && isSameFile(descriptor, info)) return descriptor;
+  closeDescriptor(descriptor);
+  return -1;
+}
+
+function isSameFile(descriptor: number, { dev, ino }: Deno.FileInfo): boolean {
+  try {
+    const opened = Deno.statSync(`/proc/self/fd/${descriptor}`);
+    return Number.isSafeInteger(ino) && opened.ino === ino &&
+      opened.dev === dev;
+  } catch {
+    return false; // /proc is not mounted.
+  }
+}
+
+export function closeDescriptor(descriptor: number): void {
+  linux()!.close(descriptor);
 }
 
 /** @returns How many bytes were read; below 0 after an error. */

@@ -2,39 +2,37 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { DenoDisk } from "../deno/disk.ts";
 import { linux } from "./libc.ts";
 import {
-  isDescriptorOf,
-  nextDescriptor,
+  closeDescriptor,
+  openSecondDescriptor,
   readAtPosition,
+  secondDescriptorsMax,
 } from "./positional_io.ts";
+import { openFilesLimit } from "./posix.ts";
 
 Deno.test(
-  "a file's descriptor is told from that of another opening of the same file",
+  "a second descriptor is never that of a file that has taken over the path",
   {
-    ignore: linux() === null,
+    ignore: linux() === null ||
+      secondDescriptorsMax(openFilesLimit() ?? 0) === 0,
   },
   () => {
     const path = Deno.makeTempFileSync();
     Deno.writeFileSync(path, Uint8Array.of(1, 2, 3));
-    const open = () => {
-      for (;;) {
-        const descriptor = nextDescriptor();
-        const file = Deno.openSync(path);
-        if (isDescriptorOf(descriptor, file)) return { descriptor, file };
-        file.close(); // Another thread has opened a file meanwhile.
-      }
-    };
-    const [one, other] = [open(), open()];
-    strictEqual(isDescriptorOf(one.descriptor, other.file), false);
+    using file = Deno.openSync(path);
+    const descriptor = openSecondDescriptor(path, file);
     const bytes = new Uint8Array(3);
-    strictEqual(readAtPosition(one.descriptor, bytes, 1), 2);
+    strictEqual(readAtPosition(descriptor, bytes, 1), 2);
     deepStrictEqual([...bytes], [2, 3, 0]);
-    one.file.close();
-    other.file.close();
+    closeDescriptor(descriptor);
+    Deno.removeSync(path);
+    strictEqual(openSecondDescriptor(path, file), -1);
+    Deno.writeFileSync(path, Uint8Array.of(4));
+    strictEqual(openSecondDescriptor(path, file), -1);
     Deno.removeSync(path);
   },
 );
 
-Deno.test("writes land at their positions before and after a file's descriptor is tested", () => {
+Deno.test("writes land at their positions before and after a file gets its second descriptor", () => {
   const path = Deno.makeTempFileSync();
   const file = new DenoDisk().open(path, "write");
   const expected = Uint8Array.from({ length: 40 }, (_, index) => index);
