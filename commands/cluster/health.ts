@@ -1,5 +1,7 @@
 // kq cluster health
 
+import { ClusterUnreachableError } from "../../core/client/client_error.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
@@ -85,7 +87,10 @@ export default command({
 
 /** A node that waits for the quorum accepts connections, but cannot respond yet. */
 function explainSilence(error: Error): never {
-  if (error.message.includes("did not answer ApiVersions")) {
+  if (
+    error instanceof ClusterUnreachableError &&
+    hasName(error.cause, "REQUEST_TIMED_OUT")
+  ) {
     error.message +=
       "; a starting node responds only once the quorum has a leader: " +
       "check that a majority of the voters is running, and read the node's log";

@@ -146,13 +146,13 @@ export async function requireRunning(
   const address = isAny ? { ...client, host: quorum.host } : client;
   const deadlineMs = host.clock.monotonicMs() + IN_STEP_MS;
   for (;;) {
-    const { mode, error } = await serverStatus(
+    const { mode, error, errorKind } = await serverStatus(
       host,
       address,
       timeoutMs ?? ASK_MS,
     );
     if (mode !== null) return;
-    if (host.clock.monotonicMs() > deadlineMs || /refused/.test(error ?? "")) {
+    if (host.clock.monotonicMs() > deadlineMs || errorKind === "refused") {
       throw new ExitError(
         ExitCode.REFUSED,
         `server.${id} at ${serverText(address)} is not serving: ${error}; ` +

@@ -9,7 +9,7 @@ import {
 } from "../../core/client/admin/types.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
 import { OffsetAt } from "../../core/client/list_offsets.ts";
-import { errorField, errorText } from "../../core/tools/admin/connect.ts";
+import { errorField } from "../../core/tools/admin/connect.ts";
 
 export interface WholeTopic {
   readonly name: string;
@@ -18,7 +18,7 @@ export interface WholeTopic {
   /** The topic's config overrides. */
   readonly configs: { readonly [key: string]: string | null };
   /** Why `configs` is unknown. */
-  readonly configsError?: string;
+  readonly configsError?: Error;
   readonly partitions: readonly Row[];
   readonly error: Error | null;
 }
@@ -69,7 +69,7 @@ async function topicConfigs(admin: Admin, names: readonly string[]) {
         entries.filter(({ source }) => source === ConfigSource.dynamicTopic)
           .map(({ name, value }) => [name, value]),
       ),
-      ...error !== null && { configsError: errorText(error) },
+      ...error !== null && { configsError: error },
     }]),
   );
 }

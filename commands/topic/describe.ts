@@ -1,5 +1,6 @@
 // kq topic describe
 
+import { isDenied } from "../../core/tools/inventory/read_errors.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
@@ -10,6 +11,7 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import {
   errorField,
+  errorText,
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
@@ -107,10 +109,12 @@ export default command({
     }
     for (const { name, configsError } of topics) {
       if (configsError !== undefined && !isDenied(configsError)) {
-        context.incomplete(`the configs of ${name}: ${configsError}`);
+        context.incomplete(
+          `the configs of ${name}: ${errorText(configsError)}`,
+        );
       }
     }
-    if (topics.some(({ configsError = "" }) => isDenied(configsError))) {
+    if (topics.some(({ configsError }) => isDenied(configsError))) {
       context.note(
         "note: showing a topic's configs needs the DescribeConfigs permission",
       );
@@ -119,18 +123,18 @@ export default command({
   },
 });
 
-function isDenied(errorText: string): boolean {
-  return errorText.includes("TOPIC_AUTHORIZATION_FAILED");
-}
-
 async function print(
   { out }: CommandContext,
   format: OutputFormat,
   topics: readonly WholeTopic[],
   isFiltered: boolean,
 ): Promise<void> {
-  const documents = topics.map(({ error, ...topic }) => ({
+  const documents = topics.map((
+    { error, configsError, partitions, ...topic },
+  ) => ({
     ...topic,
+    ...configsError && { configsError: errorText(configsError) },
+    partitions,
     ...errorField(error),
   }));
   const found = topics.filter(({ error }) => error === null);

@@ -7,7 +7,12 @@
 // Source: ZooKeeper documentation, "The Four Letter Words", "ZooKeeper Monitor
 // Guide".
 
-import { type Address, type Host, HostError } from "../platform/host/host.ts";
+import {
+  type Address,
+  type Host,
+  HostError,
+  type HostErrorKind,
+} from "../platform/host/host.ts";
 import { askWord, responseFields } from "./four_letter_client.ts";
 import { QuorumConfig, QuorumConfigError } from "./quorum/quorum_config.ts";
 
@@ -36,6 +41,8 @@ export interface ServerStatus {
   readonly members: QuorumConfig | null;
   /** Why it could not be queried. */
   readonly error: string | null;
+  /** Why the server could not be reached. */
+  readonly errorKind?: HostErrorKind;
 }
 
 /** Queries one server. */
@@ -58,6 +65,7 @@ export async function serverStatus(
     return {
       ...statusOf(address, { srvr: new Map(), mntr: new Map(), conf: "" }),
       error: error.message,
+      errorKind: error.kind,
     };
   }
 }

@@ -1,5 +1,6 @@
 // The type of a kq doctor check, and how checks are run.
 
+import { isDenied } from "../inventory/read_errors.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { asError, isUnsupported } from "../../client/client_error.ts";
 import type { LoadedBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
@@ -67,6 +68,8 @@ export type Outcome = {
   readonly what: string | null;
   readonly why: string | null;
   readonly mend: string | null;
+  /** The request failed for lack of a permission. Is not printed. */
+  readonly isDenied?: true;
 };
 
 /** Runs checks concurrently; a check with nothing to examine produces no row. */
@@ -100,7 +103,12 @@ export function outcomesOf(check: string, findings: Findings): Outcome[] {
     if (!(each instanceof Error)) return { check, status: "found", ...each };
     const isUnknown = each instanceof NotAvailableError || isUnsupported(each);
     const status = isUnknown ? "skipped" : "failed";
-    return { ...ok, status, what: each.message };
+    return {
+      ...ok,
+      status,
+      what: each.message,
+      ...isDenied(each) && { isDenied: true },
+    };
   });
   if (rows.length === 0) return [ok];
   return [...new Map(rows.map((row) => [row.what, row])).values()];

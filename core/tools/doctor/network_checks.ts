@@ -1,5 +1,6 @@
 // kq doctor checks that brokers are reachable at their advertised addresses.
 
+import { HostError } from "../../platform/host/host.ts";
 import { asError } from "../../client/client_error.ts";
 import type { ClusterMetadata } from "../../client/metadata.ts";
 import { brokerListeners } from "../../platform/config/broker/listeners.ts";
@@ -23,9 +24,9 @@ export const addressCheck: Check = {
       );
       const wrong = twin === undefined
         ? await wrongAt(cluster, node)
-        : `as broker ${twin.id} does`;
+        : { text: `as broker ${twin.id} does` };
       return wrong === null ? [] : [{
-        what: `broker ${node.id} sends clients to ${address}, ${wrong}`,
+        what: `broker ${node.id} sends clients to ${address}, ${wrong.text}`,
         why: "clients bootstrap, but then fail to produce and consume",
         mend: certificateFix(wrong) ??
           "start it, or set its advertised.listeners to an address that " +
@@ -42,7 +43,7 @@ export const networkChecks: readonly Check[] = [addressCheck, {
       return wrong === null ? [] : [{
         what: `among the bootstrap servers is ${
           formatAddress(address)
-        }, ${wrong}`,
+        }, ${wrong.text}`,
         why: "clients may bootstrap from any of them",
         mend: certificateFix(wrong) ?? "start that broker, or correct the list",
       }];
@@ -59,9 +60,14 @@ export const networkChecks: readonly Check[] = [addressCheck, {
     ),
 }];
 
+interface AddressProblem {
+  readonly text: string;
+  readonly isUntrusted?: boolean;
+}
+
 /** A broker that presents a certificate is running. */
-function certificateFix(problem: string): string | null {
-  return problem.includes("its certificate")
+function certificateFix({ isUntrusted }: AddressProblem): string | null {
+  return isUntrusted
     ? "replace that broker's certificate files, or correct this client's trust store"
     : null;
 }
@@ -69,15 +75,18 @@ function certificateFix(problem: string): string | null {
 async function wrongAt(
   { admin, metadata }: ExaminedCluster,
   address: Address,
-): Promise<string | null> {
+): Promise<AddressProblem | null> {
   try {
     const found = identityOf(await metadataAt(admin, address));
     return found === identityOf(metadata)
       ? null
-      : `where another cluster responds (${found})`;
+      : { text: `where another cluster responds (${found})` };
   } catch (error) {
     const { message } = asError(asError(error).cause ?? error);
-    return `which is unreachable from here (${message})`;
+    return {
+      text: `which is unreachable from here (${message})`,
+      isUntrusted: error instanceof HostError && error.kind === "untrusted",
+    };
   }
 }
 

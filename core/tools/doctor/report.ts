@@ -25,7 +25,7 @@ export async function printReport(
       nameField: "check",
       rows: format === "name"
         ? [...unwell.values()].map(([first]) => first)
-        : outcomes,
+        : outcomes.map(({ isDenied: _, ...row }) => row),
     });
   }
   const having = (wanted: Outcome["status"]) =>
@@ -48,20 +48,16 @@ export async function printReport(
 function summaryOf(outcomes: readonly Outcome[]): string {
   const counts = { passed: 0, failed: 0, skipped: 0, denied: 0 };
   for (const rows of Map.groupBy(outcomes, ({ check }) => check).values()) {
-    if (rows.some((row) => isUnwell(row) && !isDenied(row))) counts.failed++;
+    if (rows.some((row) => isUnwell(row) && !row.isDenied)) counts.failed++;
     else if (rows.every(({ status }) => status === "ok")) counts.passed++;
     else {
       counts.skipped++;
-      if (rows.some(isDenied)) counts.denied++;
+      if (rows.some((row) => row.isDenied)) counts.denied++;
     }
   }
   const { passed, failed, skipped, denied } = counts;
   return `checks: ${passed} passed, ${failed} failed, ${skipped} skipped` +
     (denied > 0 ? ` (${denied} for lack of permission)` : "");
-}
-
-function isDenied(row: Outcome): boolean {
-  return isUnwell(row) && /not authorized|^No permission/.test(row.what!);
 }
 
 function findingLines(found: readonly Outcome[], most: number): string[] {

@@ -1,5 +1,6 @@
 // The kq doctor check of `_schemas`: whether kq can take it over from another registry.
 
+import { isDenied } from "../inventory/read_errors.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { Consumer } from "../../client/consumer.ts";
 import { readConsumerSettings } from "../../client/consumer/consumer_settings.ts";
@@ -34,9 +35,7 @@ export const schemasCheck: Check = {
     );
     const state = new RegistryState();
     await replay(cluster, state).catch((error) => {
-      throw /not authorized|AUTHORIZATION_FAILED/i.test(
-          `${error.errorName} ${error.message}`,
-        )
+      throw isDenied(error)
         ? new NotAvailableError(`this check needs Read on ${SCHEMAS_TOPIC}`)
         : error;
     });
@@ -88,6 +87,7 @@ async function replay(
         for (const { key, value } of records) state.apply(key, value);
       }
     }
+    for (const { error } of reader.missing) if (isDenied(error)) throw error;
     requireComplete(reader.missing);
   } finally {
     consumer.close();
