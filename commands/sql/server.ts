@@ -1,5 +1,6 @@
 // kq sql server
 
+import { withDeadline } from "../../core/platform/host/deadline.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
@@ -188,15 +189,11 @@ export default command({
 /** Queries commit once more, unless the cluster is gone. */
 async function closeInTime(engine: Engine, limitMs: number): Promise<void> {
   const { clock, note } = engine.world;
-  const late = Promise.withResolvers<void>();
-  const cancel = clock.after(limitMs, () => {
+  await withDeadline(clock, limitMs, engine.close(), () =>
     note(
       `queries did not stop within ${limitMs} ms; they will resume from ` +
         "their last commit",
-    );
-    late.resolve();
-  });
-  await Promise.race([engine.close(), late.promise]).finally(cancel);
+    ));
 }
 
 /** Runs until interrupted. */

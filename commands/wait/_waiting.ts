@@ -1,10 +1,11 @@
 // Shared code of the `wait` commands: waits for a condition.
 
+import { withDeadline } from "../../core/platform/host/deadline.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { ClusterUnreachableError } from "../../core/client/client_error.ts";
-import { type Clock, sleep } from "../../core/platform/host/host.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
 export const waitFlags = {
@@ -49,7 +50,12 @@ export async function waitUntil(
     let isFailure = false;
     try {
       const leftMs = deadlineMs - host.clock.monotonicMs();
-      const found = await within(host.clock, missing(), Math.max(leftMs, 1));
+      const found = await withDeadline(
+        host.clock,
+        Math.max(leftMs, 1),
+        missing(),
+        (): typeof LATE => LATE,
+      );
       isFailure = found === LATE;
       reason = found === LATE
         ? reason ?? "the cluster has not responded"
@@ -80,18 +86,3 @@ export async function waitUntil(
 }
 
 const LATE = Symbol("late");
-
-/** A call's outcome, or `LATE`; a late call keeps running, and its outcome is ignored. */
-async function within<T>(
-  clock: Clock,
-  call: Promise<T>,
-  timeoutMs: number,
-): Promise<T | typeof LATE> {
-  const { promise, resolve } = Promise.withResolvers<typeof LATE>();
-  const cancel = clock.after(timeoutMs, () => resolve(LATE));
-  try {
-    return await Promise.race([call, promise]);
-  } finally {
-    cancel();
-  }
-}

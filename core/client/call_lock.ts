@@ -1,6 +1,7 @@
 // Mutual exclusion for application calls that can time out. After a timeout the
 // operation continues, and repeating the same call waits for it again.
 
+import { withDeadline } from "../platform/host/deadline.ts";
 import type { Clock } from "../platform/host/host.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
@@ -83,20 +84,13 @@ export class CallLock {
     );
   }
 
-  async #isOverInTime(call: Call): Promise<boolean> {
-    let cancel = () => {};
-    const timeout = new Promise<boolean>((resolve) => {
-      cancel = this.#clock.after(
-        this.#options.blockMaxMs,
-        () => resolve(false),
-      );
-    });
-    const isOver = () => true;
-    const isInTime = await Promise.race([
-      call.outcome.then(isOver, isOver),
-      timeout,
-    ]);
-    cancel();
-    return isInTime;
+  #isOverInTime(call: Call): Promise<boolean> {
+    const isOver = call.outcome.then(() => true, () => true);
+    return withDeadline(
+      this.#clock,
+      this.#options.blockMaxMs,
+      isOver,
+      () => false,
+    );
   }
 }

@@ -8,6 +8,7 @@
 //
 // Source: Kafka protocol guide, "Network" and "Metadata API".
 
+import { withDeadline } from "../platform/host/deadline.ts";
 import { backoffMs } from "../platform/base/backoff.ts";
 import { type Address, type ClientHost, sleep } from "../platform/host/host.ts";
 import {
@@ -263,13 +264,13 @@ export class Cluster {
     const isOpen = this.#pool.existing(address, lane) !== null;
     const connecting = this.#pool.connection(address, lane, deadlineMs);
     if (isOpen || waitMs === Infinity) return connecting;
-    return new Promise((resolve, reject) => {
-      const text = `${formatAddress(address)} has not responded`;
-      const cancel = this.host.clock.after(
-        Math.min(waitMs, deadlineMs - this.host.clock.monotonicMs()),
-        () => reject(new HostError("timedOut", text)),
+    const { clock } = this.host;
+    const timeoutMs = Math.min(waitMs, deadlineMs - clock.monotonicMs());
+    return withDeadline(clock, timeoutMs, connecting, () => {
+      throw new HostError(
+        "timedOut",
+        `${formatAddress(address)} has not responded`,
       );
-      connecting.then(resolve, reject).finally(cancel);
     });
   }
 

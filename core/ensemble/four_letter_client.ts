@@ -2,6 +2,7 @@
 //
 // Source: ZooKeeper documentation, "The Four Letter Words".
 
+import { withDeadline } from "../platform/host/deadline.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../platform/base/bytes.ts";
 import { MIB } from "../platform/base/units.ts";
 import { type Address, type Host, HostError } from "../platform/host/host.ts";
@@ -22,24 +23,18 @@ export async function askWord(
   timeoutMs: number,
 ): Promise<string> {
   const io = await host.net.connect(address, { timeoutMs });
-  const late = Promise.withResolvers<never>();
-  const stopWaiting = host.clock.after(timeoutMs, () => {
-    io.close();
-    late.reject(
-      new HostError("timedOut", `${io.peer} did not answer ${word} in time`),
-    );
-  });
-  const reply = (async () => {
+  const ask = async () => {
     await io.write(encodeUtf8(word));
     return await readAll(io);
-  })();
-  // The promise that settles second has no handler.
-  reply.catch(() => {});
-  late.promise.catch(() => {});
+  };
   try {
-    return await Promise.race([reply, late.promise]);
+    return await withDeadline(host.clock, timeoutMs, ask(), () => {
+      throw new HostError(
+        "timedOut",
+        `${io.peer} did not answer ${word} in time`,
+      );
+    });
   } finally {
-    stopWaiting();
     io.close();
   }
 }

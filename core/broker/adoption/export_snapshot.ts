@@ -2,6 +2,7 @@
 // the same name as equal, so the voters read it from a running ensemble, after they have
 // blocked all further changes.
 
+import { withDeadline } from "../../platform/host/deadline.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import { type Logger, WARN } from "../../platform/base/logger.ts";
 import type { Voter as QuorumVoter } from "../../platform/config/broker/kraft_settings.ts";
@@ -176,10 +177,8 @@ export async function awaitOtherVoters(
   let missing = voters.map(({ id }) => id).filter((id) => id !== nodeId);
   if (missing.length === 0) return;
   while (clock.monotonicMs() < deadlineMs) {
-    const done = await new Promise<string[] | null>((resolve) => {
-      const cancel = clock.after(QUORUM_LOST_MS, () => resolve(null));
-      poll().then(resolve, () => resolve(null)).finally(cancel);
-    });
+    const done = await withDeadline(clock, QUORUM_LOST_MS, poll(), () => null)
+      .catch(() => null);
     if (done === null) break;
     missing = missing.filter((id) => !done.includes(String(id)));
     if (missing.length === 0) return await sleep(clock, LINGER_MS);

@@ -1,6 +1,7 @@
 // Keeps a running broker's copy of the metadata up to date, and checks the coordinator
 // against it after every reconnect.
 
+import { withDeadline } from "../../platform/host/deadline.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { type Logger, stackOf } from "../../platform/base/logger.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
@@ -367,12 +368,9 @@ export class MetadataKeeper {
 
   /** Waits a short time for the coordinator; if it responds later, saves again. */
   #briefly(work: Promise<void>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.#options.host.clock.after(COORDINATOR_WAIT_MS, () => {
-        work.then(() => this.#saveLater(), () => {});
-        resolve();
-      });
-      work.then(resolve, reject).finally(cancel);
+    const { clock } = this.#options.host;
+    return withDeadline(clock, COORDINATOR_WAIT_MS, work, () => {
+      work.then(() => this.#saveLater(), () => {});
     });
   }
 }

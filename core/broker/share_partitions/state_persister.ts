@@ -4,10 +4,11 @@
 //
 // Source: KIP-932.
 
+import { backOffUntil, retry } from "../../platform/host/retry.ts";
 import { type Backoff, backoffMs } from "../../platform/base/backoff.ts";
 import { groupBy } from "../../platform/base/older_runtimes.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
-import { type Clock, HostError, sleep } from "../../platform/host/host.ts";
+import { type Clock, HostError } from "../../platform/host/host.ts";
 import {
   NO_LEADER,
   partitionOf,
@@ -199,20 +200,23 @@ export class StatePersister {
   async #retry<T>(call: Call<T>, firstError: unknown): Promise<T> {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + RETRY_MAX_MS;
-    let lastError = firstError;
-    for (let failureCount = 1;; failureCount++) {
-      if (!(lastError instanceof KafkaError && RETRIED.has(lastError.code))) {
-        throw lastError;
-      }
-      if (this.#isClosed || clock.monotonicMs() >= deadlineMs) {
-        throw unavailable(lastError);
-      }
-      await sleep(clock, backoffMs(BACKOFF, failureCount));
-      try {
-        return await this.#attempt(call);
-      } catch (error) {
-        lastError = error;
-      }
+    const isRetried = (error: unknown): error is KafkaError =>
+      error instanceof KafkaError && RETRIED.has(error.code);
+    try {
+      return await retry(
+        (number) =>
+          number === 1 ? Promise.reject(firstError) : this.#attempt(call),
+        {
+          isRetriable: (error) => isRetried(error) && !this.#isClosed,
+          wait: backOffUntil(
+            clock,
+            deadlineMs,
+            (count) => backoffMs(BACKOFF, count),
+          ),
+        },
+      );
+    } catch (error) {
+      throw isRetried(error) ? unavailable(error) : error;
     }
   }
 

@@ -1,5 +1,6 @@
 // Reads a kq broker's metrics over the client port.
 
+import { withDeadline } from "../../platform/host/deadline.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -57,17 +58,17 @@ function connectInTime(
   return cluster.waits.during(
     `broker ${brokerId} has not answered yet`,
     () =>
-      new Promise((resolve, reject) => {
-        const cancel = clock.after(timeoutMs, () =>
-          reject(
-            new KafkaError(
-              "REQUEST_TIMED_OUT",
-              `the connection to broker ${brokerId} was not ready within ${timeoutMs} ms`,
-            ),
-          ));
-        cluster.connectionTo(brokerId, { deadlineMs }).finally(cancel)
-          .then(resolve, reject);
-      }),
+      withDeadline(
+        clock,
+        timeoutMs,
+        cluster.connectionTo(brokerId, { deadlineMs }),
+        () => {
+          throw new KafkaError(
+            "REQUEST_TIMED_OUT",
+            `the connection to broker ${brokerId} was not ready within ${timeoutMs} ms`,
+          );
+        },
+      ),
   );
 }
 

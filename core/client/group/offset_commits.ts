@@ -2,6 +2,7 @@
 //
 // Source: Kafka documentation, "Consumer API"; KIP-447 (stable offsets).
 
+import { retry } from "../../platform/host/retry.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { asError, ClusterUnreachableError } from "../client_error.ts";
 import type { Cluster } from "../cluster.ts";
@@ -101,16 +102,19 @@ export class OffsetCommits {
     partitions: readonly TopicPartition[],
     deadlineMs: number,
   ): Promise<CommittedOffset[]> {
-    for (let attempt = 1;; attempt++) {
-      try {
-        return await this.#fetch(partitions, deadlineMs);
-      } catch (error) {
-        this.#member.noteFailure(error);
-        if (!isCoordinatorFailure(error) && !isStale(error)) throw error;
-        if (error instanceof ClusterUnreachableError) throw error;
-        if (!await this.#cluster.pause(attempt, deadlineMs)) throw error;
-      }
-    }
+    return await retry(
+      () =>
+        this.#fetch(partitions, deadlineMs).catch((error) => {
+          this.#member.noteFailure(error);
+          throw error;
+        }),
+      {
+        isRetriable: (error) =>
+          (isCoordinatorFailure(error) || isStale(error)) &&
+          !(error instanceof ClusterUnreachableError),
+        wait: (count) => this.#cluster.pause(count, deadlineMs),
+      },
+    );
   }
 
   /**

@@ -1,5 +1,6 @@
 // Connects to the leader, which may not be listening yet because it was just elected.
 
+import { backOffUntil, retry } from "../../platform/host/retry.ts";
 import { type Connection, HostError, sleep } from "../../platform/host/host.ts";
 import type { Member } from "./quorum_config.ts";
 import { RoleEnd } from "./role.ts";
@@ -24,25 +25,25 @@ export async function reachLeader(
   },
 ): Promise<Connection> {
   const { quorum, id } = leader;
-  for (;;) {
-    try {
+  try {
+    return await retry(async () => {
       const timeoutMs = Math.max(1, deadlineMs - host.clock.monotonicMs());
       const io = await host.net.connect(quorum, { timeoutMs });
       await logInAtServer(io, { host, logins });
       return io;
-    } catch (error) {
-      if (isRejection(error)) {
-        await sleep(host.clock, REJECTED_BACKOFF_MS);
-        throw new RoleEnd(`server ${id} cannot be followed: ${error.message}`);
-      }
-      const isLate = host.clock.monotonicMs() >= deadlineMs;
-      if (!(error instanceof HostError) || isLate || isOver()) {
-        throw new RoleEnd(
-          `server ${id}, which should lead, is unreachable at ` +
-            `${quorum.host}:${quorum.port}`,
-        );
-      }
-      await sleep(host.clock, PAUSE_MS);
+    }, {
+      isRetriable: (error) =>
+        error instanceof HostError && !isRejection(error) && !isOver(),
+      wait: backOffUntil(host.clock, deadlineMs, () => PAUSE_MS),
+    });
+  } catch (error) {
+    if (isRejection(error)) {
+      await sleep(host.clock, REJECTED_BACKOFF_MS);
+      throw new RoleEnd(`server ${id} cannot be followed: ${error.message}`);
     }
+    throw new RoleEnd(
+      `server ${id}, which should lead, is unreachable at ` +
+        `${quorum.host}:${quorum.port}`,
+    );
   }
 }

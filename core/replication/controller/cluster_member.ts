@@ -1,6 +1,7 @@
 // One broker as a member of its cluster: combines registration, metadata, the
 // controller and admin calls. The contract is in cluster.ts.
 
+import { withDeadline } from "../../platform/host/deadline.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { ERROR, INFO } from "../../platform/base/logger.ts";
 import { BrokerZnode, quietly } from "./broker_znode.ts";
@@ -450,15 +451,11 @@ class ClusterMember implements ClusterMembership {
   #withinLimit<T>(work: Promise<T>): Promise<T> {
     const { znodes, host } = this.#options;
     if (znodes.livesUntilMs === Infinity) return work;
-    return new Promise((resolve, reject) => {
-      const stop = host.clock.after(ADMIN_LIMIT_MS, () =>
-        reject(
-          new KafkaError(
-            "REQUEST_TIMED_OUT",
-            `The coordinator did not respond within ${ADMIN_LIMIT_MS} ms.`,
-          ),
-        ));
-      work.then(resolve, reject).finally(stop);
+    return withDeadline(host.clock, ADMIN_LIMIT_MS, work, () => {
+      throw new KafkaError(
+        "REQUEST_TIMED_OUT",
+        `The coordinator did not respond within ${ADMIN_LIMIT_MS} ms.`,
+      );
     });
   }
 

@@ -1,5 +1,6 @@
 // Backup errors, and the retry policy for transient ones.
 
+import { retry } from "../../platform/host/retry.ts";
 import { backoffMs } from "../../platform/base/backoff.ts";
 import { MINUTE_MS } from "../../platform/base/units.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -82,14 +83,15 @@ export async function retrying<T>(
     sinceMs = job.clock.monotonicMs();
     failureCount = 0;
   };
-  for (;;) {
-    checkInterrupted(job);
-    try {
-      return await attempt(progressed);
-    } catch (error) {
+  checkInterrupted(job);
+  return await retry(() => attempt(progressed), {
+    isRetriable: (error) => {
       checkInterrupted(job);
+      return shouldRetry(error);
+    },
+    wait: async (_, error) => {
       const nowMs = job.clock.monotonicMs(), stalledMs = nowMs - sinceMs;
-      if (!shouldRetry(error) || stalledMs >= job.retryTimeoutMs) throw error;
+      if (stalledMs >= job.retryTimeoutMs) return false;
       const { message } = asError(error);
       const isDue = stalledMs >= REPORT_AFTER_MS ||
         error instanceof UrgentRetryError;
@@ -100,6 +102,8 @@ export async function retrying<T>(
         job.note(`retrying: ${message}`);
       }
       await delay(job, backoffMs(BACKOFF, ++failureCount));
-    }
-  }
+      checkInterrupted(job);
+      return true;
+    },
+  });
 }

@@ -1,8 +1,9 @@
 // The topic `_schemas` as a broker reads and writes it: in memory if this broker is the leader,
 // otherwise over the inter-broker listener with the broker's own credentials.
 
+import { backOffUntil, retry } from "../../../platform/host/retry.ts";
 import { MIB } from "../../../platform/base/units.ts";
-import { HostError, sleep } from "../../../platform/host/host.ts";
+import { HostError } from "../../../platform/host/host.ts";
 import { encodeBatch } from "../../../platform/record/record_batch.ts";
 import { endpointBetweenBrokers } from "../../../replication/replicas/peer_brokers.ts";
 import { KafkaConnection } from "../../../platform/rpc/client.ts";
@@ -142,20 +143,24 @@ export class SchemasTopic {
   ): Promise<T> {
     const { clock } = this.served.broker.host;
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
-    while (true) {
-      try {
+    try {
+      return await retry(async () => {
         const response = await send(await this.#connect());
         if (response.errorCode === ErrorCode.NONE) return response;
         throw KafkaError.ofCode(response.errorCode);
-      } catch (error) {
-        const isKafka = error instanceof KafkaError;
-        if (!isKafka && !(error instanceof HostError)) throw error;
-        if (isKafka && error.errorName === "MESSAGE_TOO_LARGE") throw error;
-        const isFinal = (isKafka && !error.retriable) || this.#isClosed ||
-          clock.monotonicMs() >= deadlineMs;
-        if (isFinal) throw this.#unavailable(error);
-      }
-      await sleep(clock, RETRY_BACKOFF_MS);
+      }, {
+        isRetriable: (error) =>
+          !this.#isClosed &&
+          (error instanceof KafkaError
+            ? error.retriable
+            : error instanceof HostError),
+        wait: backOffUntil(clock, deadlineMs, () => RETRY_BACKOFF_MS),
+      });
+    } catch (error) {
+      const isKafka = error instanceof KafkaError;
+      if (!isKafka && !(error instanceof HostError)) throw error;
+      if (isKafka && error.errorName === "MESSAGE_TOO_LARGE") throw error;
+      throw this.#unavailable(error);
     }
   }
 

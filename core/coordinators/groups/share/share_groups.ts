@@ -3,6 +3,7 @@
 //
 // Source: KIP-932.
 
+import { withDeadline } from "../../../platform/host/deadline.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import type { GroupConfig } from "../../../platform/config/group/group_config.ts";
@@ -240,10 +241,8 @@ export class ShareGroups {
   }
 
   #waitBriefly(initializing: Promise<void>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.#options.clock.after(INITIALIZE_WAIT_MS, resolve);
-      initializing.then(resolve, reject).finally(cancel);
-    });
+    const { clock } = this.#options;
+    return withDeadline(clock, INITIALIZE_WAIT_MS, initializing, () => {});
   }
 
   #assign(

@@ -3,6 +3,7 @@
 //
 // Source: RFC 7517; KIP-768.
 
+import { withDeadline } from "../../host/deadline.ts";
 import { decodeUtf8 } from "../../base/bytes.ts";
 import type { Clock } from "../../host/host.ts";
 import { SaslError } from "./mechanism.ts";
@@ -56,15 +57,15 @@ export class Jwks {
 
   /** A withdrawn key must not be accepted, but a slow issuer must not stop all logins. */
   #refreshBriefly(): Promise<void> {
-    return this.#briefRefresh ??= new Promise((resolve) => {
-      const cancel = this.#options.clock.after(REFRESH_WAIT_MS, resolve);
+    return this.#briefRefresh ??= withDeadline(
+      this.#options.clock,
+      REFRESH_WAIT_MS,
       // It does not throw once there are keys.
-      void this.#read().then(() => {
+      this.#read().then(() => {
         this.#briefRefresh = null;
-        cancel();
-        resolve();
-      });
-    });
+      }),
+      () => {},
+    );
   }
 
   #named(keyId: string | null): readonly Jwk[] {

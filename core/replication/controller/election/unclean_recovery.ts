@@ -7,6 +7,7 @@
 //
 // Source: KIP-966, "Unclean recovery".
 
+import { withDeadline } from "../../../platform/host/deadline.ts";
 import { ERROR, type Logger, WARN } from "../../../platform/base/logger.ts";
 import { type Clock, sleep } from "../../../platform/host/host.ts";
 import {
@@ -168,10 +169,8 @@ export class UncleanRecovery {
       }
     };
     const live = partition.replicas.filter((id) => image.brokers.has(id));
-    await new Promise<unknown>((resolve) => {
-      const cancel = clock.after(UNCLEAN_WAIT_MS, () => resolve(null));
-      Promise.all(live.map(collect)).then(resolve).finally(cancel);
-    });
+    const collected = Promise.all(live.map(collect));
+    await withDeadline(clock, UNCLEAN_WAIT_MS, collected, () => {});
     const recovery = decideRecovery(partition, {
       logs,
       isTimedOut: true,
