@@ -8,6 +8,17 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 passed=0 failed=0 skipped=0
 problems=()
+selection=()
+
+# is_selected NAME: whether the name contains one of the texts in $selection, or that is empty.
+is_selected() {
+  local text
+  for text in "${selection[@]:-}"; do
+    [ "$text" != --list ] || echo "$1"
+    [[ $1 != *"$text"* ]] || return 0
+  done
+  return 1
+}
 
 # failure NAME LOG: keeps for the end that a check has failed, with the lines that name its seed and its errors.
 failure() {
@@ -20,6 +31,7 @@ failure() {
 
 # step NAME COMMAND…: one check that passes or fails as a whole, or ends with `skipped: REASON`.
 step() {
+  is_selected "$1" || return 0
   local name=$1
   shift
   local start=$SECONDS
@@ -39,6 +51,7 @@ step() {
 
 # counted NAME COMMAND…: a command that ends with its own counts, which are added.
 counted() {
+  is_selected "$1" || return 0
   local name=$1 start=$SECONDS status p f s
   shift
   "$@" >"$work/counted.log" 2>&1
