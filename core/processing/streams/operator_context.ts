@@ -22,6 +22,21 @@ export interface SuspendedRecord {
   fail(cause: unknown): void;
 }
 
+/** The time by which an operator closes windows. */
+export interface EventTime {
+  /** The highest timestamp that the operator has seen, but at most the task's watermark. */
+  readonly nowMs: number;
+  /** Notes the timestamp of a record, and returns `nowMs`. */
+  observe(timestampMs: number): number;
+}
+
+export interface EventTimeOptions {
+  /** How long after a record's timestamp its last window closes. */
+  readonly spanMs: number;
+  /** For an operator that holds results back: the watermark has advanced its time. */
+  readonly onAdvance?: (nowMs: number) => void;
+}
+
 /** A processor's context inside the library. */
 export interface OperatorContext<K, V> extends Context<K, V> {
   /** The name of the node. */
@@ -34,9 +49,11 @@ export interface OperatorContext<K, V> extends Context<K, V> {
   /** The time up to which a store's closed windows were emitted; stored with committed offsets. */
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
+  /** Creates the operator's event time; once, in `init`. */
+  eventTime(options: EventTimeOptions): EventTime;
   /** Counts a dropped record: too late, or without key or value. */
   drop(reason: DropReason): void;
-  /** Reports a dropped record to the topology's listener, but not to the metrics. */
+  /** As `drop`, for a record that Kafka Streams does not count in `dropped-records`. */
   reportDrop(reason: DropReason): void;
   /** Registers a function to run at the end of the input, to emit pending results. */
   atEnd(run: () => void): void;

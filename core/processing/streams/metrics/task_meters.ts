@@ -1,6 +1,6 @@
 // The metrics of a task, of its sources and sinks, and of its stores.
 
-import type { StorePlan } from "../topology/plan.ts";
+import type { DropCause, StorePlan } from "../topology/plan.ts";
 import { type MeterGroup, Meters } from "./meters.ts";
 import type { Sensor } from "./sensor.ts";
 
@@ -15,6 +15,14 @@ export interface StoreMeters {
 export class TaskMeters extends Meters {
   readonly own: MeterGroup = this.group("stream-task-metrics");
   readonly dropped: Sensor = this.own.events("dropped-records");
+  /** kq's own, which also cover the drops that Kafka Streams does not count. */
+  readonly droppedBy: Readonly<Record<DropCause, Sensor>> = {
+    late: this.own.events("dropped-late"),
+    nullKey: this.own.events("dropped-null-key"),
+    nullValue: this.own.events("dropped-null-value"),
+    timestamp: this.own.events("dropped-timestamp"),
+    skipped: this.own.events("dropped-skipped"),
+  };
   readonly lateness: Sensor = this.own.values("record-lateness", "max");
   readonly processed: Sensor = this.own.timed("process");
   readonly punctuated: Sensor = this.own.timed("punctuate");

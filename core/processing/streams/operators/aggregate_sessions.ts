@@ -3,7 +3,7 @@
 
 import type { Emit, Fold, SessionWindows } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { Windowed } from "../serde.ts";
 import type { SessionStore } from "../stores/session_store.ts";
@@ -27,7 +27,7 @@ class AggregateSessions<K, V, A>
   #store!: SessionStore<K, A>;
   #isCached = false;
   #closed!: ClosedWindows;
-  #observedMs = -1;
+  #time!: EventTime;
 
   constructor(
     windows: SessionWindows,
@@ -49,6 +49,13 @@ class AggregateSessions<K, V, A>
       context as OperatorContext<unknown, unknown>,
       store,
     );
+    const spanMs = this.#windows.gapMs + this.#windows.graceMs;
+    this.#time = context.eventTime({
+      spanMs,
+      onAdvance: this.#emit === "close"
+        ? (nowMs) => this.#giveOut({}, nowMs - spanMs)
+        : undefined,
+    });
     if (this.#emit === "close") {
       context.atEnd(() => this.#giveOut({}, ALL_CLOSED_MS));
     }
@@ -69,14 +76,17 @@ class AggregateSessions<K, V, A>
     const { key, value, timestampMs: timeMs } = record;
     if (key === null) return this.#context.drop("nullKey");
     const { gapMs, graceMs } = this.#windows;
-    this.#observedMs = Math.max(this.#observedMs, timeMs);
-    const closeMs = this.#observedMs - graceMs - gapMs;
+    const closeMs = this.#time.observe(timeMs) - graceMs - gapMs;
     if (this.#emit === "close" && this.#closed.isDue(closeMs)) {
       this.#giveOut(record, closeMs);
     }
     let startMs = timeMs, endMs = timeMs;
     let aggregate = settled(this.#folding.from());
-    const merged = this.#store.sessions(key, timeMs - gapMs, timeMs + gapMs);
+    const merged = this.#store.disjointSessions(
+      key,
+      timeMs - gapMs,
+      timeMs + gapMs,
+    );
     for (const [session, known] of merged) {
       const value = this.#store.copy(known);
       aggregate = settled(this.#folding.merge(aggregate, value, key));

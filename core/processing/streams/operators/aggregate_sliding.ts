@@ -9,7 +9,7 @@
 
 import type { Emit, SlidingWindows } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { Windowed } from "../serde.ts";
 import type { Stamped } from "../stores/store_context.ts";
@@ -44,7 +44,7 @@ class AggregateSliding<K, V, A>
   #context!: OperatorContext<Windowed<K>, Update<A>>;
   #store!: WindowStore<K, A>;
   #results!: WindowResults<K, A>;
-  #observedMs = -1;
+  #time!: EventTime;
 
   constructor(
     windows: SlidingWindows,
@@ -68,6 +68,16 @@ class AggregateSliding<K, V, A>
       store,
       lengthMs: this.#windows.differenceMs,
     });
+    const { differenceMs, graceMs } = this.#windows;
+    const onAdvance = (nowMs: number): void => {
+      if (this.#results.areDue(nowMs - graceMs)) {
+        this.#giveOut({}, nowMs - graceMs);
+      }
+    };
+    this.#time = context.eventTime({
+      spanMs: differenceMs + graceMs,
+      onAdvance: this.#results.areLate ? onAdvance : undefined,
+    });
     if (this.#results.areLate) {
       context.atEnd(() => this.#giveOut({}, ALL_CLOSED_MS));
     }
@@ -79,8 +89,7 @@ class AggregateSliding<K, V, A>
       return this.#context.drop(key === null ? "nullKey" : "nullValue");
     }
     const { differenceMs, graceMs } = this.#windows;
-    this.#observedMs = Math.max(this.#observedMs, timestampMs);
-    const closeMs = this.#observedMs - graceMs;
+    const closeMs = this.#time.observe(timestampMs) - graceMs;
     if (timestampMs + differenceMs < closeMs) return this.#context.drop("late");
     if (timestampMs < differenceMs) {
       this.#addEarly(record, closeMs);

@@ -2,7 +2,7 @@
 
 import type { Emit, TimeWindows } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { Windowed } from "../serde.ts";
 import type { WindowStore } from "../stores/window_store.ts";
@@ -36,7 +36,7 @@ class AggregateWindows<K, V, A>
   #context!: OperatorContext<Windowed<K>, Update<A>>;
   #store!: WindowStore<K, A>;
   #results!: WindowResults<K, A>;
-  #observedMs = -1;
+  #time!: EventTime;
 
   constructor(
     windows: TimeWindows,
@@ -60,6 +60,16 @@ class AggregateWindows<K, V, A>
       store,
       lengthMs: this.#windows.sizeMs,
     });
+    const { sizeMs, graceMs } = this.#windows;
+    const onAdvance = (nowMs: number): void => {
+      if (this.#results.areDue(nowMs - graceMs)) {
+        this.#giveOut({}, nowMs - graceMs);
+      }
+    };
+    this.#time = context.eventTime({
+      spanMs: sizeMs + graceMs,
+      onAdvance: this.#results.areLate ? onAdvance : undefined,
+    });
     if (this.#results.areLate) {
       context.atEnd(() => this.#giveOut({}, ALL_CLOSED_MS));
     }
@@ -68,8 +78,7 @@ class AggregateWindows<K, V, A>
   process(record: Message<K, V>): void {
     if (record.key === null) return this.#context.drop("nullKey");
     const { sizeMs, graceMs } = this.#windows;
-    this.#observedMs = Math.max(this.#observedMs, record.timestampMs);
-    const closeMs = this.#observedMs - graceMs;
+    const closeMs = this.#time.observe(record.timestampMs) - graceMs;
     if (this.#results.areDue(closeMs)) this.#giveOut(record, closeMs);
     for (const startMs of windowStarts(this.#windows, record.timestampMs)) {
       if (startMs + sizeMs > closeMs) this.#add(record, startMs);

@@ -1,7 +1,7 @@
 // When to check for closed windows, for operators that emit final results.
 //
-// Only a record advances the stream time that closes windows. Operators check before they
-// store that record, because storing it can expire the windows that it has closed.
+// A record or the watermark advances the time that closes windows. Operators check before they
+// store a record, because storing it can expire the windows that it has closed.
 
 import type { OperatorContext } from "../operator_context.ts";
 import type { TaskStore } from "../stores/store_context.ts";

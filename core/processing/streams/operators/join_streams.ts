@@ -9,7 +9,7 @@
 
 import type { Joiner } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type {
   JoinSide,
@@ -42,8 +42,8 @@ export interface StreamJoin<K, L, R, O> {
 
 /** What the two sides of one task share. */
 class JoinTimes {
-  /** The stream time over all records of both sides. */
-  streamMs = -1;
+  /** The event time over all records of both sides. */
+  time!: EventTime;
   /** The lowest timestamp of the waiting unmatched records. */
   firstMs = Infinity;
   nextLookMs = 0;
@@ -75,7 +75,19 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     this.#unmatched = unmatched === null ? null : context.store(unmatched);
     this.#shared = this.#times.get(context.taskId) ?? new JoinTimes();
     this.#times.set(context.taskId, this.#shared);
-    if (this.#side === "right" || unmatched === null) return;
+    if (this.#side === "right") return;
+    const { beforeMs, afterMs, graceMs } = this.#join.windows;
+    const onAdvance = (): void =>
+      this.#giveOutAll(
+        {},
+        (record) => this.#isOpen(record),
+        this.#join.outer.length,
+      );
+    this.#shared.time = context.eventTime({
+      spanMs: Math.max(beforeMs, afterMs) + graceMs,
+      onAdvance: unmatched === null ? undefined : onAdvance,
+    });
+    if (unmatched === null) return;
     context.atEnd(() => this.#giveOutAll({}, () => false));
   }
 
@@ -87,7 +99,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     const { key, value, timestampMs } = record;
     const shared = this.#shared;
     const isOuter = this.#join.outer.includes(this.#side);
-    shared.streamMs = Math.max(shared.streamMs, timestampMs);
+    const nowMs = shared.time.observe(timestampMs);
     if (isOuter && key === null && value !== null) {
       this.#forward(record, key, value, null);
       return;
@@ -95,7 +107,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     if (key === null || value === null) {
       return this.#context.drop(key === null ? "nullKey" : "nullValue");
     }
-    if (timestampMs === shared.streamMs) this.#giveOut(record);
+    if (timestampMs === nowMs) this.#giveOut(record);
     const { beforeMs, afterMs } = this.#reach();
     const fromMs = Math.max(0, timestampMs - beforeMs);
     const toMs = Math.max(0, timestampMs + afterMs);
@@ -109,8 +121,15 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
         match.value,
       );
     }
-    if (!isOuter || matches.length > 0) return;
-    if (this.#unmatched === null || toMs < shared.streamMs) {
+    if (matches.length > 0) return;
+    if (!isOuter) {
+      // Its partners have expired, if it had any.
+      if (toMs + this.#join.windows.graceMs < nowMs) {
+        this.#context.reportDrop("late");
+      }
+      return;
+    }
+    if (this.#unmatched === null || toMs < nowMs) {
       this.#forward(record, key, value, null);
     } else {
       shared.firstMs = Math.min(shared.firstMs, timestampMs);
@@ -133,17 +152,21 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     const shared = this.#shared;
     const { graceMs } = this.#join.windows;
     const reachMs = this.#reach().afterMs + graceMs;
-    if (shared.firstMs + reachMs >= shared.streamMs) return;
+    if (shared.firstMs + reachMs >= shared.time.nowMs) return;
     const nowMs = this.#context.wallTimeMs;
     if (nowMs < shared.nextLookMs) return;
     shared.nextLookMs = nowMs + this.#context.emitIntervalMs;
     this.#giveOutAll(record, (unmatched) => this.#isOpen(unmatched));
   }
 
-  /** @param isOpen Whether a record may still find a match. */
+  /**
+   * @param isOpen Whether a record may still find a match.
+   * @param sideCount The search ends once this many sides have such a record.
+   */
   #giveOutAll(
     { headers }: Pick<Message<K, L | R>, "headers">,
     isOpen: (unmatched: Unmatched<K, L | R>) => boolean,
+    sideCount = 2,
   ): void {
     const store = this.#unmatched!;
     const shared = this.#shared;
@@ -151,7 +174,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     const waitingSides = new Set<JoinSide>();
     for (const unmatched of store.all()) {
       shared.firstMs = unmatched.timestampMs;
-      if (waitingSides.size === 2) break;
+      if (waitingSides.size === sideCount) break;
       if (isOpen(unmatched)) {
         waitingSides.add(unmatched.side);
         continue;
@@ -172,7 +195,7 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
   #isOpen({ side, timestampMs }: Unmatched<K, L | R>): boolean {
     const { beforeMs, afterMs, graceMs } = this.#join.windows;
     const reachMs = side === "left" ? afterMs : beforeMs;
-    return timestampMs + reachMs + graceMs >= this.#shared.streamMs;
+    return timestampMs + reachMs + graceMs >= this.#shared.time.nowMs;
   }
 
   #forward(
@@ -245,11 +268,12 @@ export function joinWithSelf<K, V, O>(
   return () => {
     let context: OperatorContext<K, O>;
     let records: WindowStore<K, V>;
-    let streamMs = -1;
+    let time: EventTime;
     return {
       init(given: OperatorContext<K, O>) {
         context = given;
         records = given.store(store);
+        time = given.eventTime({ spanMs: retentionMs });
       },
       process({ key, value, timestampMs: timeMs, headers }) {
         if (key === null || value === null) {
@@ -259,8 +283,9 @@ export function joinWithSelf<K, V, O>(
           const joined = settled(join(left, right, key));
           context.forward({ key, value: joined, timestampMs, headers });
         };
-        streamMs = Math.max(streamMs, timeMs);
-        let meetsItself = timeMs > streamMs - retentionMs + 1;
+        const nowMs = time.observe(timeMs);
+        if (timeMs + retentionMs < nowMs) context.reportDrop("late");
+        let meetsItself = timeMs > nowMs - retentionMs + 1;
         const reach = (fromMs: number, toMs: number) =>
           records.windows(
             key,

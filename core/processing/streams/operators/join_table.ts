@@ -2,9 +2,10 @@
 
 import type { Joiner } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { StreamBuffer } from "../stores/stream_buffer.ts";
+import { ALL_CLOSED_MS } from "./closed_windows.ts";
 import { settled } from "./settled.ts";
 import type { ValueGetter, ValueSource } from "./value_source.ts";
 
@@ -24,6 +25,7 @@ class JoinTable<K, V, G, W, O> implements Processor<K, V, K, O> {
   readonly #join: TableJoin<K, V, G, W, O>;
   #context!: OperatorContext<K, O>;
   #values!: ValueGetter<G, W>;
+  #time!: EventTime;
   #buffer: StreamBuffer<K, V> | null = null;
 
   constructor(join: TableJoin<K, V, G, W, O>) {
@@ -35,8 +37,15 @@ class JoinTable<K, V, G, W, O> implements Processor<K, V, K, O> {
     this.#context = context;
     this.#values = table.open(context);
     if (buffer === null) return;
-    this.#buffer = context.store(buffer);
-    context.atEnd(() => this.#release(true));
+    const { graceMs, restoredMs } = this.#buffer = context.store<
+      StreamBuffer<K, V>
+    >(buffer);
+    this.#time = context.eventTime({
+      spanMs: graceMs,
+      onAdvance: (nowMs) => this.#release(nowMs - graceMs),
+    });
+    this.#time.observe(restoredMs);
+    context.atEnd(() => this.#release(ALL_CLOSED_MS));
   }
 
   process(record: Message<K, V>): void {
@@ -46,19 +55,21 @@ class JoinTable<K, V, G, W, O> implements Processor<K, V, K, O> {
     if (!isKept && (value === null || settled(on(value, key)) === null)) {
       return this.#context.drop(value === null ? "nullValue" : "nullKey");
     }
-    if (this.#buffer === null || key === null) this.#forward(record);
-    else if (!this.#buffer.put(key, value, timestampMs)) this.#forward(record);
-    else this.#release(false);
+    if (this.#buffer === null || key === null) return this.#forward(record);
+    const lastMs = this.#time.observe(timestampMs) - this.#buffer.graceMs;
+    if (timestampMs < lastMs) return this.#forward(record);
+    this.#buffer.put(key, value, timestampMs);
+    this.#release(lastMs);
   }
 
-  #release(isEnd: boolean): void {
-    this.#buffer!.release(({ key, value, context }) => {
+  #release(lastMs: number): void {
+    this.#buffer!.release(lastMs, ({ key, value, context }) => {
       const present = this.#context.record;
       this.#context.record = context;
       const { timestampMs, headers } = context;
       this.#forward({ key, value, timestampMs, headers });
       this.#context.record = present;
-    }, isEnd);
+    });
   }
 
   #forward({ key, value, timestampMs, headers }: Message<K, V>): void {

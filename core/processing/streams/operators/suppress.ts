@@ -1,7 +1,7 @@
 // Suppresses a table's updates until their window has closed, or for a time limit.
 
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { Windowed } from "../serde.ts";
 import type { SuppressStore } from "../stores/suppress_store.ts";
@@ -24,6 +24,8 @@ class SuppressUpdates<K, V> implements Processor<K, Update<V>, K, Update<V>> {
   readonly #options: Suppress;
   #context!: OperatorContext<K, Update<V>>;
   #buffer!: SuppressStore<K, V>;
+  /** `null` for a time limit, which closes no window and so needs no watermark. */
+  #time: EventTime | null = null;
   #observedMs = -1;
 
   constructor(options: Suppress) {
@@ -34,6 +36,13 @@ class SuppressUpdates<K, V> implements Processor<K, Update<V>, K, Update<V>> {
     this.#context = context;
     this.#buffer = context.store(this.#options.store);
     context.atEnd(() => this.#release(() => true));
+    const { byWindow, waitMs } = this.#options;
+    if (!byWindow) return;
+    this.#time = context.eventTime({
+      // The aggregation has declared the span of these windows.
+      spanMs: 0,
+      onAdvance: (nowMs) => this.#release((timeMs) => timeMs <= nowMs - waitMs),
+    });
   }
 
   process({ key, value: { value, old }, timestampMs }: Message<K, Update<V>>) {
@@ -43,7 +52,8 @@ class SuppressUpdates<K, V> implements Processor<K, Update<V>, K, Update<V>> {
       ? (key as Windowed<unknown>).endMs
       : this.#context.record.timestampMs;
     this.#buffer.put(bufferMs, key, value, old);
-    const dueMs = this.#observedMs - waitMs;
+    const dueMs = (this.#time?.observe(timestampMs) ?? this.#observedMs) -
+      waitMs;
     this.#release((timeMs) => timeMs <= dueMs);
     if (!this.#isFull()) return;
     if (full === "emit") {

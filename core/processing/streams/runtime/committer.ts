@@ -11,7 +11,6 @@ import type { GroupConsumer } from "../../../client/group_consumer.ts";
 import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import type { Producer } from "../../../client/producer.ts";
 import type { LocalTask } from "./local_task.ts";
-import { encodeOffsetMetadata } from "./offset_metadata.ts";
 import type { Outbox } from "./outbox.ts";
 
 export interface CommitterParts {
@@ -51,7 +50,8 @@ export class Committer {
     for (const { engine } of changed) {
       if (engine.hasPending) await engine.drain();
     }
-    const offsets = changed.flatMap((task) => this.#offsetsOf(task));
+    const byTask = changed.map((task) => task.offsetsToCommit(consumer));
+    const offsets = byTask.flat();
     if (this.#isInTransaction) {
       await Promise.all([
         outbox.flush(),
@@ -64,28 +64,12 @@ export class Committer {
       await outbox.flush();
       if (offsets.length > 0) await consumer.commitSync(offsets);
     }
-    for (const task of changed) {
+    for (const [index, task] of changed.entries()) {
+      task.committed = byTask[index];
       task.hasChanged = false;
       task.noteWritten(outbox);
       task.commitStateWhenDue();
     }
     return offsets;
-  }
-
-  #offsetsOf({ engine, partition }: LocalTask): OffsetToCommit[] {
-    const { consumer } = this.#parts;
-    const emitted = engine.emitted();
-    return engine.positions().map(({ topic, offset, partitionMs }) => {
-      // Also past the last transaction marker, if no records are buffered.
-      const read = engine.buffered(topic) > 0
-        ? null
-        : consumer.currentPosition({ topic, partition });
-      return {
-        topic,
-        partition,
-        offset: Math.max(offset, read ?? 0),
-        metadata: encodeOffsetMetadata({ partitionMs, emitted }),
-      };
-    });
   }
 }

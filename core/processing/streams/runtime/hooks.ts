@@ -29,7 +29,7 @@ export interface Hooks {
   readonly onBadRecord?: BadRecordHook;
   /**
    * Called for problems that the application recovers from, and for those that an
-   * operator should fix.
+   * operator should fix, such as dropped records. By default, they go to standard error.
    */
   onWarning?(message: string): void;
   /** Decides what happens after a failure. By default, this instance stops and the process fails. */

@@ -4,12 +4,20 @@
 //   restoring → running      a task that this instance runs
 //   restoring                a standby, which restores continuously
 
-import { decodeOffsetMetadata } from "./offset_metadata.ts";
-import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import {
+  decodeOffsetMetadata,
+  encodeOffsetMetadata,
+} from "./offset_metadata.ts";
+import type { GroupConsumer } from "../../../client/group_consumer.ts";
+import type {
+  CommittedOffset,
+  OffsetToCommit,
+} from "../../../client/group/group_offsets.ts";
 import type { InstanceState } from "../state/instance_state.ts";
 import { STATE_COMMIT_MS, type TaskState } from "../state/task_state.ts";
 import type { ByteTables } from "../stores/byte_table.ts";
 import { MemoryTables } from "../stores/memory_tables.ts";
+import { MetadataKey } from "../task/event_times.ts";
 import { createTask } from "../task/task.ts";
 import type { GlobalState, Task } from "../task/task_api.ts";
 import type { InputRecord, TaskHost } from "../task/task_host.ts";
@@ -21,6 +29,7 @@ import {
 import { OffsetSum } from "./assignment/group_messages.ts";
 import type { Outbox } from "./outbox.ts";
 import { partsOf, type TaskName } from "./task_name.ts";
+import type { CommittedTimes } from "./watermarks/progress.ts";
 import type { Place } from "./work_plan.ts";
 
 /** A store's changelog, and how far the store has applied it. */
@@ -34,7 +43,15 @@ export interface Changelog extends Place {
   topicId: string;
 }
 
+/** A task's part in the watermarks of its application. */
+export interface WatermarkRole {
+  readonly hasWatermark: boolean;
+  /** Whether the watermark of other tasks depends on its commits. */
+  readonly isUpstream: boolean;
+}
+
 export interface LocalTaskParts {
+  readonly roleOf: (subtopology: number) => WatermarkRole;
   readonly plan: TopologyPlan;
   readonly name: TaskName;
   readonly host: Omit<TaskHost, "stores">;
@@ -45,12 +62,18 @@ export interface LocalTaskParts {
 
 export class LocalTask {
   readonly name: TaskName;
+  readonly subtopology: number;
   readonly partition: number;
+  readonly role: WatermarkRole;
   readonly engine: Task;
   readonly changelogs: readonly Changelog[];
   /** Its input partitions if it is active here; `null` for a standby. */
   inputs: readonly Place[] | null = null;
   isRunning = false;
+  /** Whether it waits for slower partitions during a replay. */
+  isAhead = false;
+  /** The offsets of its last commit. */
+  committed: readonly OffsetToCommit[] = [];
   /** Records that were processed since the last commit, timers included. */
   hasChanged = false;
   /** Topics that are paused because enough records are buffered. */
@@ -71,7 +94,9 @@ export class LocalTask {
     const tables = (isPersistent: boolean): ByteTables =>
       isPersistent ? state! : memory;
     this.name = name;
+    this.subtopology = subtopology;
     this.partition = partition;
+    this.role = parts.roleOf(subtopology);
     this.#state = state;
     this.#nowMs = nowMs;
     this.#stateCommittedMs = nowMs();
@@ -84,6 +109,7 @@ export class LocalTask {
       { ...host, stores: { tables } },
       globals,
     );
+    if (this.role.hasWatermark) this.restoreUpTo([]);
     this.changelogs = stores.flatMap((store) => {
       const { changelog, isPersistent } = store;
       if (changelog === null) return [];
@@ -132,6 +158,58 @@ export class LocalTask {
     changelog.nextOffset = nextOffset;
   }
 
+  /** Keeps a restore from expiring the windows that were open at the task's last commit. */
+  restoreUpTo(committed: readonly CommittedTimes[]): void {
+    this.engine.restoreWatermark(
+      Math.max(-1, ...committed.map(({ watermarkMs }) => watermarkMs)),
+    );
+  }
+
+  /** The offset of the next record to process; `null` if it is not known yet. */
+  nextOffset(place: Place, consumer: GroupConsumer): number | null {
+    const { engine } = this;
+    const offset =
+      engine.positions().find(({ topic }) => topic === place.topic)?.offset ??
+        null;
+    // Also past the last transaction marker, if no records are buffered.
+    const read = engine.buffered(place.topic) > 0
+      ? null
+      : consumer.currentPosition(place);
+    return read === null ? offset : Math.max(offset ?? 0, read);
+  }
+
+  /** Whether a position differs from its last commit, as it may without any record. */
+  hasMoved(consumer: GroupConsumer): boolean {
+    return this.inputs!.some((place) =>
+      this.nextOffset(place, consumer) !==
+        (this.committed.find(({ topic }) => topic === place.topic)?.offset ??
+          null)
+    );
+  }
+
+  offsetsToCommit(consumer: GroupConsumer): OffsetToCommit[] {
+    const { engine, partition, role: { hasWatermark, isUpstream } } = this;
+    const emitted = new Map(engine.emitted());
+    const isTracked = hasWatermark || isUpstream;
+    if (isTracked) {
+      emitted.set(MetadataKey.streamTime, engine.streamTimeMs).set(
+        MetadataKey.hold,
+        engine.holdMs,
+      );
+    }
+    if (hasWatermark) emitted.set(MetadataKey.watermark, engine.watermarkMs);
+    else emitted.delete(MetadataKey.watermark);
+    return (isTracked ? this.inputs! : engine.positions()).flatMap(
+      ({ topic }) => {
+        const offset = this.nextOffset({ topic, partition }, consumer);
+        if (offset === null) return [];
+        const partitionMs = engine.partitionMs(topic);
+        const metadata = encodeOffsetMetadata({ partitionMs, emitted });
+        return [{ topic, partition, offset, metadata }];
+      },
+    );
+  }
+
   /** Starts processing from the group's committed offsets. */
   start(committed: readonly CommittedOffset[]): void {
     const reported = committed.map((offset) => ({
@@ -144,8 +222,14 @@ export class LocalTask {
         offset,
         partitionMs,
       })),
-      new Map(reported.flatMap(({ emitted }) => [...emitted])),
+      // The highest value wins: a partition without new records has older metadata.
+      new Map(
+        reported.flatMap(({ emitted }) => [...emitted]).sort((a, b) =>
+          a[1] - b[1]
+        ),
+      ),
     );
+    if (!this.role.hasWatermark) this.engine.restoreWatermark(Infinity);
     this.engine.start();
     this.isRunning = true;
     // Processors may have written in their `init`.

@@ -11,7 +11,7 @@ import type { InstanceState } from "../state/instance_state.ts";
 import type { GlobalState } from "../task/task_api.ts";
 import type { TaskHost } from "../task/task_host.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
-import { LocalTask } from "./local_task.ts";
+import { LocalTask, type LocalTaskParts } from "./local_task.ts";
 import type { Restorer } from "./restorer.ts";
 import type { GivenWork } from "./assignment/streams_assignor.ts";
 import { TaskBeginnings, type TaskBeginningsParts } from "./task_beginnings.ts";
@@ -21,6 +21,7 @@ import type { Place } from "./work_plan.ts";
 export interface LocalTasksParts
   extends Pick<TaskBeginningsParts, "plan" | "admin" | "settings"> {
   readonly plan: TopologyPlan;
+  readonly roleOf: LocalTaskParts["roleOf"];
   readonly taskHost: Omit<TaskHost, "stores">;
   readonly instance: InstanceState;
   readonly globals: () => GlobalState | null;

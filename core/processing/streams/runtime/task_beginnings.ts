@@ -12,6 +12,7 @@ import type { LocalTask } from "./local_task.ts";
 import { resetOf } from "./resets.ts";
 import type { Restorer } from "./restorer.ts";
 import type { StreamsSettings } from "./settings.ts";
+import { committedTimes } from "./watermarks/progress.ts";
 import type { Place } from "./work_plan.ts";
 
 export interface TaskBeginningsParts {
@@ -29,6 +30,14 @@ export interface TaskBeginningsParts {
    * it can.
    */
   readonly renew: (task: LocalTask, lossCause: string | null) => LocalTask;
+}
+
+function offsetsOf(
+  task: LocalTask,
+  all: readonly CommittedOffset[],
+): CommittedOffset[] {
+  const keys = new Set(task.inputs!.map(partitionKey));
+  return all.filter((offset) => keys.has(partitionKey(offset)));
 }
 
 export class TaskBeginnings {
@@ -72,6 +81,11 @@ export class TaskBeginnings {
     await Promise.all(
       tasks.filter(isHere).map(async (given) => {
         const task = this.#sound(given, ends, ids);
+        task.restoreUpTo(
+          offsetsOf(task, committed).map(({ metadata }) =>
+            committedTimes(metadata)
+          ),
+        );
         await restorer.restore(task, ends);
         this.#restored.set(task, starts);
         consumer.wakeup();
@@ -94,9 +108,7 @@ export class TaskBeginnings {
 
   #run(task: LocalTask, committed: readonly CommittedOffset[]): void {
     const { consumer } = this.#parts;
-    const inputs = task.inputs!;
-    const keys = new Set(inputs.map(partitionKey));
-    const own = committed.filter((offset) => keys.has(partitionKey(offset)));
+    const own = offsetsOf(task, committed);
     task.start(own.filter(({ offset }) => offset >= 0));
     for (const place of own) {
       if (place.offset >= 0) consumer.seek(place, place.offset);

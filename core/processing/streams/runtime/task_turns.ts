@@ -63,7 +63,7 @@ export class TaskTurns {
     engine.turnMs = clock.wallMs();
     const startMs = clock.monotonicMs();
     if (engine.forwardResults()) task.hasChanged = true;
-    const count = this.#process(task);
+    const count = task.isAhead ? 0 : this.#process(task);
     const endMs = clock.monotonicMs();
     if (count > 0) {
       task.hasChanged = true;

@@ -108,7 +108,7 @@ export function planWork(
 }
 
 /** The topics that sources name, and the known topics that match their patterns. */
-function topicsOf(
+export function topicsOf(
   part: Subtopology,
   counts: ReadonlyMap<string, number>,
 ): string[] {

@@ -24,6 +24,7 @@ import {
 import { Clients, type ClientsParts } from "./clients.ts";
 import { CommitTimes } from "./commit_times.ts";
 import { Committer } from "./committer.ts";
+import { DropWarnings } from "./drop_warnings.ts";
 import { LostPlace } from "./failures.ts";
 import { GlobalTables } from "./global_tables.ts";
 import type { HostPartitions } from "./assignment/group_messages.ts";
@@ -35,6 +36,7 @@ import { type RestoreHook, Restorer } from "./restorer.ts";
 import { StreamsAssignor } from "./assignment/streams_assignor.ts";
 import { topicsToRead, topicsToWrite } from "./assignment/subscription.ts";
 import { TaskTurns } from "./task_turns.ts";
+import { WATERMARK_INTERVAL_MS, Watermarks } from "./watermarks/watermarks.ts";
 import type { Place } from "./work_plan.ts";
 
 /** The longest wait for records: timers may be due. */
@@ -55,6 +57,17 @@ export interface WorkerParts extends ClientsParts {
   readonly onState: (state: "REBALANCING" | "RUNNING") => void;
 }
 
+/** A commit that is rejected during a rebalance is retried the next time. */
+async function inPassing(commit: Promise<void>): Promise<void> {
+  try {
+    await commit;
+  } catch (error) {
+    const mayWait = error instanceof KafkaError &&
+      error.errorName === "REBALANCE_IN_PROGRESS";
+    if (!mayWait) throw error;
+  }
+}
+
 export class Worker {
   /** True once the group has accepted an offset commit of this run. */
   hasCommitted = false;
@@ -68,6 +81,9 @@ export class Worker {
   readonly #tasks: LocalTasks;
   readonly #globals: GlobalTables | null;
   readonly #purge: Purge;
+  readonly #watermarks: Watermarks;
+  readonly #drops: DropWarnings;
+  #upstreamDueMs = 0;
   readonly #prepareDecode: DecodePreparer;
   #preparedSerdes: readonly Serde<unknown>[] = [];
   readonly #commitTimes: CommitTimes;
@@ -111,6 +127,13 @@ export class Worker {
       isExactlyOnce,
     });
     this.#purge = new Purge(admin, plan, settings);
+    this.#drops = new DropWarnings(parts.onWarning);
+    this.#watermarks = new Watermarks({
+      ...parts,
+      clock: host.clock,
+      admin,
+      consumer,
+    });
     this.#turns = new TaskTurns({
       clock: host.clock,
       meters: parts.meters,
@@ -124,6 +147,7 @@ export class Worker {
       : new GlobalTables(shared);
     this.#tasks = new LocalTasks({
       ...shared,
+      roleOf: (subtopology) => this.#watermarks.roleOf(subtopology),
       globals: () => this.globals,
       consumer,
       admin,
@@ -177,6 +201,7 @@ export class Worker {
       this.#consumer.subscribe(topicsToRead(plan, settings.applicationId), {
         onAssigned: async () => {
           await this.#giveUp(this.#tasks.outdatedInputs());
+          await this.#watermarks.refresh();
           this.#tasks.take();
           void this.#clients.lookUp(
             topicsToWrite(plan, settings.applicationId),
@@ -186,6 +211,11 @@ export class Worker {
         onLost: () => this.#fail(new LostPlace()),
       });
       while (!this.#isStopping) await this.#round();
+      await this.#commit();
+      await this.#watermarks.finish(
+        this.#tasks.running,
+        () => this.#committer.begin(),
+      );
       await this.#commit();
       this.#tasks.keep();
       await this.#clients.leave();
@@ -234,7 +264,13 @@ export class Worker {
     if (pause !== null) await pause;
     if (isBusy) await giveWay(clock);
     const nowMs = clock.monotonicMs();
-    if (this.#commitTimes.leftMs(nowMs) === 0) await this.#commitInPassing();
+    if (this.#commitTimes.leftMs(nowMs) === 0) {
+      await inPassing(this.#commit());
+    } else if (nowMs >= this.#upstreamDueMs) {
+      this.#upstreamDueMs = nowMs + WATERMARK_INTERVAL_MS;
+      await inPassing(this.#commitUpstream());
+    }
+    this.#drops.run(nowMs);
     this.#purge.run(nowMs);
     this.#rejoinWhenDue();
     await this.#poll(isBusy);
@@ -275,6 +311,7 @@ export class Worker {
       running,
       () => !this.#commitTimes.isAsked && this.#outbox.hasSpace,
     );
+    this.#watermarks.run(this.#tasks.all);
     if (this.#outbox.failure !== null) throw this.#outbox.failure;
     if (running.some((task) => task.hasChanged)) {
       this.#commitTimes.changed(host.clock.monotonicMs());
@@ -290,15 +327,16 @@ export class Worker {
     this.#tasks.giveUp(partitions);
   }
 
-  /** A commit that is rejected during a rebalance is retried the next time. */
-  async #commitInPassing(): Promise<void> {
-    try {
-      await this.#commit();
-    } catch (error) {
-      const mayWait = error instanceof KafkaError &&
-        error.errorName === "REBALANCE_IN_PROGRESS";
-      if (!mayWait) throw error;
-    }
+  /** Watermarks wait for these tasks, so they commit early where that changes no output. */
+  async #commitUpstream(): Promise<void> {
+    const tasks = this.#tasks.running.filter(({ role }) => role.isUpstream);
+    for (const task of tasks) task.hasChanged ||= task.hasMoved(this.#consumer);
+    // A transaction covers all tasks.
+    if (this.#parts.settings.isExactlyOnce) return;
+    const uncached = tasks.filter(({ engine }) =>
+      !engine.stores.some(({ hasCache }) => hasCache)
+    );
+    this.#purge.note(await this.#committer.commit(uncached));
   }
 
   async #commit(): Promise<void> {
@@ -327,6 +365,7 @@ export class Worker {
       withPartitionCount: outbox.withPartitionCount.bind(outbox),
       requestCommit: () => void (this.#commitTimes.isAsked = true),
       onBadRecord,
+      onDrop: (cause, node, record) => this.#drops.add(cause, node, record),
     };
   }
 
@@ -346,6 +385,7 @@ export class Worker {
   async #end(): Promise<void> {
     try {
       this.#tasks.close();
+      this.#drops.run(Infinity);
     } finally {
       this.#globals?.close();
       await this.#clients.close();

@@ -3,9 +3,13 @@
 // Entries past the retention time are not returned, though they may still be stored. A
 // write is rejected only if its whole segment has been dropped.
 //
+// During a replay, entries can be thousands of segments ahead of the watermark. They share
+// one table until the watermark comes near, because each table takes time and memory.
+//
 // Source: Kafka Streams developer guide, "State stores: window stores".
 
 import type { ByteTable, ByteTables } from "./byte_table.ts";
+import type { StoreContext } from "./store_context.ts";
 
 const SEGMENT_MS_MIN = 60_000;
 
@@ -19,8 +23,27 @@ export interface SegmentRange {
   readonly isDescending?: boolean;
 }
 
+export interface SegmentLayout {
+  readonly name: string;
+  readonly retentionMs: number;
+  /** How long entries stay readable. */
+  readonly readMs: number;
+  readonly timeOf: (key: Uint8Array) => number;
+}
+
+/** The table of all segments from one on. */
+interface Ahead {
+  readonly table: ByteTable;
+  /** Higher than the number of every segment that has a table of its own. */
+  firstId: number;
+  /** The writes after which the next sweep costs no more than they did. */
+  writesToSweep: number;
+}
+
 /** Tables by time. */
 export class SegmentedTable {
+  readonly #context: StoreContext;
+  readonly #timeOf: SegmentLayout["timeOf"];
   readonly #tables: ByteTables;
   readonly #name: string;
   readonly #retentionMs: number;
@@ -29,15 +52,18 @@ export class SegmentedTable {
   /** By number, the lowest first. */
   readonly #segments = new Map<number, ByteTable>();
   /** The highest time of all entries that were written since the start. */
+  #highestMs = -1;
+  /** The time from which entries expire: `#highestMs`, as far as the watermark allows. */
   #observedMs = -1;
+  #ahead: Ahead | null = null;
 
-  /** @param readMs How long entries stay readable; as long as they are kept, if omitted. */
   constructor(
-    tables: ByteTables,
-    name: string,
-    retentionMs: number,
-    readMs = retentionMs,
+    context: StoreContext,
+    { name, retentionMs, readMs, timeOf }: SegmentLayout,
   ) {
+    const { tables } = context;
+    this.#context = context;
+    this.#timeOf = timeOf;
     this.#tables = tables;
     this.#name = name;
     this.#retentionMs = retentionMs;
@@ -47,6 +73,9 @@ export class SegmentedTable {
       .map((table) => Number(table.slice(name.length + 1)) / this.#segmentMs)
       .sort((a, b) => a - b);
     for (const id of known) this.#open(id);
+    if (tables.names(this.#aheadName).length > 0) {
+      this.#sweep(this.#openAhead(0), known.at(-1) ?? -Infinity);
+    }
   }
 
   /** Entries before this time are not read. */
@@ -60,7 +89,7 @@ export class SegmentedTable {
 
   /** As `get`, including expired entries that are not yet dropped. */
   getKept(key: Uint8Array, timeMs: number): Uint8Array | null {
-    return this.#segments.get(this.#idOf(timeMs))?.get(key) ?? null;
+    return this.#find(this.#idOf(timeMs))?.get(key) ?? null;
   }
 
   /** Whether the segment of a time is too old to be kept. */
@@ -70,17 +99,29 @@ export class SegmentedTable {
   }
 
   put(key: Uint8Array, timeMs: number, value: Uint8Array | null): void {
-    this.#observedMs = Math.max(this.#observedMs, timeMs);
+    const { watermarkMs } = this.#context;
+    this.#highestMs = Math.max(this.#highestMs, timeMs);
+    this.#observe(Math.min(timeMs, watermarkMs));
+    if (this.isDropped(timeMs)) return;
     const id = this.#idOf(timeMs);
-    const firstId = this.#idOf(this.#observedMs - this.#retentionMs);
-    if (id < firstId) return;
-    const segment = this.#segments.get(id) ?? this.#open(id);
-    if (value === null) segment.delete(key);
-    else segment.put(key, value);
-    for (const old of [...this.#segments.keys()]) {
-      if (old >= firstId) continue;
-      this.#segments.delete(old);
-      this.#tables.drop(this.#tableOf(old));
+    const table = this.#find(id) ??
+      (id > this.#lastNearId(watermarkMs)
+        ? this.#openAhead(id).table
+        : this.#open(id));
+    if (value === null) table.delete(key);
+    else table.put(key, value);
+    if (this.#ahead !== null) this.#ahead.writesToSweep--;
+  }
+
+  /** As `TaskStore.expire`. */
+  expire(timeMs: number): void {
+    this.#observe(Math.min(this.#highestMs, timeMs));
+    const ahead = this.#ahead;
+    if (ahead === null) return;
+    const lastId = this.#lastNearId(Math.max(timeMs, this.#observedMs));
+    if (lastId < ahead.firstId) return;
+    if (ahead.writesToSweep <= 0 || lastId >= this.#idOf(this.#highestMs)) {
+      this.#sweep(ahead, lastId);
     }
   }
 
@@ -89,13 +130,75 @@ export class SegmentedTable {
     const { from, to, toMs, isDescending = false } = range;
     const firstId = this.#idOf(Math.max(range.fromMs, this.firstMs));
     const lastId = this.#idOf(toMs);
-    const ids = [...this.#segments.keys()]
-      .filter((id) => id >= firstId && id <= lastId)
-      .sort((a, b) => isDescending ? b - a : a - b);
-    for (const id of ids) {
-      const order = isDescending ? "descending" : "ascending";
-      yield* this.#segments.get(id)?.range(from, to, order) ?? [];
+    const tables = [...this.#segments]
+      .filter(([id]) => id >= firstId && id <= lastId)
+      .sort(([a], [b]) => a - b).map(([, table]) => table);
+    const ahead = this.#ahead;
+    if (ahead !== null && ahead.firstId <= lastId) tables.push(ahead.table);
+    for (const table of isDescending ? tables.reverse() : tables) {
+      yield* table.range(from, to, isDescending ? "descending" : "ascending");
     }
+  }
+
+  #observe(timeMs: number): void {
+    if (timeMs <= this.#observedMs) return;
+    this.#observedMs = timeMs;
+    const firstId = this.#idOf(timeMs - this.#retentionMs);
+    for (const id of this.#segments.keys()) {
+      if (id >= firstId) continue;
+      this.#segments.delete(id);
+      this.#tables.drop(this.#tableOf(id));
+    }
+  }
+
+  /** Moves the entries up to a segment into their own tables, unless they have expired. */
+  #sweep(ahead: Ahead, lastId: number): void {
+    const isAll = this.#highestMs >= 0 && lastId >= this.#idOf(this.#highestMs);
+    ahead.firstId = Infinity;
+    ahead.writesToSweep = 0;
+    for (const [key, value] of ahead.table.range(null, null)) {
+      const timeMs = this.#timeOf(key), id = this.#idOf(timeMs);
+      this.#highestMs = Math.max(this.#highestMs, timeMs);
+      if (id > lastId) {
+        ahead.firstId = Math.min(ahead.firstId, id);
+        ahead.writesToSweep++;
+        continue;
+      }
+      if (!isAll) ahead.table.delete(key);
+      if (this.isDropped(timeMs)) continue;
+      const segment = this.#segments.get(id) ?? this.#open(id);
+      // An earlier release may have written a newer value.
+      if (segment.get(key) === null) segment.put(key, value);
+    }
+    if (ahead.firstId < Infinity) return;
+    this.#ahead = null;
+    this.#tables.drop(this.#aheadName);
+  }
+
+  /** The last segment that gets a table of its own. */
+  #lastNearId(watermarkMs: number): number {
+    return Math.max(this.#idOf(watermarkMs) + 1, ...this.#segments.keys());
+  }
+
+  #find(id: number): ByteTable | undefined {
+    const ahead = this.#ahead;
+    return ahead !== null && id >= ahead.firstId
+      ? ahead.table
+      : this.#segments.get(id);
+  }
+
+  get #aheadName(): string {
+    return `${this.#name}/ahead`;
+  }
+
+  #openAhead(firstId: number): Ahead {
+    this.#ahead ??= {
+      table: this.#tables.open(this.#aheadName),
+      firstId,
+      writesToSweep: 0,
+    };
+    this.#ahead.firstId = firstId;
+    return this.#ahead;
   }
 
   #idOf(timeMs: number): number {

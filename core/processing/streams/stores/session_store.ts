@@ -71,10 +71,39 @@ export class SessionStore<K, V> implements TaskStore, api.SessionStore<K, V> {
     endFromMs: number,
     startToMs: number,
   ): Session<K, V>[] {
+    return this.#find(key, endFromMs, startToMs);
+  }
+
+  /** As `sessions`, if a key's sessions do not overlap: it then need not read all later sessions. */
+  disjointSessions(
+    key: K,
+    endFromMs: number,
+    startToMs: number,
+  ): Session<K, V>[] {
+    return this.#find(
+      key,
+      endFromMs,
+      startToMs,
+      (bytes) => readSessionKey(bytes).startMs > startToMs,
+    );
+  }
+
+  #find(
+    key: K,
+    endFromMs: number,
+    startToMs: number,
+    isPast?: (key: Uint8Array) => boolean,
+  ): Session<K, V>[] {
     const keyBytes = this.#encodeKey(key);
     const from = sessionKey(keyBytes, 0, Math.max(0, endFromMs));
     const to = sessionKey(keyBytes, startToMs, MS_MAX);
-    return this.#values.ofKey({ from, to, fromMs: endFromMs, toMs: MS_MAX })
+    return this.#values.ofKey({
+      from,
+      to,
+      fromMs: endFromMs,
+      toMs: MS_MAX,
+      isPast,
+    })
       .map(([bytes, { value }]): Session<K, V> => [this.#decode(bytes), value])
       .filter(([{ startMs }]) => startMs <= startToMs);
   }
@@ -93,6 +122,10 @@ export class SessionStore<K, V> implements TaskStore, api.SessionStore<K, V> {
 
   restore(changes: readonly Change[]): void {
     this.#values.restore(changes);
+  }
+
+  expire(timeMs: number): void {
+    this.#values.expire(timeMs);
   }
 
   flush(): void {

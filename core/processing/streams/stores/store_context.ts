@@ -27,6 +27,8 @@ export interface StoreContext {
   /** The current record's context; a cache restores that of the change that it writes. */
   record: RecordContext;
   readonly partition: number;
+  /** A write expires other entries only as far as a write at this time would. */
+  readonly watermarkMs: number;
   readonly budget: CacheBudget;
   readonly meters: TaskMeters;
   readonly tables: ByteTables;
@@ -59,4 +61,6 @@ export interface TaskStore {
   restore(changes: readonly Change[]): void;
   /** Writes what is held back. */
   flush(): void;
+  /** Expires the entries that only the watermark has kept, up to a new watermark. */
+  expire?(timeMs: number): void;
 }

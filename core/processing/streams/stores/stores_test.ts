@@ -28,6 +28,7 @@ function contextOf(cacheBytes: number): StoreContext & { changes: Change[] } {
       headers: NO_HEADERS,
     },
     partition: 0,
+    watermarkMs: Infinity,
     budget: { bytesMax: cacheBytes, bytes: 0 },
     meters: new TaskMeters(0),
     tables: new MemoryTables(),

@@ -32,26 +32,24 @@ export interface WaitedRecord<K, V> {
 
 /** The buffer of a join of a stream with a table. */
 export class StreamBuffer<K, V> implements TaskStore {
+  readonly graceMs: number;
+  /** The highest timestamp of the restored records. */
+  restoredMs = -1;
   readonly #context: StoreContext;
   readonly #key: Serde<K>;
   readonly #value: Serde<V>;
-  readonly #graceMs: number;
   readonly #table: ByteTable;
-  #observedMs = -1;
   #sequence = 0;
 
   constructor(plan: StorePlan, context: StoreContext) {
     this.#context = context;
     this.#key = plan.key;
     this.#value = plan.value;
-    this.#graceMs = plan.retentionMs!;
+    this.graceMs = plan.retentionMs!;
     this.#table = context.tables.open(plan.name);
   }
 
-  /** Buffers a record; false if it is later than the grace period allows. */
-  put(key: K, value: V, timestampMs: number): boolean {
-    if (this.#observedMs - this.#graceMs > timestampMs) return false;
-    this.#observedMs = Math.max(this.#observedMs, timestampMs);
+  put(key: K, value: V, timestampMs: number): void {
     this.#sequence = (this.#sequence + 1) & SEQUENCE_MAX;
     const sequence = new Uint8Array(SEQUENCE_BYTES);
     writeInt32(sequence, 0, this.#sequence);
@@ -69,16 +67,10 @@ export class StreamBuffer<K, V> implements TaskStore {
     }, 0);
     this.#table.put(bytes, buffered);
     this.#context.log(bytes, buffered, null);
-    return true;
   }
 
-  /**
-   * Releases all records whose grace period has passed, in timestamp order.
-   *
-   * @param isEnd Whether the input has ended, so that all records are released.
-   */
-  release(use: (record: WaitedRecord<K, V>) => void, isEnd = false): void {
-    const lastMs = this.#observedMs - (isEnd ? 0 : this.#graceMs);
+  /** Releases the records up to a timestamp, in timestamp order. */
+  release(lastMs: number, use: (record: WaitedRecord<K, V>) => void): void {
     if (lastMs < 0) return;
     const end = concatBytes([FIRST_BYTE, timePrefix(lastMs + 1)]);
     for (const [bytes, buffered] of [...this.#table.range(null, end)]) {
@@ -96,7 +88,7 @@ export class StreamBuffer<K, V> implements TaskStore {
 
   restore(changes: readonly Change[]): void {
     for (const { key, value } of changes) {
-      this.#observedMs = Math.max(this.#observedMs, readInt64(key, 1));
+      this.restoredMs = Math.max(this.restoredMs, readInt64(key, 1));
       if (value === null) this.#table.delete(key);
       else this.#table.put(key, value);
     }

@@ -25,6 +25,8 @@ export interface TimedLayout {
 export interface KeySpan extends SegmentRange {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
+  /** Ends the range early, before the first entry for which it is true. */
+  readonly isPast?: (key: Uint8Array) => boolean;
 }
 
 type Found<V> = readonly [key: Uint8Array, entry: Stamped<V>];
@@ -38,13 +40,24 @@ class TimedTable implements Backing<Uint8Array> {
   readonly #suffixBytes: number;
   readonly #hasDuplicates: boolean;
 
-  constructor(plan: StorePlan, { tables }: StoreContext, layout: TimedLayout) {
-    const { name, isByTime, retentionMs } = plan;
-    this.byKey = new SegmentedTable(tables, name, retentionMs!, layout.readMs);
-    this.#index = isByTime
-      ? new SegmentedTable(tables, `${name}/index`, retentionMs!)
-      : null;
+  constructor(plan: StorePlan, context: StoreContext, layout: TimedLayout) {
+    const { name, isByTime } = plan;
+    const retentionMs = plan.retentionMs!;
     this.#suffixBytes = layout.suffixBytes;
+    this.byKey = new SegmentedTable(context, {
+      name,
+      retentionMs,
+      readMs: layout.readMs,
+      timeOf: (key) => this.#timeOf(key),
+    });
+    this.#index = isByTime
+      ? new SegmentedTable(context, {
+        name: `${name}/index`,
+        retentionMs,
+        readMs: retentionMs,
+        timeOf: (key) => readInt64(key, 0),
+      })
+      : null;
     this.#hasDuplicates = plan.hasDuplicates;
   }
 
@@ -68,6 +81,11 @@ class TimedTable implements Backing<Uint8Array> {
     const timeMs = this.#timeOf(key);
     this.byKey.put(key, timeMs, value);
     this.#index?.put(byTime(key, this.#suffixBytes), timeMs, value && NO_BYTES);
+  }
+
+  expire(timeMs: number): void {
+    this.byKey.expire(timeMs);
+    this.#index?.expire(timeMs);
   }
 
   /** Entries between two times, both included, by time and key. */
@@ -125,20 +143,29 @@ export class TimedValues<V> extends CachedValues<Uint8Array, V> {
     return this.#table.byKey.firstMs;
   }
 
+  /** As `TaskStore.expire`. */
+  expire(timeMs: number): void {
+    this.#table.expire(timeMs);
+  }
+
   /** The entries of one key, by time. */
   ofKey(span: KeySpan): Found<V>[] {
-    const { from, to, toMs, isDescending } = span;
+    const { from, to, toMs, isDescending, isPast } = span;
     const table = this.#table;
     const fromMs = Math.max(span.fromMs, this.firstMs);
     const stored: Found<V>[] = [];
     for (const [key, value] of table.byKey.range(span)) {
       if (table.isBetween(key, fromMs, toMs) && table.isSameKey(key, from)) {
+        if (isPast?.(key)) break;
         stored.push([key, this.format.unwrap(value)]);
       }
     }
-    const cached = [...this.cached(from, to)].filter(([key]) =>
-      table.isSameKey(key, from)
-    );
+    const cached: Cached<Uint8Array, V>[] = [];
+    for (const entry of this.cached(from, to)) {
+      if (!table.isSameKey(entry[0], from)) continue;
+      if (entry[1] !== null && isPast?.(entry[0])) break;
+      cached.push(entry);
+    }
     if (cached.length === 0) return stored;
     return [
       ...mergeChanges(this.#sorted(stored), this.#sorted(cached), isDescending),

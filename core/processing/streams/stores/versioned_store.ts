@@ -34,6 +34,8 @@ export class VersionedStore<K, V>
   readonly #value: Serde<V>;
   readonly #historyMs: number;
   readonly #table: ByteTable;
+  #highestMs = -1;
+  /** The end of the history retention: `#highestMs`, as far as the watermark allows. */
   #observedMs = -1;
 
   constructor(plan: StorePlan, context: StoreContext) {
@@ -93,13 +95,21 @@ export class VersionedStore<K, V>
 
   flush(): void {}
 
+  expire(timeMs: number): void {
+    this.#observedMs = Math.max(
+      this.#observedMs,
+      Math.min(this.#highestMs, timeMs),
+    );
+  }
+
   #apply(
     key: Uint8Array,
     value: Uint8Array | null,
     timestampMs: number,
   ): boolean | null {
     if (timestampMs < this.#observedMs - this.#historyMs) return null;
-    this.#observedMs = Math.max(this.#observedMs, timestampMs);
+    this.#highestMs = Math.max(this.#highestMs, timestampMs);
+    this.expire(Math.min(timestampMs, this.#context.watermarkMs));
     const version = versionKey(key, timestampMs);
     this.#table.put(version, value === null ? DELETED : flagged(value));
     this.#forgetBefore(key, this.#observedMs - this.#historyMs);

@@ -113,6 +113,10 @@ export class WindowStore<K, V> implements TaskStore, api.WindowStore<K, V> {
     this.#values.restore(changes);
   }
 
+  expire(timeMs: number): void {
+    this.#values.expire(timeMs);
+  }
+
   flush(): void {
     this.#values.flush();
   }

@@ -84,6 +84,10 @@ export class Inputs {
     );
   }
 
+  partitionMs(topic: string): number {
+    return this.#queues.get(topic)?.partitionMs ?? -1;
+  }
+
   resume({ topic, partitionMs }: Position): void {
     this.#queueOf(topic).partitionMs = partitionMs;
   }

@@ -8,6 +8,8 @@ import type { TaskMeters } from "../metrics/task_meters.ts";
 import { settled } from "../operators/settled.ts";
 import type {
   AsyncOperator,
+  EventTime,
+  EventTimeOptions,
   OperatorContext,
   SuspendedRecord,
 } from "../operator_context.ts";
@@ -22,7 +24,6 @@ type AnyMessage = Message<unknown, unknown>;
 
 /** What nodes need of the task that they run in. */
 export interface NodeHost {
-  readonly onDrop?: (reason: DropReason) => void;
   readonly id: string;
   readonly partition: number;
   readonly host: TaskHost;
@@ -41,6 +42,8 @@ export interface NodeHost {
   ): () => void;
   emittedMs(store: string): number | undefined;
   setEmittedMs(store: string, timeMs: number): void;
+  eventTime(node: string, options: EventTimeOptions): EventTime;
+  reportDrop(node: string, reason: DropReason): void;
   atEnd(node: string, run: () => void): void;
   /** The handler for a node's failure on the current record: it throws, or skips the record. */
   blame(step: "process" | "produce", node: string): (cause: unknown) => void;
@@ -161,7 +164,11 @@ export class ProcessorRun
   }
 
   reportDrop(reason: DropReason): void {
-    this.#task.onDrop?.(reason);
+    this.#task.reportDrop(this.name, reason);
+  }
+
+  eventTime(options: EventTimeOptions): EventTime {
+    return this.#task.eventTime(this.name, options);
   }
 
   atEnd(run: () => void): void {

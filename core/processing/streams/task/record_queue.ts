@@ -21,9 +21,14 @@ export interface ReadRecord {
 /** Handles the records that the topology does not get. */
 export interface Rejects {
   /** For one that its `timestamp` option drops. */
-  drop(): void;
+  drop(node: string, from: Source): void;
   /** For one that cannot be read. @throws {ProcessingError} Unless it may be skipped. */
-  fail(error: ProcessingError, from: Source, record: InputRecord): void;
+  fail(
+    node: string,
+    error: ProcessingError,
+    from: Source,
+    record: InputRecord,
+  ): void;
 }
 
 /** First in, first out. */
@@ -109,6 +114,10 @@ export class RecordQueue {
     }
   }
 
+  #sourceOf({ partition = this.#partition, offset }: InputRecord): Source {
+    return { topic: this.topic, partition, offset };
+  }
+
   #read(record: InputRecord): Message<unknown, unknown> | null {
     const { key, value, timestamp } = this.source;
     const { timestampMs, headers } = record;
@@ -124,7 +133,7 @@ export class RecordQueue {
           timestamp({ ...message }, this.partitionMs),
         );
         if (message.timestampMs >= 0) return message;
-        this.#rejects.drop();
+        this.#rejects.drop(this.source.name, this.#sourceOf(record));
         return null;
       }
       if (timestampMs >= 0) return message;
@@ -133,11 +142,9 @@ export class RecordQueue {
           "the source a `timestamp` option that says what to take, or -1 to drop it",
       );
     } catch (error) {
-      const { topic } = this;
-      const { partition = this.#partition, offset } = record;
-      const from = { topic, partition, offset };
+      const from = this.#sourceOf(record);
       const failure = new ProcessingError(this.source.name, from, error);
-      this.#rejects.fail(failure, from, record);
+      this.#rejects.fail(this.source.name, failure, from, record);
       return null;
     }
   }

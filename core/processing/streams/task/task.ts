@@ -5,14 +5,21 @@ import { assert } from "../../../platform/base/assert.ts";
 import { NO_HEADERS } from "../../../platform/record/record.ts";
 import type { Source } from "../message.ts";
 import { TaskMeters } from "../metrics/task_meters.ts";
-import type { SuspendedRecord } from "../operator_context.ts";
+import type {
+  EventTime,
+  EventTimeOptions,
+  SuspendedRecord,
+} from "../operator_context.ts";
 import { settled } from "../operators/settled.ts";
 import type { RecordContext } from "../stores/store_context.ts";
 import {
   clusterTopicName,
+  type DropCause,
+  type DropReason,
   type Subtopology,
   type TopologyPlan,
 } from "../topology/plan.ts";
+import { EventTimes, MetadataKey } from "./event_times.ts";
 import { plainRecord, sizeOf } from "./input_fields.ts";
 import { Inputs } from "./inputs.ts";
 import { forwardTo, type NodeHost } from "./node_run.ts";
@@ -33,24 +40,31 @@ const NO_RECORD: RecordContext = {
   headers: NO_HEADERS,
 };
 
+/** A watermark that jumps further than this flushes the caches, instead of waiting for the next commit. */
+const WATERMARK_JUMP_MS = 60_000;
+
 class TaskRun implements Task, NodeHost {
   readonly id: string;
   readonly partition: number;
   readonly host: TaskHost;
-  readonly onDrop: TopologyPlan["onDrop"];
   readonly meters: TaskMeters;
   turnMs: number;
   record = NO_RECORD;
   streamTimeMs = -1;
+  watermarkMs = Infinity;
   readonly results = new PendingResults();
 
+  readonly #onDrop: TopologyPlan["onDrop"];
   readonly #globals: GlobalState | null;
   readonly #stores: TaskStores;
   readonly #nodes: TaskNodes;
   readonly #inputs: Inputs;
   readonly #timers = { stream: new Timers(), wall: new Timers() };
   readonly #emitted = new Map<string, number>();
+  readonly #eventTimes = new EventTimes(this.#emitted);
   readonly #endings: (() => void)[] = [];
+  #nextWatermarkMs = -1;
+  #isFlushed = true;
   #raw: InputRecord | null = null;
   #lastTopic: string | null = null;
 
@@ -64,13 +78,17 @@ class TaskRun implements Task, NodeHost {
     this.id = `${id.subtopology ?? 0}_${id.partition}`;
     this.partition = id.partition;
     this.host = host;
-    this.onDrop = plan.onDrop;
+    this.#onDrop = plan.onDrop;
     this.turnMs = host.wallMs();
     this.meters = new TaskMeters(this.turnMs);
     this.#globals = globals;
     this.#inputs = new Inputs(id.partition, {
-      drop: () => void this.meters.dropped.count++,
-      fail: (error, from, raw) => this.#skipOrThrow("decode", error, from, raw),
+      drop: (node, from) => {
+        this.meters.dropped.count++;
+        this.#noteDrop("timestamp", node, from);
+      },
+      fail: (node, error, from, raw) =>
+        this.#skipOrThrow("decode", node, error, from, raw),
     });
     const stores = parts.flatMap((part) => part.stores);
     this.#stores = new TaskStores(stores, host, this, id.partition);
@@ -136,6 +154,7 @@ class TaskRun implements Task, NodeHost {
     this.meters.lateness.record(this.streamTimeMs - timestampMs);
     meters.record(topic, sizeOf(record), this.turnMs - timestampMs);
     this.#raw = record;
+    this.#isFlushed = false;
     this.record = from;
     forwardTo(this, children, message);
     this.record = NO_RECORD;
@@ -205,6 +224,68 @@ class TaskRun implements Task, NodeHost {
 
   flush(): void {
     this.#stores.flush();
+    this.#isFlushed = true;
+    if (this.hasPending) return;
+    const nextMs = this.#nextWatermarkMs;
+    if (nextMs > this.watermarkMs) {
+      this.#eventTimes.advance(nextMs, () => this.#stores.flush());
+      // Stores come last: operators had yet to read the entries that expire now.
+      this.watermarkMs = nextMs;
+    }
+    this.#stores.expire(
+      this.watermarkMs < Infinity ? this.watermarkMs : this.streamTimeMs,
+    );
+  }
+
+  get highestMs(): number {
+    return this.#eventTimes.highestMs ?? this.streamTimeMs;
+  }
+
+  get holdMs(): number {
+    return this.#eventTimes.holdMs;
+  }
+
+  restoreWatermark(timeMs: number): void {
+    this.watermarkMs = timeMs;
+    if (timeMs < Infinity) this.#stores.expire(timeMs);
+  }
+
+  advanceWatermark(timeMs: number): void {
+    this.#nextWatermarkMs = Math.max(this.#nextWatermarkMs, timeMs);
+    // Cached updates must go first, and flushing them for each watermark would multiply the output.
+    if (
+      this.#isFlushed || !this.#stores.cachesUpdates ||
+      timeMs - this.watermarkMs > WATERMARK_JUMP_MS
+    ) this.flush();
+  }
+
+  eventTime(node: string, { spanMs, onAdvance }: EventTimeOptions): EventTime {
+    return this.#eventTimes.add(node, {
+      spanMs,
+      onAdvance: onAdvance &&
+        ((nowMs) => this.#runFree(node, nowMs, () => onAdvance(nowMs))),
+    }, this.watermarkMs);
+  }
+
+  reportDrop(node: string, reason: DropReason): void {
+    this.#onDrop?.(reason);
+    this.#noteDrop(reason, node, this.record);
+    if (reason !== "late") return;
+    const { lateCount } = MetadataKey;
+    this.#emitted.set(lateCount, (this.#emitted.get(lateCount) ?? 0) + 1);
+  }
+
+  #noteDrop(
+    cause: DropCause,
+    node: string,
+    from: Source | RecordContext,
+  ): void {
+    this.meters.droppedBy[cause].count++;
+    this.host.onDrop?.(cause, node, from);
+  }
+
+  partitionMs(topic: string): number {
+    return this.#inputs.partitionMs(topic);
   }
 
   endings(): readonly (() => void)[] {
@@ -216,6 +297,7 @@ class TaskRun implements Task, NodeHost {
   }
 
   emitted(): ReadonlyMap<string, number> {
+    this.#eventTimes.save();
     return this.#emitted;
   }
 
@@ -263,6 +345,7 @@ class TaskRun implements Task, NodeHost {
         : { offset, timestampMs, headers, key: null, value: null };
       this.#skipOrThrow(
         step,
+        node,
         new ProcessingError(node, from, cause),
         from,
         known,
@@ -293,6 +376,7 @@ class TaskRun implements Task, NodeHost {
 
   #skipOrThrow(
     step: "decode" | "process" | "produce",
+    node: string,
     error: ProcessingError,
     from: Source,
     raw: InputRecord,
@@ -301,6 +385,7 @@ class TaskRun implements Task, NodeHost {
       this.host.onBadRecord?.(step, error, from, plainRecord(raw)) !== "skip"
     ) throw error;
     this.meters.dropped.count++;
+    this.#noteDrop("skipped", node, from);
   }
 }
 

@@ -46,6 +46,20 @@ export interface Task {
   /** Whether results of `mapValuesAsync` are outstanding. Nothing may be committed then. */
   readonly hasPending: boolean;
 
+  /** Windows close and entries expire only up to this time; `Infinity` for no limit. */
+  readonly watermarkMs: number;
+  /** The watermark at which no operator would wait any more. */
+  readonly highestMs: number;
+  /** The highest timestamp of its input so far. */
+  readonly streamTimeMs: number;
+  /** See `EventTimes.holdMs`. */
+  readonly holdMs: number;
+
+  /** Sets the watermark before the start. */
+  restoreWatermark(timeMs: number): void;
+  /** Raises the watermark, and emits the windows that close: now, or at the next flush. */
+  advanceWatermark(timeMs: number): void;
+
   /** Applies records of a store's changelog to the store, in order. */
   restore(store: string, records: readonly InputRecord[]): void;
   /** Restores the metadata that was stored with the committed offsets. */
@@ -87,7 +101,9 @@ export interface Task {
 
   /** Its positions in the topics from which it has received records. */
   positions(): readonly Position[];
-  /** When each operator that waits for windows to close last checked, by store. */
+  /** As in `Position`, also before the first record since the start. */
+  partitionMs(topic: string): number;
+  /** When each operator that waits for windows to close last checked, by store, and see `MetadataKey`. */
   emitted(): ReadonlyMap<string, number>;
   /** A store for interactive queries. */
   store<S>(name: string): S;

@@ -3,6 +3,8 @@
 
 import type { Message, RecordHeader, Source } from "../message.ts";
 import type { StoreFactory } from "../stores/byte_table.ts";
+import type { RecordContext } from "../stores/store_context.ts";
+import type { DropCause } from "../topology/plan.ts";
 
 /** A record as it was read. */
 export interface InputRecord {
@@ -55,6 +57,12 @@ export interface TaskHost {
   withPartitionCount(topic: string, use: (count: number) => void): void;
   /** A processor requests a commit as soon as the current record is done. */
   requestCommit(): void;
+  /** Is called for each dropped record. */
+  onDrop?(
+    cause: DropCause,
+    node: string,
+    record: Pick<RecordContext, "topic" | "partition" | "offset">,
+  ): void;
   /** Decides on a bad record; all fail without it. */
   readonly onBadRecord?: BadRecordHook;
 }

@@ -18,6 +18,7 @@ import type { InputRecord, TaskHost } from "./task_host.ts";
 export interface RecordHolder {
   record: RecordContext;
   readonly meters: TaskMeters;
+  readonly watermarkMs: number;
 }
 
 /** A store as its task sees it. */
@@ -47,6 +48,10 @@ class OpenStore implements StoreContext {
     this.#isLogged = changelog !== null && !changelog.isSource;
     this.#host = host;
     this.#task = task;
+  }
+
+  get watermarkMs(): number {
+    return this.#task.watermarkMs;
   }
 
   get record(): RecordContext {
@@ -103,6 +108,16 @@ export class TaskStores {
         record.key !== null
       ),
     );
+  }
+
+  /** Whether a flush forwards updates that a later flush could have merged. */
+  get cachesUpdates(): boolean {
+    return this.budget.bytesMax > 0 &&
+      this.plans.some(({ hasCache, isByTime }) => hasCache && !isByTime);
+  }
+
+  expire(timeMs: number): void {
+    for (const store of this.#stores.values()) store.expire?.(timeMs);
   }
 
   /** Writes what the caches hold, in the order of the topology. */

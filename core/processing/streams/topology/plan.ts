@@ -130,6 +130,9 @@ export interface GlobalTable {
 /** Why an operator drops a record. */
 export type DropReason = "nullKey" | "nullValue" | "late";
 
+/** Why an operator, a source's `timestamp` option or `onBadRecord` has dropped a record. */
+export type DropCause = DropReason | "timestamp" | "skipped";
+
 export interface TopologyPlan {
   /** Is called for each record that an operator drops. */
   readonly onDrop?: (reason: DropReason) => void;

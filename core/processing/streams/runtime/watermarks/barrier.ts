@@ -1,0 +1,104 @@
+// Decides on watermarks, from snapshots of committed offsets and end offsets.
+//
+// A task commits an offset only after its output is written. So the end offsets of a
+// repartition topic, read after the commits of its writers, form a barrier: the records
+// behind it come from input behind those commits, whose partition times are known.
+
+import type { Place } from "../work_plan.ts";
+import type { Progress, Snapshot } from "./progress.ts";
+import type { Upstream } from "./upstream.ts";
+
+/**
+ * Kafka Streams commits no position without a record, so a transaction marker can look like lag
+ * forever. Lag that such an instance has not reduced for this long is ignored.
+ */
+const STALLED_MS = 300_000;
+/** The lag from which a partition counts as replaying history. */
+const BACKLOG_RECORDS = 10_000;
+
+/** A time on its way through the repartition topics to a subtopology. */
+export class Barrier {
+  /** The lowest time of the upstream partitions that are not idle. */
+  timeMs = Infinity;
+  /** The partition that has this time. */
+  slowest: Place | null = null;
+  /** Its end offsets are the barrier's position in the next repartition topic. */
+  position: Snapshot;
+  /**
+   * Partitions without new records since this snapshot are idle; `null` if none may be. The
+   * barrier is then valid only up to the timestamps that existed at that snapshot.
+   */
+  readonly since: Snapshot | null;
+  readonly #stages: (readonly Place[])[];
+
+  constructor(upstream: Upstream, since: Snapshot | null, now: Snapshot) {
+    this.since = since;
+    this.position = now;
+    this.#stages = [...upstream.stages];
+    for (const place of upstream.sources) this.#limitBy(place, now);
+    this.follow(now);
+  }
+
+  /** Whether it has reached the subtopology's own repartition topics. */
+  get hasArrived(): boolean {
+    return this.#stages.length === 0;
+  }
+
+  /** Moves it past the repartition topics whose readers have committed its position. */
+  follow(now: Snapshot): void {
+    const isPassed = (place: Place): boolean =>
+      hasReached(now, place, this.position.of(place).endOffset);
+    while (this.#stages[0]?.every(isPassed)) {
+      for (const place of this.#stages.shift()!) {
+        if (now.of(place).holdMs > 0) this.#limitBy(place, now);
+      }
+      this.position = now;
+    }
+  }
+
+  #limitBy(place: Place, now: Snapshot): void {
+    const progress = now.of(place);
+    const { partitionMs, watermarkMs, holdMs } = progress;
+    const isIdle = this.since !== null &&
+      progress.endSinceMs <= this.since.atMs &&
+      hasReached(now, place, progress.endOffset);
+    const timeMs = Math.min(
+      isIdle ? Infinity : partitionMs,
+      progress.isWaiting && holdMs > 0 ? watermarkMs : Infinity,
+    ) - holdMs;
+    if (timeMs >= this.timeMs) return;
+    this.timeMs = timeMs;
+    this.slowest = place;
+  }
+}
+
+function hasReached(now: Snapshot, place: Place, wanted: number): boolean {
+  const { offset, endOffset, isExact, offsetSinceMs } = now.of(place);
+  return offset >= Math.min(wanted, endOffset) ||
+    !isExact && now.atMs - offsetSinceMs >= STALLED_MS;
+}
+
+export function isBacklog(lag: number): boolean {
+  return lag > BACKLOG_RECORDS;
+}
+
+/**
+ * The partitions that must wait during a replay, because all windows between them and the slowest
+ * partition stay open. They were further at the earlier snapshot than the slowest is now. A
+ * partition that makes no progress holds up no other.
+ */
+export function partitionsAhead(
+  { sources }: Upstream,
+  earlier: Snapshot,
+  now: Snapshot,
+): Place[] {
+  const lagOf = ({ offset, endOffset }: Progress): number => endOffset - offset;
+  const replaying = sources.filter((place) => isBacklog(lagOf(now.of(place))));
+  const slowestMs = Math.min(
+    ...replaying.filter((place) =>
+      now.of(place).offset > earlier.of(place).offset
+    )
+      .map((place) => now.of(place).partitionMs),
+  );
+  return replaying.filter((place) => earlier.of(place).partitionMs > slowestMs);
+}

@@ -1,0 +1,310 @@
+// Advances the watermarks of an instance's tasks.
+//
+// A repartition topic mixes the records of several partitions in the order in which their tasks
+// happened to run. Windows behind it therefore close by a watermark: the time that all upstream
+// partitions have reached. It comes from the group's committed offsets, so internal topics carry
+// nothing extra, and upstream tasks may run in Kafka Streams.
+
+import type { Admin } from "../../../../client/admin.ts";
+import type { GroupConsumer } from "../../../../client/group_consumer.ts";
+import { OffsetAt } from "../../../../client/list_offsets.ts";
+import { partitionKey } from "../../../../client/metadata.ts";
+import { valuesOf } from "../../../../client/results.ts";
+import type { Clock } from "../../../../platform/host/host.ts";
+import type { TopologyPlan } from "../../topology/plan.ts";
+import { topicsToRead } from "../assignment/subscription.ts";
+import type { LocalTask, WatermarkRole } from "../local_task.ts";
+import type { StreamsSettings } from "../settings.ts";
+import type { Place } from "../work_plan.ts";
+import { Barrier, isBacklog, partitionsAhead } from "./barrier.ts";
+import { Snapshot } from "./progress.ts";
+import { type Upstream, upstreamsOf } from "./upstream.ts";
+
+/** The time between two snapshots while tasks wait, and between two commits of upstream tasks. */
+export const WATERMARK_INTERVAL_MS = 500;
+const STANDBY_INTERVAL_MS = 5000;
+/** How long a partition without lag must stay unchanged to be idle, unless `max.task.idle.ms` is longer. */
+const IDLE_MS = 1000;
+/** By how much processing time a partition may be ahead of the slowest during a replay. */
+const LEAD_MS = 5000;
+const BARRIERS_MAX = 64;
+const REQUEST = { timeoutMs: 5000 };
+const WARNING_MS = 60_000;
+
+export interface WatermarksParts {
+  readonly plan: TopologyPlan;
+  readonly settings: StreamsSettings;
+  readonly clock: Clock;
+  readonly admin: Admin;
+  readonly consumer: GroupConsumer;
+  readonly onWarning: (message: string) => void;
+}
+
+/** What a running task has yet to pass, the oldest first. */
+interface Pending {
+  readonly snapshots: Snapshot[];
+  readonly barriers: Barrier[];
+  /** The task's highest timestamp when it reached the end offsets of a snapshot. */
+  readonly highestMs: WeakMap<Snapshot, number>;
+  advancedAtMs: number;
+}
+
+export class Watermarks {
+  readonly #parts: WatermarksParts;
+  readonly #idleMs: number;
+  #upstreams = new Map<number, Upstream>();
+  #pending = new WeakMap<LocalTask, Pending>();
+  /** The recent snapshots, the oldest first. */
+  #snapshots: Snapshot[] = [];
+  /** A snapshot that the instance's loop has yet to use. */
+  #fetched: Snapshot | null = null;
+  #fetchedAtMs = -Infinity;
+  #isFetching = false;
+  #obstacle = "";
+  #warnedAtMs = -Infinity;
+
+  constructor(parts: WatermarksParts) {
+    this.#parts = parts;
+    this.#idleMs = Math.max(parts.settings.config["max.task.idle.ms"], IDLE_MS);
+  }
+
+  /** Looks up the upstream partitions, after each assignment. */
+  async refresh(): Promise<void> {
+    const { plan, settings: { applicationId, config }, admin: { cluster } } =
+      this.#parts;
+    if (config["max.task.idle.ms"] < 0) return;
+    if (upstreamsOf(plan, applicationId, new Map()).size === 0) return;
+    const read = topicsToRead(plan, applicationId);
+    const { topics } = await cluster.fetchMetadata(
+      read instanceof RegExp ? null : read,
+      { deadlineMs: cluster.deadline() },
+    );
+    const counts = new Map(
+      topics.map(({ name, partitions }) => [name ?? "", partitions.length]),
+    );
+    this.#upstreams = upstreamsOf(plan, applicationId, counts, [
+      ...this.#upstreams.keys(),
+    ]);
+    this.#pending = new WeakMap();
+    this.#snapshots = [];
+    this.#fetched = null;
+  }
+
+  roleOf(subtopology: number): WatermarkRole {
+    return {
+      hasWatermark: this.#upstreams.has(subtopology),
+      isUpstream: [...this.#upstreams.values()].some(({ feeders }) =>
+        feeders.has(subtopology)
+      ),
+    };
+  }
+
+  /** Advances the tasks that have passed a barrier. Called in the instance's loop, as they may write. */
+  run(tasks: readonly LocalTask[]): void {
+    if (this.#upstreams.size === 0) return;
+    if (this.#fetched !== null) this.#use(this.#fetched, tasks, this.#idleMs);
+    this.#fetched = null;
+    for (const task of tasks) this.#advance(task);
+    const { clock, consumer } = this.#parts;
+    const ageMs = clock.monotonicMs() - this.#fetchedAtMs;
+    if (this.#isFetching || ageMs < WATERMARK_INTERVAL_MS) return;
+    const needsSnapshot = (task: LocalTask): boolean =>
+      task.inputs === null
+        ? task.role.hasWatermark && ageMs >= STANDBY_INTERVAL_MS
+        : isWaiting(task) || task.isAhead ||
+          task.isRunning && task.role.isUpstream &&
+            task.inputs.some((place) => isBacklog(consumer.lag(place) ?? 0));
+    if (!tasks.some(needsSnapshot)) return;
+    this.#isFetching = true;
+    void this.#fetch().then((snapshot) => {
+      this.#fetched = snapshot;
+      this.#fetchedAtMs = clock.monotonicMs();
+      this.#isFetching = false;
+      if (snapshot === null) { for (const task of tasks) task.isAhead = false; }
+    });
+  }
+
+  /** Before a stop: a job that has read all its input must not leave closed windows unemitted. */
+  async finish(
+    tasks: readonly LocalTask[],
+    beforeWrites: () => void,
+  ): Promise<void> {
+    if (this.#idleMs > IDLE_MS) return;
+    const holding = tasks.filter((task) =>
+      isWaiting(task) && task.engine.holdMs > 0
+    );
+    const snapshot = holding.length === 0 ? null : await this.#fetch();
+    if (snapshot === null) return;
+    beforeWrites();
+    this.#use(snapshot, holding, 0);
+    for (const task of holding) this.#advance(task);
+  }
+
+  /** Returns `null` if it fails: watermarks then stay, and the next attempt follows soon. */
+  async #fetch(): Promise<Snapshot | null> {
+    const { admin, clock, settings: { applicationId: group } } = this.#parts;
+    const upstreams = this.#upstreams;
+    const all = [...upstreams.values()];
+    const places = all.flatMap((
+      { sources, stages, inputs },
+    ) => [...sources, ...stages.flat(), ...inputs]);
+    const partitions = [
+      ...new Map(places.map((place) => [partitionKey(place), place])).values(),
+    ];
+    try {
+      if (!all.every(({ isComplete }) => isComplete)) {
+        this.#obstacle = "a topic has no metadata";
+        await this.refresh();
+        return null;
+      }
+      const [{ value, error }] = await admin.listGroupOffsets([{
+        group,
+        partitions,
+      }], REQUEST);
+      if (error !== null) throw error;
+      const committed = value!;
+      for (const { error } of committed) if (error !== null) throw error;
+      const ends = valuesOf(
+        await admin.listOffsets(
+          committed.map(({ topic, partition }) => ({
+            topic,
+            partition,
+            timestampMs: OffsetAt.latest,
+          })),
+          REQUEST,
+        ),
+      );
+      if (upstreams !== this.#upstreams) return null;
+      const snapshot = new Snapshot(clock.monotonicMs());
+      for (const [index, offset] of committed.entries()) {
+        snapshot.add(offset, ends[index].offset, this.#snapshots.at(-1));
+      }
+      return snapshot;
+    } catch (error) {
+      this.#obstacle = `offsets cannot be read (${(error as Error).message})`;
+      return null;
+    }
+  }
+
+  #use(now: Snapshot, tasks: readonly LocalTask[], idleMs: number): void {
+    const snapshots = this.#snapshots;
+    snapshots.push(now);
+    const olderBy = (ms: number): Snapshot | undefined =>
+      snapshots.findLast(({ atMs }) => atMs <= now.atMs - ms);
+    const since = olderBy(idleMs), earlier = olderBy(LEAD_MS);
+    if (since && earlier) {
+      snapshots.splice(
+        0,
+        Math.min(snapshots.indexOf(since), snapshots.indexOf(earlier)),
+      );
+    }
+    const ahead = new Set<string>();
+    this.#obstacle = "a repartition topic has lag";
+    for (const [id, upstream] of this.#upstreams) {
+      for (
+        const place of earlier ? partitionsAhead(upstream, earlier, now) : []
+      ) {
+        ahead.add(partitionKey(place));
+      }
+      const idle = since && new Barrier(upstream, since, now);
+      // Needs no idle partition, and so does not wait for one.
+      const busy = new Barrier(upstream, null, now);
+      if (idle?.slowest) {
+        this.#obstacle = `${
+          partitionKey(idle.slowest)
+        } has lag or older timestamps`;
+      }
+      for (const task of tasks) {
+        if (task.subtopology !== id || !task.role.hasWatermark) continue;
+        if (task.isRunning) {
+          this.#enqueue(task, now, idle ? [busy, idle] : [busy]);
+        } else if (task.inputs === null) {
+          task.restoreUpTo(this.#inputsOf(task).map((place) => now.of(place)));
+        }
+      }
+    }
+    for (const task of tasks) {
+      task.isAhead = task.inputs?.some((place) =>
+        ahead.has(partitionKey(place))
+      ) ?? false;
+    }
+  }
+
+  #enqueue(task: LocalTask, now: Snapshot, added: readonly Barrier[]): void {
+    const { snapshots, barriers, highestMs } = this.#pendingOf(task);
+    for (const barrier of barriers) barrier.follow(now);
+    if (barriers.length >= BARRIERS_MAX) return;
+    for (
+      const snapshot of [...added.flatMap(({ since }) => since ?? []), now]
+    ) {
+      if (!highestMs.has(snapshot) && !snapshots.includes(snapshot)) {
+        snapshots
+          .push(snapshot);
+      }
+    }
+    barriers.push(...added);
+  }
+
+  #advance(task: LocalTask): void {
+    if (!task.isRunning || !task.role.hasWatermark) return;
+    const { engine } = task;
+    const { consumer, clock, onWarning } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const pending = this.#pendingOf(task);
+    const { snapshots, barriers, highestMs } = pending;
+    const hasPassed = (snapshot: Snapshot): boolean =>
+      this.#inputsOf(task).every((place) =>
+        (task.nextOffset(place, consumer) ?? 0) >= snapshot.of(place).endOffset
+      );
+    while (snapshots.length > 0 && hasPassed(snapshots[0])) {
+      highestMs.set(snapshots.shift()!, engine.highestMs);
+    }
+    let watermarkMs = -1;
+    while (barriers[0]?.hasArrived && hasPassed(barriers[0].position)) {
+      const { timeMs, since } = barriers.shift()!;
+      const limitMs = since === null
+        ? engine.highestMs
+        : highestMs.get(since) ?? -1;
+      watermarkMs = Math.max(watermarkMs, Math.min(timeMs, limitMs));
+    }
+    const advances = watermarkMs > engine.watermarkMs;
+    if (advances) {
+      engine.advanceWatermark(watermarkMs);
+      task.hasChanged = true;
+    }
+    if (advances || !isWaiting(task)) pending.advancedAtMs = nowMs;
+    const sinceMs = Math.max(pending.advancedAtMs, this.#warnedAtMs);
+    const { commitIntervalMs } = this.#parts.settings;
+    if (nowMs - sinceMs < WARNING_MS + this.#idleMs + commitIntervalMs) return;
+    this.#warnedAtMs = nowMs;
+    onWarning(
+      `Task ${task.name} cannot close its windows, because ${this.#obstacle}: ` +
+        "check the application's lag with `kq streams status`",
+    );
+  }
+
+  #inputsOf({ subtopology, partition }: LocalTask): Place[] {
+    return this.#upstreams.get(subtopology)!.inputs.filter((place) =>
+      place.partition === partition
+    );
+  }
+
+  #pendingOf(task: LocalTask): Pending {
+    let pending = this.#pending.get(task);
+    if (pending === undefined) {
+      const advancedAtMs = this.#parts.clock.monotonicMs();
+      pending = {
+        snapshots: [],
+        barriers: [],
+        highestMs: new WeakMap(),
+        advancedAtMs,
+      };
+      this.#pending.set(task, pending);
+    }
+    return pending;
+  }
+}
+
+function isWaiting({ isRunning, engine }: LocalTask): boolean {
+  return isRunning && engine.watermarkMs < engine.highestMs;
+}

@@ -1,0 +1,93 @@
+// The times by which a task's operators close windows: the highest timestamp that each
+// has seen, but at most the task's watermark. See runtime/watermarks/.
+
+import { encodeUtf8 } from "../../../platform/base/bytes.ts";
+import { murmur2 } from "../../../platform/base/murmur2.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import type { EventTime, EventTimeOptions } from "../operator_context.ts";
+
+/** kq's own entries in the metadata of committed offsets. Kafka Streams keeps them unchanged. */
+export const MetadataKey = {
+  /** If the partition time is higher, an instance without watermarks has run the task since. */
+  streamTime: "kq:time",
+  watermark: "kq:watermark",
+  hold: "kq:hold",
+  lateCount: "kq:late",
+  /** The prefix for each operator that has seen a timestamp beyond the watermark. */
+  waiting: "kq:waiting:",
+} as const;
+
+class OperatorTime implements EventTime {
+  constructor(
+    readonly key: string,
+    readonly options: EventTimeOptions,
+    public highestMs: number,
+    public watermarkMs: number,
+  ) {}
+
+  get nowMs(): number {
+    return Math.min(this.highestMs, this.watermarkMs);
+  }
+
+  observe(timestampMs: number): number {
+    if (timestampMs > this.highestMs) this.highestMs = timestampMs;
+    return this.nowMs;
+  }
+}
+
+export class EventTimes {
+  /** Parents before their children. */
+  readonly #times: OperatorTime[] = [];
+  readonly #metadata: Map<string, number>;
+
+  constructor(metadata: Map<string, number>) {
+    this.#metadata = metadata;
+  }
+
+  add(node: string, options: EventTimeOptions, watermarkMs: number): EventTime {
+    // A hash, because brokers limit the metadata to 4 KiB.
+    const key = MetadataKey.waiting + murmur2(encodeUtf8(node)).toString(36);
+    const highestMs = this.#metadata.get(key) ?? -1;
+    const time = new OperatorTime(key, options, highestMs, watermarkMs);
+    this.#times.push(time);
+    return time;
+  }
+
+  /** The highest timestamp that an operator has seen; `null` without operators. */
+  get highestMs(): number | null {
+    if (this.#times.length === 0) return null;
+    return Math.max(...this.#times.map(({ highestMs }) => highestMs));
+  }
+
+  /** How much older than the event time a result that is still held back can be. */
+  get holdMs(): number {
+    return this.#times.some(({ options }) => options.onAdvance)
+      ? sum(this.#times.map(({ options }) => options.spanMs))
+      : 0;
+  }
+
+  /**
+   * Advances one operator after the other, so that the results of each are on time for the next.
+   *
+   * @param flush Forwards the results in the caches.
+   */
+  advance(watermarkMs: number, flush: () => void): void {
+    for (const time of this.#times) {
+      const beforeMs = time.nowMs;
+      time.watermarkMs = watermarkMs;
+      if (time.nowMs === beforeMs) continue;
+      time.options.onAdvance?.(time.nowMs);
+      flush();
+    }
+  }
+
+  /** Updates the metadata, so that waiting windows close after a restart without a new record. */
+  save(): void {
+    for (const key of this.#metadata.keys()) {
+      if (key.startsWith(MetadataKey.waiting)) this.#metadata.delete(key);
+    }
+    for (const { key, highestMs, watermarkMs } of this.#times) {
+      if (highestMs > watermarkMs) this.#metadata.set(key, highestMs);
+    }
+  }
+}
