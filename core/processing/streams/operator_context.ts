@@ -26,6 +26,8 @@ export interface SuspendedRecord {
 export interface EventTime {
   /** The highest timestamp that the operator has seen, but at most the task's watermark. */
   readonly nowMs: number;
+  /** Whether a delayed result could be late for another operator of the task. */
+  readonly mustNotDelay: boolean;
   /** Notes the timestamp of a record, and returns `nowMs`. */
   observe(timestampMs: number): number;
 }

@@ -77,15 +77,9 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     this.#times.set(context.taskId, this.#shared);
     if (this.#side === "right") return;
     const { beforeMs, afterMs, graceMs } = this.#join.windows;
-    const onAdvance = (): void =>
-      this.#giveOutAll(
-        {},
-        (record) => this.#isOpen(record),
-        this.#join.outer.length,
-      );
     this.#shared.time = context.eventTime({
       spanMs: Math.max(beforeMs, afterMs) + graceMs,
-      onAdvance: unmatched === null ? undefined : onAdvance,
+      onAdvance: unmatched === null ? undefined : () => this.#giveOutClosed({}),
     });
     if (unmatched === null) return;
     context.atEnd(() => this.#giveOutAll({}, () => false));
@@ -99,7 +93,11 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
     const { key, value, timestampMs } = record;
     const shared = this.#shared;
     const isOuter = this.#join.outer.includes(this.#side);
+    const previousMs = shared.time.nowMs;
     const nowMs = shared.time.observe(timestampMs);
+    if (shared.time.mustNotDelay && nowMs > previousMs) {
+      this.#giveOutClosed(record);
+    }
     if (isOuter && key === null && value !== null) {
       this.#forward(record, key, value, null);
       return;
@@ -146,6 +144,16 @@ class JoinStreams<K, L, R, O> implements Processor<K, L | R, K, O> {
   }
 
   /** Emits the records that can no longer find a match. */
+  #giveOutClosed(by: Pick<Message<K, L | R>, "headers">): void {
+    if (this.#unmatched === null) return;
+    this.#giveOutAll(
+      by,
+      (record) => this.#isOpen(record),
+      this.#join.outer.length,
+    );
+  }
+
+  /** As `#giveOutClosed`, but only as often as Kafka Streams does. */
   #giveOut(record: Message<K, L | R>): void {
     const store = this.#unmatched;
     if (store === null) return;

@@ -358,6 +358,7 @@ export class Worker {
       recordBytesMax:
         readProducerSettings(settings.producer).sender.requestMaxBytes,
       emitIntervalMs: 1000,
+      mayReplay: true,
       wallMs: () => host.clock.wallMs(),
       after: (ms, run) => host.clock.after(ms, run),
       wake: () => this.#consumer.wakeup(),

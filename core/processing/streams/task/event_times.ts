@@ -18,6 +18,8 @@ export const MetadataKey = {
 } as const;
 
 class OperatorTime implements EventTime {
+  mustNotDelay = false;
+
   constructor(
     readonly key: string,
     readonly options: EventTimeOptions,
@@ -78,6 +80,18 @@ export class EventTimes {
       if (time.nowMs === beforeMs) continue;
       time.options.onAdvance?.(time.nowMs);
       flush();
+    }
+  }
+
+  /** Has each operator but the last emit its results as soon as they are due. */
+  forbidDelays(): void {
+    for (const time of this.#times.slice(0, -1)) time.mustNotDelay = true;
+  }
+
+  /** Emits the results that are due, but that an operator has delayed to save work. */
+  emitDue(): void {
+    for (const { options, nowMs } of this.#times) {
+      if (nowMs >= 0) options.onAdvance?.(nowMs);
     }
   }
 

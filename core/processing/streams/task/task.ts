@@ -128,6 +128,7 @@ class TaskRun implements Task, NodeHost {
     for (const processor of this.#nodes.processors) {
       this.#runFree(processor.name, -1, () => processor.start());
     }
+    if (this.host.mayReplay) this.#eventTimes.forbidDelays();
   }
 
   add(topic: string, records: readonly InputRecord[]): void {
@@ -226,6 +227,10 @@ class TaskRun implements Task, NodeHost {
     this.#stores.flush();
     this.#isFlushed = true;
     if (this.hasPending) return;
+    if (this.host.mayReplay && this.holdMs > 0) {
+      this.#eventTimes.emitDue();
+      this.#stores.flush();
+    }
     const nextMs = this.#nextWatermarkMs;
     if (nextMs > this.watermarkMs) {
       this.#eventTimes.advance(nextMs, () => this.#stores.flush());

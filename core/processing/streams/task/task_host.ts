@@ -33,6 +33,8 @@ export interface TaskHost {
   readonly cacheBytesMax: number;
   /** The minimum time between two searches for a join's unmatched records. More frequent checks for closed windows flush the cache. */
   readonly emitIntervalMs: number;
+  /** Whether event time can run faster than `wallMs`, so that this interval could make results late. */
+  readonly mayReplay?: boolean;
   /** The largest record that can be written. */
   readonly recordBytesMax: number;
   wallMs(): number;
