@@ -24,13 +24,15 @@ import {
   type ConsumerOverrides,
   type ConsumerSettings,
   type GroupSettings,
+  type OffsetReset,
   readConsumerSettings,
 } from "./consumer/consumer_settings.ts";
 import { AutoCommitFailures } from "./group/auto_commit_failures.ts";
 import {
-  checkResubscription,
+  checkFromBeginning,
+  checkSubscription,
   type SubscribedTopics,
-} from "./group/resubscription.ts";
+} from "./group/subscription_checks.ts";
 import { ClassicMember } from "./group/classic_member.ts";
 import {
   type TopicIdLookup,
@@ -50,6 +52,7 @@ import {
   cooperativeStickyAssignor,
   stickyAssignor,
 } from "./group/sticky_assignor.ts";
+import { TransactionalTopics } from "./group/transactional_topics.ts";
 
 export type { CommittedOffset, OffsetToCommit } from "./group/group_offsets.ts";
 
@@ -64,9 +67,6 @@ export interface RebalanceListener {
   /** Other members may already own the partitions. Default: `onRevoked`. */
   onLost?(partitions: readonly TopicPartition[]): void | Promise<void>;
 }
-
-/** The results of `groupMetadata()` whose consumers commit automatically. */
-export const autoCommitters = new WeakSet<object>();
 
 const CLOSE_TIMEOUT_MS = 30_000;
 
@@ -141,11 +141,13 @@ export function createGroupConsumer(
  */
 export class GroupConsumer extends Consumer {
   readonly #settings: GroupSettings;
+  readonly #offsetReset: OffsetReset;
   readonly #assignors: readonly GroupAssignor[];
   readonly #isCooperative: boolean;
   readonly #member: Membership;
   readonly #commits: OffsetCommits;
   readonly #autoCommits: AutoCommitFailures;
+  readonly #transactional = new TransactionalTopics(this.cluster.host);
   readonly #starts: StartOffsets;
   readonly #topicIdOf: TopicIdLookup = (entry) => this.topicIdOf(entry);
   #subscription: GroupSubscription | null = null;
@@ -188,6 +190,7 @@ export class GroupConsumer extends Consumer {
         ),
     );
     this.#settings = group;
+    this.#offsetReset = settings.offsetReset;
     this.#metadata = { groupId: group.groupId };
     this.#assignors = assignors ?? group.assignors.map(assignorByName);
     this.#isCooperative = this.#assignors.every((a) => a.isCooperative);
@@ -219,7 +222,7 @@ export class GroupConsumer extends Consumer {
   groupMetadata(): ConsumerGroupMetadata {
     this.#noteMember();
     topicIdLookups.set(this.#metadata, this.#topicIdOf);
-    if (this.#settings.commitsItself) autoCommitters.add(this.#metadata);
+    if (this.#settings.commitsItself) this.#transactional.watch(this.#metadata);
     return this.#metadata;
   }
 
@@ -240,7 +243,8 @@ export class GroupConsumer extends Consumer {
       : typeof topics === "string"
       ? [topics]
       : [...topics];
-    checkResubscription(this.#unread, wanted);
+    checkFromBeginning(listener, this.#offsetReset);
+    checkSubscription(this.cluster.host, this.#unread, wanted);
     this.#unread = wanted;
     this.#listener = listener;
     this.#subscription = new GroupSubscription({
@@ -547,7 +551,7 @@ export class GroupConsumer extends Consumer {
       retries: false,
       topicIdOf: this.#topicIdOf,
     };
-    const offsets = this.positions();
+    const offsets = this.#transactional.exclude(this.positions());
     this.#commits.commit(offsets, options).then(
       () => this.#autoCommits.succeeded(),
       (error) => {
@@ -580,6 +584,7 @@ export class GroupConsumer extends Consumer {
     { isLast } = { isLast: true },
   ): Promise<void> {
     if (this.#subscription !== null && this.generationId < 0) return;
+    offsets = this.#transactional.exclude(offsets);
     try {
       await this.#commits.commit(offsets, {
         deadlineMs,

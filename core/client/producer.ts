@@ -58,6 +58,7 @@ import {
 } from "./transactions/transaction_errors.ts";
 import { UnreportedFailures } from "./producer/unreported_failures.ts";
 import { WaitingSends } from "./producer/waiting_sends.ts";
+import { TransactionalTopics } from "./group/transactional_topics.ts";
 
 export type {
   DeliveryCallback,
@@ -373,9 +374,11 @@ export class Producer {
     offsets: Iterable<OffsetToCommit>,
     group: ConsumerGroupMetadata,
   ): Promise<void> {
-    return this.#call((transactions) =>
-      transactions.sendOffsets([...offsets], group)
-    );
+    return this.#call((transactions) => {
+      const list = [...offsets];
+      TransactionalTopics.note(list, group);
+      return transactions.sendOffsets(list, group);
+    });
   }
 
   /**

@@ -18,9 +18,10 @@ import {
 import type { Admin } from "../admin.ts";
 import { configMap, type ConfigTexts } from "../client_settings.ts";
 import type { Consumer } from "../consumer.ts";
-import { autoCommitters, type GroupConsumer } from "../group_consumer.ts";
+import type { GroupConsumer } from "../group_consumer.ts";
 import type { Producer } from "../producer.ts";
 import type { ShareConsumer } from "../share/share_consumer.ts";
+import { warnOnce } from "../../platform/host/node/warn_once.ts";
 
 /** For each method, its parameters in order. */
 type Signatures<T> = {
@@ -104,44 +105,18 @@ const TOPIC_ALIASES = {
   config: "configs",
 };
 
-/** A literal prefix or suffix, such as `/^orders-/`, would match only that exact name. */
-function wholeNamePattern(pattern: RegExp, name: string): RegExp {
-  const [, start, text, end] =
-    /^(\^?)((?:[\w.-]|\\[.-])+)(\$?)$/.exec(pattern.source) ?? [];
-  if (!start === !end) return pattern;
-  throw new TypeError(
-    `${name}: a pattern must match the whole topic name: write /${
-      start ? `${text}.*` : `.*${text}`
-    }/${pattern.flags} instead of ${pattern}`,
-  );
-}
-
-/** Rejects KafkaJS's option of `subscribe`, which is a setting in Kafka. */
-function withoutFromBeginning(advice: string, check: Shape): Shape {
-  return (value, name) => {
-    if (isObject(value) && value.fromBeginning !== undefined) {
-      throw new TypeError(
-        `subscribe: fromBeginning is not an option: ${advice}`,
-      );
-    }
-    return check(value, name);
-  };
-}
-
-const groupFields = objectOf({ groupId: aString });
-const groupMetadata: Shape = (value, name) => {
-  groupFields(value, name);
-  if (autoCommitters.has(value as object)) {
-    throw new TypeError(
-      `${name}: the consumer commits automatically, also the records of aborted transactions: ` +
-        'set "enable.auto.commit" to false',
+/** KafkaJS's option of `subscribe` is a setting of a share group, which the client does not know. */
+const shareOptions: Shape = (value) => {
+  if (isObject(value) && value.fromBeginning !== undefined) {
+    warnOnce(
+      "subscribe: fromBeginning is ignored: set share.auto.offset.reset on the group",
     );
   }
   return value;
 };
 
 const subscription: Shape = (value, name) => {
-  if (value instanceof RegExp) return wholeNamePattern(value, name);
+  if (value instanceof RegExp) return value;
   if (isObject(value)) {
     throw wrongType(name, "a topic name, an array of names or a RegExp", value);
   }
@@ -150,7 +125,7 @@ const subscription: Shape = (value, name) => {
 
 export const PRODUCER_ARGUMENTS: Signatures<Producer> = {
   partitionsFor: { topic: aString },
-  sendOffsets: { offsets, group: groupMetadata },
+  sendOffsets: { offsets, group: objectOf({ groupId: aString }) },
   close: { options },
 };
 
@@ -176,18 +151,15 @@ export const GROUP_CONSUMER_ARGUMENTS: Signatures<GroupConsumer> = {
   ...CONSUMER_ARGUMENTS,
   subscribe: {
     topics: subscription,
-    listener: withoutFromBeginning(
-      'set "auto.offset.reset" to "earliest" or "latest"',
-      optional(exactly({
-        onAssigned: optional(aFunction),
-        onRevoked: optional(aFunction),
-        onLost: optional(aFunction),
-      }, {
-        onPartitionsAssigned: "onAssigned",
-        onPartitionsRevoked: "onRevoked",
-        onPartitionsLost: "onLost",
-      })),
-    ),
+    listener: optional(exactly({
+      onAssigned: optional(aFunction),
+      onRevoked: optional(aFunction),
+      onLost: optional(aFunction),
+    }, {
+      onPartitionsAssigned: "onAssigned",
+      onPartitionsRevoked: "onRevoked",
+      onPartitionsLost: "onLost",
+    })),
   },
   committed: { partitions, options },
   commitSync: { offsets: optional(offsets), options },
@@ -198,10 +170,7 @@ export const GROUP_CONSUMER_ARGUMENTS: Signatures<GroupConsumer> = {
 export const SHARE_CONSUMER_ARGUMENTS: Signatures<ShareConsumer> = {
   subscribe: {
     topics: names,
-    options: withoutFromBeginning(
-      "set share.auto.offset.reset on the group",
-      (value) => value,
-    ),
+    options: shareOptions,
   },
   poll: {
     timeoutMs: aNumber,

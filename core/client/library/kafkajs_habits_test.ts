@@ -8,12 +8,9 @@ import {
 import { withBrokers } from "../../testing/fixtures/broker_world.ts";
 import { createGroupConsumer } from "../group_consumer.ts";
 import { readProducerSettings } from "../producer/producer_settings.ts";
-import {
-  GROUP_CONSUMER_ARGUMENTS,
-  PRODUCER_ARGUMENTS,
-  withCheckedArguments,
-} from "./arguments.ts";
+import { GROUP_CONSUMER_ARGUMENTS, withCheckedArguments } from "./arguments.ts";
 import { readTextRecord } from "./text_bytes.ts";
+import { createProducer } from "../producer.ts";
 
 Deno.test("a request for TLS or SASL is never ignored", () => {
   const read = (config: object) =>
@@ -47,6 +44,13 @@ Deno.test("toString decodes keys, values and headers, and slice still copies", (
     read: readTextRecord,
   });
   value!.slice().fill(0);
+  deepEqual([key, value, headers[0].value, value!.slice()], [
+    zero,
+    zero,
+    zero,
+    zero,
+  ]);
+  deepEqual([`${value!.slice()}`, `${value!.subarray(0)}`], ["0", "0"]);
   deepEqual([`${key}`, value!.toString(), String(headers[0].value)], [
     "0",
     "0",
@@ -54,7 +58,7 @@ Deno.test("toString decodes keys, values and headers, and slice still copies", (
   ]);
 });
 
-Deno.test("subscriptions that would read too little, and offsets committed twice, are reported", () =>
+Deno.test("subscriptions that may read too little are reported, and an aborted record is not committed", () =>
   withBrokers(1, async (world) => {
     await world.createTopic("orders-eu", [1]);
     const warnings: string[] = [];
@@ -68,27 +72,46 @@ Deno.test("subscriptions that would read too little, and offsets committed twice
       }),
       GROUP_CONSUMER_ARGUMENTS,
     );
-    throws(() => consumer.subscribe(/^orders-/), /write \/orders-\.\*\//);
-    throws(() => consumer.subscribe(/-eu$/), /write \/\.\*-eu\//);
-    throws(
-      () => consumer.subscribe("a", { fromBeginning: true } as never),
-      /auto.offset.reset/,
-    );
-    consumer.subscribe(/orders/);
-    throws(() => consumer.subscribe("b"), /pass all topics in one call/);
+    const subscribe = (
+      topics: string | RegExp,
+      options: object = {},
+    ): string => {
+      consumer.subscribe(topics, options);
+      return warnings.splice(0).join();
+    };
+    throws(() => subscribe("a", { fromBeginning: true }), /auto.offset.reset/);
+    equal(subscribe("orders", { fromBeginning: false }), "");
+    equal(subscribe(/orders.*/), "");
+    match(subscribe(/^orders-/), /write \/orders-\.\*\//);
+    match(subscribe(/-eu$/), /write \/\.\*-eu\//);
+    match(subscribe(/orders/), /pass all topics in one call/);
     await consumer.poll(10_000);
     equal(warnings.length, 1);
     match(warnings[0], /matches no topic.*orders-eu/);
     consumer.subscribe(/^orders-.*/);
     await consumer.poll(10_000);
     equal(consumer.assignment.length, 1);
-    throws(
-      () =>
-        PRODUCER_ARGUMENTS.sendOffsets!.group(
-          consumer.groupMetadata(),
-          "group",
-        ),
-      /enable.auto.commit/,
-    );
-    await consumer.close();
+
+    const producer = createProducer(world.zk.host, {
+      "bootstrap.servers": world.bootstrap,
+      "transactional.id": "t",
+    });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.send({ topic: "orders-eu", value: "a" });
+    equal((await consumer.poll(10_000)).length, 1);
+    await producer.sendOffsets(consumer.positions(), consumer.groupMetadata());
+    match(warnings.join(), /enable.auto.commit/);
+    await producer.abortTransaction();
+    for (let i = 0; i < 2; i++) await consumer.poll(10_000);
+    const partitions = consumer.assignment;
+    await consumer.unsubscribe();
+    equal((await consumer.committed(partitions))[0].offset, 0);
+    await Promise.all([producer.close(), consumer.close()]);
+  }, {
+    overridesOf: () => ({
+      "transaction.state.log.replication.factor": 1,
+      "transaction.state.log.min.isr": 1,
+      "transaction.state.log.num.partitions": 1,
+    }),
   }));

@@ -2,10 +2,12 @@
 //
 // That of a Uint8Array lists the bytes, so `JSON.parse(value.toString())` would turn "0" into 48.
 // They are not Buffers, because programs copy them with `slice`, which a Buffer does not do.
+// They must also equal a plain Uint8Array in tests.
 
 import { readRecord } from "../../platform/record/record.ts";
 
 const { Buffer } = process.getBuiltinModule("node:buffer");
+const { isDeepStrictEqual } = process.getBuiltinModule("node:util");
 
 class TextBytes extends Uint8Array {
   override toString(
@@ -19,11 +21,45 @@ class TextBytes extends Uint8Array {
       end,
     );
   }
+
+  override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
+    return textBytes(super.slice(start, end));
+  }
+
+  override subarray(start?: number, end?: number): Uint8Array<ArrayBuffer> {
+    return textBytes(super.subarray(start, end));
+  }
+}
+// Jest, Vitest and recent versions of node:assert compare constructors.
+TextBytes.prototype.constructor = Uint8Array;
+
+const METHODS = Object.entries(
+  Object.getOwnPropertyDescriptors(TextBytes.prototype),
+)
+  .filter(([name]) => name !== "constructor");
+
+let needsOwnMethods: boolean | undefined;
+
+/**
+ * Node 20's assertions compare prototypes, so there the methods must be own properties. Defining
+ * them costs more than reading the record, which only a program that has loaded node:assert pays.
+ */
+function comparesPrototypes(): boolean {
+  const { moduleLoadList = [] } = process as { moduleLoadList?: string[] };
+  return moduleLoadList.includes("NativeModule assert") &&
+    !isDeepStrictEqual(new TextBytes(), new Uint8Array());
 }
 
-function textBytes(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes &&
-    new TextBytes(bytes.buffer as ArrayBuffer, bytes.byteOffset, bytes.length);
+/** @param view A view that no other code holds. */
+function textBytes(view: Uint8Array): Uint8Array<ArrayBuffer> {
+  const bytes = view as Uint8Array<ArrayBuffer>;
+  if (!(needsOwnMethods ??= comparesPrototypes())) {
+    return new TextBytes(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+  for (const [name, method] of METHODS) {
+    Object.defineProperty(bytes, name, method);
+  }
+  return bytes;
 }
 
 /** As `readRecord`, with bytes whose `toString` decodes them. */
@@ -35,8 +71,8 @@ export const readTextRecord: typeof readRecord = (cursor, base) => {
     value: Uint8Array | null;
     headers: readonly { value: Uint8Array | null }[];
   } = record;
-  fields.key = textBytes(fields.key);
-  fields.value = textBytes(fields.value);
-  for (const header of fields.headers) header.value = textBytes(header.value);
+  fields.key &&= textBytes(fields.key);
+  fields.value &&= textBytes(fields.value);
+  for (const header of fields.headers) header.value &&= textBytes(header.value);
   return record;
 };

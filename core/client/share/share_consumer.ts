@@ -14,7 +14,7 @@ import type { ConfigTexts } from "../client_settings.ts";
 import { Cluster } from "../cluster.ts";
 import { RecordLoop } from "../consumer/record_loop.ts";
 import type { TopicPartition } from "../metadata.ts";
-import { checkResubscription } from "../group/resubscription.ts";
+import { checkSubscription } from "../group/subscription_checks.ts";
 import { TopicWatch } from "../topic_watch.ts";
 import {
   type AcknowledgeType,
@@ -150,7 +150,7 @@ export class ShareConsumer {
     if (names.length === 0) {
       throw new TypeError("subscribe: expected at least one topic");
     }
-    checkResubscription(this.#unread, names);
+    checkSubscription(this.cluster.host, this.#unread, names);
     this.#unread = names;
     for (const name of this.#member.topics) this.#watch.forget(name);
     for (const name of names) this.#watch.topic(name);

@@ -1,10 +1,13 @@
 // The JSON serde. `JSON.parse` rounds long numbers, and `JSON.stringify` writes NaN as null and
-// a Map as {}. Here a value survives, or its record fails.
+// a Map as {}. Here integers stay exact, a rounded fraction is reported, and a value that would
+// be lost fails its record.
 
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { parseExactJson } from "../schemas/exact_json.ts";
 import { settled } from "./operators/settled.ts";
 import type { Serde } from "./serde.ts";
+import { warnOnce } from "../../platform/host/node/warn_once.ts";
+import { shortened } from "../schemas/errors.ts";
 
 /** A double holds every number with at most 15 digits and an exponent below 100. */
 const LONG_RUN = 16;
@@ -12,6 +15,7 @@ const LONG_RUN = 16;
 const LARGE_EXPONENT = /\d[eE][+-]?\d{3,}(?![\w"-])/;
 const LONG_NUMBERS = /(?<![\w".])\d(?:[\d.]*[eE][+-]?\d+|[\d.]{15,})/g;
 const INTEGER = /^-?\d+$/;
+const READ_BACK_TOPIC = /-(changelog|repartition)$/;
 const BIGINT_MARK = "\0bigint";
 const MARKED_BIGINTS = /\{"\\u0000bigint":"(-?\d+)"\}/g;
 
@@ -22,7 +26,7 @@ const MARKED_BIGINTS = /\{"\\u0000bigint":"(-?\d+)"\}/g;
  */
 export function json<T>(options: { readonly round?: boolean } = {}): Serde<T> {
   return {
-    encode: (value) => encodeUtf8(jsonText(value)),
+    encode: (value, topic) => encodeUtf8(jsonText(value, topic)),
     decode(bytes) {
       const text = decodeUtf8(bytes);
       return options.round ||
@@ -65,14 +69,15 @@ function survives(text: string): boolean {
 function exactNumber(text: string): number | bigint {
   if (survives(text)) return Number(text);
   if (INTEGER.test(text)) return BigInt(text);
-  throw new TypeError(
-    `the number ${text} would become ${
-      Number(text)
-    }: to accept that, use serdes.json({ round: true })`,
+  warnOnce(
+    `serdes.json() reads the number ${shortened(text)} as ${Number(text)}: ` +
+      "to keep all digits, send it as a string; to accept rounding, use serdes.json({ round: true })",
+    "rounded number",
   );
+  return Number(text);
 }
 
-function jsonText(value: unknown): string {
+function jsonText(value: unknown, topic: string): string {
   let text: string | undefined;
   try {
     text = JSON.stringify(value);
@@ -90,7 +95,7 @@ function jsonText(value: unknown): string {
       `expected a value that JSON can hold, got ${typeof value}`,
     );
   }
-  if (!isPlain(value)) checkPart("", value);
+  if (!isPlain(value)) checkPart("", value, topic);
   return text;
 }
 
@@ -109,7 +114,13 @@ function isPlain(value: unknown): boolean {
 }
 
 /** Rejects what JSON writes as null or {}, although it is something else. */
-function checkPart(name: string, given: unknown): void {
+function checkPart(name: string, given: unknown, topic: string): void {
+  if (given instanceof Date && READ_BACK_TOPIC.test(topic)) {
+    warnOnce(
+      `serdes.json() writes a Date to ${topic}, and the application reads it back as a string: ` +
+        "store date.getTime() or date.toISOString() instead",
+    );
+  }
   const { toJSON } = (typeof given === "object" && given || {}) as {
     toJSON?: unknown;
   };
@@ -128,5 +139,7 @@ function checkPart(name: string, given: unknown): void {
       "a Map or Set would lose its entries in JSON: use an object or an array",
     );
   }
-  for (const key of Object.keys(settled(part))) checkPart(key, part[key]);
+  for (const key of Object.keys(settled(part))) {
+    checkPart(key, part[key], topic);
+  }
 }

@@ -1,4 +1,4 @@
-import { deepStrictEqual, throws } from "node:assert/strict";
+import { deepStrictEqual, match, throws } from "node:assert/strict";
 import {
   decodeHex,
   decodeUtf8,
@@ -7,6 +7,8 @@ import {
 } from "../../platform/base/bytes.ts";
 import type { Serde } from "./serde.ts";
 import { serdes } from "./serdes.ts";
+import { streamsBuilder, testDriver } from "./mod.ts";
+import { warningsOf } from "../../testing/fixtures/process_warnings.ts";
 
 function check<T>(serde: Serde<T>, value: T, hex: string): void {
   deepStrictEqual(encodeHex(serde.encode(value, "t")), hex);
@@ -51,7 +53,7 @@ Deno.test("serdes reject values that they would change", () => {
   throws(() => serdes.string.decode(decodeHex("ff"), "t"), TypeError);
 });
 
-Deno.test("a number survives the JSON serde, or its record fails", () => {
+Deno.test("the JSON serde keeps integers exact, and warns once of rounded fractions", () => {
   const json = serdes.json();
   const read = (text: string): unknown => json.decode(encodeUtf8(text), "t");
   for (
@@ -70,13 +72,41 @@ Deno.test("a number survives the JSON serde, or its record fails", () => {
     ),
     [9007199254740993n, 0.1, 19.99, 0, 100],
   );
-  for (const text of ["99999999999999.99", "[1e400]", "1e-400"]) {
-    throws(() => read(text), /would become/);
-  }
+  const warnings = warningsOf(() => {
+    for (const text of ["99999999999999.99", "[1e400]", "1e-400"]) {
+      deepStrictEqual(read(text), JSON.parse(text));
+    }
+  });
+  deepStrictEqual(warnings.length, 1);
+  match(warnings[0], /99999999999999.99 as 99999999999999.98/);
   deepStrictEqual(
     serdes.json({ round: true }).decode(encodeUtf8("9007199254740993"), "t"),
     2 ** 53,
   );
   throws(() => json.encode({ a: [{ total: NaN }] }, "t"), /"total" is NaN/);
   throws(() => json.encode(1 / 0, "t"), /the value is Infinity/);
+});
+
+Deno.test("a stored Date, a deleted aggregate and arithmetic on a bigint are explained", () => {
+  const builder = streamsBuilder({
+    key: serdes.string,
+    value: serdes.json<number>(),
+  });
+  builder.stream("in").groupByKey().aggregate<unknown>({
+    from: () => null,
+    add: (_last, ns) => ns === 0 ? undefined : new Date(ns / 1e6),
+    store: "latest",
+    value: serdes.json(),
+  }).toStream().to("out");
+  const driver = testDriver(builder.build());
+  const text = { key: serdes.string, value: serdes.string };
+  const send = (ns: string): string =>
+    warningsOf(() => driver.input("in", text).send("k", ns)).join();
+  match(send("1000000"), /Date to test-latest-changelog/);
+  match(send("0"), /returned undefined, which deletes/);
+  deepStrictEqual(driver.output("out", text).read().map(({ value }) => value), [
+    '"1970-01-01T00:00:00.001Z"',
+    null,
+  ]);
+  throws(() => send("1700000000123456789"), /round: true/);
 });

@@ -1,8 +1,12 @@
 // Validates the options of operators: JavaScript programs and `kq streams run` have no type
 // check, and an ignored option changes the results.
 
-import { didYouMean } from "../../../platform/config/did_you_mean.ts";
+import {
+  didYouMean,
+  nearestName,
+} from "../../../platform/config/did_you_mean.ts";
 import { TopologyError } from "../topology/topology_error.ts";
+import { warnOnce } from "../../../platform/host/node/warn_once.ts";
 
 /** Operators accept each other's options, because programs share option objects. */
 const OPERATOR_OPTIONS = [
@@ -23,7 +27,14 @@ const CHOICES: Readonly<Record<string, readonly string[] | undefined>> = {
   until: ["close"],
 };
 
-/** @throws {TopologyError} If an option is unknown, or its value is not one of its choices. */
+/** The results are right even if one of these options is ignored. */
+const TUNING_OPTIONS = ["name", "store", "cache", "optimize", "concurrency"];
+
+/**
+ * Warns of the options that are ignored.
+ *
+ * @throws {TopologyError} If an option that decides the results is misspelled, misplaced or invalid.
+ */
 export function checkOptions(
   operator: string,
   options: unknown,
@@ -31,8 +42,8 @@ export function checkOptions(
 ): void {
   if (options === undefined || options === null) return;
   if (typeof options !== "object") {
-    throw new TopologyError(
-      `${operator}: expected an object of options, got a ${typeof options}`,
+    return warnOnce(
+      `${operator}: expected an object of options, got a ${typeof options}, which is ignored`,
     );
   }
   for (const [name, value] of Object.entries(options)) {
@@ -41,7 +52,13 @@ export function checkOptions(
       const hint = name === "emit"
         ? "; it belongs in the second argument of windowedBy"
         : didYouMean(name, names);
-      throw new TopologyError(`${operator}: unknown option "${name}"${hint}`);
+      const problem = `${operator}: unknown option "${name}"${hint}`;
+      const meant = name === "emit" ? name : nearestName(name, names);
+      if (meant !== null && !TUNING_OPTIONS.includes(meant)) {
+        throw new TopologyError(problem);
+      }
+      warnOnce(problem);
+      continue;
     }
     const choices = CHOICES[name];
     if (choices !== undefined && !choices.includes(value)) {

@@ -7,6 +7,7 @@ import type { Processor } from "../processor.ts";
 import type { TableStore } from "../stores/table_store.ts";
 import { settled } from "./settled.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
+import { warnOnce } from "../../../platform/host/node/warn_once.ts";
 
 /** How an aggregate is initialized and updated, and where it is stored. */
 export interface Folding<K, V, A> {
@@ -68,8 +69,9 @@ export function grow<K, V, A>(
 ): A {
   const next = add(aggregate as A, value, key);
   if (next === undefined) {
-    throw new TypeError(
-      "add returned nothing: return the new aggregate, or null to delete it",
+    warnOnce(
+      "An aggregation's add function returned undefined, which deletes the aggregate: " +
+        "return the new aggregate, or null to delete it",
     );
   }
   return settled(next);

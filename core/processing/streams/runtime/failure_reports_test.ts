@@ -39,6 +39,8 @@ Deno.test("a failure crashes a program that does not watch, and restarts back of
       return streams;
     };
     await start("unwatched");
+    await start("notified", { onState() {} });
+    equal((await start("polled")).state, "RUNNING");
     await start("handled", { onError: () => "stop" });
     const awaited = await start("awaited", {
       onWarning: (line) => warnings.push(line),
@@ -56,9 +58,9 @@ Deno.test("a failure crashes a program that does not watch, and restarts back of
     equal(crashes.length, 1);
     match(crashes[0], /^unwatched: .*in-0, offset 0/);
     match(warnings.join(), /has stopped: .*in-0, offset 0/);
-    deepEqual([...failedExits], ["awaited"]);
+    deepEqual([...failedExits].sort(), ["awaited", "notified", "polled"]);
     ok(awaited.failure);
-    equal(failedExits.size, 0);
+    ok(!failedExits.has("awaited"));
     ok(restartCount >= 3 && restartCount <= 7, `${restartCount} restarts`);
     const closedAtMs = host.clock.monotonicMs();
     await retrying.close();

@@ -75,8 +75,8 @@ export class Streams {
   #interrupt = () => {};
   #backoff = RECOVERY_BACKOFF;
   #hasStarted = false;
-  /** Whether the program waits for the end, with `ended` or `close`. */
-  #isAwaited = false;
+  /** Whether the program waits for the end, or polls `state` or `failure` after the start. */
+  #isWatched = false;
   #isFailureRead = false;
   #restoreExitCode: (() => void) | undefined;
   #waitUntilMs = -Infinity;
@@ -100,11 +100,13 @@ export class Streams {
   }
 
   get state(): StreamsState {
+    this.#isWatched ||= this.#hasStarted;
     return this.#state;
   }
 
   /** The error that stopped the instance; `null` if there is none. Unless it is read, the process exits with 1. */
   get failure(): Error | null {
+    this.#isWatched ||= this.#hasStarted;
     this.#isFailureRead ||= this.#failure !== null;
     this.#restoreExitCode?.();
     return this.#failure;
@@ -112,7 +114,7 @@ export class Streams {
 
   /** Resolves when it has stopped, whatever the reason. */
   get ended(): Promise<void> {
-    this.#isAwaited = true;
+    this.#isWatched = true;
     return this.#ended ?? Promise.resolve();
   }
 
@@ -225,7 +227,9 @@ export class Streams {
   #report(failure: Error): void {
     const { crash, failAtExit } = this.#host;
     if (crash === undefined || this.#isFailureRead) return;
-    if (!this.#isAwaited) return crash(failure);
+    if (!this.#isWatched && this.#hooks.onState === undefined) {
+      return crash(failure);
+    }
     this.#warn(
       `Application ${this.#settings.applicationId} has stopped: ${failure.message}`,
     );
@@ -239,7 +243,7 @@ export class Streams {
     const decide = (error: Error) => decision ??= this.#decide(error);
     try {
       if (this.#memberName === undefined) await this.#claimName(instance);
-      if (this.state === "PENDING_SHUTDOWN") return false;
+      if (this.#state as StreamsState === "PENDING_SHUTDOWN") return false;
       // If all instances are to stop, the others would only fail on the same record.
       this.#worker = this.#newWorker(
         instance,

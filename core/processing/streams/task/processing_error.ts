@@ -14,7 +14,14 @@ export class ProcessingError extends Error {
     const place = from === null
       ? "in a timer or in init"
       : `at ${from.topic}-${from.partition}, offset ${from.offset}`;
-    super(`${node}: ${reason} (${place})`, { cause });
+    super(`${node}: ${reason} (${place})${bigintAdvice(cause)}`, { cause });
     this.node = node;
   }
+}
+
+/** The runtime's errors about a bigint have no code, and do not say where the bigint came from. */
+function bigintAdvice(cause: unknown): string {
+  return cause instanceof TypeError && cause.message.includes("BigInt")
+    ? "; serdes read a long integer as a bigint: convert it with Number(), or use serdes.json({ round: true })"
+    : "";
 }
