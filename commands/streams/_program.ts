@@ -7,6 +7,7 @@ import { readText } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Hooks } from "../../core/processing/streams/runtime/hooks.ts";
 import type { Topology } from "../../core/processing/streams/topology/topology.ts";
+import { urlOf } from "../../core/platform/host/deno/worker.ts";
 
 /** The exports of an application's file. */
 export interface StreamsProgram {
@@ -27,7 +28,11 @@ export async function loadProgram(
     : `${context.process.workingDirectory}/${file}`;
   // A file that cannot be read gets the same error as in every command.
   await readText(context, path);
-  const loaded = await importProject(path, await import("../../library.ts"))
+  const loaded = await importProject(
+    path,
+    urlOf("core/platform/host/deno/project/project_thread.ts"),
+    await import("../../library.ts"),
+  )
     .catch((error) => {
       const [reason] = String(error?.message ?? error).replace(/^Error: /, "")
         .split("\n");

@@ -46,10 +46,15 @@ const APPLICATION = `
   builder.stream("orders").to("enriched");
   export default builder.build();`;
 
-async function describe(type: string, code: string): Promise<[number, string]> {
+async function describe(
+  type: string,
+  code: string,
+  more: Record<string, string> = {},
+): Promise<[number, string]> {
   const folder = Deno.makeTempDirSync({ prefix: "kq project " });
   const files = {
     ...FILES,
+    ...more,
     "package.json": JSON.stringify({
       type,
       imports: { "#cycle": "./src/cycle.js" },
@@ -96,4 +101,56 @@ Deno.test("a type that is re-exported as a value is named, with the fix", async 
   );
   equal(exitCode, 2);
   match(output, /'Shape'.*export type/);
+});
+
+Deno.test("a worker thread loads the project's files and packages, and gets early messages", async () => {
+  const [exitCode, output] = await describe(
+    "module",
+    APPLICATION + `
+    import { Worker } from "node:worker_threads";
+    import { once } from "node:events";
+    for (const file of ["./worker.js", "../node_modules/common/worker.js"]) {
+      const worker = new Worker(new URL(file, import.meta.url), { workerData: 10 });
+      worker.postMessage(100);
+      deepEqual(await once(worker, "message"), [111]);
+    }`,
+    {
+      "src/worker.ts": `import { parentPort, workerData } from "worker_threads";
+      import modern from "modern";
+      import { Color } from "@/lib";
+      parentPort.on("message", (n: number) => parentPort.postMessage(n + workerData + modern * Color.Red));`,
+      "node_modules/common/worker.js":
+        `const { parentPort, workerData } = require("worker_threads");
+      const load = new Function("url", "return import(url)");
+      const url = require("url").pathToFileURL(require.resolve("required")).href;
+      parentPort.on("message", async (n) => parentPort.postMessage(n + workerData + (await load(url)).leaf));`,
+    },
+  );
+  equal(exitCode, 0, output);
+});
+
+Deno.test("a project loads without its development packages, and is told what may differ", async () => {
+  const [exitCode, output] = await describe(
+    "module",
+    `
+    import { streamsBuilder } from "kq";
+    import "./lib/index.ts";
+    import "./pl%61in.js?v=1";
+    import "modern";
+    import "leaf";
+    class Rejected extends Error { message!: string }
+    export default streamsBuilder();`,
+    {
+      "tsconfig.json":
+        '{ "extends": ["@tsconfig/absent/tsconfig.json", "./base"], }',
+      "base.json": '{ "compilerOptions": { "target": "ES2020" } } // comment',
+      "node_modules/leaf/package.json":
+        '{ "exports": { "require": "./index.js" } }',
+    },
+  );
+  equal(exitCode, 0, output);
+  match(
+    output,
+    /app.ts may behave differently.*useDefineForClassFields.*on Node/,
+  );
 });

@@ -8,6 +8,28 @@ cd "$work/project"
 quietly npm install --no-audit --prefer-offline "$package"
 succeeds "the project's tests" npm test
 
+# A file whose result depends on tsconfig.json, and a logger with a worker thread.
+quietly npm install --no-audit --prefer-offline pino@10.1.0
+mkdir legacy
+echo '{ "compilerOptions": { "target": "es2020", "experimentalDecorators": true } }' >legacy/tsconfig.json
+cat >legacy/app.ts <<'END'
+import { once } from "node:events";
+import { streamsBuilder } from "kq";
+import pino from "pino";
+const marked: string[] = [];
+const mark = (_target: object, name: string) => void marked.push(name);
+class Rejected extends Error {
+  message!: string;
+  @mark retry(): void {}
+}
+const transport = pino.transport({ target: "pino/file", options: { sync: true } });
+await once(transport, "ready");
+pino(transport).info(`${new Rejected("kept").message} ${marked}`);
+transport.flushSync();
+export default streamsBuilder();
+END
+expect "tsconfig.json and a worker thread" "kept retry" "$(node_modules/.bin/kq streams describe legacy/app.ts | grep -o 'kept retry')"
+
 PATH=$work/project/node_modules/.bin:$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
 export PGHOST=127.0.0.1 PGPORT="$(a_port)" PGUSER=shop PGDATABASE=postgres PGDATA="$work/postgres" XDG_CONFIG_HOME="$work"
 # PostgreSQL does not run as root.

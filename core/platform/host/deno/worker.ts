@@ -102,7 +102,7 @@ export function connectToMainThread<ToWorker, FromWorker>(
 
 const blobUrls = new Map<ThreadEntry, string>();
 
-function urlOf(entry: ThreadEntry): string {
+export function urlOf(entry: ThreadEntry): string {
   const bundled =
     (globalThis as { KQ_THREADS?: Record<ThreadEntry, string> }).KQ_THREADS;
   if (bundled === undefined) {

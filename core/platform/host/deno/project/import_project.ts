@@ -12,8 +12,11 @@ import {
   reexporting,
 } from "./module_source.ts";
 import { isInPackage, projectResolver } from "./resolver.ts";
+import { adaptBuiltins } from "./builtins.ts";
 
-const { readFileSync, realpathSync } = process.getBuiltinModule("node:fs");
+const { existsSync, readFileSync, realpathSync } = process.getBuiltinModule(
+  "node:fs",
+);
 const { isBuiltin, registerHooks } = process.getBuiltinModule("node:module");
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule("node:url");
 
@@ -38,24 +41,31 @@ function pathOf(url: string): string {
 /**
  * The hooks stay in place, because the project may import more files while it runs.
  *
+ * @param threadUrl Of project_thread.ts.
  * @param library What the project gets for the package `kq`, whether or not it has installed it.
+ * A worker thread has only the installed package.
  * @returns The file's exports.
  */
 export async function importProject(
   file: string,
-  library: object,
+  threadUrl: string,
+  library?: object,
 ): Promise<Record<string, unknown>> {
-  const entry = realpathSync(file);
+  // A project names a worker's file as it is called after the build.
+  const entry = existsSync(file)
+    ? realpathSync(file)
+    : projectResolver(file)(file, file);
   const resolve = projectResolver(entry);
   const entryUrl = urlOfFile(entry, true);
   const ownUrls = new Set([entryUrl, LIBRARY_URL]);
   const loadedUrls = new Set<string>();
   Object.assign(globalThis, { [Symbol.for(LIBRARY_URL)]: library });
+  adaptBuiltins(threadUrl);
 
   function urlOf(specifier: string, importerUrl: string): string {
     const importer = pathOf(importerUrl);
     if (isBuiltin(specifier)) return `node:${specifier.replace(/^node:/, "")}`;
-    if (specifier === "kq") return LIBRARY_URL;
+    if (specifier === "kq" && library !== undefined) return LIBRARY_URL;
     const path = specifier.startsWith("file:")
       ? fileURLToPath(specifier)
       : resolve(specifier, importer);
@@ -75,7 +85,7 @@ export async function importProject(
     if (url === LIBRARY_URL) {
       return reexporting(
         `globalThis[Symbol.for("${LIBRARY_URL}")]`,
-        Object.keys(library),
+        Object.keys(library!),
       );
     }
     const path = pathOf(url);

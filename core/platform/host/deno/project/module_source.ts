@@ -2,9 +2,10 @@
 
 import { initSync, parse as parseCommonJs } from "cjs-module-lexer";
 import { closestFile } from "./resolver.ts";
+import { compile } from "./compile.ts";
 
 const { readFileSync } = process.getBuiltinModule("node:fs");
-const { createRequire, isBuiltin, stripTypeScriptTypes } = process
+const { createRequire, isBuiltin } = process
   .getBuiltinModule("node:module");
 
 /** The variables that a CommonJS file has, as expressions. */
@@ -122,9 +123,7 @@ export function moduleSource(path: string): string {
   }
   const text = readFileSync(path, "utf8");
   if (!/\.m?ts$/.test(path)) return text;
-  const code = stripTypeScriptTypes(text.replace(/^#!.*/, ""), {
-    mode: "transform",
-  });
+  const code = compile(path, text.replace(/^#!.*/, ""));
   if (!compilesToCommonJs(path)) return code;
   return Object.entries(commonJsNames(path))
     .filter(([name]) =>

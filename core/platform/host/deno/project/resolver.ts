@@ -4,6 +4,8 @@
 import enhancedResolve from "enhanced-resolve";
 
 const fs = process.getBuiltinModule("node:fs");
+const { createRequire } = process.getBuiltinModule("node:module");
+const { fileURLToPath, pathToFileURL } = process.getBuiltinModule("node:url");
 const { dirname, join } = process.getBuiltinModule("node:path");
 
 export type Resolver = (specifier: string, importer: string) => string;
@@ -30,18 +32,36 @@ export function projectResolver(entry: string): Resolver {
     extensions: [".js", ".json", ".node"],
   };
   const ofPackages = ResolverFactory.createResolver(shared);
-  const ofProject = ResolverFactory.createResolver({
+  const typeScript = {
     ...shared,
     extensions: [".js", ".ts", ".json", ".node"],
     extensionAlias: { ".js": [".js", ".ts"], ".mjs": [".mjs", ".mts"] },
+  };
+  const ofProject = ResolverFactory.createResolver(typeScript);
+  const withPaths = ResolverFactory.createResolver({
+    ...typeScript,
     tsconfig: closestFile(entry, "tsconfig.json") ?? false,
   });
   return (specifier, importer) => {
-    const resolver = isInPackage(importer) ? ofPackages : ofProject;
+    const isPath = /^\.{0,2}\//.test(specifier);
+    // tsconfig.json may be unusable, such as when it extends a package that is not deployed.
+    const resolvers = isInPackage(importer)
+      ? [ofPackages]
+      : isPath
+      ? [ofProject]
+      : [withPaths, ofProject];
     try {
-      const path = String(
-        resolver.resolveSync({}, dirname(importer), specifier),
-      ).replaceAll("\0#", "#");
+      const path = firstFile([
+        ...resolvers.map((resolver) => () =>
+          String(resolver.resolveSync({}, dirname(importer), specifier))
+            .replaceAll("\0#", "#")
+        ),
+        // A URL with escapes or a query, or a package that only `require` finds.
+        () =>
+          isPath
+            ? fileURLToPath(new URL(specifier, pathToFileURL(importer)))
+            : createRequire(importer).resolve(specifier),
+      ]);
       // What `tsc` has written next to a source file may be out of date.
       const source = path.replace(/\.(m?)js$/, ".$1ts");
       return !isInPackage(path) && fs.existsSync(source) ? source : path;
@@ -55,4 +75,18 @@ export function projectResolver(entry: string): Resolver {
       throw new Error(`cannot import ${specifier} in ${importer}: ${reason}`);
     }
   };
+}
+
+/** @throws The error of the first lookup, if none finds a file. */
+function firstFile(lookups: readonly (() => string)[]): string {
+  let failure: unknown;
+  for (const lookup of lookups) {
+    try {
+      const path = lookup();
+      if (fs.statSync(path).isFile()) return path;
+    } catch (error) {
+      failure ??= error;
+    }
+  }
+  throw failure;
 }
