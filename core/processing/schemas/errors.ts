@@ -1,5 +1,10 @@
 // The errors of schemas and of the values that they describe.
 
+import { HostError } from "../../platform/host/host.ts";
+
+/** The registry is unreachable or overloaded, so a retry may succeed. */
+export class RegistryUnavailableError extends HostError {}
+
 /** A schema is invalid, or exceeds a limit. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";

@@ -44,8 +44,10 @@ export interface CodecOptions {
   readonly isFramed: boolean;
   /** Protobuf: the message to write, or to read without indexes. The default is the first one. */
   readonly messageName?: string | null;
-  /** The schema that decoded values are resolved to. The default is the writer's. Protobuf uses it only with `column`. */
+  /** The schema that decoded values are resolved to. The default is the writer's. JSON Schema ignores it. */
   readonly reader?: Schema | null;
+  /** For the encoders of Protobuf and JSON Schema, whose decoders return all fields of the writer. */
+  readonly otherVersions?: OtherVersions;
   /** Avro: whether floats and doubles beyond 2^53 have an exponent, to distinguish them from longs. */
   readonly usesExponent?: boolean;
   /** In the `sql` style: the type that decoded values are read as. */
@@ -72,6 +74,14 @@ export interface Incompatibility {
   /** The field, such as `address.city`. Empty for the whole schema. */
   readonly path: string;
   readonly description: string;
+}
+
+/** For writing a value that was read with another version of the schema. */
+export interface OtherVersions {
+  /** The schemas that records were read with. Unrelated schemas are ignored. */
+  readonly schemas: ReadonlySet<Schema>;
+  /** Called for each field that is left out, because only another version has it. */
+  readonly onOmitted: (field: string) => void;
 }
 
 /** Codecs throw a `SchemaMismatchError` for a value or payload that does not match. */

@@ -1,13 +1,19 @@
 // A JSON Schema, checked by ajv.
 
-import type { Ajv, ValidateFunction } from "ajv";
+import type { Ajv, ErrorObject, ValidateFunction } from "ajv";
 import { SchemaMismatchError } from "../errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
-import { exactJsonText, isJsonMap, jsonShape } from "../exact_json.ts";
+import {
+  exactJsonText,
+  isJsonMap,
+  jsonShape,
+  parseExactJson,
+} from "../exact_json.ts";
 import libraries from "../libraries.cjs";
 import {
   type CodecOptions,
   type Incompatibility,
+  type OtherVersions,
   type ParseOptions,
   parseSchemaJson,
   type Schema,
@@ -30,6 +36,7 @@ export class JsonSchema implements Schema {
   readonly json: unknown;
   readonly references: ReadonlyMap<string, unknown>;
   readonly #isBounded: boolean;
+  #propertyNames: readonly string[] | undefined;
 
   constructor(
     { text, references }: SchemaSource,
@@ -95,13 +102,61 @@ export class JsonSchema implements Schema {
     return style === "sql" ? decodeUtf8 : decodeJson;
   }
 
-  encoder(): (value: unknown) => Uint8Array {
+  encoder(options?: CodecOptions): (value: unknown) => Uint8Array {
     const validate = this.#compile();
     return (value) => {
-      const text = exactJsonText(value);
+      let text = exactJsonText(value);
+      if (validate(JSON.parse(text))) return encodeUtf8(text);
+      if (options?.otherVersions) {
+        text = this.#withOwnProperties(
+          text,
+          validate.errors!,
+          options.otherVersions,
+        );
+      }
       check(validate, JSON.parse(text));
       return encodeUtf8(text);
     };
+  }
+
+  /** Leaves out the rejected properties that only another version declares. A misspelled name stays. */
+  #withOwnProperties(
+    text: string,
+    errors: readonly ErrorObject[],
+    { schemas, onOmitted }: OtherVersions,
+  ): string {
+    const versions = [...schemas].filter((each) => each instanceof JsonSchema)
+      .filter((each) => each.recordName() === this.recordName());
+    const value = parseExactJson(text);
+    for (const { instancePath, params } of errors) {
+      const name = params.additionalProperty ?? params.unevaluatedProperty;
+      // Another branch of a union may accept the property.
+      const mayFit = this.#declarations(name) > 0 &&
+        errors.some(({ keyword }) => /^(any|one)Of$/.test(keyword));
+      if (
+        mayFit ||
+        !versions.some((each) =>
+          each.#declarations(name) > this.#declarations(name)
+        )
+      ) continue;
+      const steps = instancePath.split("/").slice(1).map((step) =>
+        step.replaceAll("~1", "/").replaceAll("~0", "~")
+      );
+      delete Object(
+        steps.reduce((part, step) => Object(part)[step], value),
+      )[name];
+      onOmitted(name);
+    }
+    return exactJsonText(value);
+  }
+
+  /** How many objects of the schema declare a property of this name. */
+  #declarations(name: string): number {
+    this.#propertyNames ??= propertyNames([
+      this.json,
+      ...this.references.values(),
+    ]);
+    return this.#propertyNames.filter((each) => each === name).length;
   }
 
   validator(options: ValidatorOptions): (payload: Uint8Array) => void {
@@ -171,4 +226,12 @@ function check(validate: ValidateFunction, value: unknown): void {
     (error, step) => error.within(step),
     new SchemaMismatchError(String(message)),
   );
+}
+
+function propertyNames(json: unknown): string[] {
+  if (typeof json !== "object" || json === null) return [];
+  const own = isJsonMap(json) && isJsonMap(json.properties)
+    ? Object.keys(json.properties)
+    : [];
+  return [...own, ...Object.values(json).flatMap(propertyNames)];
 }

@@ -35,6 +35,7 @@ import {
   implicitValue,
   toProtoJson,
 } from "./proto_values.ts";
+import { withOwnFields, withWriterFields } from "./proto_versions.ts";
 
 export class ProtobufSchema implements Schema {
   readonly kind = "PROTOBUF";
@@ -117,9 +118,10 @@ export class ProtobufSchema implements Schema {
   decoder(
     { style, isFramed, messageName, column, reader: later }: CodecOptions,
   ): (payload: Uint8Array) => string {
-    const laterTypes = column && later instanceof ProtobufSchema
-      ? allMessages(later.file.declarations)
-      : [];
+    const isResolved = later instanceof ProtobufSchema &&
+      (style === "sql" ? column : this.#isOtherVersionOf(later));
+    const laterTypes = isResolved ? allMessages(later.file.declarations) : [];
+    if (isResolved && style !== "sql") allowAnyType(later.file.root);
     const readers = new Map(laterTypes.map((type) => [type.fullName, type]));
     if (style !== "sql") allowAnyType(this.file.root);
     const { Reader } = libraries.protobufjs();
@@ -137,14 +139,32 @@ export class ProtobufSchema implements Schema {
         checkMessage(type, Reader.create(payload.subarray(start)));
         throw asMismatch(error);
       }
-      return style === "sql"
-        ? messageJson(type, message, column, readers.get(type.fullName))
-        : toProtoJson(type, message);
+      const wanted = readers.get(type.fullName);
+      if (style === "sql") return messageJson(type, message, column, wanted);
+      const json = toProtoJson(type, message);
+      if (wanted === undefined || type !== declared) return json;
+      try {
+        const read = toProtoJson(
+          wanted,
+          wanted.decode(payload.subarray(start)),
+        );
+        return JSON.stringify(
+          withWriterFields(wanted, JSON.parse(read), type, JSON.parse(json)),
+        );
+      } catch (error) {
+        throw asMismatch(error);
+      }
     };
   }
 
+  #isOtherVersionOf(other: ProtobufSchema): boolean {
+    return this.normalForm() !== other.normalForm() &&
+      (this.incompatibilities(other).length === 0 ||
+        other.incompatibilities(this).length === 0);
+  }
+
   encoder(
-    { style, isFramed, messageName }: CodecOptions,
+    { style, isFramed, messageName, otherVersions }: CodecOptions,
   ): (value: unknown) => Uint8Array {
     const type = this.message(messageName);
     const key = [...this.#byIndexes].find(([, each]) => each === type)?.[0];
@@ -166,6 +186,23 @@ export class ProtobufSchema implements Schema {
     }
     if (style !== "sql") allowAnyType(this.file.root);
     const written = style === "sql" ? type : codecType(type);
+    let hasMismatched = false;
+    const messageOf = (value: unknown): object => {
+      try {
+        if (!hasMismatched) return fromProtoJson(written, value);
+      } catch (error) {
+        if (otherVersions === undefined) throw error;
+        hasMismatched = true;
+      }
+      const { schemas, onOmitted } = otherVersions!;
+      const roots = [...schemas].filter((each) =>
+        each instanceof ProtobufSchema
+      ).map(({ file }) => file.root);
+      return fromProtoJson(
+        written,
+        withOwnFields(written, value, roots, onOmitted),
+      );
+    };
     return (value) => {
       const writer = libraries.protobufjs().Writer.create();
       if (isFramed) {
@@ -173,9 +210,7 @@ export class ProtobufSchema implements Schema {
       }
       return new Uint8Array(
         written.encode(
-          style === "sql"
-            ? messageOfJson(type, value)
-            : fromProtoJson(written, value),
+          style === "sql" ? messageOfJson(type, value) : messageOf(value),
           writer,
         ).finish(),
       );

@@ -2,7 +2,7 @@
 
 import { type Clock, HostError } from "../../../platform/host/host.ts";
 import type { AskHttp } from "../../../platform/host/http.ts";
-import { SchemaError } from "../errors.ts";
+import { RegistryUnavailableError, SchemaError } from "../errors.ts";
 import { jsonObject } from "../exact_json.ts";
 import { bodyText } from "../../../platform/http/body_text.ts";
 import {
@@ -143,7 +143,10 @@ export class HttpRegistry implements Registry {
         failures.push(error as Error);
       }
     }
-    throw new HostError(
+    const isOutage = failures.some((error) =>
+      error instanceof RegistryUnavailableError
+    );
+    throw new (isOutage ? RegistryUnavailableError : HostError)(
       "other",
       `no schema registry is available: ${
         failures.map(({ message }) => message).join("; ")
@@ -159,6 +162,7 @@ export class HttpRegistry implements Registry {
   ): Promise<T> {
     const late = new AbortController();
     const cancel = this.#clock.after(TIMEOUT_MS, () => late.abort());
+    let isRejected = false;
     try {
       const response = await this.#ask({
         method,
@@ -185,6 +189,8 @@ export class HttpRegistry implements Registry {
       ) {
         throw new RegistryError(code, String(json?.message));
       }
+      isRejected = response.status < 500 &&
+        ![408, 429].includes(response.status);
       const reason = json?.message ??
         "the response is not from a schema registry";
       throw new HostError(
@@ -192,8 +198,16 @@ export class HttpRegistry implements Registry {
         `${url.origin} answered ${method} /${path} with ${response.status}: ${reason}`,
       );
     } catch (error) {
-      if (!late.signal.aborted) throw error;
-      throw new HostError(
+      if (!late.signal.aborted) {
+        if (
+          isRejected || !(error instanceof HostError) ||
+          error.kind === "untrusted"
+        ) throw error;
+        throw new RegistryUnavailableError(error.kind, error.message, {
+          cause: error.cause,
+        });
+      }
+      throw new RegistryUnavailableError(
         "other",
         `${url.origin} did not respond to ${method} /${path} within ${TIMEOUT_MS} ms`,
       );

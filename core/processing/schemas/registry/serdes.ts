@@ -5,17 +5,18 @@ import { SchemaError } from "../errors.ts";
 import { parseExactJson } from "../exact_json.ts";
 import { FRAME_BYTES, framed, schemaIdOf } from "../framing.ts";
 import { parseSchema } from "../parse_schema.ts";
-import { SCHEMA_KINDS, type SchemaKind } from "../schema.ts";
+import { type Schema, SCHEMA_KINDS, type SchemaKind } from "../schema.ts";
 import type { RegisteredSchema } from "../store.ts";
 import { CachedSchema } from "./cached_schema.ts";
 import { plainValue } from "./plain_value.ts";
 import type { Registry, SchemaJson, SchemaReference } from "./registry.ts";
 import { latestSchema, schemaById, withReferences } from "./resolve.ts";
+import { warnOnce } from "../../../platform/host/node/warn_once.ts";
 
 export interface RegistrySerdeOptions {
   /**
-   * The schema to write with, as text or as parsed JSON. It is registered if it is new. Avro
-   * records are also resolved to it when they are read. Default: the subject's latest version.
+   * The schema to write with, as text or as parsed JSON. It is registered if it is new. Avro and
+   * Protobuf records are also resolved to it when they are read. Default: the subject's latest version.
    */
   readonly schema?: string | object;
   /** The format of `schema`. Default: `AVRO`. */
@@ -93,6 +94,9 @@ export function schemaRegistry(
 
 /** The schemas that the serdes of one client share. A subject in a context selects that context's ids. */
 class SchemaCache {
+  /** The schemas that the serdes read with. */
+  readonly read = new Set<Schema>();
+  readonly #parsed = new WeakMap<RegisteredSchema, Schema>();
   readonly #known = new Map<string, Promise<CachedSchema | null>>();
 
   constructor(
@@ -111,6 +115,14 @@ class SchemaCache {
     });
     await known?.refresh();
     return known;
+  }
+
+  /** Parses a schema once, and adds it to `read`. */
+  forReading(schema: RegisteredSchema): Schema {
+    const parsed = this.#parsed.get(schema) ?? parseSchema(schema);
+    this.#parsed.set(schema, parsed);
+    this.read.add(parsed);
+    return parsed;
   }
 
   /** Takes a schema that the registry has just returned. */
@@ -213,7 +225,14 @@ class Serde<T> implements RegistrySerde<T> {
     }
     this.#byTopic.set(topic, { writer, subject });
     // A state store holds what earlier versions of the application wrote.
-    for (const id of await this.registry.ids(subject)) await this.#load(id);
+    const ids = await this.registry.ids(subject);
+    for (const id of ids) await this.#load(id);
+    if (subject.endsWith("-changelog-key") && ids.length > 1) {
+      warnOnce(
+        `The key schema of ${topic} has changed. Keys are compared as bytes, so earlier state is not found: ` +
+          "go back to the earlier schema, or use a new application.id to process the input again",
+      );
+    }
   }
 
   refresh(): Promise<void> | void {
@@ -258,7 +277,7 @@ class Serde<T> implements RegistrySerde<T> {
       this.#writerWithoutTopic(topic);
     if (writer) return writer.encode(value);
     throw new SchemaError(
-      `the serde is not prepared for the topic ${topic}; await serialize() or prepare() first`,
+      `the serde is not prepared for the topic ${topic}; await serde.prepare("${topic}", "value") first, or with "key" for a key`,
     );
   }
 
@@ -319,6 +338,14 @@ class Serde<T> implements RegistrySerde<T> {
     const encode = parseSchema(schema).encoder({
       ...CODEC,
       messageName: options.message,
+      otherVersions: {
+        schemas: this.schemas.read,
+        onOmitted: (field) =>
+          warnOnce(
+            `Records for the subject ${subject} are written without the field ${field}, ` +
+              "which only another version of the schema has: to keep it, add it to the serde's schema",
+          ),
+      },
     });
     return {
       cached,
@@ -339,7 +366,7 @@ class Serde<T> implements RegistrySerde<T> {
       }
       const { schema } = cached;
       if (this.#decoders.get(id)?.schema === schema) return;
-      const toJson = parseSchema(schema).decoder({
+      const toJson = this.schemas.forReading(schema).decoder({
         ...CODEC,
         reader,
         usesExponent: true,
@@ -362,7 +389,7 @@ class Serde<T> implements RegistrySerde<T> {
 
   #readerSchema() {
     const own = this.#own;
-    if (own === null || own.schemaType !== undefined) return null;
+    if (own === null || own.schemaType === "JSON") return null;
     return cached(
       this.#reader,
       null,

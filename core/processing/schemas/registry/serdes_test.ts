@@ -1,6 +1,6 @@
 // Registry serdes, with the clients' calls and in a topology.
 
-import { deepEqual, equal, rejects, throws } from "node:assert/strict";
+import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { denoHost } from "../../../platform/host/deno_host.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import { TopicRegistry } from "../../sql/registry/topic_registry.ts";
@@ -10,6 +10,7 @@ import { replaceableRegistry } from "../../../testing/fixtures/replaceable_regis
 import { simHost } from "../../../testing/sim/host.ts";
 import { FRESH_MS } from "./cached_schema.ts";
 import { schemaRegistry } from "./serdes.ts";
+import { warningsOf } from "../../../testing/fixtures/process_warnings.ts";
 
 const record = (...fields: object[]) => ({ type: "record", name: "R", fields });
 const ID = { name: "id", type: "long" };
@@ -242,4 +243,77 @@ Deno.test("an integer that a number would round is a bigint, even if it prints t
       value,
     );
   }
+});
+
+Deno.test("a Protobuf serde reads another version by field number, and writes the value back", async () => {
+  const { connect } = registries();
+  const serde = (fields: string, item: string, kinds: string) =>
+    connect().serde({
+      type: "PROTOBUF",
+      schema:
+        `syntax = "proto3"; message P { ${fields} repeated I items = 3; map<string, K> kinds = 4; }
+      message I { ${item} } enum K { NONE = 0; ${kinds} }`,
+    });
+  const old = serde("int32 cents = 1;", "int32 n = 1;", "CASH = 1;");
+  const next = serde(
+    "int64 amount_cents = 1; string note = 2;",
+    "int32 count = 1; bool gift = 2;",
+    "COINS = 1; CARD = 2;",
+  );
+  const first = await old.serialize("t", { cents: 5 });
+  deepEqual(await next.deserialize(first), { amountCents: "5" });
+  const kinds = { a: "COINS", b: "CARD" };
+  const read = await old.deserialize(
+    await next.serialize("t", {
+      amountCents: 7,
+      note: "x",
+      items: [{ count: 2, gift: true }],
+      kinds,
+    }),
+  );
+  deepEqual(read, {
+    cents: 7,
+    note: "x",
+    items: [{ n: 2, gift: true }],
+    kinds: { a: "CASH", b: "CARD" },
+  });
+  await old.prepare("out", "value");
+  match(
+    warningsOf(() => old.encode(read, "out")).join(),
+    /P.note.*I.gift|I.gift.*P.note/,
+  );
+  deepEqual(await next.deserialize(old.encode(read, "out")), {
+    amountCents: "7",
+    items: [{ count: 2 }],
+    kinds,
+  });
+  throws(() => old.encode({ cnets: 1 }, "out"), /cnets/);
+  deepEqual(
+    await old.deserialize(
+      await next.serialize("t", { amountCents: 2 ** 32 + 1 }),
+    ),
+    { cents: "4294967297" },
+  );
+});
+
+Deno.test("the test driver prepares the serdes of its inputs", async () => {
+  const client = registries().connect();
+  const typed = {
+    key: serdes.string,
+    value: client.serde({ schema: record(ID) }),
+  };
+  const builder = streamsBuilder(typed);
+  builder.stream("in").to("out");
+  for (const topic of ["latest", "unused"]) {
+    builder.stream(topic, { value: client.serde() }).to("out", typed);
+  }
+  const driver = testDriver(builder.build());
+  const latest = driver.input("latest", typed);
+  await driver.prepare();
+  driver.input("in", typed).send("k", { id: 1 });
+  latest.send("k", { id: 2 });
+  deepEqual(driver.output("out", typed).read().map(({ value }) => value.id), [
+    1,
+    2,
+  ]);
 });

@@ -23,7 +23,7 @@ import type {
   TaskHost,
 } from "../task/task_host.ts";
 import { createTask } from "../task/task.ts";
-import { prepareSerdes } from "../topology/prepare_serdes.ts";
+import { prepareInputs, prepareSerdes } from "../topology/prepare_serdes.ts";
 import { matchesWhole } from "../topology/topic_pattern.ts";
 import type { Topology } from "../topology/topology.ts";
 
@@ -56,7 +56,7 @@ export interface OutputTopic<K, V> {
 
 /** A topology that runs in the test. */
 export interface TestDriver {
-  /** Awaits `prepare` of the topology's serdes. Call it first if they fetch schemas. */
+  /** Awaits `prepare` of the topology's serdes, and of those given to `input` so far. Call it before `send` if they fetch schemas. */
   prepare(): Promise<void>;
   /** Waits for the calls of `mapValuesAsync`, and processes all that follows. */
   settle(): Promise<void>;
@@ -98,6 +98,7 @@ class Driver implements TestDriver {
   /** Records that are written but not yet delivered to their readers. */
   #written: Written[] = [];
   readonly #outputs = new Map<string, Written[]>();
+  readonly #inputs = new Map<string, TopicSerdes<unknown, unknown>>();
   readonly #applicationId: string;
   #wallMs = 0;
 
@@ -138,10 +139,9 @@ class Driver implements TestDriver {
     return [...this.#outputs.keys()].sort();
   }
 
-  prepare(): Promise<void> {
-    return prepareSerdes(this.#topology.plan, this.#applicationId).then(
-      () => {},
-    );
+  async prepare(): Promise<void> {
+    await prepareSerdes(this.#topology.plan, this.#applicationId);
+    await prepareInputs(this.#topology.plan, this.#inputs);
   }
 
   async settle(): Promise<void> {
@@ -164,6 +164,7 @@ class Driver implements TestDriver {
     if (!this.#isRead(topic)) {
       throw new Error(`the topology does not read ${topic}`);
     }
+    this.#inputs.set(topic, serdes);
     return {
       send: (key, value, timestampMs = this.#wallMs, headers = NO_HEADERS) => {
         this.#deliver({

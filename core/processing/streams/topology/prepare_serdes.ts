@@ -11,6 +11,7 @@ import { matchesWhole } from "./topic_pattern.ts";
 
 const PARTS = ["key", "value"] as const;
 
+type Serdes = Readonly<Record<"key" | "value", Serde<unknown>>>;
 type Encoded = Readonly<Record<"key" | "value", Uint8Array | null>>;
 
 /** Prepares the decoding of input records; `null` if there is nothing to wait for. */
@@ -31,7 +32,7 @@ export async function prepareSerdes(
   const prepared = new Set<Serde<unknown>>();
   const prepare = async (
     topic: string,
-    serdes: Readonly<Record<"key" | "value", Serde<unknown>>>,
+    serdes: Serdes,
   ): Promise<void> => {
     for (const part of PARTS) {
       await serdes[part]?.prepare?.(topic, part);
@@ -49,6 +50,35 @@ export async function prepareSerdes(
   }
   for (const { store, topic } of plan.globalTables) await prepare(topic, store);
   return [...prepared];
+}
+
+/**
+ * For a test, which writes the topics that the topology only reads.
+ *
+ * @param writers The test's own serdes, by topic.
+ */
+export async function prepareInputs(
+  plan: TopologyPlan,
+  writers: ReadonlyMap<string, Serdes>,
+): Promise<void> {
+  const inputs = [...writers];
+  for (const node of plan.subtopologies.flatMap(({ nodes }) => nodes)) {
+    if (node.kind !== "source") continue;
+    const { topics } = node;
+    const names = topics instanceof RegExp
+      ? [...writers.keys()].filter((name) => matchesWhole(topics, name))
+      : topics.filter((name) => !plan.repartitions.has(name));
+    for (const name of names) inputs.push([name, node]);
+  }
+  for (const [topic, serdes] of inputs) {
+    for (const part of PARTS) {
+      try {
+        await serdes[part]?.prepare?.(topic, part);
+      } catch {
+        // The test may never write with this serde. If it does, `encode` fails.
+      }
+    }
+  }
 }
 
 /** Returns a function that calls `Serde.prepareDecode` of a topic's source. */
