@@ -25,7 +25,7 @@ export interface Serde<T> {
   prepare?(topic: string, part: "key" | "value"): Promise<void>;
   /** Awaited after each poll, for example to check that what `prepare` has fetched still holds. */
   refresh?(): Promise<void> | void;
-  /** Awaited before input records are decoded, for example to fetch their schemas. */
+  /** Awaited before input records or restored values are decoded, for example to fetch their schemas. */
   prepareDecode?(
     encoded: readonly Uint8Array[],
     topic: string,

@@ -10,6 +10,7 @@
 import { concatBytes } from "../../../platform/base/bytes.ts";
 import { readInt32, writeInt32 } from "../../../platform/base/big_endian.ts";
 import type { Serde } from "../serde.ts";
+import { innerHooks } from "./inner_hooks.ts";
 
 const HASH_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -48,8 +49,7 @@ export interface SubscriptionResponse<W> {
 
 export function questionSerde<K>(key: Serde<K>): Serde<Question<K>> {
   return {
-    prepare: key.prepare?.bind(key),
-    refresh: key.refresh?.bind(key),
+    ...innerHooks(key, questionSerde),
     encode({ instruction, hash, primaryKey, partition }, topic) {
       const flags = QUESTION_VERSION | (hash === null ? NO_HASH : 0);
       const partitionBytes = new Uint8Array(PARTITION_BYTES);
@@ -85,8 +85,7 @@ export function responseSerde<W>(
   value: Serde<W>,
 ): Serde<SubscriptionResponse<W>> {
   return {
-    prepare: value.prepare?.bind(value),
-    refresh: value.refresh?.bind(value),
+    ...innerHooks(value, responseSerde),
     encode: (reply, topic) =>
       concatBytes([
         Uint8Array.of(reply.hash === null ? NO_HASH : 0),

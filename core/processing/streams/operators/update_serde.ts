@@ -13,6 +13,7 @@ import {
 } from "../../../platform/base/varint.ts";
 import type { Serde } from "../serde.ts";
 import type { Update } from "./update.ts";
+import { innerHooks } from "./inner_hooks.ts";
 
 const OLD = 0;
 const NEW = 1;
@@ -22,8 +23,7 @@ const WITH_LATEST = 3;
 /** A serde of changes, built from the serde of the values. */
 export function updateSerde<V>(inner: Serde<V>): Serde<Update<V>> {
   return {
-    prepare: inner.prepare?.bind(inner),
-    refresh: inner.refresh?.bind(inner),
+    ...innerHooks(inner, updateSerde),
     encode({ value, old }, topic) {
       if (value === null && old === null) {
         throw new TypeError("expected a change, got neither value");

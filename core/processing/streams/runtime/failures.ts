@@ -8,6 +8,7 @@ import {
   FatalTransactionError,
 } from "../../../client/transactions/transaction_errors.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { RegistryUnavailableError } from "../../schemas/errors.ts";
 
 /** The group has dropped this instance, which must restart. */
 export class LostPlace extends Error {
@@ -46,10 +47,11 @@ export function isLossOfPlace(error: Error): boolean {
     cause instanceof KafkaError && OF_LOST_PLACE.has(cause.errorName);
 }
 
-/** Whether the cluster, or a part of it, is unreachable. */
+/** Whether the cluster, a part of it, or the schema registry is unreachable. */
 export function isOutage(error: Error): boolean {
   const cause = rootOf(error);
   return cause instanceof ClusterUnreachableError ||
+    cause instanceof RegistryUnavailableError ||
     cause instanceof KafkaError && cause.retriable;
 }
 

@@ -29,13 +29,42 @@ const COMMON_CONFIG = { "message.timestamp.type": "CreateTime" };
 export async function ensureTopics(
   admin: Admin,
   topics: readonly InternalTopic[],
-  { replicationFactor, config }: TopicDefaults,
+  defaults: TopicDefaults,
 ): Promise<ReadonlySet<string>> {
   const there = await partitionCounts(
     admin.cluster,
     topics.map(({ name }) => name),
   );
   const missing = topics.filter(({ name }) => !there.get(name));
+  const made = await createTopics(admin, missing, defaults);
+  // Another instance may have created some of them meanwhile.
+  const others = missing.filter(({ name }) => !made.has(name));
+  const counts = others.length === 0 ? there : new Map([
+    ...there,
+    ...await partitionCounts(admin.cluster, others.map(({ name }) => name)),
+  ]);
+  for (const { name, partitionCount } of topics) {
+    const count = counts.get(name) ?? 0;
+    if (made.has(name) || count === partitionCount) continue;
+    throw new TopicsError(
+      `The application's topic ${name} has ${count} partitions, and needs ` +
+        `${partitionCount}: its input topics have changed, or the topic was ` +
+        "altered. Stop all instances and reset the application, which " +
+        "deletes its topics and reads its input again",
+    );
+  }
+  return made;
+}
+
+/**
+ * @returns The topics that were created: another instance may be faster.
+ * @throws {TopicsError} If one cannot be created.
+ */
+export async function createTopics(
+  admin: Admin,
+  missing: readonly InternalTopic[],
+  { replicationFactor, config }: TopicDefaults,
+): Promise<ReadonlySet<string>> {
   const created = missing.length === 0 ? [] : await admin.createTopics(
     missing.map((topic) => ({
       name: topic.name,
@@ -53,22 +82,6 @@ export async function ensureTopics(
         `Cannot create the application's topic ${name}: ${error.message}`,
       );
     }
-  }
-  // Another instance may have created some of them meanwhile.
-  const others = missing.filter(({ name }) => !made.has(name));
-  const counts = others.length === 0 ? there : new Map([
-    ...there,
-    ...await partitionCounts(admin.cluster, others.map(({ name }) => name)),
-  ]);
-  for (const { name, partitionCount } of topics) {
-    const count = counts.get(name) ?? 0;
-    if (made.has(name) || count === partitionCount) continue;
-    throw new TopicsError(
-      `The application's topic ${name} has ${count} partitions, and needs ` +
-        `${partitionCount}: its input topics have changed, or the topic was ` +
-        "altered. Stop all instances and reset the application, which " +
-        "deletes its topics and reads its input again",
-    );
   }
   return made;
 }

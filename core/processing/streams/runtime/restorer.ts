@@ -6,9 +6,10 @@
 //
 // Source: Kafka Streams developer guide, "Architecture: Fault Tolerance".
 
-import type { Consumer } from "../../../client/consumer.ts";
+import type { Consumer, RecordChunk } from "../../../client/consumer.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import type { Changelog, LocalTask } from "./local_task.ts";
+import { decodeBuffered } from "../stores/buffered_value.ts";
 
 const POLL_MS = 500;
 /** Restored state is persisted after this many records. */
@@ -126,9 +127,16 @@ export class Restorer {
   async #read(): Promise<void> {
     const { consumer, onProgress } = this.#parts;
     const chunks = await consumer.poll(POLL_MS);
-    for (const chunk of chunks) {
-      const reading = this.#readings.get(partitionKey(chunk));
+    const readings = chunks.map((chunk) =>
+      this.#readings.get(partitionKey(chunk))
+    );
+    for (const [index, chunk] of chunks.entries()) {
+      const reading = readings[index];
       if (reading === undefined) continue;
+      const fetching = prepareValues(reading.changelog, chunk);
+      if (fetching) await fetching;
+      // The task may have been removed meanwhile, or added again at its own offset.
+      if (this.#readings.get(partitionKey(chunk)) !== reading) continue;
       const { task, changelog, endOffset } = reading;
       const records = endOffset === null
         ? chunk.records
@@ -191,4 +199,24 @@ export class Restorer {
   #hasReadings(task: LocalTask): boolean {
     return [...this.#readings.values()].some((each) => each.task === task);
   }
+}
+
+/** Another instance may have written the values with a schema that is newer than this instance. */
+function prepareValues(
+  { store, topic }: Changelog,
+  { records }: RecordChunk,
+): Promise<void> | void {
+  if (store.value?.prepareDecode === undefined) return;
+  const values = records.flatMap((record) => {
+    if (
+      record.value === null ||
+      (store.of !== "suppress" && store.of !== "buffer")
+    ) return [record.value];
+    const { prior, old, value } = decodeBuffered(record.value);
+    return [prior, old, value];
+  });
+  return store.value.prepareDecode(
+    values.filter((value) => value !== null),
+    topic,
+  );
 }

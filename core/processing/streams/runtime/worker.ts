@@ -202,6 +202,7 @@ export class Worker {
         onAssigned: async () => {
           await this.#giveUp(this.#tasks.outdatedInputs());
           await this.#watermarks.refresh();
+          if (this.#failure === null) await this.#assignor.createOwnTopics();
           this.#tasks.take();
           void this.#clients.lookUp(
             topicsToWrite(plan, settings.applicationId),

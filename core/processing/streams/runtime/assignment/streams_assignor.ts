@@ -24,7 +24,12 @@ import {
   OffsetSum,
   type TaskAssignment,
 } from "./group_messages.ts";
-import { ensureTopics, policyProblems } from "../internal_topics.ts";
+import {
+  createTopics,
+  ensureTopics,
+  policyProblems,
+  type TopicDefaults,
+} from "../internal_topics.ts";
 import {
   assignmentFor,
   AssignmentRejectedError,
@@ -45,6 +50,10 @@ import {
   TopicsError,
   type WorkPlan,
 } from "../work_plan.ts";
+import { partitionCounts } from "../../../../client/group/group_join.ts";
+import { MixedVersions } from "./mixed_versions.ts";
+import { topicsToRead, topicsToWrite } from "./subscription.ts";
+import { matchesWhole } from "../../topology/topic_pattern.ts";
 
 /** An instance's assignment. */
 export interface GivenWork {
@@ -74,6 +83,10 @@ export class StreamsAssignor implements GroupAssignor {
   readonly name = "stream";
   readonly isCooperative = true;
   readonly #parts: StreamsAssignorParts;
+  readonly #versions: MixedVersions;
+  readonly #defaults: TopicDefaults;
+  /** Whether the internal topics of this topology are known to exist. */
+  #hasTopics = false;
   #version = GROUP_VERSION_MAX;
   #uniqueField = 0;
   /** Why this member, as the leader, has told all members to stop. */
@@ -82,7 +95,44 @@ export class StreamsAssignor implements GroupAssignor {
   #isShuttingDown = false;
 
   constructor(parts: StreamsAssignorParts) {
-    this.#parts = parts;
+    const { plan, settings } = this.#parts = parts;
+    this.#versions = new MixedVersions(plan, settings.applicationId);
+    this.#defaults = {
+      replicationFactor: settings.config["replication.factor"],
+      config: settings.topicConfig,
+    };
+  }
+
+  /** Creates the internal topics that a leader with an earlier topology does not know. */
+  async createOwnTopics(): Promise<void> {
+    if (this.#hasTopics) return;
+    const { plan, settings: { applicationId }, admin } = this.#parts;
+    const { cluster } = admin();
+    const written = await partitionCounts(
+      cluster,
+      topicsToWrite(plan, applicationId).filter((name) =>
+        name.startsWith(`${applicationId}-`)
+      ),
+    );
+    if ([...written.values()].includes(0)) {
+      const wanted = topicsToRead(plan, applicationId);
+      const inputs = wanted instanceof RegExp
+        ? (await admin().listTopics()).map(({ name }) => name).filter((name) =>
+          matchesWhole(wanted, name)
+        )
+        : wanted;
+      const { internalTopics } = planWork(
+        plan,
+        applicationId,
+        await partitionCounts(cluster, inputs),
+      );
+      await createTopics(
+        admin(),
+        internalTopics.filter(({ name }) => written.get(name) === 0),
+        this.#defaults,
+      );
+    }
+    this.#hasTopics = true;
   }
 
   /** Asks all instances to shut down, in the next rebalance. */
@@ -143,16 +193,15 @@ export class StreamsAssignor implements GroupAssignor {
     const isOtherVersion = version !== this.#version;
     this.#version = version;
     const places = [...partitions].sort(comparePlaces);
-    const active = new Map<TaskName, Place[]>();
-    places.forEach((place, index) => {
-      const task = assignment.active[index];
-      const list = active.get(task);
-      if (list === undefined) active.set(task, [place]);
-      else list.push(place);
-    });
+    const problem = this.#versions.problemWith(places);
+    if (problem !== null) return this.#parts.onProblem(problem);
+    const active = this.#versions.tasksOf(places);
+    const standby = this.#versions.tasksOf(
+      [...assignment.standby.values()].flat(),
+    );
     this.#parts.onWork({
       active,
-      standby: assignment.standby,
+      standby: new Map([...standby].filter(([name]) => !active.has(name))),
       hosts: assignment.hosts,
       nextRebalanceMs: isOtherVersion ? 0 : assignment.nextRebalanceMs,
     });
@@ -178,6 +227,7 @@ export class StreamsAssignor implements GroupAssignor {
         warmupsMax: settings.config["max.warmup.replicas"],
       },
     );
+    this.#versions.moveToSubscribers(placement, work.tasks, parties);
     const owners = new Map(
       members.flatMap(({ member }) =>
         member.ownedPartitions.map((place) => [
@@ -213,15 +263,12 @@ export class StreamsAssignor implements GroupAssignor {
   async #ensureTopics(
     { internalTopics }: WorkPlan,
   ): Promise<ReadonlySet<string>> {
-    const { settings, admin, onWarning } = this.#parts;
-    const defaults = {
-      replicationFactor: settings.config["replication.factor"],
-      config: settings.topicConfig,
-    };
-    const made = await ensureTopics(admin(), internalTopics, defaults);
+    const { admin, onWarning } = this.#parts;
+    const made = await ensureTopics(admin(), internalTopics, this.#defaults);
+    this.#hasTopics = true;
     const old = internalTopics.filter(({ name }) => !made.has(name));
     // Nothing waits for this, and the application needs no permission for it.
-    policyProblems(admin(), old, defaults).then(
+    policyProblems(admin(), old, this.#defaults).then(
       (problems) => problems.forEach((line) => onWarning(line)),
       () => {},
     );
