@@ -43,6 +43,18 @@ const FILES = {
 };
 
 const CASES = [
+  [
+    "select round(19.9e0), trunc(1.7e9), 'n' || round(-2.5e0), from_unixtime(round(1e3)), round(1e30, 0)",
+    "20,1700000000,n-3,1970-01-01T00:00:01.000,1.0E30",
+  ],
+  [
+    "select r / 2, 1 / (r - 1), abs(-r) / 2, coalesce(1, r) / 2, cast(r as bigint) / 2 from (select round(4.9e0) as r) t",
+    "2.5,0.25,2.5,0.5,2",
+  ],
+  [
+    "select sum(r) / 2, max(r) / 2, count(r) / 2 from (select round(4.9e0) as r) t",
+    "2.5,2.5,0",
+  ],
   ["select * from '@grouped.csv'", "1.000,1.5,1.25 12,2.25,0.5"],
   ["select price from '@late_point.csv' where id = 3", "1.000"],
   ["select ascii(s) from '@wide.csv' where s > chr(65370)", "128512"],

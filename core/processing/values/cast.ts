@@ -14,6 +14,7 @@ import { doubleText, textOf } from "./java_text.ts";
 import {
   type DecimalType,
   type Field,
+  inheritRounded,
   isNumber,
   isTimeText,
   preciseDigits,
@@ -257,10 +258,12 @@ function fromDouble(to: SqlType): Cast {
 /** The narrowest type that both widen to; `null` if there is none. */
 export function commonType(a: SqlType, b: SqlType): SqlType | null {
   if (isTimeText(a) || isTimeText(b)) return commonTimeText(a, b);
-  if (sameType(a, b)) return a;
+  if (sameType(a, b)) return inheritRounded(a, [b]);
   if (isNumber(a) && isNumber(b)) {
     if (a.kind === "DOUBLE" || b.kind === "DOUBLE") return { kind: "DOUBLE" };
-    if (a.kind !== "DECIMAL" && b.kind !== "DECIMAL") return { kind: "BIGINT" };
+    if (a.kind !== "DECIMAL" && b.kind !== "DECIMAL") {
+      return inheritRounded({ kind: "BIGINT" }, [a, b]);
+    }
     return widerDecimal(decimalOf(a)!, decimalOf(b)!);
   }
   if (a.kind === "ARRAY" && b.kind === "ARRAY") {

@@ -80,6 +80,22 @@ export const TIME_TEXT: SqlType = {
  */
 export const DATE_TEXT: SqlType = { kind: "STRING" };
 
+/**
+ * The BIGINT that ROUND or TRUNC makes of a DOUBLE in a bounded query. It divides like the DOUBLE,
+ * so `ROUND(x * 100) / 100` keeps its fraction. Test for it by identity.
+ */
+export const ROUNDED: SqlType = { kind: "BIGINT" };
+
+/** The type of a result: a BIGINT that is computed from a `ROUNDED` value is also `ROUNDED`. */
+export function inheritRounded(
+  result: SqlType,
+  operands: readonly unknown[],
+): SqlType {
+  return result.kind === "BIGINT" && operands.includes(ROUNDED)
+    ? ROUNDED
+    : result;
+}
+
 export function preciseTimestamp(digits: 6 | 9, isUtc: boolean): SqlType {
   return { kind: "STRING", time: { digits, isUtc } };
 }

@@ -18,6 +18,7 @@ import { castExpression } from "../plan/standard.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import {
+  inheritRounded,
   isScalar,
   sameType,
   type SqlType,
@@ -129,7 +130,7 @@ export function resolveAggregate(
   return {
     aggregate: {
       name,
-      type,
+      type: name === "SUM" ? inheritRounded(type, types) : type,
       isSmall: row.isSmall === true,
       start: () => row.start(wanted),
     },

@@ -8,6 +8,7 @@ import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import { castTo } from "../../values/cast.ts";
 import { timestampText } from "../../values/iso_time.ts";
 import {
+  inheritRounded,
   isTime,
   preciseDigits,
   sameType,
@@ -119,7 +120,8 @@ export function callFunction(
   }
   const body = row.f ?? row.make!(plainTypes, result, scope.world);
   const f = guarded(call, body, values, row.takesNull === true, scope);
-  return precise?.restore(f) ?? { type: result, f, isConstant: false };
+  return precise?.restore(f) ??
+    { type: inheritRounded(result, types), f, isConstant: false };
 }
 
 /** Passes a precise timestamp's milliseconds to a function, and appends its other digits to the result. */

@@ -7,6 +7,7 @@ import {
   BIGINT,
   type DecimalType,
   DOUBLE,
+  ROUNDED,
   type SqlType,
 } from "../../values/sql_type.ts";
 import type { FunctionRow } from "./table.ts";
@@ -91,13 +92,21 @@ function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
   ];
 }
 
-/** As `cutting`, with the types of standard SQL: a DOUBLE stays one, and 9.5 may round to 10. */
+/** As `cutting`, for bounded queries: an overflow is a failure, and 9.5 may round to 10. */
 function standardCutting(name: string, cut: Cut): FunctionRow[] {
   return cutting(name, "", cut).map(({ does: _does, ...row }) => {
     if (row.signature === `${name}(DOUBLE) BIGINT`) {
       return {
-        signature: `${name}(DOUBLE) DOUBLE`,
-        f: (x: number) => cutDouble(cut, x, 0),
+        ...row,
+        gives: () => ROUNDED,
+        f: (x: number) => {
+          if (Math.abs(x) < 2 ** 63) return row.f!(x);
+          throw new RangeError(
+            `${
+              doubleText(x)
+            } does not fit in a BIGINT; ${name}(x, 0) returns a DOUBLE`,
+          );
+        },
       };
     }
     return row.signature === `${name}(DECIMAL) DECIMAL`

@@ -11,12 +11,14 @@ import {
   BIGINT,
   BOOLEAN,
   DOUBLE,
+  inheritRounded,
   INT,
   isNumber,
   isScalar,
   isTime,
   isTimeText,
   preciseDigits,
+  ROUNDED,
   sameType,
   type SqlType,
   STRING,
@@ -313,9 +315,11 @@ class StandardCompiler {
     }
     const fail = this.#failure(expression);
     const divides = operator === "/" || operator === "%";
-    if (isInteger(first) && isInteger(second)) {
+    const type = inheritRounded(BIGINT, [first, second]);
+    const keepsFraction = operator === "/" && type === ROUNDED;
+    if (isInteger(first) && isInteger(second) && !keepsFraction) {
       const operation = INTEGER_OPERATIONS[operator];
-      return strict(BIGINT, widen(a, BIGINT), widen(b, BIGINT), (x, y) => {
+      return strict(type, widen(a, BIGINT), widen(b, BIGINT), (x, y) => {
         if (divides && y === 0n) return fail("division by zero");
         const result = operation(x as bigint, y as bigint);
         return BigInt.asIntN(64, result) === result
