@@ -40,7 +40,13 @@ test("a pattern changes internal topics only on request", async (cluster) => {
     await cluster.kq("topic delete -r .*consumer.* --yes -o name"),
     "test-consumer\n",
   );
+  await cluster.kq("topic create __scratch-1 __tmp-1");
   equal((await cluster.attempt("topic delete -r .* --yes")).exitCode, 4);
+  await cluster.kq("kafka-topics.sh --delete --topic __tmp-.*");
+  equal(
+    await cluster.kq("topic delete -r __.* --yes -o name"),
+    "__scratch-1\n",
+  );
   await cluster.kq("kafka-topics.sh --delete --topic .* --if-exists");
   equal(await internal(), before);
   equal(

@@ -28,7 +28,7 @@ import {
 } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
 import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
-import { holdsClusterState } from "../../core/tools/admin/name_patterns.ts";
+import { isSparedByPatterns } from "../../core/tools/admin/name_patterns.ts";
 
 const FLAGS = {
   "list": on("List topics"),
@@ -162,15 +162,15 @@ function assignmentsOf(flags: Flags): number[][] | undefined {
 /** Sorted. In the pattern a comma separates alternatives. */
 async function matching(admin: Admin, flags: Flags): Promise<string[]> {
   const id = flags["topic-id"];
-  const pattern = topicPattern(
-    flags.topic?.replaceAll(",", "|").replaceAll(/[ "']/g, "") ?? ".*",
-  );
+  const text = flags.topic?.replaceAll(",", "|").replaceAll(/[ "']/g, "") ??
+    ".*";
+  const pattern = topicPattern(text);
   const topics = await admin.listTopics({
     includeInternal: !flags["exclude-internal"],
   });
   // Unlike in Kafka's tool, a change reaches an internal topic only by its name.
   const isSpared = (name: string) =>
-    (flags.delete || flags.alter) && holdsClusterState(name) &&
+    (flags.delete || flags.alter) && isSparedByPatterns(name, [text]) &&
     !flags.topic?.split(/[,|]/).includes(name);
   return topics.filter(({ name, topicId }) =>
     id === undefined ? pattern.test(name) && !isSpared(name) : topicId === id

@@ -4,6 +4,7 @@ import { Admin } from "../../client/admin.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
 import { nameList, topicNames, topicPattern } from "./connect.ts";
 import { noteIfHidden } from "./visibility.ts";
 
@@ -82,13 +83,31 @@ export const internalFlags = {
   internal: {
     kind: "switch",
     doc:
-      "Let patterns also match internal topics: _schemas and names that start with __",
+      "Let patterns also match internal topics, such as _schemas and __consumer_offsets",
   },
 } as const;
 
 /** Whether a topic holds the state of brokers or of the schema registry. */
 export function holdsClusterState(name: string): boolean {
   return name.startsWith("__") || name === "_schemas";
+}
+
+/**
+ * Whether a change by pattern skips this topic. If its name starts with `__` but it is not Kafka's
+ * or kq's, it may be a hosted service's or the user's, so the pattern must spell out the underscores.
+ */
+export function isSparedByPatterns(
+  name: string,
+  patterns: readonly string[],
+): boolean {
+  if (!holdsClusterState(name) || patterns.includes(name)) return false;
+  if (
+    isInternalTopic(name) ||
+    /^(_schemas|__remote_log_metadata|__kq_.*)$/.test(name)
+  ) return true;
+  return !patterns.some((text) =>
+    text.includes("__") && topicPattern(text).test(name)
+  );
 }
 
 /** Like `chosenTopics`, but an internal topic needs its exact name, or `--internal`. */
@@ -104,7 +123,7 @@ export async function topicsToChange(
 ): Promise<string[]> {
   const names = await chosenTopics(context, admin, args, flags);
   const spared = names.filter((name) =>
-    !flags.internal && holdsClusterState(name) && !args.includes(name)
+    !flags.internal && isSparedByPatterns(name, args)
   );
   if (spared.length === 0) return names;
   context.note(`skipping internal topics: ${nameList(spared)}`);
