@@ -18,6 +18,8 @@ import {
 } from "../../core/tools/admin/wait_reporter.ts";
 import { checkParquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
 import { awaitOpenTransactions } from "../../core/tools/admin/open_transactions.ts";
+import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { readMode } from "./_read_mode.ts";
 import { countPrinter } from "./_summaries.ts";
 import { type ConsumeFlags, startText, summaryFlag } from "./_flags.ts";
@@ -79,11 +81,13 @@ export async function readJob(
   if (sources.get("group.instance.id") === "file") {
     config.delete("group.instance.id");
   }
-  const { start, group, commits, notes } = readMode({
+  const { start, group, commits, notes } = await readMode({
     group: flags.group,
     isShare: flags.share,
     start: startText(flags) ?? (readsTails ? `-${flags.last}` : undefined),
     hasEnd,
+    isTerminal: context.process.stdoutIsTerminal,
+    hasOtherMembers: (group) => hasOtherMembers(context, config, group),
     survey: summary ??
       (flags.output === "parquet"
         ? "-o parquet"
@@ -143,6 +147,22 @@ export async function readJob(
     decoder,
     awaitTransactions,
   };
+}
+
+/** Members with the default client id of commands are other runs of `kq consume`, possibly killed ones. */
+async function hasOtherMembers(
+  context: CommandContext,
+  config: Map<string, string>,
+  group: string,
+): Promise<boolean> {
+  const [{ error, value }] = await withAdminOf(
+    context,
+    config,
+    (admin) => admin.describeGroups([group]),
+  );
+  if (hasName(error, "GROUP_ID_NOT_FOUND")) return false;
+  if (error !== null) throw error;
+  return value!.members.some(({ clientId }) => clientId !== "kq");
 }
 
 async function searchOf(

@@ -1,8 +1,8 @@
 // Decides where `consume` starts, and whether it joins a group and commits.
 //
-// A client file often belongs to a running application. Joining its group would take
-// partitions from it, and a commit would make it skip records. So the group in a client file
-// only supplies the start offsets.
+// The group in a client file is joined, as in Kafka. But the file may belong to an application:
+// joining would take partitions from it, and a commit would make it skip records. So a command
+// that only looks at the topic takes at most its start offsets from that group.
 
 import type { ResolvedConfig } from "../../core/tools/cli/connection.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -15,6 +15,9 @@ interface ReadRequest {
   readonly hasEnd: boolean;
   /** A feature in use that does not print each record at once, such as `--count`. */
   readonly survey: string | null;
+  readonly isTerminal: boolean;
+  /** Whether another program has live members in the group. */
+  readonly hasOtherMembers: (group: string) => Promise<boolean>;
 }
 
 interface ReadMode {
@@ -28,10 +31,10 @@ interface ReadMode {
 }
 
 /** @throws {UsageError} If the request needs a group and has none, or must not commit. */
-export function readMode(
+export async function readMode(
   request: ReadRequest,
   { config, sources }: ResolvedConfig,
-): ReadMode {
+): Promise<ReadMode> {
   const { survey, isShare } = request;
   const group = request.group ?? config.get("group.id");
   const source = request.group === undefined
@@ -43,8 +46,12 @@ export function readMode(
   const isCommitOff = /^false$/i.test(
     config.get("enable.auto.commit")?.trim() ?? "",
   );
-  const commits = group !== undefined && source !== "file" &&
-    (isShare || !isCommitOff);
+  const isLook = source === "file" &&
+    (request.isTerminal || request.start !== undefined || survey !== null);
+  const mayJoin = group !== undefined && (isShare || !isCommitOff && !isLook);
+  const isInUse = mayJoin && !isShare && source === "file" &&
+    await request.hasOtherMembers(group);
+  const commits = mayJoin && !isInUse;
   if (isShare && !commits) {
     throw new UsageError("--share needs a group: use --group");
   }
@@ -54,6 +61,9 @@ export function readMode(
     );
   }
   const notes: string[] = [];
+  if (isInUse) {
+    notes.push(`warning: another program has live members in group ${group}`);
+  }
   let { start } = request;
   if (isShare && isCommitOff) {
     notes.push(

@@ -23,8 +23,9 @@ export default withBackupSource(command({
     "so\n" +
     "that each is printed at least once. TOPIC:N reads for a group without " +
     "joining it.\n" +
-    "With enable.auto.commit=false, or a group.id that is only in --command-config, the\n" +
-    "command starts at the group's offsets, and neither joins nor commits.\n\n" +
+    "A group.id in --command-config does the same, except on a terminal, with a start offset,\n" +
+    "--last, --count or a search, or if another program has members in the group.\n" +
+    "With enable.auto.commit=false, the command neither joins nor commits.\n\n" +
     "--last compares the last N records of each partition. With a search or an offset range,\n" +
     "it compares all records that match.\n\n" +
     "With --share, a new group starts at the end. --from-beginning sets the group's\n" +

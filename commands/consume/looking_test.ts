@@ -1,6 +1,7 @@
 // Looking at a topic: with an application's client file, counting, and the newest records.
 
 import { equal, match } from "node:assert/strict";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
 
 Deno.test("consume commits only when asked to, and says what it chose", () =>
@@ -16,6 +17,7 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
     ) => {
       const { stdout, stderr } = await cluster.attempt(`consume t:0 ${flags}`, {
         settings,
+        process: new FakeProcess({ stdoutIsTerminal: flags === "--until-end" }),
       });
       equal(stdout.replaceAll("\n", ""), values, `${flags}: ${stderr}`);
       match(stderr, note);
@@ -40,7 +42,7 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
     await expect("-g app -n 1", [off], "b", /enable.auto.commit=false/);
     await expect(`-g app --count -X ${off}`, [], "2", /without joining/);
     await expect("-g app --count", [], "", /cannot use a group/);
-    await expect("--share", app, "", /use --group/);
+    await expect("--share", [], "", /use --group/);
     match(
       (await cluster.attempt("consume t", { user: "stranger" })).stderr,
       /No permission to describe topic t;/,
@@ -60,6 +62,34 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
       /--from-offset is ignored in 1 of 1/,
       2,
     );
+  }));
+
+Deno.test("a job commits for the group in its client file, unless another program is a member", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t other -p 1");
+    await cluster.kq("produce t", "a\nb\nc\n");
+    const job = () =>
+      cluster.attempt("consume t -n 1 --timeout=1m", {
+        settings: ["group.id=job"],
+      });
+    match(
+      (await job()).stderr,
+      /reading as group job from the client file, and committing/,
+    );
+    for (const [clientId, offset] of [["application", 1], ["kq", 2]]) {
+      const stop = cluster.startInBackground(
+        `consume other -g job -X client.id=${clientId}`,
+      );
+      await cluster.sleep(5000);
+      const { stdout, stderr } = await job();
+      await stop();
+      equal(stdout, "b\n", stderr);
+      equal(stderr.includes("another program"), clientId !== "kq");
+      match(
+        await cluster.kq("offset export job"),
+        new RegExp(`^t,0,${offset}$`, "m"),
+      );
+    }
   }));
 
 Deno.test("--count and --last cover the whole topic", () =>
