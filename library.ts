@@ -26,7 +26,11 @@ import { readTextRecord } from "./core/client/library/text_bytes.ts";
 import * as producers from "./core/client/producer.ts";
 import * as shareConsumers from "./core/client/share/share_consumer.ts";
 import { nodeDatabases } from "./core/platform/host/node/databases.ts";
-import { nodeHost, nodeWarning } from "./core/platform/host/node/node_host.ts";
+import {
+  nodeHost,
+  nodeWarning,
+  observedNodeHost,
+} from "./core/platform/host/node/node_host.ts";
 import { adminConfig } from "./core/platform/config/client/client_config.ts";
 import { httpClient } from "./core/platform/http/http_client.ts";
 import { HttpRegistry } from "./core/processing/schemas/registry/http_registry.ts";
@@ -48,6 +52,9 @@ export type {
   AcknowledgeType,
   ShareRecord,
 } from "./core/client/share/share_consumer.ts";
+export type { ClientMetric } from "./core/client/client_metrics.ts";
+export type { ReceiveEvent } from "./core/client/consumer/consumer_observer.ts";
+export type { SendEvent } from "./core/client/producer/send_events.ts";
 export { OffsetAt } from "./core/client/list_offsets.ts";
 export {
   AbortableTransactionError,
@@ -144,7 +151,7 @@ export type Producer = Omit<producers.Producer, "cluster">;
 export function createProducer(config: ConfigTexts): Producer {
   unknownClientSettings(config).forEach(nodeWarning);
   return withCheckedArguments(
-    producers.createProducer(nodeHost(), config),
+    producers.createProducer(observedNodeHost(), config),
     PRODUCER_ARGUMENTS,
   );
 }
@@ -168,7 +175,7 @@ export function createProducer(config: ConfigTexts): Producer {
 export function createConsumer(config: ConfigTexts): Consumer {
   unknownClientSettings(config).forEach(nodeWarning);
   return withCheckedArguments(
-    consumers.createConsumer(nodeHost(), config, {
+    consumers.createConsumer(observedNodeHost(), config, {
       readRecord: readTextRecord,
     }),
     CONSUMER_ARGUMENTS,
@@ -196,7 +203,7 @@ export function createConsumer(config: ConfigTexts): Consumer {
 export function createGroupConsumer(config: ConfigTexts): GroupConsumer {
   unknownClientSettings(config).forEach(nodeWarning);
   return withCheckedArguments(
-    groupConsumers.createGroupConsumer(nodeHost(), config, undefined, {
+    groupConsumers.createGroupConsumer(observedNodeHost(), config, undefined, {
       readRecord: readTextRecord,
     }),
     GROUP_CONSUMER_ARGUMENTS,
@@ -224,7 +231,7 @@ export function createGroupConsumer(config: ConfigTexts): GroupConsumer {
 export function createShareConsumer(config: ConfigTexts): ShareConsumer {
   unknownClientSettings(config).forEach(nodeWarning);
   return withCheckedArguments(
-    shareConsumers.createShareConsumer(nodeHost(), config, {
+    shareConsumers.createShareConsumer(observedNodeHost(), config, {
       readRecord: readTextRecord,
     }),
     SHARE_CONSUMER_ARGUMENTS,

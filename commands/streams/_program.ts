@@ -36,6 +36,7 @@ export async function loadProgram(
     .catch((error) => {
       const [reason] = String(error?.message ?? error).replace(/^Error: /, "")
         .split("\n");
+      // The runtime passes on only the text of an error in a module hook.
       const advice = /cannot import|SyntaxError/.test(reason)
         ? ""
         : reason.includes("does not provide an export")

@@ -42,6 +42,8 @@ import { PartitionPosition } from "./consumer/position.ts";
 import { takeRecords } from "./consumer/drain_records.ts";
 import { RecordLoop } from "./consumer/record_loop.ts";
 import { TopicWatch } from "./topic_watch.ts";
+import { type ClientMetric, clientMetrics } from "./client_metrics.ts";
+import { ConsumerObserver } from "./consumer/consumer_observer.ts";
 
 export type { RecordChunk } from "./consumer/fetched_data.ts";
 export type { Obstacle } from "./stall_reason.ts";
@@ -139,6 +141,7 @@ export class Consumer {
   #resume: (() => void) | null = null;
   #cancelTimer: (() => void) | null = null;
   #isClosed = false;
+  readonly #observer: ConsumerObserver;
   readonly #loop: RecordLoop;
   #isIterationEnded = false;
   /** The `poll` that `for await` waits for. */
@@ -162,6 +165,11 @@ export class Consumer {
     this.cluster = cluster;
     this.#findCommitted = findCommitted;
     this.#settings = settings;
+    this.#observer = new ConsumerObserver(
+      cluster.host,
+      cluster.settings.clientId,
+      settings.group?.groupId ?? null,
+    );
     this.#loop = new RecordLoop(cluster);
     this.#watch = new TopicWatch(cluster, { onRefresh: () => this.#changed() });
     this.#fetcher = new Fetcher({
@@ -297,6 +305,27 @@ export class Consumer {
     return Math.max(end - position.offset, 0);
   }
 
+  /** The number of records returned so far, and the lag of each assigned partition. */
+  metrics(): ClientMetric[] {
+    const { settings } = this.cluster;
+    const group = "consumer-fetch-manager-metrics";
+    const lags = this.assignment.flatMap(({ topic, partition }) => {
+      const lag = this.lag({ topic, partition });
+      return lag === null
+        ? []
+        : clientMetrics(settings, group, { "records-lag": lag }, {
+          topic,
+          partition: String(partition),
+        });
+    });
+    return [
+      ...clientMetrics(settings, group, {
+        "records-consumed-total": this.#observer.recordCount,
+      }),
+      ...lags,
+    ];
+  }
+
   /** What currently prevents partitions from being read; empty if nothing does. */
   obstacles(): Obstacle[] {
     this.#discountBusyTime();
@@ -399,6 +428,7 @@ export class Consumer {
         if (chunks.length > 0) this.#busySinceMs = takenAtMs;
         this.#isWoken = false;
         if (this.#settings.group?.commitsItself) this.notePolled(chunks);
+        if (!this.#loop.isRunning) this.#observer.polled(chunks);
         return chunks;
       }
       if (this.cluster.host.clock.monotonicMs() >= deadlineMs) return [];
@@ -455,6 +485,7 @@ export class Consumer {
         const assignment = this.#positions;
         const position = record && assignment.get(partitionKey(record));
         while (record !== null && !this.#isIterationEnded) {
+          this.#observer.received(record, record);
           yield record;
           this.#unfinished = null;
           if (this.#isIterationEnded) return;

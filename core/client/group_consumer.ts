@@ -53,6 +53,7 @@ import {
   stickyAssignor,
 } from "./group/sticky_assignor.ts";
 import { TransactionalTopics } from "./group/transactional_topics.ts";
+import { type ClientMetric, clientMetrics } from "./client_metrics.ts";
 
 export type { CommittedOffset, OffsetToCommit } from "./group/group_offsets.ts";
 
@@ -159,6 +160,7 @@ export class GroupConsumer extends Consumer {
   /** The metadata of the membership that read last, even after it has ended. */
   #metadata: ConsumerGroupMetadata;
   #commitAtMs: number;
+  #rebalanceCount = 0;
   #isUserWoken = false;
   #isInterrupted = false;
   #closing: Promise<void> | null = null;
@@ -312,6 +314,18 @@ export class GroupConsumer extends Consumer {
       }
       if (this.#nowMs() >= deadlineMs) return [];
     }
+  }
+
+  /** Also counts the commits, the rebalances and the assigned partitions. */
+  override metrics(): ClientMetric[] {
+    return [
+      ...super.metrics(),
+      ...clientMetrics(this.cluster.settings, "consumer-coordinator-metrics", {
+        "commit-total": this.#commits.count,
+        "rebalance-total": this.#rebalanceCount,
+        "assigned-partitions": this.assignment.length,
+      }),
+    ];
   }
 
   /** Also reports what keeps this consumer out of its group. */
@@ -508,6 +522,7 @@ export class GroupConsumer extends Consumer {
       return super.assign(without(owned, revoked));
     }
     super.assign(partitions);
+    this.#rebalanceCount++;
     this.#last = { partitions, generationId };
     this.#noteMember();
     subscription.joined(partitionCounts);

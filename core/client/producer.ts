@@ -11,6 +11,7 @@
 //
 // Source: Kafka documentation, "Producer API" and "Producer Configs".
 
+import { withDeadline } from "../platform/host/deadline.ts";
 import type { ClientHost } from "../platform/host/host.ts";
 import { KafkaError } from "../platform/wire/kafka/errors.ts";
 import { Accumulator } from "./producer/accumulator.ts";
@@ -59,6 +60,8 @@ import {
 import { UnreportedFailures } from "./producer/unreported_failures.ts";
 import { WaitingSends } from "./producer/waiting_sends.ts";
 import { TransactionalTopics } from "./group/transactional_topics.ts";
+import { type ClientMetric, clientMetrics } from "./client_metrics.ts";
+import { type SendEvent, SendEvents } from "./producer/send_events.ts";
 
 export type {
   DeliveryCallback,
@@ -140,6 +143,9 @@ export class Producer {
   readonly #pace: SendPace;
   readonly #flushes: FlushWaiters;
   readonly #unreported: UnreportedFailures;
+  readonly #events: SendEvents;
+  /** Records that failed before they reached a batch. */
+  #rejectedCount = 0;
   #closing: Promise<void> | null = null;
   #isClosed = false;
   #onNextProgress: (() => void) | null = null;
@@ -161,6 +167,7 @@ export class Producer {
     this.cluster = cluster;
     this.#settings = settings;
     this.#unreported = new UnreportedFailures(cluster.host);
+    this.#events = new SendEvents(cluster.host, cluster.settings.clientId);
     this.#accumulator = new Accumulator(settings);
     this.#flushes = new FlushWaiters(this.#accumulator);
     this.#watch = new TopicWatch(cluster, {
@@ -200,6 +207,7 @@ export class Producer {
     this.#waiting = new WaitingSends(cluster.host.clock, {
       blockMaxMs: settings.blockMaxMs,
       append: (draft) => this.#append(draft),
+      reject: (draft, error) => this.#reject(draft, error),
       errorOf: (draft, waitedMs) => this.#blockedError(draft, waitedMs),
     });
   }
@@ -207,6 +215,20 @@ export class Producer {
   /** Bytes of records that are not acknowledged yet, as `buffer.memory` counts them. */
   get bufferedBytes(): number {
     return this.#accumulator.usedBytes;
+  }
+
+  /** The records that were acknowledged, retried and failed so far, and the free buffer memory. */
+  metrics(): ClientMetric[] {
+    const { written, writtenBytes, retried, failed } = this.#sender.counts;
+    const { memoryBytes } = this.#settings;
+    return clientMetrics(this.cluster.settings, "producer-metrics", {
+      "record-send-total": written,
+      "record-retry-total": retried,
+      "record-error-total": failed + this.#rejectedCount,
+      "byte-total": writtenBytes,
+      "buffer-total-bytes": memoryBytes,
+      "buffer-available-bytes": Math.max(memoryBytes - this.bufferedBytes, 0),
+    });
   }
 
   /**
@@ -416,14 +438,12 @@ export class Producer {
   async #close(options: { readonly timeoutMs?: number }): Promise<void> {
     this.#isClosed = true;
     const { clock } = this.cluster.host;
-    let cancel = () => {};
-    const timeout = new Promise<void>((resolve) => {
-      if (options.timeoutMs !== undefined) {
-        cancel = clock.after(options.timeoutMs, resolve);
-      }
-    });
-    await Promise.race([this.#end(), timeout]);
-    cancel();
+    await withDeadline(
+      clock,
+      options.timeoutMs ?? Infinity,
+      this.#end(),
+      () => {},
+    );
     const error = closedError();
     this.#waiting.failAll(error);
     this.#sender.close(error);
@@ -440,7 +460,9 @@ export class Producer {
     checkRecord(record);
     const key = toBytes(record.key, "record.key");
     const value = toBytes(record.value, "record.value");
-    const headers = toHeaders(record.headers);
+    let headers = toHeaders(record.headers);
+    const event = this.#events.sent(record, headers);
+    if (event !== null) headers = toHeaders(event.headers);
     return this.#submit({
       topic: record.topic,
       partition: record.partition ?? -1,
@@ -451,10 +473,10 @@ export class Producer {
       headers,
       sizeMax: recordSizeMax(key, value, headers),
       callback: callback ?? this.#unreported.callback,
-    });
+    }, event);
   }
 
-  #submit(draft: Draft): Promise<void> | null {
+  #submit(draft: Draft, event: SendEvent | null = null): Promise<void> | null {
     const transactions = this.#transactions;
     if (transactions !== null && !this.#isClosed) {
       const hasCallback = draft.callback !== this.#unreported.callback;
@@ -463,6 +485,8 @@ export class Producer {
         // The commit reports a transaction that has failed.
         const failsCommit = rejection instanceof AbortableTransactionError ||
           rejection instanceof FatalTransactionError;
+        this.#rejectedCount++;
+        if (event !== null) this.#events.delivered(event, rejection, null);
         if (hasCallback || !failsCommit) failDraft(draft, rejection);
         return null;
       }
@@ -470,11 +494,14 @@ export class Producer {
         hasCallback ? draft.callback : undefined,
       );
     }
+    if (event !== null) {
+      draft.callback = this.#events.publishing(event, draft.callback);
+    }
     const error = this.#isClosed
       ? closedError()
       : sizeErrorOf(draft, this.#settings);
     if (error !== null) {
-      failDraft(draft, error);
+      this.#reject(draft, error);
       return null;
     }
     const cause = this.#waiting.causeFor(draft.topic) ?? this.#append(draft);
@@ -482,6 +509,11 @@ export class Producer {
     const waiting = this.#waiting.add(withCopiedBytes(draft), cause);
     if (cause === "metadata") this.#watch.requestRefresh();
     return waiting;
+  }
+
+  #reject(draft: Draft, error: Error): void {
+    this.#rejectedCount++;
+    failDraft(draft, error);
   }
 
   #hasRecordsFor(topic: string): boolean {
@@ -499,13 +531,13 @@ export class Producer {
     const state = stateOfTopic(topic);
     if (state === "unknown") return "metadata";
     if (state !== "usable") {
-      failDraft(draft, state);
+      this.#reject(draft, state);
       return null;
     }
     const { partitions } = topic!;
     const partition = this.#choice.choose(draft, partitions.length);
     if (partition < 0 || partition >= partitions.length) {
-      failDraft(draft, noPartition(draft, partitions.length));
+      this.#reject(draft, noPartition(draft, partitions.length));
       return null;
     }
     const queue = this.#accumulator.queue({ topic: draft.topic, partition });

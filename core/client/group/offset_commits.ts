@@ -26,6 +26,8 @@ type StartChooser = (
 ) => Promise<ReadonlyMap<string, number | Error>>;
 
 export class OffsetCommits {
+  /** The commits that have succeeded. */
+  count = 0;
   readonly #cluster: Cluster;
   readonly #member: Membership;
 
@@ -74,7 +76,10 @@ export class OffsetCommits {
           deadlineMs,
         }, topicIdOf);
         const [failed] = await this.#failures(results, topicIdOf, deadlineMs);
-        if (failed === undefined) return;
+        if (failed === undefined) {
+          this.count++;
+          return;
+        }
         failure = rejected(failed, failed.error!, as.group);
         if (isExpulsion(failed.error!)) {
           this.#member.noteExpulsion(failed.error!, as);

@@ -39,6 +39,7 @@ import {
 import type { Numbering } from "./producer_identity.ts";
 import type { TopicWatch } from "../topic_watch.ts";
 import type { Transactions } from "../transactions/transactions.ts";
+import { RecordCounts } from "./record_counts.ts";
 
 /** The approximate size of a request without its batches. */
 const REQUEST_OVERHEAD_BYTES = 256;
@@ -79,6 +80,7 @@ interface Lane {
 }
 
 export class Sender {
+  readonly counts = new RecordCounts();
   readonly #parts: SenderParts;
   readonly #lanes = new Map<number, Lane>();
   #inFlightCount = 0;
@@ -122,7 +124,7 @@ export class Sender {
     this.#isClosed = true;
     this.#cancelTimer?.();
     for (const batch of [...this.#parts.accumulator.undone]) {
-      this.#finish(batch, () => batch.fail(() => error));
+      this.#finish(batch, () => this.counts.fail(batch, () => error));
     }
   }
 
@@ -133,7 +135,7 @@ export class Sender {
     for (const batch of [...accumulator.undone]) {
       if (accumulator.queue(batch).inFlight.includes(batch)) continue;
       if (batch.baseSequence >= 0) identity?.renew("epoch");
-      this.#finish(batch, () => batch.fail(() => error));
+      this.#finish(batch, () => this.counts.fail(batch, () => error));
     }
     this.#parts.onProgress();
   }
@@ -175,7 +177,7 @@ export class Sender {
     if (identity.failure !== null) {
       const error = identity.failure;
       for (const batch of [...this.#parts.accumulator.undone]) {
-        this.#finish(batch, () => batch.fail(() => error));
+        this.#finish(batch, () => this.counts.fail(batch, () => error));
       }
       this.#parts.onProgress();
     } else if (!identity.isRenewing) {
@@ -368,7 +370,7 @@ export class Sender {
     lane.activity.noteResponse(nowMs, response?.throttleTimeMs ?? 0);
     if (response === null) {
       for (const batch of batches) {
-        this.#finish(batch, () => batch.succeed(-1, -1));
+        this.#finish(batch, () => this.counts.succeed(batch, -1, -1));
         this.#parts.accumulator.written(batch);
       }
       return;
@@ -402,7 +404,8 @@ export class Sender {
         queue.advancedAtMs = nowMs;
         this.#finish(
           batch,
-          () => batch.succeed(part.baseOffset, part.logAppendTimeMs),
+          () =>
+            this.counts.succeed(batch, part.baseOffset, part.logAppendTimeMs),
         );
         this.#parts.accumulator.written(batch);
       } else {
@@ -477,11 +480,11 @@ export class Sender {
     const identity = this.#identity;
     switch (outcome) {
       case "done":
-        return this.#finish(batch, () => batch.succeed(-1, -1));
+        return this.#finish(batch, () => this.counts.succeed(batch, -1, -1));
       case "fail":
         // Its sequence numbers are now a gap, so later batches get new ones.
         if (batch.baseSequence >= 0) identity?.renew("epoch");
-        return this.#finish(batch, () => batch.fail(errorOf));
+        return this.#finish(batch, () => this.counts.fail(batch, errorOf));
       case "split":
         accumulator.queue(batch).advancedAtMs = this.#nowMs();
         return accumulator.replace(batch, splitBatch(batch, options.format));
@@ -489,8 +492,10 @@ export class Sender {
       case "reidentify":
         accumulator.queue(batch).isRejected = true;
         identity?.renew(outcome === "renew" ? "epoch" : "id");
+        this.counts.retried += batch.recordCount;
         return accumulator.putBack(batch);
       case "retry":
+        this.counts.retried += batch.recordCount;
         return accumulator.putBack(batch);
     }
   }
@@ -525,7 +530,7 @@ export class Sender {
           `acknowledged within ${deliveryTimeoutMs} ms` +
           (batch.failure === null ? "" : `: ${batch.failure.message}`),
       );
-      batch.fail(() => error);
+      this.counts.fail(batch, () => error);
       hasFailed = true;
     }
     if (hasFailed) this.#parts.onProgress();

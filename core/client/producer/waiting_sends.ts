@@ -5,7 +5,7 @@
 // blocks all. A record fails after `max.block.ms`.
 
 import type { Clock } from "../../platform/host/host.ts";
-import { type Draft, failDraft } from "./pending_record.ts";
+import type { Draft } from "./pending_record.ts";
 
 /** What a record waits for. */
 export type WaitCause = "metadata" | "memory";
@@ -14,6 +14,7 @@ export interface WaitingSendsOptions {
   readonly blockMaxMs: number;
   /** Tries again: `null` if the record is in a batch or has failed. */
   readonly append: (draft: Draft) => WaitCause | null;
+  readonly reject: (draft: Draft, error: Error) => void;
   /** The error for a record that has timed out. */
   readonly errorOf: (draft: Draft, waitedMs: number) => Error;
 }
@@ -86,7 +87,7 @@ export class WaitingSends {
     const all = [...this.#forMemory, ...[...this.#byTopic.values()].flat()];
     this.#forMemory = [];
     this.#byTopic.clear();
-    for (const waiting of all) end(waiting, error);
+    for (const waiting of all) this.#end(waiting, error);
     this.#tellSettled();
   }
 
@@ -153,7 +154,7 @@ export class WaitingSends {
     const keep = (waiting: Waiting) => {
       const waitedMs = nowMs - waiting.sinceMs;
       if (waitedMs < blockMaxMs) return true;
-      end(waiting, errorOf(waiting.draft, waitedMs));
+      this.#end(waiting, errorOf(waiting.draft, waitedMs));
       return false;
     };
     this.#forMemory = this.#forMemory.filter(keep);
@@ -164,9 +165,9 @@ export class WaitingSends {
     }
     this.#tellSettled();
   }
-}
 
-function end({ draft, resolve }: Waiting, error: Error): void {
-  failDraft(draft, error);
-  resolve();
+  #end({ draft, resolve }: Waiting, error: Error): void {
+    this.#options.reject(draft, error);
+    resolve();
+  }
 }

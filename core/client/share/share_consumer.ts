@@ -28,6 +28,8 @@ import { LoopOutcomes } from "./loop_outcomes.ts";
 import { ShareMember } from "./share_member.ts";
 import { type Lease, ShareSession } from "./share_session.ts";
 import { readShareSettings, type ShareSettings } from "./share_settings.ts";
+import { type ClientMetric, clientMetrics } from "../client_metrics.ts";
+import { ConsumerObserver } from "../consumer/consumer_observer.ts";
 
 export type { AcknowledgeType, ShareRecord };
 
@@ -68,6 +70,7 @@ export class ShareConsumer {
   #unread: readonly string[] = [];
   readonly #held: HeldRecords;
   readonly #sessions = new Map<number, ShareSession>();
+  readonly #observer: ConsumerObserver;
   readonly #loop: RecordLoop;
   readonly #outcomes: LoopOutcomes;
   /** The record in the loop body, until it is acknowledged. */
@@ -116,6 +119,11 @@ export class ShareConsumer {
         this.#send();
       });
     });
+    this.#observer = new ConsumerObserver(
+      cluster.host,
+      cluster.settings.clientId,
+      settings.groupId,
+    );
     this.#loop = new RecordLoop(cluster);
     this.#outcomes = new LoopOutcomes(
       cluster,
@@ -141,6 +149,17 @@ export class ShareConsumer {
   /** How long an acquired record stays locked; `null` before the first record. */
   get acquisitionLockTimeoutMs(): number | null {
     return this.#lockTimeoutMs;
+  }
+
+  /** The number of records returned so far, including repeated deliveries. */
+  metrics(): ClientMetric[] {
+    return clientMetrics(
+      this.cluster.settings,
+      "consumer-share-fetch-manager-metrics",
+      {
+        "records-consumed-total": this.#observer.recordCount,
+      },
+    );
   }
 
   /** Replaces the subscription, and joins the group. */
@@ -178,6 +197,7 @@ export class ShareConsumer {
     const records = this.#buffered.splice(isRecordLimit ? -maxRecords : 0)
       .reverse();
     if (!isExplicit) this.#polled = [...records];
+    for (const record of records) this.#observer.received(record, record);
     return records;
   }
 
@@ -253,6 +273,7 @@ export class ShareConsumer {
           if (
             outcomes.backoff.isProbing && await outcomes.backoff.defers(record)
           ) continue;
+          this.#observer.received(record, record);
           yield this.#current = record;
           if (this.#current !== null && !this.#isClosed) {
             outcomes.accept(record);

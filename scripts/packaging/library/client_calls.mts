@@ -51,6 +51,7 @@ async function producers(): Promise<void> {
   await producer.flush();
   deepEqual(producer.obstacles(), []);
   await producer.close();
+  ok(producer.metrics()[0].value > 0);
 
   const transactional = kq.createProducer({
     ...config,
@@ -107,6 +108,7 @@ async function consumer(): Promise<void> {
   ], [2, 2, 0]);
   ok(Array.isArray(reader.obstacles()));
   reader.close();
+  ok(reader.metrics()[0].value > 0);
 }
 
 async function groups(): Promise<void> {
@@ -139,6 +141,7 @@ async function groups(): Promise<void> {
   await member.unsubscribe();
   member.assign([place]);
   await member.close({ timeoutMs: 2000 });
+  ok(member.metrics()[0].value > 0);
   equal((await admin.removeMembers("g", members)).length, 1);
 
   succeeded(await admin.alterGroupOffsets("idle", [{ ...place, offset: 2 }]));
@@ -158,6 +161,7 @@ async function queue(): Promise<void> {
   worker.wakeup();
   await worker.drain();
   await worker.close();
+  ok(worker.metrics()[0].value > 0);
   equal(
     succeeded(await admin.listShareGroupOffsets(["q"])).value![0].counts!
       .discarded,

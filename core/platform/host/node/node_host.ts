@@ -16,6 +16,12 @@ export function nodeHost(): LibraryHost {
   };
 }
 
+/** As `nodeHost`, with the channels of `node:diagnostics_channel`. */
+export function observedNodeHost(): LibraryHost {
+  const { channel } = process.getBuiltinModule("node:diagnostics_channel");
+  return { ...nodeHost(), channel };
+}
+
 function failAtExit(): () => void {
   const fail = (): void => void (process.exitCode ||= 1);
   process.once("exit", fail);

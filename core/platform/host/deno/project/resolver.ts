@@ -66,8 +66,9 @@ export function projectResolver(entry: string): Resolver {
       const source = path.replace(/\.(m?)js$/, ".$1ts");
       return !isInPackage(path) && fs.existsSync(source) ? source : path;
     } catch (error) {
-      const { message } = error as Error;
-      const reason = !message.startsWith("Can't resolve")
+      const { message, details } = error as Error & { details?: string };
+      // Only a search that has found nothing lists the places that it tried.
+      const reason = details === undefined
         ? message
         : /^[./#]/.test(specifier)
         ? "there is no such file"
