@@ -143,6 +143,7 @@ export default command({
       const progress = new Progress(context);
       const run = new BackupRun(job, admin, repository, {
         isWanted,
+        namedTopics: flags.topic,
         isFull: flags.full,
         allowsNewCluster: flags["new-cluster"],
         allowsNewLocation: flags["new-location"],

@@ -151,6 +151,24 @@ test("audit events are restored beside the cluster's own, under the same ACLs", 
   equal((await a.attempt(`${CREATE} -t __consumer_offsets`)).exitCode, 2);
 });
 
+for (const operation of ["read", "describe-configs"]) {
+  test(`a backup skips the audit topic if its user is denied ${operation} on it`, async (world) => {
+    const { a } = world;
+    await addUsers(a, "app");
+    await a.write("t", ["x"]);
+    await a.kq("acl add app all --topic __kq_audit");
+    await a.kq(`acl add app ${operation} --deny --topic __kq_audit`);
+    const create = `${CREATE} ${login(a, "app")}`;
+    for (const flags of ["--dry-run", "", "-t .*"]) {
+      const { exitCode, stderr } = await world.kq(`${create} ${flags}`);
+      match(stderr, /warning: the backup lacks the audit topic/);
+      equal(exitCode, 0, stderr);
+    }
+    equal((await world.kq("consume t --backup /b")).stdout, "x\n");
+    equal((await world.kq(`${create} -t __kq_audit`)).exitCode, 1);
+  });
+}
+
 for (const user of ["admin", "app"]) {
   test(`an idle --follow as ${user} writes no backup and no audit event`, async (world) => {
     const { a } = world;

@@ -15,8 +15,14 @@ import {
   initProducerIdResponse,
 } from "../../platform/wire/kafka/messages/init_producer_id.ts";
 
-/** Brokers report nothing without Describe, which all of these but AlterConfigs imply. */
-type Checked = "Read" | "Write" | "Delete" | "Alter" | "AlterConfigs";
+/** Brokers report nothing without Describe, which all of these but the last two imply. */
+type Checked =
+  | "Read"
+  | "Write"
+  | "Delete"
+  | "Alter"
+  | "AlterConfigs"
+  | "DescribeConfigs";
 
 const DESCRIBE_GROUPS = exchange(describeGroupsRequest, describeGroupsResponse);
 const INIT_PRODUCER_ID = exchange(

@@ -30,6 +30,7 @@ import {
   readAllGroupSettings,
   readDefinitions,
   readLayout,
+  withoutDeniedAuditTopics,
 } from "./cluster_settings.ts";
 import { findCut, listOffsetsAt } from "./consistent_cut.ts";
 import { doubtsAbout } from "./doubts.ts";
@@ -60,6 +61,8 @@ const CUT_BACKOFF_MS = 100;
 
 interface BackupOptions extends Takeovers {
   readonly isWanted: (topic: string) => boolean;
+  /** The values of `--topic`. */
+  readonly namedTopics?: readonly string[];
   /** Copies everything again instead of reusing earlier backups. */
   readonly isFull: boolean;
   readonly allowsTornTransactions: boolean;
@@ -153,7 +156,9 @@ export class BackupRun {
   preview(): Promise<readonly TopicMetadata[]> {
     return retrying(this.#job, async () => {
       await this.#open();
-      return (await this.#readLayout()).topics;
+      const { topics, warnings } = await this.#readLayout();
+      for (const text of warnings) this.#job.note(`warning: ${text}`);
+      return topics;
     });
   }
 
@@ -196,8 +201,7 @@ export class BackupRun {
     const admin = this.#admin, { isWanted } = this.#options;
     // Index pages must be readable.
     await publisher.packs.flush();
-    const { topics, fingerprint } = await this.#readLayout();
-    const warnings: string[] = [];
+    const { topics, fingerprint, warnings } = await this.#readLayout();
     const definitions = await readDefinitions(admin, topics);
     this.#denials.observe("leaders", fingerprint);
     const access = await readAccessSettings(admin, warnings, this.#denials);
@@ -274,7 +278,14 @@ export class BackupRun {
     const { clusterId } = this.#admin.cluster.metadata;
     if (clusterId !== this.#clusterId) this.#topics = [];
     this.#clusterId = clusterId;
-    return layout;
+    const warnings: string[] = [];
+    const topics = await withoutDeniedAuditTopics(
+      this.#admin,
+      layout.topics,
+      this.#options.namedTopics ?? [],
+      warnings,
+    );
+    return { ...layout, topics, warnings };
   }
 
   /** Keeps the partitions of the topics that still exist with the same id. */

@@ -20,6 +20,8 @@ import { isManagedSetting } from "../../inventory/settings.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
 import { exportCredentials } from "../../inventory/credentials.ts";
+import { deniedTopics } from "../../admin/permissions.ts";
+import { holdsAuditEvents } from "../restore/audit_topic.ts";
 
 const COORDINATOR_TOPICS = ["__consumer_offsets", "__transaction_state"];
 
@@ -77,6 +79,32 @@ export async function readLayout(
   });
   const topicIds = all.map(({ topicId }) => topicId);
   return { topics, topicIds, fingerprint: JSON.stringify(leaders) };
+}
+
+/**
+ * Sites often keep the audit events from the backup's user. That must not cost them the backup.
+ *
+ * @param named Topics that the user has asked for by name, which are never skipped.
+ */
+export async function withoutDeniedAuditTopics(
+  admin: Admin,
+  topics: readonly TopicMetadata[],
+  named: readonly string[],
+  warnings: string[],
+): Promise<TopicMetadata[]> {
+  const names = topics.map(({ name }) => name).filter((name) =>
+    holdsAuditEvents(name) && !named.includes(name)
+  );
+  const denied = new Map([
+    ...await deniedTopics(admin, "Read", names),
+    ...await deniedTopics(admin, "DescribeConfigs", names),
+  ]);
+  for (const name of denied.keys()) {
+    warnings.push(
+      `the backup lacks the audit topic ${name}: grant Read and DescribeConfigs on ${AUDIT_TOPIC}, or pass --exclude ${name}`,
+    );
+  }
+  return topics.filter(({ name }) => !denied.has(name));
 }
 
 export async function readDefinitions(
