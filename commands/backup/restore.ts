@@ -5,6 +5,7 @@ import {
   parseKeyValues,
   requireConfirmation,
   topicPattern,
+  willPrompt,
 } from "../../core/tools/admin/connect.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import {
@@ -104,6 +105,11 @@ const FLAGS = {
     kind: "switch",
     doc: "With --until, also cut topics with transactions by timestamp",
   },
+  "allow-low-space": {
+    kind: "switch",
+    doc:
+      "Only warn if the records exceed the free space, as on disks that compress or grow",
+  },
   rate: {
     kind: "text",
     value: "RATE",
@@ -117,7 +123,7 @@ const FLAGS = {
   yes: {
     kind: "switch",
     short: "y",
-    doc: "Do not ask before --overwrite deletes topics",
+    doc: "Do not ask for confirmation",
   },
   ...outputFlags,
   ...connectionFlags,
@@ -180,6 +186,8 @@ export default command({
             restoresAccess: isWhole && !flags["skip-access"],
             overwrites: flags.overwrite,
             translates: flags["translate-offsets"],
+            // The size of a partition that ends at a time is only an estimate.
+            allowsLowSpace: flags["allow-low-space"] || untilMs !== undefined,
           });
           const doomed = restore.topics.filter(({ action }) =>
             action === "overwrite"
@@ -194,6 +202,13 @@ export default command({
             await requireOnGroups(admin, "Read", groups);
             context.note("dry run: nothing is changed");
           } else {
+            if (restore.isRisky && willPrompt(context, flags.yes)) {
+              await requireConfirmation(
+                context,
+                false,
+                "Restore despite the warning?",
+              );
+            }
             const question = `Delete and replace ${doomed.join(", ")}?`;
             if (
               doomed.length > 0

@@ -6,6 +6,9 @@ import {
   withSites,
 } from "../../core/testing/fixtures/mirror_world.ts";
 import { withTenants } from "../../core/testing/fixtures/tenant_world.ts";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { commands } from "../mod.ts";
 
 const RESTORE = "backup restore --from /b";
 const OPEN = {
@@ -65,8 +68,8 @@ Deno.test("a restore writes no records if the cluster rejects their ACLs", () =>
 
 for (
   const [acl, reason] of [
+    ["ANONYMOUS all --host 192.0.2.1 --deny", /lock out the nodes, because/],
     ["alice describe", /lock out the nodes, because User:ANONYMOUS is not/],
-    ["ANONYMOUS all --host 192.0.2.1", /lock out the nodes, because/],
     ["* cluster-action --deny", /ACL Deny .* would lock out the nodes/],
   ] as const
 ) {
@@ -84,6 +87,27 @@ for (
       await b.kq(`${RESTORE} --skip-access`);
     }));
 }
+
+Deno.test("ACLs that allow the nodes by address get a warning, and a question on a terminal", () =>
+  withSites({ a: SUPER_USER, b: OPEN }, async (world) => {
+    const { a, b, user: { host } } = world;
+    await a.kq("acl add ANONYMOUS cluster-action --host 192.0.2.1 --cluster");
+    await a.kq("acl add ANONYMOUS alter --cluster");
+    await a.kq("backup create --to /b");
+    const process = new FakeProcess({ stdin: "n\n", stdinIsTerminal: true });
+    equal(
+      await run(`${RESTORE} -b ${b.bootstrap}`.split(" "), {
+        host,
+        process,
+        table: commands,
+      }),
+      3,
+    );
+    deepEqual(await b.kq("acl list -o name"), []);
+    const { exitCode, stderr } = await b.attempt(RESTORE);
+    match(stderr, /warning: .* ClusterAction only from 192.0.2.1/);
+    equal(exitCode, 0, stderr);
+  }));
 
 Deno.test("nodes that are super users accept any ACL on the cluster", () =>
   withSites({ a: SUPER_USER, b: SUPER_USER }, async (world) => {

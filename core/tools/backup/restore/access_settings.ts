@@ -86,6 +86,14 @@ export async function restoreUsersAndQuotas(
     );
     const isImported = credentials.length > 0 &&
       await importCredentials(admin, credentials);
+    if (isImported) {
+      const names = [...new Set(credentials.map(({ name }) => name))].sort();
+      job.note(
+        `warning: these users have their passwords from the time of the backup; repeat any later rotation or deletion: ${
+          names.join(", ")
+        }`,
+      );
+    }
     const missing = wanted.filter((each) => !isImported || !each.credential);
     if (missing.length === 0) return;
     const reason = credentials.length > 0 && !isImported

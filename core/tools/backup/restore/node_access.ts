@@ -19,17 +19,18 @@ import type { Job } from "../errors.ts";
 /**
  * Warns if the result depends on an address, or on a principal that the brokers do not report.
  *
+ * @returns Whether a broker keeps its access only at certain addresses.
  * @throws {ExitError} If the ACLs would lock out a broker.
  */
 export async function checkNodeAccess(
   job: Job,
   admin: Admin,
   acls: readonly AclEntry[],
-): Promise<void> {
+): Promise<boolean> {
   const wanted = acls.filter((acl) =>
     acl.resourceType === resourceTypes.Cluster
   );
-  if (wanted.length === 0) return;
+  if (wanted.length === 0) return false;
   const existing = await readAcls(admin, {
     resourceTypeFilter: resourceTypes.Cluster,
   }).catch((error) => {
@@ -37,21 +38,23 @@ export async function checkNodeAccess(
     if (lacksFeature(error) || isDenied(error)) return null;
     throw error;
   });
-  if (existing === null) return;
+  if (existing === null) return false;
   const names = new Set(existing.map(aclName));
   const added = wanted.filter((acl) =>
     isClusterAction(acl) && !names.has(aclName(acl))
   );
   // The first ACL on the cluster ends allow.everyone.if.no.acl.found for it.
   const isFirst = existing.length === 0;
-  if (!isFirst && !added.some(isDeny)) return;
+  if (!isFirst && !added.some(isDeny)) return false;
   const principals = await readNodePrincipals(admin);
   if (principals === null) {
-    return job.note(
+    job.note(
       "warning: the backup has ACLs on the cluster, and these brokers do not report their " +
         "principals: check that the nodes are super users, or keep ClusterAction",
     );
+    return false;
   }
+  let dependsOnAddress = false;
   for (const principal of principals) {
     const own = added.filter((acl) =>
       acl.principal === principal || acl.principal === ANY_PRINCIPAL
@@ -63,8 +66,9 @@ export async function checkNodeAccess(
       }
       job.note(`warning: ${text} at that address, if there are any`);
     }
-    // An ACL for the old nodes' addresses may not apply to these nodes.
-    if (isFirst && !own.some(({ host }) => host === ANY)) {
+    const hosts = own.filter((acl) => !isDeny(acl)).map(({ host }) => host);
+    if (!isFirst || hosts.includes(ANY)) continue;
+    if (hosts.length === 0) {
       // An ACL for one of several principals would itself lock out the others.
       const remedy = principals.size === 1
         ? 'first allow it with "kq acl add PRINCIPAL cluster-action --cluster"'
@@ -74,7 +78,14 @@ export async function checkNodeAccess(
           remedy,
       );
     }
+    dependsOnAddress = true;
+    job.note(
+      `warning: the backup's ACLs allow ${principal} ClusterAction only from ${
+        hosts.join(", ")
+      }, and lock out nodes at other addresses; --skip-access omits them`,
+    );
   }
+  return dependsOnAddress;
 }
 
 function isClusterAction({ operation }: AclEntry): boolean {

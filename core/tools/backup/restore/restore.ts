@@ -51,6 +51,7 @@ import { REPLACEMENT_MS, requireNoProducers } from "./live_cluster.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 import { pauseAutoCreation } from "../../inventory/prepare_restore.ts";
 import { hasName } from "../../inventory/read_errors.ts";
+import { checkDiskSpace } from "./disk_space.ts";
 import { checkNodeAccess } from "./node_access.ts";
 
 const PARTITIONS_AT_ONCE = 3;
@@ -68,6 +69,8 @@ interface RestoreOptions extends TopicOptions {
   readonly overwrites: boolean;
   /** Produces the records as for Apache Kafka, even if the target could keep offsets. */
   readonly translates: boolean;
+  /** Only warns if the records do not fit on the disks. */
+  readonly allowsLowSpace?: boolean;
   readonly rate?: RateLimit;
 }
 
@@ -87,18 +90,19 @@ export class Restore {
     readonly topics: readonly PlannedTopic[],
     /** With the names of the target, and the offsets of the snapshot. */
     readonly offsets: readonly GroupOffset[],
+    /** Whether the plan has warned of full disks, or of nodes that may be locked out. */
+    readonly isRisky: boolean,
   ) {}
 
-  /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, a group has members, or ACLs would lock out the nodes. */
+  /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, a group has members, the disks are too small, or ACLs would lock out the nodes. */
   static async plan(
     job: Job,
     admin: Admin,
     snapshot: Snapshot,
     options: RestoreOptions,
   ): Promise<Restore> {
-    if (options.restoresAccess) {
+    const mayLockOut = options.restoresAccess &&
       await retrying(job, () => checkNodeAccess(job, admin, snapshot.acls));
-    }
     const keepsOffsets = !options.translates && await canKeepOffsets(admin);
     const target: RestoreTarget = keepsOffsets
       ? new ExactTarget(job, admin)
@@ -130,6 +134,15 @@ export class Restore {
       const creation = await planCreation(job, admin, target, topic, options);
       creations.set(topic.name, creation);
     });
+    const mayFillDisks = await checkDiskSpace(
+      job,
+      admin,
+      planned.filter(({ name }) => creations.has(name)).map((topic) => ({
+        ...topic,
+        ...creations.get(topic.name)!,
+      })),
+      keepsOffsets && !options.allowsLowSpace,
+    );
     await target.planTiering?.(
       planned.filter(({ name }) =>
         isCopiedToTier(creations.get(name)?.settings ?? {})
@@ -144,6 +157,7 @@ export class Restore {
       creations,
       planned,
       offsets,
+      mayLockOut || mayFillDisks,
     );
   }
 
