@@ -6,6 +6,7 @@
 // because JoinGroup waits for the other members.
 
 import { backoffMs } from "../platform/base/backoff.ts";
+import { MINUTE_MS } from "../platform/base/units.ts";
 import {
   type Address,
   type ClientHost,
@@ -31,6 +32,9 @@ const UNREACHABLE: readonly HostErrorKind[] = [
   "timedOut",
   "other",
 ];
+
+/** Azure's load balancers silently drop a connection after four idle minutes. */
+const KEEP_ALIVE_MS = 3 * MINUTE_MS;
 
 interface Slot {
   readonly address: Address;
@@ -138,6 +142,7 @@ export class BrokerPool {
         ),
         requestTimeoutMs: this.#settings.requestTimeoutMs,
         idleMs: this.#settings.connectionsMaxIdleMs,
+        keepAliveMs: KEEP_ALIVE_MS,
         login: this.#login,
         memory: slot.lane === "fetch"
           ? this.#settings.memory?.fetched ?? null

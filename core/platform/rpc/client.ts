@@ -36,7 +36,12 @@ import type { Exchange } from "./exchange.ts";
 import type { FrameMemory } from "./frame_memory.ts";
 import { FrameSink } from "./frame_sink.ts";
 import { FRAME_PREFIX_BYTES, FrameStream } from "./frame_stream.ts";
-import { type ApiRange, negotiate } from "./negotiation.ts";
+import {
+  API_VERSIONS,
+  type ApiRange,
+  negotiate,
+  SOFTWARE,
+} from "./negotiation.ts";
 import { fieldPurposes, tooOld } from "./too_old.ts";
 
 /** Connection options; all have defaults except the client id. */
@@ -56,6 +61,8 @@ export interface ConnectionOptions {
   readonly inFlightMax?: number;
   /** The idle time after which the connection closes itself; negative for never. */
   readonly idleMs?: number;
+  /** The silence after which it sends ApiVersions, so that load balancers keep it; negative for never. */
+  readonly keepAliveMs?: number;
   readonly responseMaxBytes?: number;
   /** The memory for large responses, for a caller that gives them back. */
   readonly memory?: FrameMemory | null;
@@ -121,7 +128,9 @@ export class KafkaConnection {
   #ranges: ReadonlyMap<number, ApiRange> = new Map();
   #features: ReadonlyMap<string, number> = new Map();
   #correlationId = 0;
+  /** Keepalive requests do not count. */
   #lastUsedMs: number;
+  #lastKeepAliveMs = -Infinity;
   /** When the deadlines of the requests in flight are checked next. */
   #checkMs = Infinity;
   #cancelCheck: () => void = () => {};
@@ -169,6 +178,7 @@ export class KafkaConnection {
       negotiateTimeoutMs: options.requestTimeoutMs ?? 30_000,
       inFlightMax: 100,
       idleMs: -1,
+      keepAliveMs: -1,
       responseMaxBytes: 2 ** 31 - 1,
       login: null,
       memory: null,
@@ -196,7 +206,8 @@ export class KafkaConnection {
       connection.close();
       throw error;
     }
-    connection.#watchIdleness(full.idleMs);
+    connection.#lastUsedMs = host.clock.monotonicMs();
+    connection.#watchIdleness();
     return connection;
   }
 
@@ -296,7 +307,8 @@ export class KafkaConnection {
   #await(frame: Uint8Array, pending: Pending): void {
     this.#inFlight.push(pending);
     this.#checkAt(pending.deadlineMs);
-    this.#write(frame);
+    if (pending.api?.key === API_VERSIONS_KEY) this.#sink.write(frame);
+    else this.#write(frame);
   }
 
   /** One timer serves all requests, and a response leaves it running: a timer costs more than a small request. */
@@ -314,8 +326,13 @@ export class KafkaConnection {
     });
   }
 
-  /** Authenticates, and re-authenticates before the session expires. Any failure closes the connection. */
-  async #logIn(login: ConnectionLogin): Promise<void> {
+  /**
+   * Authenticates, and re-authenticates before the session expires. Any failure closes the connection.
+   *
+   * A failed re-authentication is retriable. Brokers reject a changed principal, as with renewed AWS
+   * credentials, but accept it on a new connection. Invalid credentials fail there for good.
+   */
+  async #logIn(login: ConnectionLogin, isRenewal = false): Promise<void> {
     const proof = login({
       address: this.address,
       versionOf: (request) => this.versionOf(request),
@@ -327,7 +344,14 @@ export class KafkaConnection {
     try {
       lastsMs = await proof;
     } catch (error) {
-      this.#fail(error);
+      this.#fail(
+        isRenewal
+          ? new HostError(
+            "reset",
+            `re-authentication failed: ${(error as Error).message}`,
+          )
+          : error,
+      );
       throw error;
     } finally {
       this.#login = null;
@@ -336,7 +360,7 @@ export class KafkaConnection {
     if (lastsMs > 0 && this.isOpen) {
       this.#cancelLoginTimer = this.#host.clock.after(
         lastsMs * LOGIN_SHARE,
-        () => this.#logIn(login).catch(() => {}),
+        () => this.#logIn(login, true).catch(() => {}),
       );
     }
   }
@@ -498,7 +522,9 @@ export class KafkaConnection {
   #settle(pending: Pending, response: unknown): void {
     this.#responseCount++;
     this.#inFlight.shift();
-    this.#lastUsedMs = this.#host.clock.monotonicMs();
+    if (pending.api?.key !== API_VERSIONS_KEY) {
+      this.#lastUsedMs = this.#host.clock.monotonicMs();
+    }
     pending.resolve(response);
     this.#startHeld();
   }
@@ -548,15 +574,33 @@ export class KafkaConnection {
     );
   }
 
-  #watchIdleness(idleMs: number): void {
-    if (idleMs < 0) return;
-    const check = () => {
-      const silentMs = this.#host.clock.monotonicMs() - this.#lastUsedMs;
-      if (silentMs >= idleMs && this.inFlightCount === 0) return this.close();
-      const restMs = Math.max(idleMs - silentMs, 1);
-      this.#cancelIdleTimer = this.#host.clock.after(restMs, check);
+  #watchIdleness(): void {
+    const { clock } = this.#host;
+    const [idleMs, keepAliveMs] = [
+      this.#options.idleMs,
+      this.#options.keepAliveMs,
+    ].map((ms) => ms < 0 ? Infinity : ms);
+    const intervalMs = Math.min(idleMs, keepAliveMs);
+    if (intervalMs === Infinity) return;
+    const check = (): void => {
+      const nowMs = clock.monotonicMs();
+      const closeAtMs = this.#lastUsedMs + idleMs;
+      const keepAliveAtMs = Math.max(this.#lastUsedMs, this.#lastKeepAliveMs) +
+        keepAliveMs;
+      let delayMs = Math.min(closeAtMs, keepAliveAtMs) - nowMs;
+      if (this.inFlightCount > 0) delayMs = intervalMs;
+      else if (nowMs >= closeAtMs) return this.close();
+      else if (nowMs >= keepAliveAtMs) {
+        this.#lastKeepAliveMs = nowMs;
+        // A failure closes the connection, and the next request opens another.
+        this.send(API_VERSIONS, SOFTWARE).catch(() => {});
+        delayMs = Math.min(keepAliveMs, closeAtMs - nowMs);
+      }
+      if (this.isOpen) {
+        this.#cancelIdleTimer = clock.after(Math.max(delayMs, 1), check);
+      }
     };
-    this.#cancelIdleTimer = this.#host.clock.after(idleMs, check);
+    this.#cancelIdleTimer = clock.after(intervalMs, check);
   }
 }
 

@@ -1,6 +1,8 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { FakeCluster } from "../../testing/fakes/fake_broker.ts";
 import { simHost } from "../../testing/sim/host.ts";
+import { sleep } from "../host/host.ts";
+import { KafkaError } from "../wire/kafka/errors.ts";
 import { apiKeys } from "../wire/kafka/api_keys.ts";
 import {
   describeClusterRequest,
@@ -231,3 +233,32 @@ Deno.test("KafkaConnection handles any splitting of the stream", async () => {
     fake.stop();
   }
 });
+
+Deno.test("an idle connection sends keepalive requests, and still closes on time", () =>
+  withBroker(async (fake, open, { host: { clock } }) => {
+    const connection = await open({ idleMs: 540_000, keepAliveMs: 180_000 });
+    for (const count of [2, 3]) {
+      await sleep(clock, 181_000);
+      strictEqual(fake.broker(1).seen(apiKeys.ApiVersions).length, count);
+      ok(connection.isOpen);
+    }
+    await sleep(clock, 181_000);
+    ok(!connection.isOpen);
+  }));
+
+Deno.test("a rejected re-authentication is retriable, and a rejected first one is not", () =>
+  withBroker(async (_, open, { host: { clock } }) => {
+    let count = 0;
+    const login = async (): Promise<number> => {
+      if (count++ === 0) return 1000;
+      await sleep(clock, 100);
+      throw new KafkaError("SASL_AUTHENTICATION_FAILED", "another principal");
+    };
+    const connection = await open({ login });
+    await sleep(clock, 900);
+    await rejects(connection.send(METADATA, NOTHING), {
+      errorName: "NETWORK_EXCEPTION",
+      message: /another principal/,
+    });
+    await rejects(open({ login }), { errorName: "SASL_AUTHENTICATION_FAILED" });
+  }));
