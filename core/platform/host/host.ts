@@ -335,6 +335,8 @@ export interface ClientHost {
    * @throws {HostError} That names the path.
    */
   readFile(path: string): Uint8Array;
+  /** Atomically replaces a small file that only its owner may read: a cached token. @throws {HostError} */
+  replaceSecretFile?(path: string, text: string): void;
   /** Reads an environment variable, for cloud credentials. */
   env?(name: string): string | undefined;
   /** The names in a directory of CA certificates; `null` if the path is not a directory. */

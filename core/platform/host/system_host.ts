@@ -72,6 +72,20 @@ export const systemHost: Omit<ClientHost, "net"> = {
       return null; // Reading it as a file reports the reason.
     }
   },
+  replaceSecretFile(path: string, text: string): void {
+    const fs = process.getBuiltinModule("node:fs");
+    const temporary = `${path}.${crypto.randomUUID()}.tmp`;
+    try {
+      try {
+        fs.writeFileSync(temporary, text, { mode: 0o600, flag: "wx" });
+        fs.renameSync(temporary, path);
+      } finally {
+        fs.rmSync(temporary, { force: true });
+      }
+    } catch (error) {
+      throw hostError(`write "${path}"`, error);
+    }
+  },
   readFile(path: string): Uint8Array {
     try {
       return process.getBuiltinModule("node:fs").readFileSync(path);

@@ -20,6 +20,7 @@ import {
   type AwsCredentials,
   type CredentialScope,
   denied,
+  isAccessDenied,
   Issuers,
 } from "./aws_issuers.ts";
 import {
@@ -44,6 +45,7 @@ export class CredentialSource {
   readonly #http: Pick<HttpPool, "send">;
   #current: AwsCredentials | null = null;
   #renewAtMs = 0;
+  #hasWarnedOfRole = false;
   #loading: Promise<AwsCredentials> | null = null;
 
   constructor(
@@ -174,7 +176,23 @@ export class CredentialSource {
       await issuers.fromContainer() ??
       await issuers.fromInstance(files.profile(name));
     if (found !== null) {
-      return role ? await issuers.assumeRole(role, found) : found;
+      if (!role) return found;
+      return await issuers.assumeRole(role, found).catch(async (error) => {
+        // With both options, MSK's Java library uses only the profile, so its files may name any role.
+        const own = name !== null && isAccessDenied(error)
+          ? await fromProfile(files.profile(name), [])
+          : null;
+        if (own === null) throw error;
+        if (!this.#hasWarnedOfRole) {
+          this.#context.host.warn?.(
+            `cannot assume ${
+              role("role_arn")
+            }, so the AWS profile "${name}" is used as it is: remove awsRoleArn, or allow sts:AssumeRole`,
+          );
+        }
+        this.#hasWarnedOfRole = true;
+        return own;
+      });
     }
     throw denied(
       `no credentials found${

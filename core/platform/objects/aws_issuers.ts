@@ -1,13 +1,13 @@
 // Requests temporary credentials from the services that issue them.
 //
 // Source: AWS SDKs and Tools Reference Guide, "Standardized credential providers"; the API
-// references of STS and of the IAM Identity Center portal; EC2 User Guide, "Use the Instance
+// references of STS and of the IAM Identity Center portal and OIDC service; EC2 User Guide, "Use the Instance
 // Metadata Service".
 
 import { AwsV4Signer } from "aws4fetch";
 import { decodeUtf8Lossy, encodeHex, encodeUtf8 } from "../base/bytes.ts";
 import { hash } from "../base/hash.ts";
-import { MIB, SECOND_MS } from "../base/units.ts";
+import { MIB, MINUTE_MS, SECOND_MS } from "../base/units.ts";
 import { HostError } from "../host/host.ts";
 import type { HttpPool, PooledRequest } from "../http/http_pool.ts";
 import { describeResponse, isRetried } from "./aws_errors.ts";
@@ -42,6 +42,11 @@ const TIMEOUT_MS = 10 * SECOND_MS;
 /** Outside EC2, nothing responds at the metadata address. */
 const METADATA_TIMEOUT_MS = SECOND_MS;
 const PROCESS_TIMEOUT_MS = 60 * SECOND_MS;
+/** An SSO token is refreshed this long before it expires, as in the AWS CLI. */
+const SSO_REFRESH_MS = 15 * MINUTE_MS;
+const SSO_ADVICE = "; run aws sso login";
+/** The name of STS's global endpoint, whose requests are signed for us-east-1. */
+const GLOBAL_REGION = "aws-global";
 const CONTAINER_AGENT = "http://169.254.170.2";
 const METADATA_SERVICE = {
   ipv4: "http://169.254.169.254",
@@ -84,7 +89,10 @@ export class Issuers {
     // A store with its own endpoint gets the token; it is never sent to AWS by default.
     const url = parseEndpoint(
       this.files.endpointOf("sts", this.files.profile(profile)) ??
-        customEndpoint?.href ?? `https://sts.${region}.${awsDomain(region)}`,
+        customEndpoint?.href ??
+        (region === GLOBAL_REGION
+          ? "https://sts.amazonaws.com"
+          : `https://sts.${region}.${awsDomain(region)}`),
       "The STS endpoint",
     );
     let headers: Record<string, string> = {
@@ -99,7 +107,7 @@ export class Issuers {
         headers,
         body,
         service: "sts",
-        region,
+        region: region === GLOBAL_REGION ? "us-east-1" : region,
         datetime,
       });
       headers = Object.fromEntries((await signer.sign()).headers);
@@ -137,16 +145,11 @@ export class Issuers {
     const file = encodeHex(
       hash("SHA-1", encodeUtf8(name ?? profile.get("sso_start_url")!)),
     );
-    const advice = "; run aws sso login";
-    const { accessToken, expiresAt } = jsonOf(
-      this.#readText(`~/.aws/sso/cache/${file}.json`, advice),
+    const accessToken = await this.#ssoToken(
+      `~/.aws/sso/cache/${file}.json`,
+      profile,
+      region,
     );
-    if (
-      !(Date.parse(`${expiresAt}`.replace("UTC", "Z")) >
-        this.context.host.clock.wallMs())
-    ) {
-      throw denied(`the SSO session has expired${advice}`);
-    }
     const url = parseEndpoint(
       this.files.endpointOf("sso", profile) ??
         `https://portal.sso.${region}.${awsDomain(region)}`,
@@ -161,7 +164,7 @@ export class Issuers {
           })}`,
           url,
         ),
-        headers: { "x-amz-sso_bearer_token": `${accessToken}` },
+        headers: { "x-amz-sso_bearer_token": accessToken },
       }),
     ).roleCredentials as Fields | undefined;
     return credentialsOf(url.origin, [
@@ -170,6 +173,83 @@ export class Issuers {
       found?.sessionToken,
       found?.expiration,
     ]);
+  }
+
+  /** The access token of a cache file, refreshed if it is about to expire. */
+  async #ssoToken(
+    path: string,
+    profile: AwsSettings,
+    region: string,
+  ): Promise<string> {
+    const nowMs = this.context.host.clock.wallMs();
+    const cached = jsonOf(this.#readText(path, SSO_ADVICE));
+    const leftMs = timeOf(cached.expiresAt) - nowMs;
+    if (
+      leftMs < SSO_REFRESH_MS && profile.has("sso_session") &&
+      cached.refreshToken && timeOf(cached.registrationExpiresAt) > nowMs
+    ) {
+      const endpoint = parseEndpoint(
+        this.files.endpointOf("sso_oidc", profile) ??
+          `https://oidc.${region}.${awsDomain(region)}`,
+        "The SSO OIDC endpoint",
+      );
+      try {
+        return await this.#refreshSsoToken(endpoint, path, cached);
+      } catch (error) {
+        const isRejected = error instanceof ObjectStoreError &&
+          error.kind === "denied";
+        // An outage is retried, and needs no new session.
+        if (leftMs <= 0 && !isRejected) throw error;
+      }
+    }
+    if (leftMs > 0) return `${cached.accessToken}`;
+    throw denied(`the SSO session has expired${SSO_ADVICE}`);
+  }
+
+  /** Updates the cache file too: the refresh token may change, and AWS's own tools share it. */
+  async #refreshSsoToken(
+    endpoint: URL,
+    path: string,
+    cached: Fields,
+  ): Promise<string> {
+    const { host } = this.context;
+    const { clientId, clientSecret, refreshToken } = cached;
+    const response = jsonOf(
+      await this.#text({
+        method: "POST",
+        url: new URL("/token", endpoint),
+        headers: { "content-type": "application/json" },
+        body: encodeUtf8(
+          JSON.stringify({
+            grantType: "refresh_token",
+            clientId,
+            clientSecret,
+            refreshToken,
+          }),
+        ),
+      }),
+    );
+    const { accessToken, expiresIn } = response;
+    if (typeof accessToken !== "string" || typeof expiresIn !== "number") {
+      throw denied(`the response of ${endpoint.origin} has no access token`);
+    }
+    const expiresAt = new Date(host.clock.wallMs() + expiresIn * SECOND_MS)
+      .toISOString().replace(/\.\d+/, "");
+    try {
+      host.replaceSecretFile?.(
+        expandHome(this.context, path)!,
+        JSON.stringify({
+          ...cached,
+          accessToken,
+          expiresAt,
+          refreshToken: response.refreshToken ?? refreshToken,
+        }),
+      );
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      host.warn?.(`the refreshed SSO token is not saved: ${error.message}`);
+    }
+    return accessToken;
   }
 
   async fromProcess(command: string): Promise<AwsCredentials> {
@@ -324,7 +404,17 @@ function failure(
   return new ObjectStoreError(
     isRetried(status, text) ? "unavailable" : "denied",
     `${origin} issued no credentials: ${describeResponse(status, text)}`,
+    { cause: xmlText(text, "Code") },
   );
+}
+
+/** Whether STS has accepted the credentials, but does not let them assume the role. */
+export function isAccessDenied(error: unknown): boolean {
+  return error instanceof ObjectStoreError && error.cause === "AccessDenied";
+}
+
+function timeOf(field: unknown): number {
+  return Date.parse(`${field}`.replace("UTC", "Z"));
 }
 
 /** Empty if the text is not a JSON object. An error would repeat a part of the secret. */
