@@ -7,6 +7,7 @@ import {
   BackupRun,
   type CreatedBackup,
 } from "../../core/tools/backup/create/backup_run.ts";
+import { reportBackup } from "../../core/tools/backup/create/report_backup.ts";
 import { checkNotNested } from "../../core/tools/backup/create/nested_location.ts";
 import {
   delay,
@@ -92,6 +93,12 @@ export default command({
       value: "[HOST:]PORT",
       doc: "Serve /metrics of --follow on this address",
     },
+    "alert-after": {
+      kind: "duration",
+      value: "TIME",
+      doc:
+        "The brokers' metrics report an overdue backup if none with this flag follows in this time; 0s ends that",
+    },
     ...dryRunFlags,
     "allow-torn-transactions": {
       kind: "switch",
@@ -113,6 +120,12 @@ export default command({
     );
     if (stray && !flags.follow) {
       throw new UsageError(`--${stray} needs --follow`);
+    }
+    const alertAfterMs = flags["alert-after"];
+    if (flags.follow && alertAfterMs !== undefined) {
+      throw new UsageError(
+        "--alert-after is for a timer: monitor --follow with --metrics",
+      );
     }
     const { host } = context, isWanted = topicFilter(flags);
     const status: FollowStatus = {
@@ -182,6 +195,9 @@ export default command({
           rows: [{ ...backupRow(id, manifest), uploadedBytes }],
         });
         await context.out.flush();
+        if (alertAfterMs !== undefined) {
+          await reportBackup(job, admin, alertAfterMs);
+        }
         if (flags.follow) {
           await follow(job, next, first, flags.interval ?? INTERVAL_MS);
         }

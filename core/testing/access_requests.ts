@@ -403,6 +403,7 @@ export const newerRequests: readonly AccessRequest[] = [
   }),
   request("PauseCommits", 0, { durationMs: 0 }),
   request("PrepareRestore", 0, { topics: [], durationMs: 0 }),
+  request("ReportBackup", 0, { alertAfterMs: 0 }),
   request("ListDataLosses", 0, {}),
   request("AcknowledgeDataLosses", 0, { ids: [] }),
   request("DescribeBackupClaims", 0, {}),

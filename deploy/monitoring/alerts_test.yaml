@@ -17,7 +17,26 @@ tests:
   - name: KqNodeDown
     interval: 1m
     input_series:
-      - series: 'up{job="kq"}'
+      - series: 'up{job="kq",instance="a"}'
+        values: 1+0x39 0+0x40
+      - series: 'kq_metadata_session_connected{job="kq",instance="a"}'
+        values: 1+0x39 stale
+      - series: 'up{job="kq",instance="b"}'
+        values: 1+0x80
+      - series: 'kq_metadata_session_connected{job="kq",instance="b"}'
+        values: 1+0x80
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 41m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 42m
+        exp_samples:
+          - { labels: '{alertname="KqNodeDown"}', value: 1 }
+  - name: KqClusterDown
+    interval: 1m
+    input_series:
+      - series: 'up{job="kq",instance="a"}'
         values: 1+0x39 0+0x40
     promql_expr_test:
       - expr: *firing
@@ -25,7 +44,27 @@ tests:
         exp_samples: []
       - expr: *firing
         eval_time: 42m
-        exp_samples: [{ labels: '{alertname="KqNodeDown"}', value: 1 }]
+        exp_samples:
+          - { labels: '{alertname="KqClusterDown"}', value: 1 }
+          - { labels: '{alertname="KqNodeDown"}', value: 1 }
+  - name: KqClusterDown beside a running backup
+    interval: 1m
+    input_series:
+      - series: 'up{job="kq",instance="a"}'
+        values: 1+0x39 0+0x40
+      - series: 'kq_metadata_session_connected{job="kq",instance="a"}'
+        values: 1+0x39 stale
+      - series: 'up{job="kq",instance="b"}'
+        values: 1+0x80
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 41m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 42m
+        exp_samples:
+          - { labels: '{alertname="KqClusterDown"}', value: 1 }
+          - { labels: '{alertname="KqNodeDown"}', value: 1 }
   - name: KqQuorumLost
     interval: 1m
     input_series:
@@ -217,6 +256,21 @@ tests:
         exp_samples: [
           { labels: '{alertname="KqQueueRecordsDropped"}', value: 1 },
         ]
+  - name: KqBackupOverdue
+    interval: 1m
+    input_series:
+      - series: 'up{job="kq"}'
+        values: 1+0x80
+      - series: 'kq_backup_schedule_overdue_seconds{job="kq"}'
+        values: 0+0x39 60+60x40
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 44m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="KqBackupOverdue"}', value: 1 }
   - name: KqBackupStale
     interval: 1m
     input_series:

@@ -144,6 +144,7 @@ try {
   await kq("topic create single -p 3 -r 1");
   await kq(`produce strict ${work}/records`);
   await kq("consume strict --group readers --from-beginning -n 1");
+  await kq(`backup create --to ${work}/backup --alert-after 1h`);
   spawn("worker", [
     ...kqCommand(),
     ...argsOf("consume strict --share --group workers"),
@@ -193,6 +194,8 @@ try {
   ], ofPartitions);
   await cluster.startKq(victims);
   await expectAlerts("restarted", []);
+  await cluster.stop("SIGKILL");
+  await expectAlerts("all nodes killed", ["KqClusterDown", "KqNodeDown"]);
   configurePrometheus([]);
   await expectAlerts("all targets removed", ["KqNoMetrics"]);
   deepEqual(fired, new Set(AVAILABILITY));

@@ -67,6 +67,12 @@ async function putShared(share: string, date: Date): Promise<void> {
   for (const [name, text] of await manPages(commands, date)) {
     putPacked(`man/man1/${name}`, text);
   }
+  for (const name of ["alerts.yaml", "dashboard.json"]) {
+    put(
+      `${share}/kq/monitoring/${name}`,
+      Deno.readFileSync(`deploy/monitoring/${name}`),
+    );
+  }
   for (const path of filesOf("docs")) {
     put(path.replace("docs", `${share}/doc/kq`), Deno.readFileSync(path));
   }

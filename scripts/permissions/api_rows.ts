@@ -164,6 +164,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   PurgeDeletedTopics: { needs: "Delete Topic" },
   PurgeSetAsideLogs: { needs: "Delete Topic" },
   ReadBatchChecksums: { needs: "Read Topic", note: "or ClusterAction" },
+  ReportBackup: { needs: "Alter Cluster" },
   ReportBadReplica: {
     needs: "ClusterAction Cluster",
     note: "or Alter on the cluster",

@@ -455,6 +455,8 @@ import {
   pauseCommitsResponse,
   prepareRestoreRequest,
   prepareRestoreResponse,
+  reportBackupRequest,
+  reportBackupResponse,
 } from "../../platform/wire/kafka/messages/backup.ts";
 import {
   injectFaultRequest,
@@ -1045,6 +1047,11 @@ const messages: readonly {
     name: "PrepareRestore",
     request: prepareRestoreRequest,
     response: prepareRestoreResponse,
+  },
+  {
+    name: "ReportBackup",
+    request: reportBackupRequest,
+    response: reportBackupResponse,
   },
   {
     name: "ListDataLosses",

@@ -14,6 +14,10 @@ import {
   writeTxnMarkersRequest,
   writeTxnMarkersResponse,
 } from "../../../platform/wire/kafka/messages/write_txn_markers.ts";
+import {
+  reportBackupRequest,
+  reportBackupResponse,
+} from "../../../platform/wire/kafka/messages/backup.ts";
 import { BackupClaims } from "../backup_claims/feature.ts";
 import { type AuditRow, auditRow, byResult, valuesOf } from "./change.ts";
 
@@ -82,6 +86,21 @@ export const MAINTENANCE_ROWS: readonly AuditRow[] = [
           };
         }
       };
+    },
+  ),
+  auditRow(
+    "backup.schedule",
+    [reportBackupRequest, reportBackupResponse],
+    async ({ alertAfterMs }, { broker }) => {
+      const last = await broker.features.get(BackupClaims).schedule.read()
+        .catch(() => null);
+      const formerMs = last?.alertAfterMs ?? 0;
+      return () =>
+        formerMs === alertAfterMs ? [] : [{
+          resource: CLUSTER_NAME,
+          before: valuesOf([["alertAfterMs", formerMs]]),
+          after: valuesOf([["alertAfterMs", alertAfterMs]]),
+        }];
     },
   ),
 ];

@@ -1,4 +1,5 @@
-// Lets `kq backup create` keep the cluster's side of a claim on a backup location.
+// Lets `kq backup create` keep the cluster's side of a claim on a backup location, and report
+// that a scheduled backup has finished.
 
 import { KIB } from "../../../platform/base/units.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -10,6 +11,11 @@ import {
 } from "../../../platform/wire/kafka/messages/store_claims.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 import type { BrokerFeature } from "../../api/feature.ts";
+import {
+  reportBackupRequest,
+  reportBackupResponse,
+} from "../../../platform/wire/kafka/messages/backup.ts";
+import { BackupSchedule } from "./backup_schedule.ts";
 import { PeerEnrollment } from "./peer_enrollment.ts";
 import { ZnodeClaimRegistry } from "../../common/claim_registry.ts";
 import { diskFingerprints } from "../../auth/broker_fingerprints.ts";
@@ -20,6 +26,7 @@ export class BackupClaims {
   constructor(
     readonly registry: ZnodeClaimRegistry,
     readonly enrollment: PeerEnrollment,
+    readonly schedule: BackupSchedule,
   ) {}
 }
 
@@ -78,8 +85,18 @@ const alterBackupClaims = serve(
   },
 );
 
+const reportBackup = serve(reportBackupRequest, reportBackupResponse, {
+  versions: [0, 0],
+  requires: [["Alter", "Cluster"]],
+  handle: async ({ alertAfterMs }, { broker }: HandlerContext<"features">) => {
+    await broker.features.get(BackupClaims).schedule.report(alertAfterMs);
+    return { throttleTimeMs: 0, errorCode: 0 };
+  },
+  failure: (failure) => ({ throttleTimeMs: 0, ...failure }),
+});
+
 export const backupClaimsFeature: BrokerFeature = {
-  apis: [describeBackupClaims, alterBackupClaims],
+  apis: [describeBackupClaims, alterBackupClaims, reportBackup],
   start: ({ broker, session, peers, loggerOf }) => {
     const registry = new ZnodeClaimRegistry(session, "backup");
     const enrollment = new PeerEnrollment({
@@ -90,8 +107,10 @@ export const backupClaimsFeature: BrokerFeature = {
       ownFingerprints: () => diskFingerprints(broker.host, broker.config),
       logger: loggerOf("logs"),
     });
+    const schedule = new BackupSchedule(broker.host.clock, session);
     return {
-      service: new BackupClaims(registry, enrollment),
+      service: new BackupClaims(registry, enrollment, schedule),
+      mbeans: () => schedule.mbeans(),
       stop: () => enrollment.stop(),
     };
   },

@@ -694,6 +694,12 @@ export const apiRows = {
     versions: [0, 0],
     versions39: null,
   },
+  ReportBackup: {
+    key: 15046,
+    flexibleSince: 0,
+    versions: [0, 0],
+    versions39: null,
+  },
   ListDataLosses: {
     key: 15050,
     flexibleSince: 0,

@@ -10,6 +10,18 @@ groups:
         annotations:
           summary: "Prometheus has no kq node to scrape."
           description: "Check that the nodes exist, and that the name of their job matches these rules."
+      # The second case is a job in which another target, such as a backup, is still up.
+      - alert: KqClusterDown
+        expr: |-
+          max by (job) (up{job=~"kq.*"}) == 0
+          or (min by (job) (up{job=~"kq.*"}) == 0
+          and on (job) count_over_time(kq_metadata_session_connected{job=~"kq.*"}[7d])
+          unless on (job) kq_metadata_session_connected{job=~"kq.*"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No broker of {{ $labels.job }} serves its metrics."
+          description: "Start the nodes. If they are running, check Prometheus's network, password and CA."
       - alert: KqNodeDown
         expr: up{job=~"kq.*"} == 0
         for: 2m
@@ -117,6 +129,13 @@ groups:
         annotations:
           summary: "A share group has dropped unprocessed records of {{ $labels.topic }}."
           description: "Check its workers, its dead letter topic and the topic's retention."
+      - alert: KqBackupOverdue
+        expr: min by (job) (kq_backup_schedule_overdue_seconds{job=~"kq.*"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The scheduled backups of {{ $labels.job }} have stopped, or fail."
+          description: "Run systemctl status kq-backup.timer kq-backup on the machine that takes them."
       - alert: KqBackupStale
         expr: kq_backup_age_seconds{job=~"kq.*"} > 900
         for: 5m

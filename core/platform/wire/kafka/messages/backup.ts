@@ -1,5 +1,5 @@
-// PauseCommits, ExportScramCredentials, ImportScramCredentials and PrepareRestore (keys 15040
-// to 15042, and 15045): kq's own APIs for `kq backup`, advertised only to kq's clients.
+// PauseCommits, ExportScramCredentials, ImportScramCredentials, PrepareRestore and ReportBackup (keys
+// 15040 to 15042, 15045 and 15046): kq's own APIs for `kq backup`, advertised only to kq's clients.
 
 import { message } from "../schema.ts";
 
@@ -93,4 +93,23 @@ export const prepareRestoreResponse = message({
     /** The node's principals that depend on ACLs; `null` if they are not known. */
     nodePrincipals: { array: "string", nullableSince: 0 },
   },
+});
+
+export const reportBackupRequest = message({
+  key: 15046,
+  name: "ReportBackupRequest",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: {
+    /** The next backup is overdue after this long; 0 if none is expected. */
+    alertAfterMs: "int64",
+  },
+});
+
+export const reportBackupResponse = message({
+  key: 15046,
+  name: "ReportBackupResponse",
+  versions: [0, 0],
+  flexibleSince: 0,
+  fields: STATUS,
 });
