@@ -184,7 +184,10 @@ export class CredentialSource {
           : null;
         if (own === null) throw error;
         if (!this.#hasWarnedOfRole) {
-          this.#context.host.warn?.(
+          // A command's host has no `warn`, and a change of identity must not be silent.
+          const warn = this.#context.host.warn ??
+            (await import("../host/node/node_host.ts")).nodeWarning;
+          warn(
             `cannot assume ${
               role("role_arn")
             }, so the AWS profile "${name}" is used as it is: remove awsRoleArn, or allow sts:AssumeRole`,
