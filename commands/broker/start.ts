@@ -310,8 +310,9 @@ async function start(
       nodeTls: coordinator.tls,
       jaas,
       wrapApis: injector?.wrap,
-      openStore: (url) =>
+      openStore: (url, credentialsFile) =>
         openObjectStore(url, {
+          credentialsFile,
           host,
           env: (name) => context.process.env(name),
         }),

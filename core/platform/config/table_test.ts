@@ -110,6 +110,7 @@ const NOT_SHOWN_THERE = [
   "sasl.password",
   "sasl.username",
   "remote.log.reader.cache.bytes",
+  "remote.log.storage.credentials.file",
   "remote.log.storage.url",
   "super.users",
   // Kafka 4.4 has these.

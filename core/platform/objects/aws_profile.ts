@@ -152,3 +152,30 @@ export function expandHome({ env }: AwsContext, path: string): string | null {
   const home = env("HOME") ?? env("USERPROFILE");
   return home ? home + path.slice(1) : null;
 }
+
+const IDENTITY_VARIABLES =
+  /^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|(DEFAULT_)?PROFILE|WEB_IDENTITY_TOKEN_FILE|ROLE_ARN)$/;
+
+/**
+ * An environment whose identity comes from one credentials file.
+ *
+ * @throws {ObjectStoreError} `misconfigured` if the file is missing, or lacks the profile.
+ */
+export function envWithCredentialsFile(
+  { host, env }: AwsContext,
+  path: string,
+  profile: string | null,
+): AwsContext["env"] {
+  const own = (name: string): string | undefined =>
+    name === "AWS_SHARED_CREDENTIALS_FILE" ? path : undefined;
+  if (new AwsFiles({ host, env: own }).profile(profile).size === 0) {
+    throw new ObjectStoreError(
+      "misconfigured",
+      `the credentials file "${path}" is missing, or has no section [${
+        profile ?? "default"
+      }] with aws_access_key_id and aws_secret_access_key`,
+    );
+  }
+  return (name) =>
+    IDENTITY_VARIABLES.test(name) ? undefined : own(name) ?? env(name);
+}

@@ -8,6 +8,8 @@ interface StoreContext {
   readonly host: Host;
   /** Reads an environment variable, for credentials, region and endpoint. */
   env(name: string): string | undefined;
+  /** For a bucket: an AWS credentials file that replaces the credentials of the environment. */
+  readonly credentialsFile?: string | null;
   /** In a directory, only the owner can read new objects. */
   readonly isPrivate?: boolean;
   /** In a bucket, keys may have any characters, as those that other programs write do. */
@@ -26,7 +28,13 @@ export async function openObjectStore(
 ): Promise<ObjectStore> {
   if (url.startsWith("s3://")) {
     const { S3Store } = await import("./s3_store.ts");
-    return new S3Store(url, context);
+    if (!context.credentialsFile) return new S3Store(url, context);
+    const { envWithCredentialsFile } = await import("./aws_profile.ts");
+    const profile = new URLSearchParams(url.split("?")[1]).get("profile");
+    return new S3Store(url, {
+      ...context,
+      env: envWithCredentialsFile(context, context.credentialsFile, profile),
+    });
   }
   if (
     /^(s3a?|gs|file|https?):(?!\/\/)|^S3:|^s3\/\//.test(url) ||

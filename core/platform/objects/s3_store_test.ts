@@ -324,6 +324,27 @@ Deno.test("the shared config may have services, nested and indented settings, or
   );
 });
 
+Deno.test("a credentials file wins over the environment, and is read again", async () => {
+  await using server = mock((request) => new Response(signer(request)));
+  const files: Texts = {}, clock = { aheadMs: 0 };
+  const open = () =>
+    openObjectStore(`s3://bucket?endpoint=${server.endpoint}`, {
+      ...contextOf({ ...KEYS, AWS_PROFILE: "other" }, files, clock),
+      credentialsFile: "/keys",
+    });
+  await assert.rejects(open(), /"\/keys" is missing/);
+  files["/keys"] = "[default]\naws_access_key_id=ONE\naws_secret_access_key=s";
+  const store = await open();
+  try {
+    assert.equal(decodeUtf8(await store.get("k")), "ONE null");
+    files["/keys"] = files["/keys"].replace("ONE", "TWO");
+    clock.aheadMs = 61_000;
+    assert.equal(decodeUtf8(await store.get("k")), "TWO null");
+  } finally {
+    store.close();
+  }
+});
+
 Deno.test("credentials come from an instance profile, a chain of roles, SSO or a process", async () => {
   const clock = { aheadMs: 0 };
   let isDown = false, throttledCount = 0;

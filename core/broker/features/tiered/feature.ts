@@ -20,7 +20,10 @@ import { claimTieredStore } from "./claim_tiered_store.ts";
 
 export interface TieredOptions {
   /** Opens `remote.log.storage.url`; if omitted, without environment variables. */
-  readonly openStore?: (url: string) => Promise<ObjectStore>;
+  readonly openStore?: (
+    url: string,
+    credentialsFile: string | null,
+  ) => Promise<ObjectStore>;
 }
 
 export function tieredFeature(
@@ -74,9 +77,10 @@ export async function openStore(
   const key = "remote.log.storage.url";
   const url = config[key];
   if (!url) return null;
+  const credentialsFile = config["remote.log.storage.credentials.file"];
   try {
-    return await (options.openStore?.(url) ??
-      openObjectStore(url, { host, env: noEnvironment }));
+    return await (options.openStore?.(url, credentialsFile) ??
+      openObjectStore(url, { host, env: noEnvironment, credentialsFile }));
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error;
     throw new ConfigError(`${key}: ${error.message}`, { key });

@@ -96,6 +96,13 @@ export const brokerRowsTiered = {
     dynamic: "cluster-wide",
     doc: "Maximum reads from tiered storage in flight for consumers.",
   },
+  "remote.log.storage.credentials.file": {
+    type: "string",
+    default: null,
+    importance: "medium",
+    doc:
+      "Credentials for remote.log.storage.url, in the format of ~/.aws/credentials, instead of those in the environment. Changed keys are loaded within a minute. Specific to kq.",
+  },
   "remote.log.storage.url": {
     type: "string",
     default: null,
