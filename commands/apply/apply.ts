@@ -21,7 +21,11 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { changeFactor } from "../shared/replication_factor.ts";
-import { parseDefinitions } from "../../core/tools/apply/definition.ts";
+import { bootstrapUpdater } from "../shared/bootstrap_users.ts";
+import {
+  type Definition,
+  parseDefinitions,
+} from "../../core/tools/apply/definition.ts";
 import { requireVisible } from "../../core/tools/admin/visibility.ts";
 import { noteTopicDeletions } from "../shared/deletion_impact.ts";
 import { checkStaysClosed } from "../shared/access_settings.ts";
@@ -120,6 +124,9 @@ export default command({
           "passwords of existing users are not compared; --update-passwords sets them",
         );
       }
+      if (!flags.prune) {
+        await noteUnlistedUsers(context, admin, file);
+      }
       if (changes.length === 0) {
         return note("no changes");
       }
@@ -163,7 +170,12 @@ export default command({
           "The plan deletes from the cluster. Apply it?",
         );
       }
-      await execution.apply();
+      const users = changes.filter(({ kind }) =>
+        kind === "user"
+      );
+      await execution.apply(
+        await bootstrapUpdater(context, flags, admin, users),
+      );
       await awaitVisible(admin, file);
       note(
         `${changes.length} ${
@@ -173,6 +185,25 @@ export default command({
     });
   },
 });
+
+/** Files with `keepUsers` are meant to name every user, so a missing one was probably removed. */
+async function noteUnlistedUsers(
+  { note }: CommandContext,
+  admin: Admin,
+  { users, keepUsers = [] }: Definition,
+): Promise<void> {
+  if (users === undefined || keepUsers.length === 0) return;
+  const listed = new Set([...keepUsers, ...users.map(({ name }) => name)]);
+  const others = (await admin.listUsers()).filter(({ name }) =>
+    !listed.has(name)
+  );
+  if (others.length === 0) return;
+  note(
+    `warning: these users are not in the files, and keep their access without --prune: ${
+      others.map(({ name }) => JSON.stringify(name)).join(", ")
+    }`,
+  );
+}
 
 /**
  * Setting the nodes' password only gets a warning, because it is usually the same as before.

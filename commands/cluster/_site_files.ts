@@ -4,12 +4,18 @@ import { isLoopback } from "../../core/platform/base/ip_network.ts";
 import { USUAL_HTTP_PORT } from "../../core/platform/config/broker/http_listeners.ts";
 import { formatAddress } from "../../core/platform/config/broker/kraft_settings.ts";
 import { propertyLines } from "../../core/platform/config/properties.ts";
+import { USUAL_REGISTRY_PORT } from "../../core/platform/config/broker/registry_listeners.ts";
+import {
+  MECHANISM,
+  NODE_USERS,
+  PASSWORD_FILES,
+} from "../shared/bootstrap_users.ts";
 import type { SiteNode } from "../shared/site_folder.ts";
 
 export const USUAL_PORT = 9092;
-export const MECHANISM = "SCRAM-SHA-512";
-/** The nodes use one user at a time, so that the other's password can change. */
-export const NODE_USERS = ["node-a", "node-b"] as const;
+export const REGISTRY_LISTENERS = "schema.registry.listeners";
+export const TIERED_URL = "remote.log.storage.url";
+export const TIERED_CREDENTIALS = "tiered.credentials";
 
 const HERE = "${config.dir}";
 const PROVIDERS = "org.apache.kafka.common.config.provider";
@@ -21,6 +27,33 @@ export function portsOf({ port }: SiteNode): [number, number, number] {
   return [port, port + 1, port === USUAL_PORT ? USUAL_HTTP_PORT : port + 2];
 }
 
+export function registryPortOf({ port }: SiteNode): number {
+  return port === USUAL_PORT ? USUAL_REGISTRY_PORT : port + 3;
+}
+
+function httpsListener({ host }: SiteNode, port: number): string {
+  const bound = isLoopback(host) ? host : host.includes(":") ? "::" : "0.0.0.0";
+  return `https://${formatAddress({ host: bound, port })}`;
+}
+
+export function registryListener(node: SiteNode): string {
+  return httpsListener(node, registryPortOf(node));
+}
+
+export interface NewCluster {
+  readonly nodes: readonly SiteNode[];
+  readonly clusterId: string;
+  readonly data?: string;
+}
+
+/** The optional parts of a site. */
+export interface SiteFeatures {
+  readonly hasRegistry: boolean;
+  readonly tieredUrl?: string;
+  /** The content of the credentials file. */
+  readonly tieredCredentials?: Uint8Array;
+}
+
 /** The settings that differ between the nodes, as lines. */
 function ownLines(node: SiteNode): string[] {
   const { id, host } = node;
@@ -30,12 +63,11 @@ function ownLines(node: SiteNode): string[] {
       formatAddress({ host, port: controller })
     }`;
   const bound = isLoopback(host) ? host : "";
-  const httpHost = bound || (host.includes(":") ? "::" : "0.0.0.0");
   return [
     `node.id=${id}`,
     `listeners=${listeners(bound)}`,
     `advertised.listeners=${listeners(host)}`,
-    `http.listeners=https://${formatAddress({ host: httpHost, port: https })}`,
+    `http.listeners=${httpsListener(node, https)}`,
   ];
 }
 
@@ -45,17 +77,16 @@ function dataLine(node: SiteNode, data: string | undefined): string {
   return propertyLines(new Map([["log.dirs", directory]]))[0];
 }
 
+function controllersOf(nodes: readonly SiteNode[]): string {
+  return nodes.map((each) =>
+    formatAddress({ host: each.host, port: portsOf(each)[1] })
+  ).join();
+}
+
 export function serverProperties(
   node: SiteNode,
-  { nodes, clusterId, data }: {
-    readonly nodes: readonly SiteNode[];
-    readonly clusterId: string;
-    readonly data?: string;
-  },
+  { nodes, clusterId, data }: NewCluster,
 ): string {
-  const controllers = nodes.map((each) =>
-    formatAddress({ host: each.host, port: portsOf(each)[1] })
-  );
   const login = (listener: string): string =>
     `listener.name.${listener}.scram-sha-512.sasl.jaas.config=${SCRAM} \\
   username="\${file:${HERE}/node.login:username}" password="\${file:${HERE}/node.login:password}";`;
@@ -68,7 +99,7 @@ ${dataLine(node, data)}
 # The cluster. Each node is a broker and a voter of the metadata quorum.
 cluster.id=${clusterId}
 process.roles=broker,controller
-controller.quorum.bootstrap.servers=${controllers.join()}
+controller.quorum.bootstrap.servers=${controllersOf(nodes)}
 controller.quorum.auto.join.enable=true
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=CLIENTS
@@ -92,6 +123,8 @@ config.providers=file
 config.providers.file.class=${PROVIDERS}.FileConfigProvider
 ${login("clients")}
 ${login("controller")}
+# Clients re-authenticate every 15 minutes, so a changed password also ends open connections.
+listener.name.clients.scram-sha-512.connections.max.reauth.ms=900000
 
 # Authorization. Other users need ACLs. Changes are recorded in the topic __kq_audit.
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
@@ -100,7 +133,43 @@ super.users=${
   }
 audit.topic.enable=true
 security.strict=true
+sasl.oauthbearer.allow.unverified.issuer=false
 `;
+}
+
+function settingPattern(key: string): RegExp {
+  return new RegExp(
+    `^[ \\t]*${RegExp.escape(key)}[ \\t=:](.*\\\\\\r?\\n)*.*\\r?\\n?`,
+    "gm",
+  );
+}
+
+/** Replaces the settings of these lines. @param appends Whether to add the settings that the text lacks. */
+function withLines(
+  text: string,
+  lines: readonly string[],
+  appends: boolean,
+): string {
+  return lines.reduce((text, line) => {
+    const pattern = settingPattern(line.split("=")[0]);
+    return appends && text.search(pattern) < 0
+      ? `${text.replace(/\n?$/, "\n")}\n${line}\n`
+      : text.replace(pattern, () => `${line}\n`);
+  }, text);
+}
+
+export function withFeatures(
+  text: string,
+  node: SiteNode,
+  { hasRegistry, tieredUrl, tieredCredentials }: SiteFeatures,
+): string {
+  return withLines(text, [
+    ...hasRegistry ? [`${REGISTRY_LISTENERS}=${registryListener(node)}`] : [],
+    ...tieredUrl ? propertyLines(new Map([[TIERED_URL, tieredUrl]])) : [],
+    ...tieredCredentials
+      ? [`remote.log.storage.credentials.file=${HERE}/${TIERED_CREDENTIALS}`]
+      : [],
+  ], true);
 }
 
 /** Another node's file, with the operator's changes, for a node that joins its cluster. */
@@ -109,24 +178,29 @@ export function joiningProperties(
   node: SiteNode,
   data: string | undefined,
 ): string {
-  const setting = (key: string): RegExp =>
-    new RegExp(
-      `^[ \\t]*${RegExp.escape(key)}[ \\t=:](.*\\\\\\r?\\n)*.*\\r?\\n?`,
-      "gm",
-    );
   const lines = [
     ...ownLines(node),
     ...data === undefined ? [] : [dataLine(node, data)],
   ];
-  return lines.reduce(
-    (text, line) =>
-      text.replace(setting(line.split("=")[0]), () => `${line}\n`),
-    model,
-  )
-    .replace(setting("bootstrap.users.dir"), "").replace(
-      setting("broker.rack"),
-      "",
-    );
+  return withLines(model, lines, false).replace(
+    settingPattern("bootstrap.users.dir"),
+    "",
+  ).replace(settingPattern("broker.rack"), "");
+}
+
+/** A node's file from a lost cluster, for the cluster that replaces it. */
+export function rebuiltProperties(
+  former: string,
+  node: SiteNode,
+  { nodes, clusterId, data }: NewCluster,
+): string {
+  return withLines(former, [
+    `node.id=${node.id}`,
+    `cluster.id=${clusterId}`,
+    `controller.quorum.bootstrap.servers=${controllersOf(nodes)}`,
+    `bootstrap.users.dir=${HERE}`,
+    ...data === undefined ? [] : [dataLine(node, data)],
+  ], true);
 }
 
 /** The password is in `USER.password` in the folder. */
@@ -178,6 +252,9 @@ ${propertyLines(clientSettings(nodes, "backup", HERE, `${HERE}/..`)).join("\n")}
     "cluster.yaml":
       `# Topics, users, ACLs and quotas. Preview a change with: kq apply cluster.yaml --dry-run
 
+# kq cluster init has created these users, and --prune must not delete them.
+keepUsers: [${[...Object.keys(PASSWORD_FILES), ...NODE_USERS].join(", ")}]
+
 acls:
   # Prometheus reads /metrics as this user, with the password in metrics.password.
   - { principal: "User:metrics", operations: [describe], cluster: true }
@@ -191,6 +268,6 @@ acls:
 #  - { name: shop.orders, partitions: 6 }
 `,
     ".gitignore":
-      "*.key\n*.password\nnode.login\nbootstrap.checkpoint\n/backup/environment\n/nodes/*/data/\n",
+      "*.key\n*.password\n*.credentials\nnode.login\nbootstrap.checkpoint\n/backup/environment\n/nodes/*/data/\n",
   };
 }

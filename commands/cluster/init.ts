@@ -1,21 +1,14 @@
 // kq cluster init: writes the files of a secured cluster. It connects to no machine.
 
-import { bootstrapCheckpoint } from "../../core/broker/kraft/format.ts";
-import { mechanismOf, saltedPassword } from "../../core/client/admin/users.ts";
-import { BOOTSTRAP_CHECKPOINT } from "../../core/log/metadata_log/read_log.ts";
-import { encodeHex } from "../../core/platform/base/bytes.ts";
+import { resolve } from "node:path";
 import {
   addressBits,
   isLoopback,
 } from "../../core/platform/base/ip_network.ts";
 import { formatAddress } from "../../core/platform/config/broker/kraft_settings.ts";
-import { Secret } from "../../core/platform/config/secret.ts";
-import {
-  SCRAM_ITERATIONS_MIN,
-  scramCredential,
-} from "../../core/platform/security/sasl/scram_credential.ts";
-import type { Authority } from "../../core/platform/security/tls/issue.ts";
-import { randomUuid } from "../../core/replication/metadata/uuid.ts";
+import { ObjectStoreError } from "../../core/platform/objects/object_store.ts";
+import { openObjectStore } from "../../core/platform/objects/open_store.ts";
+import { readNamedFile } from "../../core/tools/cli/read_text.ts";
 import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -25,29 +18,23 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { absolute, validityFlags } from "../shared/certificate_authority.ts";
 import { SiteFolder, type SiteNode } from "../shared/site_folder.ts";
 import {
-  clientFiles,
-  joiningProperties,
-  MECHANISM,
-  NODE_USERS,
   portsOf,
-  serverProperties,
+  registryPortOf,
+  TIERED_URL,
   USUAL_PORT,
 } from "./_site_files.ts";
+import { addNodes, hasUsualRegistry, writeSite } from "./_write_site.ts";
 
 const NODES_MIN = 3;
-const SECRET_BYTES = 32;
 /** The two ports above it are used too. */
 const PORT_MAX = 65_533;
-const PASSWORD_FILES = {
-  admin: "admin.password",
-  backup: "backup/backup.password",
-  metrics: "metrics.password",
-};
-
-interface NodeOptions {
-  readonly data: string | undefined;
-  readonly days: number;
-}
+const NEW_CLUSTER_FLAGS = [
+  "ca-from",
+  "from",
+  "registry",
+  "tiered-storage",
+  "tiered-credentials",
+] as const;
 
 export default command({
   details:
@@ -80,6 +67,26 @@ export default command({
       doc:
         "The nodes' log.dirs (default: /var/lib/kq; on localhost, data in each node's folder)",
     },
+    registry: {
+      kind: "switch",
+      doc: "Serve the schema registry over HTTPS, on port 8081 or else PORT+3",
+    },
+    "tiered-storage": {
+      kind: "text",
+      value: "URL",
+      doc: "Turn on tiered storage: s3://BUCKET/PREFIX, or a shared directory",
+    },
+    "tiered-credentials": {
+      kind: "text",
+      value: "FILE",
+      doc: "Give the nodes this AWS credentials file for the bucket",
+    },
+    from: {
+      kind: "text",
+      value: "DIR",
+      doc:
+        "Rebuild this lost site: keep its settings and your files, with a new cluster id and new secrets",
+    },
     "ca-from": {
       kind: "text",
       value: "DIR",
@@ -92,6 +99,7 @@ export default command({
   },
   examples: [
     "kq cluster init kq1 kq2 kq3 --out site",
+    "kq cluster init kq1 kq2 kq3 --registry --tiered-storage s3://bucket/tiered-1",
     "kq cluster init kq4 --out site --add",
     "kq cluster init localhost:19092 localhost:19192 localhost:19292 --out trial",
   ],
@@ -104,9 +112,12 @@ export default command({
         }`,
       );
     }
-    if (isAdding && caFrom !== undefined) {
+    const stray = NEW_CLUSTER_FLAGS.find((name) =>
+      (flags[name] ?? false) !== false
+    );
+    if (isAdding && stray) {
       throw new UsageError(
-        "--ca-from applies to a new cluster, not with --add",
+        `--${stray} applies to a new cluster, not with --add`,
       );
     }
     const site = new SiteFolder(context, out.replace(/(?<=.)\/+$/, ""));
@@ -133,7 +144,29 @@ export default command({
         );
       }
     }
-    checkPlacement([...existing, ...nodes], flags.data);
+    const former = flags.from === undefined
+      ? undefined
+      : new SiteFolder(context, flags.from);
+    if (
+      former &&
+      resolve(absolute(context, out)).startsWith(
+        `${resolve(absolute(context, former.path))}/`,
+      )
+    ) {
+      throw new UsageError("--out must be outside the folder of --from");
+    }
+    const source = isAdding ? site : former;
+    checkPlacement(
+      [...existing, ...nodes],
+      flags.data,
+      flags.registry ||
+        source !== undefined && hasUsualRegistry(source, source.nodes()[0]),
+    );
+    const {
+      "tiered-storage": tieredUrl,
+      "tiered-credentials": credentialsFile,
+    } = flags;
+    await checkTiering(context, tieredUrl, credentialsFile, former);
     const authority = caFrom === undefined
       ? undefined
       : new SiteFolder(context, caFrom).authority();
@@ -146,7 +179,16 @@ export default command({
       );
     }
     if (isAdding) await addNodes(context, site, existing[0], nodes, flags);
-    else await writeSite(context, site, nodes, { ...flags, authority });
+    else {await writeSite(context, site, nodes, {
+        ...flags,
+        authority,
+        former,
+        hasRegistry: flags.registry,
+        tieredUrl,
+        tieredCredentials: credentialsFile
+          ? readNamedFile(context, credentialsFile)
+          : undefined,
+      });}
     await printRows(context.out, flags.output, {
       columns: [{ field: "node" }, { field: "address" }, { field: "folder" }],
       nameField: "folder",
@@ -214,6 +256,7 @@ function requireUnused(
 function checkPlacement(
   nodes: readonly SiteNode[],
   data: string | undefined,
+  hasRegistry: boolean,
 ): void {
   const isLocal = nodes.some(({ host }) => isLoopback(host));
   if (isLocal && !nodes.every(({ host }) => isLoopback(host))) {
@@ -236,13 +279,15 @@ function checkPlacement(
     const host = node.host === "localhost" ? "127.0.0.1" : node.host;
     for (
       const place of isLocal
-        ? portsOf(node).map((port) => formatAddress({ host, port }))
+        ? [...portsOf(node), ...hasRegistry ? [registryPortOf(node)] : []].map((
+          port,
+        ) => formatAddress({ host, port }))
         : [host]
     ) {
       if (used.has(place)) {
         throw new UsageError(
           `two nodes would use ${place}: give each its own ${
-            isLocal ? "three ports" : "machine"
+            isLocal ? `${hasRegistry ? "four" : "three"} ports` : "machine"
           }`,
         );
       }
@@ -251,100 +296,42 @@ function checkPlacement(
   }
 }
 
-async function writeSite(
-  context: CommandContext,
-  site: SiteFolder,
-  nodes: readonly SiteNode[],
-  options: NodeOptions & { readonly authority: Authority | undefined },
+/** Sends no request, because this machine need not reach the store. */
+async function checkTiering(
+  { host }: CommandContext,
+  url: string | undefined,
+  credentialsFile: string | undefined,
+  former: SiteFolder | undefined,
 ): Promise<void> {
-  const { host } = context;
-  const newSecret = (): string => encodeHex(host.randomBytes(SECRET_BYTES));
-  const authority = await site.writeAuthority(options.authority);
-  await site.write("ca.crt", authority.certificate);
-  await site.write("backup/backup.key", `${newSecret()}\n`, "secret");
-  for (
-    const [name, text] of Object.entries(
-      clientFiles(nodes, absolute(context, site.path)),
-    )
-  ) {
-    await site.write(name, text);
-  }
-  // The spare super user exists from the start, so that a restore brings no old password for it.
-  const passwords = new Map<string, string>([[NODE_USERS[1], newSecret()]]);
-  for (const [user, name] of Object.entries(PASSWORD_FILES)) {
-    passwords.set(user, newSecret());
-    await site.write(name, passwords.get(user)!, "secret");
-  }
-  const mechanism = mechanismOf(MECHANISM);
-  const scramUsers = [...passwords].map(([name, password]) => {
-    const salted = saltedPassword(
-      mechanism,
-      new Secret(password),
-      SCRAM_ITERATIONS_MIN,
-      host.randomBytes(SECRET_BYTES),
-    );
-    return { name, mechanism, credential: scramCredential(mechanism, salted) };
-  });
-  const checkpoint = bootstrapCheckpoint({ scramUsers }, host.clock.wallMs());
-  const login = `username=${NODE_USERS[0]}\npassword=${newSecret()}\n`;
-  const cluster = {
-    nodes,
-    clusterId: randomUuid((count) => host.randomBytes(count)),
-    data: options.data,
-  };
-  for (const node of nodes) {
-    const { folder } = node;
-    await site.issue(authority, node, options.days);
-    await site.write(`${folder}/ca.crt`, authority.certificate);
-    await site.write(`${folder}/node.login`, login, "secret");
-    await site.write(`${folder}/${BOOTSTRAP_CHECKPOINT}`, checkpoint, "secret");
-    await site.write(
-      `${folder}/server.properties`,
-      serverProperties(node, cluster),
+  const formerUrl = former?.settings(former.nodes()[0]).get(TIERED_URL);
+  const prefixOf = (text: string): string =>
+    text.trim().replace(/^file:\/\/|\/*(\?.*)?$/g, "");
+  if (formerUrl && prefixOf(url ?? formerUrl) === prefixOf(formerUrl)) {
+    throw new UsageError(
+      `--from: that cluster's tiered storage is ${formerUrl}, which two clusters cannot share: give --tiered-storage a new prefix`,
     );
   }
-}
-
-async function addNodes(
-  { note }: CommandContext,
-  site: SiteFolder,
-  model: SiteNode,
-  nodes: readonly SiteNode[],
-  { data, days }: NodeOptions,
-): Promise<void> {
-  // While the CA is being replaced, clients may not trust the new one yet.
-  const ca = site.isSignedBy("ca.old", model) ? "ca.old" : "ca";
-  const authority = site.authority(ca);
-  const [trusted, login, properties] = [
-    "ca.crt",
-    "node.login",
-    "server.properties",
-  ].map((name) => site.text(`${model.folder}/${name}`));
-  for (const node of nodes) {
-    const { folder } = node;
-    await site.issue(authority, node, days);
-    await site.write(`${folder}/ca.crt`, trusted);
-    await site.write(`${folder}/node.login`, login, "secret");
-    // The operator may have added secrets to it.
-    await site.write(
-      `${folder}/server.properties`,
-      joiningProperties(properties, node, data),
-      "secret",
+  if (credentialsFile !== undefined && !url?.startsWith("s3://")) {
+    throw new UsageError(
+      "--tiered-credentials needs --tiered-storage s3://BUCKET/PREFIX",
     );
   }
-  if (!site.isSignedBy(ca, model)) {
-    note(
-      `warning: node ${model.id} has a certificate from another CA: replace the new tls.key and tls.crt too`,
+  if (url === undefined) return;
+  if (!/^(s3:\/|file:\/\/)?\//.test(url)) {
+    throw new UsageError(
+      "--tiered-storage: expected s3://BUCKET/PREFIX, or the absolute path of a directory that all nodes share",
     );
   }
-  if (/^\s*broker\.rack\b/m.test(properties)) {
-    note(
-      `warning: node ${model.id} has a broker.rack: set one in the new server.properties too`,
-    );
-  }
-  if (properties.match(/^\s*listeners\b.*/m)?.[0].split("://").length !== 3) {
-    note(
-      `warning: the listeners of node ${model.id} were edited: check those in the new server.properties`,
-    );
+  // Such a profile exists on the nodes only.
+  if (credentialsFile === undefined && /[?&]profile=/.test(url)) return;
+  try {
+    (await openObjectStore(url, {
+      host,
+      credentialsFile,
+      env: () => undefined,
+    })).close();
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error;
+    throw new UsageError(`--tiered-storage: ${error.message}`);
   }
 }

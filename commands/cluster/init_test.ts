@@ -1,6 +1,6 @@
 // The files of `kq cluster init`. scripts/checks/site runs a cluster on them.
 
-import { doesNotMatch, equal, match } from "node:assert/strict";
+import { doesNotMatch, equal, match, notEqual } from "node:assert/strict";
 import { certificatesIn } from "../../core/platform/host/tls/chain.ts";
 import { altHosts } from "../../core/platform/host/tls/names.ts";
 import { parseCertificate } from "../../core/platform/host/tls/x509.ts";
@@ -157,6 +157,77 @@ Deno.test("a renewed certificate keeps its names, and gets those of new listener
   );
 });
 
+Deno.test("added nodes and a rebuilt site get the registry, the tiering and the operator's changes", async () => {
+  await using scene = new DoctorScene();
+  const [lost, site] = ["lost", "site"].map((name) =>
+    `${scene.directory}/${name}`
+  );
+  const read = Deno.readTextFileSync;
+  const keys = scene.file(
+    "keys",
+    "[default]",
+    "aws_access_key_id=a",
+    "aws_secret_access_key=b",
+  );
+  const init =
+    `cluster init kq1 kq2 kq3 --out ${lost} --data ${scene.directory}/data --registry --tiered-storage s3://bucket/one --tiered-credentials`;
+  await fails(
+    scene,
+    `${init} ${scene.file("variables", "AWS_ACCESS_KEY_ID=a")}`,
+    2,
+    /no section \[default\]/,
+  );
+  await scene.kq(`${init} ${keys}`);
+  await scene.kq(`cluster init kq4:7000 --add --out ${lost}`);
+  Deno.writeTextFileSync(
+    `${lost}/nodes/kq4-7000/server.properties`,
+    "broker.rack=d",
+    { append: true },
+  );
+  scene.file("lost/shop.password", "secret");
+
+  const rebuild = `cluster init kq2 kq4:7000 kq5 --out ${site} --from ${lost}`;
+  await fails(scene, rebuild, 2, /new prefix/);
+  await fails(
+    scene,
+    `${rebuild} --tiered-storage s3://bucket/one/`,
+    2,
+    /new prefix/,
+  );
+  await scene.kq(`${rebuild} --tiered-storage s3://bucket/two`);
+  equal(read(`${site}/shop.password`), "secret");
+  for (
+    const name of [
+      "admin.password",
+      "backup/backup.key",
+      "backup/backup.password",
+      "ca.crt",
+      "nodes/kq2/node.login",
+    ]
+  ) {
+    notEqual(read(`${site}/${name}`), read(`${lost}/${name}`), name);
+  }
+  const properties = read(`${site}/nodes/kq4-7000/server.properties`);
+  match(
+    properties,
+    /^node.id=2$.*=kq2:9093,kq4:7001,kq5:9093$.*0.0.0.0:7003$.*bucket\/two$.*^broker.rack=d$.*^bootstrap.users.dir/ms,
+  );
+  notEqual(
+    /cluster.id.*/.exec(properties)![0],
+    /cluster.id.*/.exec(read(`${lost}/nodes/kq2/server.properties`))![0],
+  );
+  for (const name of ["kq4-7000", "kq5"]) {
+    const folder = `${site}/nodes/${name}`;
+    equal(Deno.statSync(`${folder}/tiered.credentials`).mode! & 0o777, 0o600);
+    equal(await scene.found("keys", [`${folder}/server.properties`]), "");
+  }
+  Deno.removeSync(`${site}/nodes/kq5/tiered.credentials`);
+  match(
+    await scene.found("keys", [`${site}/nodes/kq5/server.properties`]),
+    /tiered.credentials" is missing/,
+  );
+});
+
 const OAUTH = [
   "listener.name.clients.sasl.enabled.mechanisms=SCRAM-SHA-512,OAUTHBEARER",
   "sasl.oauthbearer.jwks.endpoint.url=file:///jwks.json",
@@ -189,7 +260,7 @@ const MISTAKES: readonly (readonly [RegExp, ...string[]])[] = [
     "remote.log.storage.url=s3:bucket",
     "http.listeners=",
   ],
-  [/expected.issuer.*security.strict/, ...OAUTH],
+  [/expected.issuer.*issuer=false/, ...OAUTH],
   [
     /expected.issuer.*issuer=false/,
     ...OAUTH,

@@ -70,6 +70,39 @@ export class SiteFolder {
     return new TextDecoder().decode(this.read(name));
   }
 
+  /** A node's `server.properties`, with its variables as they are written. */
+  settings({ folder }: Pick<SiteNode, "folder">): ReadonlyMap<string, string> {
+    const name = `${folder}/server.properties`;
+    return parseProperties(this.read(name), `${this.path}/${name}`).texts;
+  }
+
+  /**
+   * Copies what the operator has added to a folder. Any of it may be a secret.
+   *
+   * @param skipped The names in `from` that are not copied.
+   */
+  async copyFrom(
+    source: SiteFolder,
+    from: string,
+    to: string,
+    skipped: readonly string[] = [],
+  ): Promise<void> {
+    const { disk } = this.context.host;
+    // A node that runs in its folder may keep its log directory there.
+    if (!source.has(from) || source.has(`${from}/meta.properties`)) return;
+    for (const name of disk.list(`${source.path}/${from}`)) {
+      const found = disk.stat(`${source.path}/${from}/${name}`);
+      if (found === null || skipped.includes(name)) continue;
+      if (found.isDirectory) {
+        await this.copyFrom(source, `${from}/${name}`, `${to}/${name}`);
+      } else {await this.write(
+          `${to}/${name}`,
+          source.read(`${from}/${name}`),
+          "secret",
+        );}
+    }
+  }
+
   async write(
     name: string,
     content: string | Uint8Array,
@@ -176,7 +209,7 @@ export class SiteFolder {
 
   #readNode(folder: string): SiteNode {
     const name = `${folder}/server.properties`;
-    const { texts } = parseProperties(this.read(name), `${this.path}/${name}`);
+    const texts = this.settings({ folder });
     const key = "advertised.listeners";
     const addresses = texts.get(key)
       ? parseAddresses(key, texts.get(key)!)

@@ -3,6 +3,7 @@
 // cluster require authentication from the start.
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
+import type { Admin } from "../../core/client/admin.ts";
 import type { ConnectionFlags } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
@@ -26,6 +27,7 @@ import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { nodeUserError } from "../../core/tools/admin/node_user.ts";
 import { nodeUserOf } from "../../core/tools/admin/voters.ts";
+import { bootstrapUpdater } from "../shared/bootstrap_users.ts";
 import { withZnodes } from "../shared/with_znodes.ts";
 import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
@@ -132,11 +134,36 @@ export async function withUsers<T>(
   return await withAdmin(context, flags, (admin) =>
     use({
       list: () => admin.listUsers(),
-      setPasswords: (passwords) => admin.setPasswords(passwords),
-      delete: (users) => admin.deleteUsers(users),
-      nodeUser: () => nodeUserOf(admin),
-      requirePermission: () => requireAlterCluster(admin),
+      setPasswords: (passwords) =>
+        changeUsers(context, flags, admin, passwords, () =>
+          admin.setPasswords(passwords)),
+      delete: (users) =>
+        changeUsers(context, flags, admin, users, () =>
+          admin.deleteUsers(users)),
+      nodeUser: () =>
+        nodeUserOf(admin),
+      requirePermission: () =>
+        requireAlterCluster(admin),
     }));
+}
+
+/** Sends a change of passwords or a deletion, and repeats it in the site's bootstrap users. */
+async function changeUsers(
+  context: CommandContext,
+  flags: ConnectionFlags,
+  admin: Admin,
+  users: readonly (ScramUser & { readonly password?: Secret | string })[],
+  send: () => Promise<ItemResult[]>,
+): Promise<ItemResult[]> {
+  const update = await bootstrapUpdater(context, flags, admin, users);
+  const results = await send();
+  for (const user of users) {
+    if (results.find(({ name }) => name === user.name)?.error !== null) {
+      continue;
+    }
+    await update?.(user, user.password ?? null);
+  }
+  return results;
 }
 
 async function withFiles<T>(

@@ -21,7 +21,9 @@ export default command({
   details: "Sets a new password and prints it once. New connections need it " +
     "immediately; open\n" +
     "connections stay until connections.max.reauth.ms requires " +
-    "re-authentication.",
+    "re-authentication.\n\n" +
+    "With the profile that kq cluster init wrote, it also replaces the password in the\n" +
+    "bootstrap.checkpoint files of that folder.",
   args: [{ name: "USER", doc: "An existing user" }],
   flags: {
     ...passwordFlags,

@@ -7,7 +7,11 @@ import { ExitCode } from "../cli/exit_code.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { textOf } from "../cli/read_text.ts";
 import { ExitError } from "../cli/usage_error.ts";
-import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import {
+  type Admin,
+  ConfigResourceType,
+  type ScramUser,
+} from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
 import {
   ConfigError,
@@ -30,6 +34,12 @@ type Environment = Pick<CommandContext, "host" | "process">;
 export type ChangeFactor = (
   request: { names: readonly string[]; factor: number; validateOnly: boolean },
 ) => Promise<Map<string, Error>>;
+
+/** Follows a change of these credentials. The password is `null` if they were deleted. */
+export type OnUserChanged = (
+  user: ScramUser,
+  password: Secret | string | null,
+) => Promise<void>;
 
 /** Brokers learn of a change a moment after the controller has accepted it. */
 const VISIBLE_TIMEOUT_MS = 5000;
@@ -116,17 +126,18 @@ export class Execution {
   }
 
   /** Stops at the first rejection. Deletions come last, ACLs the very last: they may be the caller's own. */
-  async apply(): Promise<void> {
+  async apply(onUserChanged?: OnUserChanged): Promise<void> {
     const { admin } = this;
     await this.#changeTopics(false);
     await this.#changeGroups(false);
     await this.#each(
       this.#of("setUser"),
-      async ({ step: { user } }) =>
-        (await admin.setPasswords([{
-          ...user,
-          password: this.#passwords.get(user.name)!,
-        }]))[0].error,
+      async ({ step: { user } }) => {
+        const password = this.#passwords.get(user.name)!;
+        const [{ error }] = await admin.setPasswords([{ ...user, password }]);
+        if (error === null) await onUserChanged?.(user, password);
+        return error;
+      },
     );
     // Deny ACLs are created first and deleted last, so that a partial run grants nothing extra.
     const isDeny = ({ step }: Change<Step & { entry: AclEntry }>) =>
@@ -146,7 +157,11 @@ export class Execution {
     );
     await this.#each(
       this.#of("deleteUser"),
-      async ({ step }) => (await admin.deleteUsers([step.user]))[0].error,
+      async ({ step: { user } }) => {
+        const [{ error }] = await admin.deleteUsers([user]);
+        if (error === null) await onUserChanged?.(user, null);
+        return error;
+      },
     );
     const deletions = this.#of("deleteAcl").toSorted((a, b) =>
       Number(isDeny(a)) - Number(isDeny(b))

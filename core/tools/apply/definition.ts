@@ -55,6 +55,8 @@ export interface Definition {
   readonly topics?: readonly TopicDefinition[];
   readonly groups?: readonly ConfiguredDefinition[];
   readonly users?: readonly UserDefinition[];
+  /** Users that are managed elsewhere, and are not pruned. */
+  readonly keepUsers?: readonly string[];
   readonly acls?: readonly (Positioned & { readonly entry: AclEntry })[];
   readonly quotas?: readonly (Positioned & QuotaDescription)[];
 }
@@ -66,6 +68,8 @@ export const SECTIONS = [
   "acls",
   "quotas",
 ] as const;
+
+const ROOT_KEYS = [...SECTIONS, "keepUsers"] as const;
 
 /** The file's keys for Kafka's ACL resource types and quota entity types. */
 export const ACL_RESOURCES = {
@@ -103,21 +107,24 @@ export function parseDefinition(
 export async function parseDefinitions(
   files: readonly { readonly text: string; readonly source: string }[],
 ): Promise<Definition> {
-  const roots: Partial<Record<typeof SECTIONS[number], Value>>[] = [];
+  const roots: Partial<Record<typeof ROOT_KEYS[number], Value>>[] = [];
   for (const { text, source } of files) {
     const root = await parseYaml(text, source);
-    const sections = root.isNull ? {} : root.fields(SECTIONS);
-    if (!SECTIONS.some((name) => name in sections)) {
+    const sections = root.isNull ? {} : root.fields(ROOT_KEYS);
+    if (!ROOT_KEYS.some((name) => name in sections)) {
       root.fail(`expected at least one of ${SECTIONS.join(", ")}`);
     }
     roots.push(sections);
   }
-  const all = (name: typeof SECTIONS[number]) =>
+  const all = (name: typeof ROOT_KEYS[number]) =>
     roots.flatMap((root) => root[name] ?? []);
   return {
     topics: distinct(all("topics"), (v) => [readTopic(v)], ({ name }) => name),
     groups: distinct(all("groups"), (v) => [readGroup(v)], ({ name }) => name),
     users: distinct(all("users"), (v) => [readUser(v)], ({ name }) => name),
+    keepUsers: all("keepUsers").flatMap((names) => names.oneOrMore()).map((
+      name,
+    ) => name.text()),
     acls: distinct(all("acls"), readAcls, ({ entry }) => aclName(entry)),
     quotas: distinct(
       all("quotas"),

@@ -28,7 +28,7 @@ export function checkKeepsOwnUser(
       throw new ExitError(
         ExitCode.REFUSED,
         `--prune would delete the ${mechanism} credential of ${name}, which this command ` +
-          "authenticates with: list it in the file, or run the command as another user",
+          "authenticates with: list it under users or keepUsers, or run the command as another user",
       );
     }
   }

@@ -246,7 +246,7 @@ function credentialsToSet(
 }
 
 function* userChanges(
-  { users = [] }: Definition,
+  { users = [], keepUsers = [] }: Definition,
   state: ClusterState,
   options: PlanOptions,
 ): Iterable<Change> {
@@ -270,6 +270,7 @@ function* userChanges(
   }
   const listed = new Map(users.map((user) => [user.name, user.credentials]));
   for (const { name, credentials: all } of options.prune ? state.users : []) {
+    if (!listed.has(name) && keepUsers.includes(name)) continue;
     const credentials = all.filter((each) =>
       !listed.get(name)?.some(({ mechanism }) => mechanism === each.mechanism)
     );
