@@ -8,16 +8,21 @@ import {
   ok,
   rejects,
 } from "node:assert/strict";
+import { eventually } from "../../../core/testing/wait_until.ts";
 import type { Application } from "./application.ts";
-import type { Site } from "./site.ts";
+import { type Site, TIMEOUT_MS } from "./site.ts";
 
 export interface Chapter {
   /** Left out with --quick. */
   readonly isLong?: boolean;
+  /** The applications stay stopped after it. */
+  readonly isPaused?: boolean;
   before?(): Promise<void> | void;
   afterCommand?(command: string): Promise<void>;
   after?(): Promise<void> | void;
 }
+
+const WAIT = { timeoutMs: TIMEOUT_MS, intervalMs: 1000 };
 
 /** By the section's heading. */
 export function chapters(
@@ -55,7 +60,7 @@ export function chapters(
   /** OpenSSL must verify the certificate of a node's folder on all its ports. */
   const expectServed = async (): Promise<void> => {
     for (const [index, first] of site.ports.slice(0, 3).entries()) {
-      for (const port of [first, first + 1, first + 2]) {
+      for (const port of [first, first + 1, first + 2, first + 3]) {
         const shown = await site.run(
           `openssl s_client -connect 127.0.0.1:${port} -CAfile site/ca.crt -verify_return_error -x509_strict`,
         );
@@ -69,11 +74,37 @@ export function chapters(
   const startBoth = async (folder?: string): Promise<void> => {
     await Promise.all([shop.start(folder), billing.start(folder)]);
   };
+  const asShop = (rest: string): Promise<string> =>
+    kcat("shop", site.read("site/shop.password"), `-m 60 ${rest}`);
+  const curl = (user: string, url: string): Promise<string> =>
+    site.run(
+      `curl -fsS --cacert site/ca.crt -u "${user}:$(cat site/${user}.password)" ${url}`,
+    );
+  /** The team must read its clicks in a group, after they have left the disks. */
+  const expectTieredClicks = async (group: string): Promise<void> => {
+    await site.run("kq topic alter shop.clicks -c local.retention.ms=1s");
+    await eventually(async () => {
+      equal(
+        await site.run(
+          "find machines/{kq1,kq2,kq3}/etc/kq/data/shop.clicks-0 -name 00000000000000000000.log",
+        ),
+        "",
+      );
+    }, WAIT);
+    equal(
+      await asShop(
+        `-q -c 2 -X auto.offset.reset=earliest -G ${group} shop.clicks`,
+      ),
+      "1\n2",
+    );
+  };
   return {
     "Create the cluster": {},
     "Add teams": {
       after: async () => {
         await startBoth();
+        await asShop("-P -t shop.clicks < <(seq 2)");
+        await expectTieredClicks("shop.first");
         await rejects(
           kcat(
             "billing",
@@ -91,7 +122,15 @@ export function chapters(
           /error: 401/,
         ),
     },
-    "Back up on a timer": {},
+    "Back up on a timer": {
+      after: () =>
+        eventually(async () => {
+          match(
+            await curl("metrics", "https://kq2:9404/metrics"),
+            /^kq_backup_schedule_overdue_seconds 0$/m,
+          );
+        }, WAIT),
+    },
     "Renew the certificates": {
       before: () => void (former = site.read("site/nodes/kq1/tls.crt")),
       after: async () => {
@@ -150,19 +189,37 @@ export function chapters(
         deepEqual(values.split("\n"), Array(3).fill("Oak Lane"));
       },
     },
-    "Restore after losing all nodes": {
+    "Remove a user": {
       // The last backup finds billing behind, so a wrong offset would skip or repeat orders.
+      // It also still has the analyst.
       before: async () => {
         await billing.stop();
         readCount = billing.orders.length;
         await shop.untilMore(5);
         await shop.stop();
         await site.run("ssh root@kq1 systemctl start kq-backup");
+      },
+      isPaused: true,
+      after: () =>
+        expectRejected("analyst", site.read("site/analyst.password")),
+    },
+    "Restore after losing all nodes": {
+      before: async () => {
         await site.killNodes();
         await site.run("mv machines lost-machines");
       },
       after: async () => {
         await startBoth("lost-site");
+        await expectRejected("analyst", site.read("site/analyst.password"));
+        await expectRejected("admin", site.read("lost-site/admin.password"));
+        match(
+          await curl(
+            "shop",
+            "https://kq3:8081/subjects/shop.clicks-value/versions/1",
+          ),
+          /"id":1\b/,
+        );
+        await expectTieredClicks("shop.second");
         await shop.untilMore(3);
         await billing.untilCompleted(shop.orders);
         const [earlier, later] = [

@@ -22,10 +22,14 @@ const MASKS = [
 ];
 /** What a command prints only if it takes long. */
 const PROGRESS = /^waiting: /;
-/** The short form shares its machine with other checks. The long form edits no file. */
+/** The short form shares its machine with other checks. */
 const RAISE_TIMEOUTS = `
   printf '%s=30000\\n' controller.quorum.fetch.timeout.ms broker.session.timeout.ms | tee -a site/nodes/*/server.properties
   printf '%s=120000\\n' default.api.timeout.ms max.block.ms | tee -a site/admin.toml site/backup/client.properties`;
+/** Re-authentication and tiering must happen during the run. Later nodes inherit these settings. */
+const SHORTEN_INTERVALS = `
+  sed -i.old 's/reauth.ms=900000/reauth.ms=20000/' site/nodes/*/server.properties
+  printf '%s=1000\\n' remote.log.manager.task.interval.ms log.retention.check.interval.ms log.initial.task.delay.ms | tee -a site/nodes/*/server.properties`;
 
 const [isQuick, isRefresh] = ["--quick", "--refresh"].map((flag) =>
   Deno.args.includes(flag)
@@ -45,6 +49,7 @@ async function runStep(site: Site, step: Step): Promise<void> {
   const file = /^cat (\S+)$/.exec(command)?.[1];
   if (file !== undefined) return site.write(file, `${shown!.join("\n")}\n`);
   const output = await site.run(command);
+  if (command.includes("--registry")) await site.run(SHORTEN_INTERVALS);
   if (isQuick && command.startsWith("kq cluster init")) {
     await site.run(RAISE_TIMEOUTS);
   }
@@ -76,7 +81,8 @@ async function followGuide(work: string): Promise<void> {
   const all = chapters(site, shop, billing);
   const sections = Map.groupBy(steps, headingOf);
   deepEqual([...sections.keys()], Object.keys(all));
-  const setup = steps.slice(0, SETUP_COMMANDS_MAX);
+  const setup = steps.filter(({ command }) => !command.startsWith("cat "))
+    .slice(0, SETUP_COMMANDS_MAX);
   ok(
     setup.some(({ command }) => command.includes("--healthy")),
     "the setup takes too many commands",
@@ -90,7 +96,7 @@ async function followGuide(work: string): Promise<void> {
       await chapter.afterCommand?.(step.command);
     }
     await chapter.after?.();
-    if (index > 0) {
+    if (index > 0 && !chapter.isPaused) {
       await shop.untilMore(2);
       await billing.untilCompleted(shop.orders);
     }

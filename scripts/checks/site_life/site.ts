@@ -12,19 +12,20 @@ const STAND_INS = fileURLToPath(new URL("bin", import.meta.url));
 const HOSTS = ["kq1", "kq2", "kq3", "kq4"];
 
 export class Site implements AsyncDisposable {
-  /** The first of each host's three ports. */
+  /** The first of each host's four ports. */
   readonly ports: readonly number[];
   /** What the guide says, and what stands for it here. */
   readonly #names: (readonly [shown: string, local: string])[];
 
   constructor(readonly work: string, store: ObjectServer) {
-    const first = freePorts(3 * HOSTS.length);
-    this.ports = HOSTS.map((_, index) => first + 3 * index);
+    const first = freePorts(4 * HOSTS.length);
+    this.ports = HOSTS.map((_, index) => first + 4 * index);
     this.#names = [
       ...this.ports.flatMap((port, index) =>
         [
           [`${HOSTS[index]}:9092`, `127.0.0.1:${port}`],
           [`${HOSTS[index]}:9404`, `127.0.0.1:${port + 2}`],
+          [`${HOSTS[index]}:8081`, `127.0.0.1:${port + 3}`],
           [HOSTS[index], `127.0.0.1-${port}`],
         ] as const
       ),
