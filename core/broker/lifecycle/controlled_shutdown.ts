@@ -24,12 +24,12 @@ const CONTROLLED_SHUTDOWN = exchange(
 );
 
 /** How long the metadata update with the new leaders may take to arrive here. */
-const NEWS_MS = 1000;
-/** How long the broker keeps pointing clients to the new leaders, so that they continue without a backoff. */
-const POINTING_MS = 200;
-const LOOK_MS = 5;
+const METADATA_UPDATE_TIMEOUT_MS = 1000;
+/** How long the broker keeps redirecting clients to the new leaders, so that they continue without a backoff. */
+const REDIRECT_MS = 200;
+const POLL_MS = 5;
 /** How long a controller may take; without a coordinator it can decide nothing. */
-const LEAVE_MAX_MS = 5000;
+const CONTROLLER_TIMEOUT_MS = 5000;
 
 interface ControlledShutdownOptions {
   readonly clock: Clock;
@@ -46,22 +46,26 @@ export async function controlledShutdown(
   { clock, cluster, partitions, handover, peers, config, logger }:
     ControlledShutdownOptions,
 ): Promise<void> {
-  const handed = [...partitions].filter(isLedForOthers);
+  const led = [...partitions].filter(isReplicatedLeader);
   if (!config["controlled.shutdown.enable"]) return;
   // Runs even if the broker leads nothing, because it may not know of a new leadership
   // yet.
   if (cluster.image.brokers.size < 2) return;
   await handover.prepareShutdown();
-  const triesMax = config["controlled.shutdown.max.retries"];
-  const untilMs = clock.monotonicMs() + LEAVE_MAX_MS;
-  for (let tries = 1;; tries++) {
+  const attemptsMax = config["controlled.shutdown.max.retries"];
+  const untilMs = clock.monotonicMs() + CONTROLLER_TIMEOUT_MS;
+  for (let attempt = 1;; attempt++) {
     try {
-      const rest = await inTime(clock, untilMs, ask(cluster, peers));
-      await untilHeard(clock, handed.length - rest);
-      if (handed.length > rest) await sleep(clock, POINTING_MS);
+      const remainingCount = await inTime(
+        clock,
+        untilMs,
+        requestShutdown(cluster, peers),
+      );
+      await awaitLeaderChanges(clock, led.length - remainingCount);
+      if (led.length > remainingCount) await sleep(clock, REDIRECT_MS);
       return;
     } catch (error) {
-      if (tries >= triesMax || clock.monotonicMs() >= untilMs) {
+      if (attempt >= attemptsMax || clock.monotonicMs() >= untilMs) {
         const why = error instanceof Error ? error.message : String(error);
         logger(
           `Controlled shutdown may not have moved all leaderships: ${why}`,
@@ -72,18 +76,21 @@ export async function controlledShutdown(
         clock,
         Math.min(
           config["controlled.shutdown.retry.backoff.ms"],
-          RETRY_BACKOFF_MS * tries,
+          RETRY_BACKOFF_MS * attempt,
         ),
       );
     }
   }
 
-  async function untilHeard(clock: Clock, count: number): Promise<void> {
-    const endMs = clock.monotonicMs() + NEWS_MS;
-    const hasLeft = () =>
-      handed.filter((partition) => !partition.isLeader).length >= count;
-    while (!hasLeft() && clock.monotonicMs() < endMs) {
-      await sleep(clock, LOOK_MS);
+  async function awaitLeaderChanges(
+    clock: Clock,
+    count: number,
+  ): Promise<void> {
+    const endMs = clock.monotonicMs() + METADATA_UPDATE_TIMEOUT_MS;
+    const haveMoved = () =>
+      led.filter((partition) => !partition.isLeader).length >= count;
+    while (!haveMoved() && clock.monotonicMs() < endMs) {
+      await sleep(clock, POLL_MS);
     }
   }
 }
@@ -100,7 +107,7 @@ function inTime<T>(clock: Clock, untilMs: number, work: Promise<T>) {
 }
 
 /** @returns The number of partitions that no other broker can lead. */
-async function ask(
+async function requestShutdown(
   cluster: ClusterMembership,
   peers: Pick<PeerBrokers, "ask">,
 ): Promise<number> {
@@ -118,6 +125,6 @@ async function ask(
   return response.remainingPartitions.length;
 }
 
-function isLedForOthers({ isLeader, leadership }: Partition): boolean {
+function isReplicatedLeader({ isLeader, leadership }: Partition): boolean {
   return isLeader && leadership.replicas.length > 1;
 }

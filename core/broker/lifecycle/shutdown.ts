@@ -49,7 +49,7 @@ async function stop(
       "save the trash",
       () => saveTrash(instance, serving),
     );
-    await leaveLeaders(instance, serving);
+    await runControlledShutdown(instance, serving);
   }
   instance.rpcServer.stopAccepting();
   broker.purgatory.expireAll();
@@ -69,13 +69,17 @@ async function stop(
   }
   const isClean = !instance.hasFailed &&
     await logDirs.close({ brokerEpoch: cluster.brokerEpoch });
-  await quietly(instance, "leave the cluster", () => leave(instance, cluster));
+  await quietly(
+    instance,
+    "leave the cluster",
+    () => deregister(instance, cluster),
+  );
   await quietly(instance, "end the session", () => znodes.close());
   instance.http.close();
   return isClean;
 }
 
-async function leaveLeaders(
+async function runControlledShutdown(
   instance: BrokerInstance,
   { broker, services }: Serving,
 ): Promise<void> {
@@ -96,7 +100,7 @@ async function leaveLeaders(
  * Deregisters. If the coordinator is unreachable, the session's expiry has the same
  * effect.
  */
-function leave(
+function deregister(
   instance: BrokerInstance,
   cluster: ClusterMembership,
 ): Promise<void> {

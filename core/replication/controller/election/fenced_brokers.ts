@@ -10,7 +10,7 @@ import type { Clock } from "../../../platform/host/host.ts";
 import type { ClusterImage } from "../../metadata/cluster_image.ts";
 
 /** Reports of fetches from before a broker's end may arrive for this long. */
-const LATE_NEWS_MS = 5000;
+const METADATA_DELAY_MS = 5000;
 
 interface Absence {
   /** The broker epoch of its registration. */
@@ -75,7 +75,9 @@ export class FencedBrokers {
     if (absence === undefined) return true;
     const { suspectedMs } = absence;
     if (suspectedMs === null) return false;
-    if (this.#clock.monotonicMs() < suspectedMs + LATE_NEWS_MS) return false;
+    if (this.#clock.monotonicMs() < suspectedMs + METADATA_DELAY_MS) {
+      return false;
+    }
     this.#absent.delete(brokerId);
     return true;
   }

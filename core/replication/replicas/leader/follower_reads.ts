@@ -92,7 +92,8 @@ export class FollowerReads {
     if (isr.every((id) => id === leaderId || this.isFollowing(partition, id))) {
       return;
     }
-    this.#hurriedUntilMs = this.#options.clock.monotonicMs() + NEWS_MS;
+    this.#hurriedUntilMs = this.#options.clock.monotonicMs() +
+      METADATA_DELAY_MS;
     for (const open of this.#sessions.values()) open.waiting.wakeSoon();
   }
 
@@ -246,7 +247,7 @@ export class FollowerReads {
 }
 
 /** How much later than a new leader its followers may learn of the election. */
-const NEWS_MS = 500;
+const METADATA_DELAY_MS = 500;
 /** How late a follower's next request may be. */
 const LATE_MS = 1000;
 /** A follower fetches at least every `replica.fetch.wait.max.ms`. */
