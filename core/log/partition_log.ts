@@ -337,7 +337,7 @@ export class PartitionLog {
     const needsFlush = this.needsFlush?.(prepared.bytes);
     this.#storage.write(prepared.bytes, batches, options.nowMs, isDeferred);
     if (needsFlush) this.#storage.requestFlush();
-    this.integrity.lostEndOffset = -1;
+    this.integrity.appended();
     // The append does not wait for this flush. After a transient error, the next one retries it.
     void this.flushTruncation();
     freeSpace?.appended(prepared.bytes.length);
@@ -619,7 +619,7 @@ export class PartitionLog {
   async close(): Promise<void> {
     if (this.#guard.isClosed) return;
     if (this.#environment.directory.isOnline) await this.#storage.finish();
-    this.integrity.isCompacting = false;
+    this.integrity.compactionEnded();
     this.abandon();
   }
 

@@ -86,7 +86,7 @@ export class ReplicaVerdicts {
   /** Call it once the broker is registered, and the losses that `assess` found are saved. */
   registered(): void {
     const { logDirs, cluster } = this.#options;
-    for (const { integrity } of logDirs.logs()) integrity.isEndReported = true;
+    for (const { integrity } of logDirs.logs()) integrity.endReported();
     for (const { manifest } of logDirs.directories) manifest.absent.clear();
     if (this.#hasReported) void this.#forgetReported();
     if (this.#suspect.size === 0) return;
@@ -103,11 +103,10 @@ export class ReplicaVerdicts {
         !hasStaleBrokerEpoch(partition, { id, epoch });
       if (isLeader || !log.isOpen) this.#suspect.delete(log);
       if (!isLeader || !log.isOpen) continue;
-      log.integrity.isStartUnknown = false;
-      log.integrity.hasUnexplainedGap = false;
+      log.integrity.elected();
       void Promise.all(gapLosses(log).map((loss) => this.#report(log, loss)))
         .then(() => {
-          log.integrity.gaps = [];
+          log.integrity.gapsReported();
           return this.#forgetReported();
         });
     }

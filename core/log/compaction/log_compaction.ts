@@ -114,13 +114,13 @@ function cleanableLog(
       storage.replaceSegments(cleaned, replaced),
     discard: (cleaned) => storage.discard(cleaned),
     settle: async () => {
-      log.integrity.isCompacting = true;
+      log.integrity.compactionStarted();
       await storage.flush();
       await checkpoint?.("recoveryPoint");
     },
     noteCleaned: async (endOffset) => {
       storage.cleanedOffset = endOffset;
-      log.integrity.isCompacting = false;
+      log.integrity.compactionEnded();
       await checkpoint?.("cleaned");
     },
   };

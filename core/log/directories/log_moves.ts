@@ -184,7 +184,7 @@ export class LogMoves {
     }
     const isOrphan = current === undefined && to.manifest.wasKnown &&
       !to.manifest.absent.has(name);
-    future.integrity.isUnfinishedCopy = isOrphan;
+    if (isOrphan) future.integrity.moveSourceLost();
     this.#options.report(
       isOrphan
         ? `The source of the move of ${name} to "${to.path}" is missing: its copy becomes the log, and may lack the latest records`

@@ -53,8 +53,8 @@ export class BadReplicas {
       verifiesRecords: true,
     });
     if (this.#remaining.has(log)) return;
-    log.integrity.corruptOffset = isCorrupt ? offset : undefined;
-    if (!isCorrupt) return;
+    if (!isCorrupt) return log.integrity.suspicionCleared();
+    log.integrity.suspectCorruption(offset);
     const fault = describeFault({ kind: "corrupt", offset });
     this.#list(log, offset, `${fault}; run kq cluster verify --repair`);
   }
@@ -112,7 +112,9 @@ export class BadReplicas {
     const found = { topic: log.topic, partition: log.partition, message };
     if (obstacle !== null) {
       this.#remaining.set(log, { ...found, offset: fault.offset });
-      if (fault.kind === "corrupt") log.integrity.corruptOffset = fault.offset;
+      if (fault.kind === "corrupt") {
+        log.integrity.suspectCorruption(fault.offset);
+      }
       return obstacle;
     }
     this.#remaining.delete(log);

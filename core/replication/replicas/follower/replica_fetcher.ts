@@ -249,7 +249,7 @@ export class ReplicaFetcher {
       if (this.#isClosed || !isSameEpoch() || partition.log !== log) return;
       const { hasUnexplainedGap } = log.integrity;
       if (!hasUnexplainedGap && earliest >= log.earliestOffset) {
-        log.integrity.isStartUnknown = false;
+        log.integrity.startConfirmed();
         return;
       }
       const reason = hasUnexplainedGap
