@@ -682,10 +682,10 @@ export class Partition {
   ): Promise<void> {
     const leadershipId = this.#leadershipId;
     const { leaderEpoch } = this.#leadership;
-    return this.disk.unlessStalled(durable, () => {
+    return this.disk.unlessStalled(durable, (hasFailed) => {
       const hasLed = leadershipId === this.#leadershipId &&
         this.#leaderState !== null;
-      if (hasLed) this.#onDurable(log, endOffset, isLeaderAck);
+      if (hasLed) this.#onDurable(log, endOffset, isLeaderAck && !hasFailed);
       // As a follower, this broker may have truncated the records by now.
       return hasLed || leaderEpoch === this.#leadership.leaderEpoch
         ? null

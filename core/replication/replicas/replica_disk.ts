@@ -73,17 +73,18 @@ export class ReplicaDisk {
   /**
    * Waits for an append to be durable, or for the disk to stall.
    *
-   * @param onDurable Called even after a stall. Returns the error to reject with, if any.
+   * @param onDurable Called even if a stall has failed the append. Returns the error to reject with, if any.
    */
   unlessStalled(
     durable: Promise<void>,
-    onDurable: () => KafkaError | null,
+    onDurable: (hasFailed: boolean) => KafkaError | null,
   ): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#waiting.push(reject);
     durable.then(() => {
+      const hasFailed = !this.#waiting.includes(reject);
       this.#forget(reject);
-      const error = onDurable();
+      const error = onDurable(hasFailed);
       if (error === null) resolve();
       else reject(error);
     }, (error) => {
