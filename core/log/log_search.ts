@@ -21,6 +21,7 @@ import {
   prefetchLargestTimestamp,
   prefetchTimestamp,
 } from "./segment/segment_prefetch.ts";
+import { CorruptFileError } from "./corrupt_file_error.ts";
 
 /** A record, by its offset and its timestamp. */
 export interface TimestampedOffset {
@@ -43,11 +44,10 @@ export function findByTimestamp(
 ): TimestampedOffset | null {
   for (const segment of segments) {
     if (segment.largestTimestamp.timestampMs < timestampMs) continue;
-    const from = segment.timeIndex.floor(timestampMs)?.offset ?? startOffset;
-    const position = segment.offsetIndex.floorPosition(
-      Math.max(from, startOffset, segment.baseOffset),
+    const from = Math.max(searchStart(segment, timestampMs), startOffset);
+    const scan = segment.scan(
+      segment.find(from)?.position ?? segment.sizeBytes,
     );
-    const scan = segment.scan(position);
     for (let batch = scan.next(); batch !== null; batch = scan.next()) {
       if (batch.maxTimestampMs < timestampMs) continue;
       if (batch.lastOffset < startOffset) continue;
@@ -61,8 +61,22 @@ export function findByTimestamp(
         };
       }
     }
+    if (scan.fault !== null) {
+      throw new CorruptFileError(
+        segment.log.path,
+        `at position ${scan.fault.position}: ${scan.fault.reason}`,
+      );
+    }
   }
   return null;
+}
+
+/** The time index has no checksum, so an entry counts only if its batch has that timestamp. */
+function searchStart(segment: Segment, timestampMs: Int64): number {
+  const entry = segment.timeIndex.floor(timestampMs);
+  return entry !== null && segment.confirms(entry)
+    ? entry.offset
+    : segment.baseOffset;
 }
 
 /**

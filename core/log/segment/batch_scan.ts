@@ -121,6 +121,7 @@ export class BatchScan {
     const position = this.#position = this.#nextPosition;
     const availableBytes = this.#to - position;
     if (availableBytes <= 0 || this.#fault !== null) return null;
+    if (position < 0) return this.#fail("the position is negative");
     if (availableBytes < BATCH_PREFIX_BYTES) {
       return this.#fail(`${availableBytes} bytes are no batch`);
     }

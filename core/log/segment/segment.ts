@@ -16,7 +16,7 @@ import {
   type ScanOptions,
   WHOLE_CHUNK_BYTES,
 } from "./batch_scan.ts";
-import type { BatchSummary } from "./batch_summary.ts";
+import { type BatchSummary, checksumIsValid } from "./batch_summary.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type FilePool, type Place, PooledFile } from "./file_pool.ts";
 import { removeAll, unlinkAll } from "./file_pool.ts";
@@ -320,19 +320,38 @@ export class Segment {
    */
   find(offset: number): FoundBatch | null {
     if (this.#recent?.covers(offset)) return this.#recent.find(offset);
+    try {
+      return this.#findByIndex(offset);
+    } catch (error) {
+      const isOfIndex = error instanceof CorruptFileError &&
+        error.path === this.offsetFile.path;
+      if (!isOfIndex || !this.#rebuildIndexesOnce()) throw error;
+      return this.#findByIndex(offset);
+    }
+  }
+
+  /** Whether the batch of a time index entry has that timestamp. @throws {CorruptFileError} As `find`. */
+  confirms({ offset, timestampMs }: TimeEntry): boolean {
+    const found = this.find(offset);
+    return found !== null &&
+      this.scan(found.position, BATCH_HEADER_BYTES, SEARCH).next()
+          ?.maxTimestampMs === timestampMs;
+  }
+
+  #findByIndex(offset: number): FoundBatch | null {
     const { floorPosition: from, ceilingAfterGap: entry } = this.offsetIndex
       .lookup(offset, LARGE_BATCH_BYTES);
     const indexed = entry && this.#findLargeBatch(offset, entry);
     if (indexed !== null) return indexed;
     const scan = this.scan(from, HEADER_CHUNK_BYTES, SEARCH);
-    for (let isFirst = from > 0;; isFirst = false) {
+    for (let isFirst = from !== 0;; isFirst = false) {
       const batch = scan.next();
       // An index entry describes the batch that it points to, never a later one.
-      const isMisled = isFirst && (batch === null || batch.baseOffset > offset);
-      if (isMisled && !this.#isIndexRebuilt) {
-        this.#isIndexRebuilt = true;
-        this.#rebuildIndexes();
-        return this.find(offset);
+      const isMisled = isFirst &&
+        (batch === null || batch.baseOffset > offset ||
+          batch.lastOffset < this.baseOffset || !isIntactIfOld(scan, batch));
+      if (isMisled && this.#rebuildIndexesOnce()) {
+        return this.#findByIndex(offset);
       }
       if (batch === null) {
         const { fault } = scan;
@@ -545,19 +564,35 @@ export class Segment {
     }
   }
 
+  /** Returns false if they were rebuilt before. */
+  #rebuildIndexesOnce(): boolean {
+    if (this.#isIndexRebuilt) return false;
+    this.#isIndexRebuilt = true;
+    this.#rebuildIndexes();
+    return true;
+  }
+
   #rebuildIndexes(): void {
     this.resetIndexes();
     const scan = this.scan(0, WHOLE_CHUNK_BYTES);
+    let nextOffset = this.baseOffset;
     for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      // A read reports a batch whose offset is corrupt.
+      if (batch.lastOffset < nextOffset || !this.fits(batch.lastOffset)) {
+        continue;
+      }
       this.noteBatch(batch, batch.position, REBUILD_CONFIG);
+      nextOffset = batch.lastOffset + 1;
     }
     this.finish();
   }
 
   #findLargestTimestamp(): TimeEntry {
     let largest = this.timeIndex.last ?? this.#noTimestamp;
+    let isConfirmed = this.timeIndex.count === 0;
     const scan = this.scan(this.offsetIndex.floorPosition(largest.offset));
     for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      isConfirmed ||= batch.maxTimestampMs >= largest.timestampMs;
       if (batch.maxTimestampMs > largest.timestampMs) {
         largest = {
           timestampMs: batch.maxTimestampMs,
@@ -565,8 +600,18 @@ export class Segment {
         };
       }
     }
-    return largest;
+    // Retention relies on this timestamp, and the index has no checksum.
+    return !isConfirmed && scan.fault === null && this.#rebuildIndexesOnce()
+      ? this.#largest!
+      : largest;
   }
+}
+
+/** At a wrong position, zero bytes often look like the header of a message in format 0. */
+function isIntactIfOld(scan: BatchScan, batch: BatchSummary): boolean {
+  if (batch.magic === 2) return true;
+  const bytes = scan.bytes(batch);
+  return bytes !== null && checksumIsValid(bytes, 0);
 }
 
 /** For indexes that are rebuilt when the topic's configuration is not available. */
