@@ -3,6 +3,7 @@
 
 import { readInt32 } from "../platform/base/big_endian.ts";
 import {
+  BATCH_HEADER_BYTES,
   batchAttributes,
   batchLastOffsetDelta,
   batchRecordCount,
@@ -23,6 +24,10 @@ import { type ColdRead, prefetchRead } from "./segment/segment_prefetch.ts";
 import { type KeyDigest, keyDigests } from "./key_digests.ts";
 import { abortedIn } from "./log_read.ts";
 import type { AbortedTransaction } from "./index/transaction_index.ts";
+import { checkHeaders } from "./check_headers.ts";
+import type { LeaderEpochs } from "./leader_epochs.ts";
+import type { DeleteRetention } from "./manifest/delete_retentions.ts";
+import type { LogIntegrity } from "./manifest/log_integrity.ts";
 
 /** One call reads no more than this, apart from its first batch. */
 const READ_BYTES_MAX = 512 * 1024;
@@ -71,10 +76,15 @@ export interface LogChecksums {
   readonly decidedEndOffset: number;
   /** -1 from an older kq. */
   readonly lastStableOffset: number;
+  /** Whether the log is known to be corrupt anywhere. An older kq reports neither of these two. */
+  readonly isDamaged?: boolean;
+  readonly deleteRetentions?: readonly DeleteRetention[];
 }
 
 interface ChecksummedLog {
   readonly segments: SegmentList;
+  readonly leaderEpochs: LeaderEpochs;
+  readonly integrity: LogIntegrity;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly writtenEndOffset: number;
@@ -112,6 +122,8 @@ export function readChecksums(
     isCompacted,
     decidedEndOffset,
     lastStableOffset: log.lastStableOffset,
+    isDamaged: log.integrity.corruptOffset !== undefined,
+    deleteRetentions: log.integrity.deleteRetentions,
   };
   const startOffset = Math.max(range.startOffset, logStartOffset);
   const limit = Math.min(
@@ -152,6 +164,7 @@ export function readChecksums(
         }),
       segmentEnd,
       isCompacted,
+      epochs: log.leaderEpochs,
     }),
   };
 }
@@ -167,7 +180,8 @@ function decidedEndOf(log: ChecksummedLog): number {
 function readSegment(
   segment: Segment,
   { startOffset, endOffset, verifiesRecords, listsKeys }: ChecksumRange,
-  { aborted, segmentEnd, isCompacted }: {
+  { aborted, segmentEnd, isCompacted, epochs }: {
+    readonly epochs: LeaderEpochs;
     readonly aborted: () => readonly AbortedTransaction[];
     readonly segmentEnd: number;
     readonly isCompacted: boolean;
@@ -192,7 +206,17 @@ function readSegment(
   }
   let position: number;
   try {
-    position = segment.find(startOffset)?.position ?? segment.sizeBytes;
+    const first = segment.find(startOffset);
+    position = first?.position ?? segment.sizeBytes;
+    if (verifiesRecords) {
+      checkHeaders(segment, {
+        offset: startOffset,
+        first,
+        sizeBytes: first?.sizeBytes ?? 0,
+        segmentEndOffset: segmentEnd,
+        epochs,
+      });
+    }
   } catch (error) {
     if (!(error instanceof CorruptFileError)) throw error;
     return result(startOffset, true);
@@ -230,7 +254,9 @@ function readSegment(
     // The checksum does not cover the base offset.
     const isValid = bytes !== null && batch.lastOffset < segmentEnd &&
       batch.baseOffset >= (batches.length === 0 ? 0 : nextOffset) &&
-      (!verifiesRecords || checksumIsValid(bytes, 0));
+      (!verifiesRecords ||
+        (checksumIsValid(bytes, 0) &&
+          (batch.baseOffset <= nextOffset || precedesNext(segment, batch))));
     if (!isValid) return result(nextOffset, true);
     if (batch.baseOffset >= endOffset) break;
     batches.push(checksumOf(batch, bytes, isCompacted));
@@ -241,6 +267,15 @@ function readSegment(
     nextOffset = batch.lastOffset + 1;
   }
   return result(endOffset, false);
+}
+
+/** After a hole, only the next batch shows that a base offset is right. */
+function precedesNext(
+  segment: Segment,
+  { position, sizeBytes, lastOffset }: BatchSummary,
+): boolean {
+  const next = segment.scan(position + sizeBytes, BATCH_HEADER_BYTES).next();
+  return next === null || next.baseOffset > lastOffset;
 }
 
 function checksumOf(

@@ -27,11 +27,21 @@ interface FormatOptions {
   readonly isMarked?: boolean;
 }
 
-/** Whether a file begins like a checkpoint that was not written with `isMarked`. */
+/** Whether a file is a checkpoint that was not written with `isMarked`. */
 export function isUnmarkedCheckpoint(disk: Disk, path: string): boolean {
-  const head = readWhole(disk, path)?.subarray(0, 16);
-  return head !== undefined &&
-    /^0\s+(0|[1-9]\d*)\s/.test(decodeUtf8Lossy(head));
+  const bytes = readWhole(disk, path);
+  if (
+    bytes === null ||
+    !/^0\s+(0|[1-9]\d*)\s/.test(decodeUtf8Lossy(bytes.subarray(0, 16)))
+  ) return false;
+  try {
+    parseCheckpoint(path, bytes, 3);
+    return true;
+  } catch (error) {
+    // The mark itself may be what is corrupt.
+    if (error instanceof CorruptFileError) return false;
+    throw error;
+  }
 }
 
 /** Formats a checkpoint from the words of its lines. */

@@ -14,6 +14,7 @@ import {
   type LogChecksums,
   readChecksums,
 } from "./batch_checksums.ts";
+import { isCorruption } from "./corrupt_file_error.ts";
 
 /** For the index, for the batches, and once more if the segment has changed. */
 const COLD_READS_MAX = 3;
@@ -39,7 +40,7 @@ export class LogLookups {
    */
   offsetForTimestamp(timestampMs: Int64): TimestampedOffset | null {
     this.#guard.assertUsable();
-    return this.#guard.onDisk(() =>
+    return this.#search(() =>
       findByTimestamp(
         this.#log.segments.all(),
         timestampMs,
@@ -51,7 +52,7 @@ export class LogLookups {
   /** The first record with the largest timestamp; `null` in an empty log. */
   offsetOfMaxTimestamp(): TimestampedOffset | null {
     this.#guard.assertUsable();
-    return this.#guard.onDisk(() => findMaxTimestamp(this.#log.segments.all()));
+    return this.#search(() => findMaxTimestamp(this.#log.segments.all()));
   }
 
   /**
@@ -64,7 +65,7 @@ export class LogLookups {
     const steps = prefetchSearch(this.#log.segments.all(), timestampMs);
     for (;;) {
       this.#guard.assertUsable();
-      const { done, value: loaded } = this.#guard.onDisk(() => steps.next());
+      const { done, value: loaded } = this.#search(() => steps.next());
       if (done) return;
       if (loaded) await loaded;
     }
@@ -83,6 +84,17 @@ export class LogLookups {
       );
       if (!("loaded" in read)) return read;
       await read.loaded;
+    }
+  }
+
+  #search<T>(run: () => T): T {
+    try {
+      return this.#guard.onDisk(run);
+    } catch (error) {
+      if (isCorruption(error)) {
+        this.#log.integrity.suspectCorruption(this.#log.logStartOffset);
+      }
+      throw error;
     }
   }
 }

@@ -12,6 +12,16 @@ import type { FoundBatch, Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment_list.ts";
 import { prefetchRead } from "./segment/segment_prefetch.ts";
 import type { AbortedTransaction } from "./index/transaction_index.ts";
+import { type CheckedHeaders, checkHeaders } from "./check_headers.ts";
+import { isCorruption } from "./corrupt_file_error.ts";
+import type { LeaderEpochs } from "./leader_epochs.ts";
+import type { LogIntegrity } from "./manifest/log_integrity.ts";
+
+interface ReadLog {
+  readonly segments: SegmentList;
+  readonly leaderEpochs: LeaderEpochs;
+  readonly integrity: LogIntegrity;
+}
 
 /** A read whose offset is known to be in the log. */
 interface LogReadRequest extends ReadOptions {
@@ -25,10 +35,17 @@ interface LogReadRequest extends ReadOptions {
  *
  * @throws {KafkaError} CORRUPT_MESSAGE if the offset is in corrupt bytes, or in a missing file.
  */
-export function readLog(
-  segments: SegmentList,
-  request: LogReadRequest,
-): LogRead {
+export function readLog(log: ReadLog, request: LogReadRequest): LogRead {
+  try {
+    return readSegments(log, request);
+  } catch (error) {
+    if (isCorruption(error)) log.integrity.suspectCorruption(request.offset);
+    throw error;
+  }
+}
+
+function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
+  const { segments } = log;
   const { offset, logEndOffset } = request;
   const limit = Math.min(request.upToOffset, logEndOffset);
   if (offset >= limit) return nothing(request);
@@ -45,7 +62,10 @@ export function readLog(
     }
     const found = segment.find(offset);
     // Offsets may be missing at a segment's end, in a compacted log.
-    if (found === null) continue;
+    if (found === null) {
+      checkRead(log, i, request, null, 0);
+      continue;
+    }
     const segmentEnd = segments.endOffset(i, logEndOffset);
     const end = endPosition(segment, found, Math.min(limit, segmentEnd), {
       isWhole: limit >= segmentEnd,
@@ -53,7 +73,9 @@ export function readLog(
     const wanted = request.minOneBatch
       ? Math.max(request.maxBytes, found.sizeBytes)
       : request.maxBytes;
-    const sizeBytes = Math.min(end - found.position, wanted);
+    const foundBytes = Math.min(end - found.position, wanted);
+    const checked = checkRead(log, i, request, found, Math.max(0, foundBytes));
+    const sizeBytes = checked?.sizeBytes ?? foundBytes;
     if (sizeBytes <= 0) return nothing(request);
     const range = { position: found.position, sizeBytes };
     return {
@@ -68,7 +90,7 @@ export function readLog(
           start: offset,
           end: Math.min(
             limit,
-            segment.offsetIndex.offsetAfterPosition(
+            checked?.endOffset ?? segment.offsetIndex.offsetAfterPosition(
               range.position + sizeBytes,
             ) ?? segmentEnd,
           ),
@@ -77,6 +99,32 @@ export function readLog(
     };
   }
   return nothing(request);
+}
+
+/** Returns `null` if the headers need no check. @throws {CorruptFileError} As `checkHeaders`. */
+function checkRead(
+  { segments, integrity, leaderEpochs: epochs }: ReadLog,
+  index: number,
+  { offset, logEndOffset, skipsColdHeaders }: LogReadRequest,
+  first: FoundBatch | null,
+  sizeBytes: number,
+): CheckedHeaders | null {
+  if (offset >= integrity.recentOffset) return null;
+  const segment = segments.at(index)!;
+  if (skipsColdHeaders && segment.log.isReadingCold()) return null;
+  const segmentEndOffset = segments.endOffset(index, logEndOffset);
+  const checked = checkHeaders(segment, {
+    offset,
+    first,
+    sizeBytes,
+    segmentEndOffset,
+    epochs,
+  });
+  const { suspectOffset } = checked;
+  if (suspectOffset !== undefined) {
+    integrity.suspectCorruption(suspectOffset, suspectOffset + 1);
+  }
+  return checked;
 }
 
 /** Most logs have none, and then there is no need to look up where a read ends. */

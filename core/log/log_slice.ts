@@ -174,4 +174,6 @@ export interface ReadOptions {
   readonly withAborted?: boolean;
   /** If set, a read that would wait for the device calls this and returns no batches. */
   readonly onCold?: (read: ColdRead) => void;
+  /** For followers, which check each batch themselves: the read does not wait for the device to check headers. */
+  readonly skipsColdHeaders?: boolean;
 }

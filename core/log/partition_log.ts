@@ -109,7 +109,11 @@ export class PartitionLog {
     );
     this.#logStartOffset = parts.logStartOffset;
     this.#highWatermark = parts.highWatermark;
-    this.integrity = new LogIntegrity(this, parts.findings);
+    this.integrity = new LogIntegrity(
+      this,
+      () => environment.directory.onSuspicion(),
+      parts.findings,
+    );
     this.#storage.producers.highWatermarkMoved(this.#highWatermark);
     this.remote = new RemotePart({
       log: this,
@@ -435,12 +439,13 @@ export class PartitionLog {
       this.#storage.unwritten.pin();
     }
     return this.#guard.onDisk(() =>
-      readLog(this.segments, {
+      readLog(this, {
         maxBytes: options.maxBytes,
         minOneBatch: options.minOneBatch,
         upToOffset: options.upToOffset,
         withAborted: options.withAborted,
         onCold: options.onCold,
+        skipsColdHeaders: options.skipsColdHeaders,
         offset,
         logEndOffset: this.logEndOffset,
         directory: this.#environment.directory,

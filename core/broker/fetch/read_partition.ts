@@ -160,6 +160,7 @@ function readVisible(
     upToOffset: isFull ? 0 : visibleEnd,
     withAborted: options.isCommittedOnly,
     onCold: options.onCold,
+    skipsColdHeaders: options.isFollower,
   };
   return options.tiered?.read(partition, log, wanted.fetchOffset, limits) ??
     log.read(wanted.fetchOffset, limits);

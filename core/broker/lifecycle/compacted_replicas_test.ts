@@ -94,6 +94,23 @@ const OUTAGES: Record<string, (topic: ReplicatedTopic) => Promise<void>> = {
     await churn(topic);
     equal(await holdsTombstone(topic, 2), false, "a dead node delays nothing");
   },
+  ...Object.fromEntries(
+    Object.entries({
+      "delete.retention.ms was raised": {
+        ...OPTIONS.topic,
+        "delete.retention.ms": `${DAY_MS}`,
+      },
+      "compaction was turned off": { "retention.ms": "-1" },
+    }).map((
+      [change, config],
+    ) => [`a tombstone before ${change}`, async (topic: ReplicatedTopic) => {
+      await OUTAGES["a tombstone"](topic);
+      await topic.world.broker(2).cluster.setTopicConfig(
+        "t",
+        new Map(Object.entries(config)),
+      );
+    }]),
+  ),
   "a tombstone, in an old snapshot": async (topic) => {
     await topic.write("ada", "gone");
     const volume = topic.world.snapshot(1);
@@ -136,8 +153,8 @@ for (const name of ["a tombstone", "an abort marker before a commit"]) {
   Deno.test(`verification repairs a replica that has missed ${name} under an older release`, async () => {
     const restore = replace(
       MissedTombstones,
-      "mustStartOver",
-      () => () => false,
+      "decide",
+      () => () => "append",
     );
     await withReplicatedTopic(OPTIONS, async (topic) => {
       await OUTAGES[name](topic);

@@ -11,11 +11,7 @@
 // a copy of a directory whose process still runs elsewhere. If any of this cannot be
 // verified, startup waits for the session to expire.
 
-import {
-  decodeUtf8,
-  decodeUtf8Lossy,
-  encodeUtf8,
-} from "../../platform/base/bytes.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { readWhole, writeFileUnsynced } from "../../log/replace_file.ts";
 
@@ -64,7 +60,7 @@ export function endedRegistration(
   const life = disk.cacheId(directory);
   const found = life === null ? null : readWhole(disk, `${directory}/${NAME}`);
   if (found === null) return null;
-  const [version, foundLife, registration] = decodeUtf8(found).split("\n");
+  const [version, foundLife, registration] = decodeUtf8Lossy(found).split("\n");
   if (version !== "0" || foundLife !== life) return null;
   const match = /^(\d+) (\d+)$/.exec(registration ?? "");
   return match !== null && Number(match[1]) === brokerId

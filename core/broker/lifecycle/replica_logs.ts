@@ -68,8 +68,10 @@ export class ReplicaLogs {
   }
 
   forget(partition: Partition): void {
+    const name = partitionName(partition.topic, partition.partition);
     this.#deletedIn.delete(partition);
-    this.#failed.delete(partitionName(partition.topic, partition.partition));
+    this.#failed.delete(name);
+    this.#options.partitions.rebuilding.delete(name);
   }
 
   hasFailed(topic: string, partition: number): boolean {
@@ -93,10 +95,15 @@ export class ReplicaLogs {
   ): PartitionLog | null {
     const log = this.#open(topic, image, isStarting);
     const name = partitionName(topic.name, image.index);
+    const { cluster: { brokerId }, partitions } = this.#options;
+    const isInSync = log !== null && image.isr.includes(brokerId);
+    if (isInSync || !image.replicas.includes(brokerId)) {
+      partitions.rebuilding.delete(name);
+    }
     // A failure is reported until the controller acts: it may not know a new partition's state yet.
     const isReportDue = log === null
       ? this.#failed.has(name) && image.leader >= 0 &&
-        image.isr.includes(this.#options.cluster.brokerId)
+        image.isr.includes(brokerId)
       : this.#failed.delete(name);
     if (isReportDue) this.#notifyController();
     return log;
@@ -174,6 +181,10 @@ export class ReplicaLogs {
     if (isDamaged) logDirs.withhold(log!);
     const damaged = logDirs.withheld(name, image.index);
     if (damaged === undefined) return;
+    this.#options.partitions.rebuilding.set(damaged.name, {
+      topic: name,
+      partition: image.index,
+    });
     const self = cluster.image.brokers.get(brokerId);
     if (self !== undefined && isElectable(image, self)) {
       if (isDamaged) this.#notifyController();

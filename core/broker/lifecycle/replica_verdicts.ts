@@ -103,6 +103,12 @@ export class ReplicaVerdicts {
         !hasStaleBrokerEpoch(partition, { id, epoch });
       if (isLeader || !log.isOpen) this.#suspect.delete(log);
       if (!isLeader || !log.isOpen) continue;
+      const { doubt } = log.integrity;
+      if (doubt !== undefined) {
+        this.#options.logger(
+          `${log.name} leads because no better replica is available, although ${doubt.reason}`,
+        );
+      }
       log.integrity.elected();
       void Promise.all(gapLosses(log).map((loss) => this.#report(log, loss)))
         .then(() => {

@@ -11,6 +11,8 @@ export type FailureListener = (path: string, error: Error) => void;
 /** The health of one log directory, shared by its logs. */
 export class LogDirectoryState {
   readonly path: string;
+  /** Called when one of its logs gets a `LogIntegrity.suspicion`. */
+  onSuspicion: () => void = () => {};
   #failure: Error | null = null;
   readonly #onFailure: FailureListener;
 

@@ -9,22 +9,21 @@
 
 import { HostError } from "../../platform/host/host.ts";
 import type { ScanFault } from "../segment/batch_scan.ts";
-import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
-import { readCheckpointBytes } from "../checkpoint_file.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";
 import type { LogEnvironment, LogIdentity } from "../log_parts.ts";
 import { parseFileOffset, partitionName } from "../partition_files.ts";
 import { PartitionLog } from "../partition_log.ts";
-import {
-  parsePartitionMetadata,
-  PARTITION_METADATA,
-} from "../partition_metadata.ts";
+import { PARTITION_METADATA } from "../partition_metadata.ts";
 import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
 import { ProducerSnapshots } from "../producers/producer_snapshots.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import { RecentStates } from "../producers/recent_states.ts";
-import { recoverSegment, type RecoveryReading } from "./recover_segment.ts";
+import {
+  orderFault,
+  recoverSegment,
+  type RecoveryReading,
+} from "./recover_segment.ts";
 import { isRenewed, markRenewed } from "../directories/recreated_logs.ts";
 import {
   joinEpochs,
@@ -32,7 +31,6 @@ import {
   REMOTE_CHECKPOINT,
   type RemoteHistory,
 } from "../remote/remote_checkpoint.ts";
-import { readWhole } from "../replace_file.ts";
 import { replayProducers } from "../producers/replay_producers.ts";
 import {
   OFFSET_INDEX_SUFFIX,
@@ -44,17 +42,30 @@ import {
 import { SegmentList } from "../segment/segment_list.ts";
 import { newSegmentOptions } from "../segment/segment_writer.ts";
 import { syncedEndOffset } from "../manifest/find_gaps.ts";
-import { type Expectation, LogInspection } from "../manifest/log_inspection.ts";
+import {
+  closedEndOffset,
+  type Expectation,
+  LogInspection,
+} from "../manifest/log_inspection.ts";
 import { isSmall, SMALL_LOG_BYTES } from "./small_log.ts";
 import { sweepFolder } from "./sweep_folder.ts";
+import {
+  checkedCleanedOffset,
+  checkedStartOffset,
+} from "../manifest/file_checks.ts";
+import type { Doubt } from "../manifest/log_integrity.ts";
+import type { BatchSummary } from "../segment/batch_summary.ts";
+import {
+  NO_EPOCH_CHECKPOINT,
+  readEpochCheckpoint,
+  readTopicId,
+  rebuildEpochs,
+} from "./state_files.ts";
+import { checkUnlistedSegments } from "./unlisted_segments.ts";
 
 /** What the log directory knows of a log. */
 interface LoadOptions extends LogIdentity, Expectation {
-  /** Whether only the process ended, and the page cache has all that was written: see `boot_id.ts`. */
-  readonly wasKilled?: boolean;
-  /** From the checkpoint; 0 if it has none. */
-  readonly recoveryPoint: number;
-  /** Whether the checkpoint has one. */
+  /** Whether the checkpoint has a log start offset. */
   readonly isStartSaved?: boolean;
   /** From the checkpoint; `null` or omitted if it has none. */
   readonly cleanedOffset?: number | null;
@@ -148,7 +159,9 @@ class LogLoader {
   #logEndOffset = 0;
   #recoveryPoint: number;
   #isTruncated = false;
-  #hasUnexplainedGap = false;
+  #epochCheckpoint = NO_EPOCH_CHECKPOINT;
+  #doubt: Doubt | undefined;
+  #suspectOffset: number | undefined;
   /** The index of the first segment that has lost its `.txnindex`. */
   #firstUnindexed = Infinity;
 
@@ -161,7 +174,9 @@ class LogLoader {
     this.#producers = new ProducerState(nameOf(options));
     this.#recentStates = new RecentStates(this.#producers);
     this.#names = sweepFolder(disk, options.place.path);
-    this.#topicId = this.#readTopicId();
+    this.#topicId = this.#names.includes(PARTITION_METADATA)
+      ? readTopicId(disk, this.#options)
+      : null;
     const listedId = options.expected?.topicId ?? this.#topicId;
     if (listedId !== (this.#topicId ?? listedId)) {
       this.#options = { ...this.#options, expected: undefined };
@@ -180,9 +195,15 @@ class LogLoader {
       this.#segments.push(Segment.open(this.#segmentOptions(baseOffset)));
     }
     this.#readEpochs();
+    this.#checkStartOffset(this.#segments.all().at(-1)?.baseOffset ?? 0);
     const history = this.#readRemote();
     const { options } = this.#view();
     this.#dropDeleted();
+    this.#doubt = checkUnlistedSegments(
+      this.#environment.host,
+      this.#segments,
+      { ...options, isCompacted: this.#isCompacted },
+    );
     const inspection = new LogInspection(
       this.#segments,
       options,
@@ -196,6 +217,7 @@ class LogLoader {
       if (!isDone) this.#recover("all");
     }
 
+    if (history === null) this.#checkStartOffset(this.#logEndOffset);
     const logStartOffset = this.#logStartOffset();
     if (this.#logEndOffset < logStartOffset) this.#startAt(logStartOffset);
     this.#epochs.truncateEnd(this.#logEndOffset);
@@ -218,6 +240,7 @@ class LogLoader {
     const isEmpty = this.#segments.count === 1 &&
       this.#segments.active.sizeBytes === 0;
     if (isEmpty) this.#segments.active.isNew = true;
+    const findings = inspection.findings(this.#logEndOffset, this.#doubt);
     return new PartitionLog(this.#environment, options, {
       segments: this.#segments,
       logStartOffset,
@@ -229,10 +252,11 @@ class LogLoader {
         this.#logEndOffset,
       ),
       isTruncated: this.#isTruncated,
-      findings: inspection.findings(
-        this.#logEndOffset,
-        this.#hasUnexplainedGap,
-      ),
+      findings: {
+        ...findings,
+        suspectOffset: findings.suspectOffset ?? this.#suspectOffset,
+        checkpointEpoch: this.#epochCheckpoint.latestEpoch,
+      },
       epochs: this.#epochs,
       savedEpochs: this.#savedEpochs,
       areEpochsSynced: options.isClean && !isSmall(this.#segments),
@@ -241,9 +265,31 @@ class LogLoader {
       snapshots: this.#snapshots,
       topicId: this.#topicId,
       isNew: isEmpty || !options.isClean,
-      cleanedOffset: options.cleanedOffset,
+      cleanedOffset: checkedCleanedOffset(
+        options.cleanedOffset ?? null,
+        options.expected,
+      ),
       remote,
     });
+  }
+
+  /** @param endOffset An offset that the log is known to reach. */
+  #checkStartOffset(endOffset: number): void {
+    const { logStartOffset: saved, expected, report } = this.#options;
+    const firstOffset = this.#segments.at(0)?.baseOffset ?? 0;
+    const logStartOffset = checkedStartOffset(saved, expected, {
+      firstOffset,
+      endOffset,
+    });
+    if (logStartOffset === saved) return;
+    if (logStartOffset < saved) {
+      report(
+        `The checkpoint has log start offset ${saved} for ${
+          nameOf(this.#options)
+        }, but the manifest has ${logStartOffset}; the records in between are kept`,
+      );
+    }
+    this.#options = { ...this.#options, logStartOffset };
   }
 
   /** A missing file does not raise it, unless no record is left that a fetch could skip to. */
@@ -318,6 +364,12 @@ class LogLoader {
         return false;
       }
       this.#logEndOffset = end.offset;
+      // Recovery finds out whether the offset of the last batch is corrupt.
+      const closedEnd = closedEndOffset(options) ?? end.offset;
+      if (end.offset !== closedEnd && closedEnd > active.baseOffset) {
+        return false;
+      }
+      if (!isSmall(this.#segments)) this.#checkLastEpoch();
     } catch (error) {
       if (!(error instanceof CorruptFileError)) throw error;
       options.report(error.message);
@@ -326,7 +378,9 @@ class LogLoader {
     // A clean shutdown synced everything.
     this.#recoveryPoint = this.#logEndOffset;
     this.#snapshots.removeAbove(this.#logEndOffset);
-    if (this.#savedEpochs === null) this.#rebuildEpochs(Infinity);
+    if (this.#savedEpochs === null) {
+      this.#epochs = rebuildEpochs(this.#segments, Infinity);
+    }
     replayProducers(this.#producers, this.#snapshots, this.#segments, {
       endOffset: this.#logEndOffset,
     });
@@ -348,14 +402,11 @@ class LogLoader {
     const scan = active.scan(0, SMALL_LOG_BYTES);
     let offset = active.baseOffset;
     for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      const fault = orderFault(batch, active, offset);
+      if (fault !== null) return { offset, fault };
       active.noteBatch(batch, batch.position, config);
-      const { partitionLeaderEpoch, baseOffset } = batch;
       offset = batch.lastOffset + 1;
-      const isReported = partitionLeaderEpoch < 0 ||
-        offset <= options.logStartOffset ||
-        this.#epochs.epochOf(Math.max(baseOffset, options.logStartOffset)) ===
-          partitionLeaderEpoch;
-      if (!isReported) this.#savedEpochs = null;
+      this.#checkEpoch(batch);
     }
     const name = offsetName(active.baseOffset);
     const isWhole = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX].every((suffix) =>
@@ -383,9 +434,15 @@ class LogLoader {
     const { options } = this.#view();
     const first = this.#firstToRecover();
     const firstOffset = this.#segments.at(first)!.baseOffset;
-    if (this.#savedEpochs === null) this.#rebuildEpochs(firstOffset);
+    if (this.#savedEpochs === null) {
+      this.#epochs = rebuildEpochs(this.#segments, firstOffset);
+    }
+    const { confirmedEndOffset } = this.#epochCheckpoint;
     // The epochs from here on are rebuilt from the batches.
-    this.#epochs.truncateEnd(firstOffset);
+    const epochsFromOffset = this.#savedEpochs === null
+      ? 0
+      : confirmedEndOffset;
+    this.#epochs.truncateEnd(Math.max(firstOffset, epochsFromOffset));
     this.#snapshots.removeAbove(firstOffset);
     replayProducers(this.#producers, this.#snapshots, this.#segments, {
       endOffset: firstOffset,
@@ -422,6 +479,7 @@ class LogLoader {
               options.config["segment.bytes"],
               Infinity,
             ),
+          epochsFromOffset,
           recoveryPoint: this.#recoveryPoint,
           mayHaveHoles: this.#isCompacted,
           reading,
@@ -435,7 +493,12 @@ class LogLoader {
       if (recovered.wasCut || this.#hasHole(i, endOffset)) {
         this.#dropFrom(i + 1);
       }
-      this.#hasUnexplainedGap ||= this.#mayHaveLostEnd(i, endOffset);
+      if (this.#mayHaveLostEnd(i, endOffset)) {
+        this.#doubt ??= {
+          offset: endOffset,
+          reason: "offsets are missing between its segments after a power cut",
+        };
+      }
       if (i < this.#segments.count - 1) segment.finish();
     }
     this.#logEndOffset = endOffset;
@@ -521,49 +584,33 @@ class LogLoader {
   #readEpochs(): void {
     const { options, disk } = this.#view();
     if (!this.#names.includes(LEADER_EPOCH_CHECKPOINT)) return;
-    const path = `${options.place.path}/${LEADER_EPOCH_CHECKPOINT}`;
-    const bytes = readCheckpointBytes(disk, path);
-    if (bytes === null) return;
-    try {
-      this.#epochs = LeaderEpochs.parse(path, bytes);
-      this.#savedEpochs = [...this.#epochs.entries];
-    } catch (error) {
-      if (!(error instanceof CorruptFileError)) throw error;
-      options.report(`${error.message}; it is rebuilt from the log`);
-      // A log without records will not write another.
-      disk.remove(path);
-    }
+    this.#epochCheckpoint = readEpochCheckpoint(disk, options);
+    this.#savedEpochs = this.#epochCheckpoint.entries;
+    this.#epochs = new LeaderEpochs(this.#savedEpochs ?? []);
   }
 
-  /** Rebuilds the epochs of the batches below an offset. */
-  #rebuildEpochs(endOffset: number): void {
-    this.#epochs = new LeaderEpochs();
-    for (const segment of this.#segments.all()) {
-      if (segment.baseOffset >= endOffset) return;
-      const scan = segment.scan(0);
-      for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-        this.#epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
-      }
-    }
+  /** Elections and followers rely on the last epoch, so it needs the manifest or its batch to confirm it. */
+  #checkLastEpoch(): void {
+    if (this.#logEndOffset <= this.#epochCheckpoint.confirmedEndOffset) return;
+    const segment = this.#segments.all().findLast(({ sizeBytes }) =>
+      sizeBytes > 0
+    );
+    const found = segment?.find(this.#logEndOffset - 1);
+    const batch = found && segment!.scan(found.position).next();
+    if (batch) this.#checkEpoch(batch);
   }
 
-  #readTopicId(): string | null {
-    const { options, disk } = this.#view();
-    if (!this.#names.includes(PARTITION_METADATA)) return null;
-    const path = `${options.place.path}/${PARTITION_METADATA}`;
-    const bytes = readWhole(disk, path);
-    if (bytes === null) return null;
-    try {
-      const topicId = parsePartitionMetadata(path, bytes);
-      // The zero UUID is written for a topic without an id.
-      return topicId === ZERO_UUID ? null : topicId;
-    } catch (error) {
-      if (!(error instanceof CorruptFileError)) throw error;
-      options.report(
-        `${error.message}; the id is taken from the cluster metadata`,
-      );
-      return null;
-    }
+  /** If a batch and the checkpoint disagree, the manifest decides which one is suspect. */
+  #checkEpoch(
+    { partitionLeaderEpoch: epoch, baseOffset, lastOffset }: BatchSummary,
+  ): void {
+    const offset = Math.max(baseOffset, this.#options.logStartOffset);
+    if (
+      epoch < 0 || offset > lastOffset || this.#epochs.epochOf(offset) === epoch
+    ) return;
+    if (offset < this.#epochCheckpoint.confirmedEndOffset) {
+      this.#suspectOffset ??= offset;
+    } else this.#savedEpochs = null;
   }
 }
 

@@ -34,6 +34,8 @@ export type RecoveryReading = "all" | "headers";
 /** The state that the pass rebuilds. */
 interface RecoveryState {
   readonly epochs: LeaderEpochs;
+  /** `epochs` is already right below this offset; 0 if omitted. */
+  readonly epochsFromOffset?: number;
   readonly producers: ProducerState;
   /** Called once `producers` includes a batch. */
   readonly onBatch?: (batch: BatchSummary) => void;
@@ -150,7 +152,7 @@ function checksumFault(
 }
 
 /** Why a batch cannot be part of the log here; `null` if it can. */
-function orderFault(
+export function orderFault(
   batch: BatchSummary,
   segment: Segment,
   expected: number,
@@ -200,12 +202,14 @@ function jumpFault(
 function epochFault(
   { position, partitionLeaderEpoch }: BatchSummary,
   expected: number,
-  { epochs, recoveryPoint }: RecoveryState,
+  { epochs, recoveryPoint, epochsFromOffset = 0 }: RecoveryState,
 ): { position: number; reason: string } | null {
   const { latestEpoch } = epochs;
   const isOlder = partitionLeaderEpoch >= 0 &&
     partitionLeaderEpoch < latestEpoch;
-  if (!isOlder || expected < recoveryPoint) return null;
+  if (!isOlder || expected < Math.max(recoveryPoint, epochsFromOffset)) {
+    return null;
+  }
   return {
     position,
     reason:
@@ -222,7 +226,9 @@ function takeIn(
     ...state.config,
     "segment.index.bytes": 0, // It grows when it is next appended to.
   });
-  state.epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
+  if (batch.baseOffset >= (state.epochsFromOffset ?? 0)) {
+    state.epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset);
+  }
   const completed = applyToProducers(state.producers, batch);
   state.onBatch?.(batch);
   if (completed?.isAborted !== true) return;

@@ -16,8 +16,10 @@ interface FoundFiles {
   readonly startOffset: number;
   /** The sizes of the `.log` files by base offset, in ascending order. */
   readonly sizes: ReadonlyMap<number, number>;
-  /** The offset after the last whole batch of a file. Called only for one that is too short. */
+  /** The offset after the last whole batch of a file. Called only for one whose size is in doubt. */
   readonly endOffsetOf: (baseOffset: number) => number;
+  /** Segments that the manifest does not list, and that may be too short. */
+  readonly unverified?: readonly ListedSegment[];
 }
 
 /** Returns the gaps in ascending order. The last one may be at the end of the log. */
@@ -27,6 +29,10 @@ export function findGaps(entry: ManifestEntry, found: FoundFiles): Gap[] {
   const lost = (entry.segments ?? []).filter(([base, end, sizeBytes]) =>
     end > logStart && (sizes.get(base) ?? 0) < sizeBytes
   );
+  for (const [base, end, sizeBytes] of found.unverified ?? []) {
+    // If it is too short, it had at least one more byte. The manifest keeps that size for the next start.
+    lost.push([base, end, sizeBytes + 1]);
+  }
   // The first segments may be too new to be listed.
   const expected = Math.max(
     logStart,

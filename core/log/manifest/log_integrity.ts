@@ -1,61 +1,99 @@
 // What is known to be wrong with one log, and the log's entry in the manifest. These are
 // only facts: `replication/integrity/verdict.ts` decides what they mean.
 //
+//   a read fails ─► suspicion ─► the range is read again ─► corrupt, or cleared
+//   a start      ─► gaps, a lost end, a doubt ─► the log is set aside, or elected and reported
+//
 // Invariants:
 //
 // - Gaps ascend, do not overlap, and begin below the log end offset.
 // - A lost end lies beyond the log end offset with which the log was loaded.
 // - Gaps and a lost end arise only at a start. They stay in the manifest until their loss is
 //   recorded, so a crash does not erase them.
+// - A suspicion alone changes no verdict.
 // - The manifest lists no segment that a compaction may be replacing.
 
 import { assert } from "../../platform/base/assert.ts";
-import type { SegmentList } from "../segment/segment_list.ts";
+import { type DeleteRetention, mergeRetentions } from "./delete_retentions.ts";
 import type { Gap } from "./find_gaps.ts";
-import type { ListedSegment, ManifestEntry } from "./manifest_file.ts";
+import { filesRevision, type ListedLog, listFiles } from "./listed_files.ts";
+import type { ManifestEntry } from "./manifest_file.ts";
 
-/** What startup found. */
-export type LogFindings = Partial<
-  Pick<
-    LogIntegrity,
-    | "gaps"
-    | "lostEndOffset"
-    | "isUnfinishedCopy"
-    | "isStartUnknown"
-    | "hasUnexplainedGap"
-    | "corruptOffset"
-  >
->;
-
-interface ListedLog {
-  readonly topicId: string | null;
-  readonly segments: SegmentList;
-  readonly logStartOffset: number;
-  readonly logEndOffset: number;
-  readonly recoveryPoint: number;
+/** A sign that records are missing or outdated, which the log alone cannot prove. */
+export interface Doubt {
+  /** The records below are not in doubt. */
+  readonly offset: number;
+  /** A clause for log messages. */
+  readonly reason: string;
 }
 
+/** Offsets that may hold a corrupt batch. */
+export interface Suspicion {
+  readonly startOffset: number;
+  /** Exclusive. */
+  readonly endOffset: number;
+}
+
+/** What startup found. */
+export type LogFindings =
+  & Partial<
+    Pick<
+      LogIntegrity,
+      | "gaps"
+      | "lostEndOffset"
+      | "isUnfinishedCopy"
+      | "isStartUnknown"
+      | "doubt"
+      | "checkpointEpoch"
+      | "deleteRetentions"
+    >
+  >
+  & { readonly suspectOffset?: number; readonly closedEndOffset?: number };
+
 export class LogIntegrity {
+  /** The latest leader epoch in the checkpoint file at this start; -1 if it had none. */
+  readonly checkpointEpoch: number;
   readonly #log: ListedLog;
+  readonly #onSuspicion: () => void;
   #gaps: readonly Gap[];
   #lostEndOffset: number;
   #isUnfinishedCopy: boolean;
   #isStartUnknown: boolean;
-  #hasUnexplainedGap: boolean;
+  /** Kept while the log is open, so that a start need not write the manifest. */
+  readonly #closedEndOffset: number | undefined;
+  #doubt: Doubt | undefined;
+  #suspicion: Suspicion | undefined;
   #corruptOffset: number | undefined;
+  #deleteRetentions: readonly DeleteRetention[];
+  #recentOffset: number;
+  #nextRecentOffset: number;
   #isEndReported = false;
   #isCompacting = false;
   #cached: { readonly key: string; readonly entry: ManifestEntry } | null =
     null;
 
-  constructor(log: ListedLog, findings: LogFindings = {}) {
+  constructor(
+    log: ListedLog,
+    onSuspicion: () => void,
+    findings: LogFindings = {},
+  ) {
+    this.#onSuspicion = onSuspicion;
     this.#log = log;
     this.#gaps = findings.gaps ?? [];
     this.#lostEndOffset = findings.lostEndOffset ?? -1;
     this.#isUnfinishedCopy = findings.isUnfinishedCopy ?? false;
     this.#isStartUnknown = findings.isStartUnknown ?? false;
-    this.#hasUnexplainedGap = findings.hasUnexplainedGap ?? false;
-    this.#corruptOffset = findings.corruptOffset;
+    this.#doubt = findings.doubt;
+    this.#closedEndOffset = findings.closedEndOffset;
+    this.checkpointEpoch = findings.checkpointEpoch ?? -1;
+    this.#deleteRetentions = findings.deleteRetentions ?? [];
+    this.#recentOffset = this.#nextRecentOffset = log.logEndOffset;
+    if (findings.suspectOffset !== undefined) {
+      this.suspectCorruption(
+        findings.suspectOffset,
+        findings.suspectOffset + 1,
+      );
+    }
     assert(
       this.#gaps.every(({ startOffset }, index) =>
         startOffset < log.logEndOffset &&
@@ -89,27 +127,60 @@ export class LogIntegrity {
     return this.#isStartUnknown;
   }
 
-  /** Whether records between segments may have been lost, with the manifest or in a power cut. A follower is then rebuilt. */
-  get hasUnexplainedGap(): boolean {
-    return this.#hasUnexplainedGap;
-  }
-
-  /** Where a batch may be corrupt. Only a hint: a start reads the log there again. */
-  get corruptOffset(): number | undefined {
-    return this.#corruptOffset;
+  /** A follower with a doubt is rebuilt. */
+  get doubt(): Doubt | undefined {
+    return this.#doubt;
   }
 
   /** Whether records before the log end offset may be missing, although nothing proves it. */
   get isInDoubt(): boolean {
-    return this.isStartUnknown || this.hasUnexplainedGap;
+    return this.#isStartUnknown || this.#doubt !== undefined;
+  }
+
+  /** The offsets that wait to be read again. */
+  get suspicion(): Suspicion | undefined {
+    return this.#suspicion;
   }
 
   /** The first offset that recovery found to be corrupt below the recovery point. Such records are not served. */
   get unreadableOffset(): number | undefined {
     return this.#log.segments.all().find((each) =>
       each.corruptRanges.length > 0
-    )
-      ?.corruptRanges[0].startOffset;
+    )?.corruptRanges[0].startOffset;
+  }
+
+  /** Where a batch is known to be corrupt, until retention or truncation removes it. */
+  get corruptOffset(): number | undefined {
+    const { logStartOffset, logEndOffset } = this.#log;
+    const offset = this.#corruptOffset ?? -1;
+    return offset >= logStartOffset && offset < logEndOffset
+      ? offset
+      : this.unreadableOffset;
+  }
+
+  /** This process wrote the batches from here on so recently that reads do not check their headers. */
+  get recentOffset(): number {
+    return this.#recentOffset;
+  }
+
+  get isCompacting(): boolean {
+    return this.#isCompacting;
+  }
+
+  get deleteRetentions(): readonly DeleteRetention[] {
+    return this.#deleteRetentions;
+  }
+
+  /** Records that were appended before the previous call no longer count as recent. */
+  age(): void {
+    this.#recentOffset = this.#nextRecentOffset;
+    this.#nextRecentOffset = this.#log.logEndOffset;
+  }
+
+  /** The log contradicts the cluster metadata. */
+  contradicted(doubt: Doubt): void {
+    assert(!this.#isEndReported, "A doubt arises before the broker registers");
+    this.#doubt ??= doubt;
   }
 
   /** Records were appended, so the log continues from its present end. */
@@ -139,7 +210,7 @@ export class LogIntegrity {
   /** The replica was elected, so no better log is available. */
   elected(): void {
     this.#isStartUnknown = false;
-    this.#hasUnexplainedGap = false;
+    this.#doubt = undefined;
   }
 
   /** The cluster has recorded the gaps as lost. */
@@ -148,19 +219,50 @@ export class LogIntegrity {
     this.#gaps = [];
   }
 
-  /** Reading the log has failed at an offset, or after it. */
-  suspectCorruption(offset: number): void {
+  /** A read has failed in a range. It is ignored while another suspicion is open, or the log is known to be corrupt. */
+  suspectCorruption(
+    startOffset: number,
+    endOffset: number = this.#log.logEndOffset,
+  ): void {
+    if (this.#suspicion !== undefined) return;
+    if (
+      this.#corruptOffset !== undefined &&
+      this.#corruptOffset === this.corruptOffset
+    ) return;
+    this.#suspicion = { startOffset, endOffset };
+    this.#onSuspicion();
+  }
+
+  /** The suspected range was read again. */
+  suspicionChecked(): void {
+    assert(this.#suspicion !== undefined, "Only an open suspicion is checked");
+    this.#suspicion = undefined;
+  }
+
+  /** A batch has failed its checksum, is out of order, or is gone. */
+  corruptionFound(offset: number): void {
     this.#corruptOffset = offset;
   }
 
-  /** The suspected batches are intact. */
-  suspicionCleared(): void {
-    this.#corruptOffset = undefined;
+  /** The log holds records that were compacted, here or on its leader, with these retentions. */
+  compactedWith(retentions: readonly DeleteRetention[]): void {
+    this.#deleteRetentions = mergeRetentions([
+      ...this.#deleteRetentions,
+      ...retentions,
+    ]);
   }
 
   /** Save the manifest after this call, and before a segment is replaced. */
   compactionStarted(): void {
+    const { segments, config } = this.#log;
     this.#isCompacting = true;
+    this.compactedWith([{
+      endOffset: segments.active.baseOffset,
+      retentionMs: Math.min(
+        config["delete.retention.ms"],
+        Number.MAX_SAFE_INTEGER,
+      ),
+    }]);
   }
 
   /** Call it once the names of the new segments are durable, also after a run that failed. */
@@ -188,39 +290,24 @@ export class LogIntegrity {
         ...this.isUnfinishedCopy && { isUnfinishedCopy: true },
       },
       ...this.isStartUnknown && { isStartUnknown: true },
-      ...this.hasUnexplainedGap && { hasUnexplainedGap: true },
-      corruptOffset: this.corruptOffset,
+      ...this.#doubt && { hasUnexplainedGap: true },
+      closedEndOffset: this.#log.isOpen ? this.#closedEndOffset : logEndOffset,
+      corruptOffset: this.#corruptOffset ?? this.#suspicion?.startOffset,
+      ...this.#deleteRetentions.length > 0 &&
+        { deleteRetentions: this.#deleteRetentions },
     };
     const key = JSON.stringify([
       facts,
-      segments.revision,
+      filesRevision(this.#log),
       closedCount,
       this.gaps.length,
-      segments.active.transactions.isEmpty,
     ]);
     if (this.#cached?.key !== key) {
-      this.#cached = { key, entry: { ...facts, ...this.#files(closedCount) } };
+      this.#cached = {
+        key,
+        entry: { ...facts, ...listFiles(this.#log, closedCount, this.#gaps) },
+      };
     }
     return this.#cached.entry;
-  }
-
-  #files(
-    closedCount: number,
-  ): Pick<ManifestEntry, "segments" | "transactionIndexes"> {
-    const all = this.#log.segments.all();
-    const segments = [
-      ...all.slice(0, closedCount).map((each, index): ListedSegment => [
-        each.baseOffset,
-        all[index + 1].baseOffset,
-        each.sizeBytes,
-      ]),
-      ...this.gaps.flatMap((gap) => gap.segments),
-    ].filter(([, , sizeBytes]) => sizeBytes > 0);
-    const transactionIndexes = all.filter((each) => !each.transactions.isEmpty)
-      .map((each) => each.baseOffset);
-    return {
-      ...segments.length > 0 && { segments },
-      ...transactionIndexes.length > 0 && { transactionIndexes },
-    };
   }
 }

@@ -16,6 +16,7 @@ import {
   encodeCheckedJson,
 } from "../remote/checked_json.ts";
 import { readWhole } from "../replace_file.ts";
+import type { DeleteRetention } from "./delete_retentions.ts";
 
 export const MANIFEST = ".kq-manifest";
 
@@ -43,12 +44,31 @@ export interface ManifestEntry {
   readonly segments?: readonly ListedSegment[];
   /** The base offsets of the segments that have aborted transactions. */
   readonly transactionIndexes?: readonly number[];
-  /** For these five, see `LogIntegrity`. */
+  /** For these three, see `LogIntegrity`. */
   readonly lostEndOffset?: number;
   readonly isUnfinishedCopy?: boolean;
   readonly isStartUnknown?: boolean;
+  /** Whether `LogIntegrity` has a doubt of any kind. */
   readonly hasUnexplainedGap?: boolean;
+  /** Only a hint: the next start reads the log there again. */
   readonly corruptOffset?: number;
+  /** kq 0.10 does not write these three. */
+  readonly checks?: FileChecks;
+  /** The log end offset at the last shutdown. */
+  readonly closedEndOffset?: number;
+  readonly deleteRetentions?: readonly DeleteRetention[];
+}
+
+/** Protects the files that have no checksum in Kafka's formats. */
+export interface FileChecks {
+  /** Of an empty log too. */
+  readonly logStartOffset: number;
+  /** 0 before the first compaction. */
+  readonly cleanedOffset: number;
+  /** The leader epochs that have records. */
+  readonly epochs: readonly [count: number, crc: number];
+  /** By base offset: the transaction indexes of the listed segments and, once the log is closed, of all. */
+  readonly transactionCrcs?: Readonly<Record<number, number>>;
 }
 
 /** By `topic-partition`. */

@@ -1,6 +1,6 @@
 // What a start finds by comparing a log directory with its manifest.
 
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
@@ -164,6 +164,7 @@ onLog(
     appendTest(log, ["v"]);
     await log.flush();
     await sleep(sim.host.clock, 6000);
+    sim.disk.clearFaults();
     equal(await dirs.close(), true);
   },
 );
@@ -220,7 +221,10 @@ onLog(
       upToOffset: 8,
       withAborted: true,
     };
-    throws(() => reopened.log("t", 0)!.read(0, options), /txnindex.*deleted/);
+    equal(
+      reopened.log("t", 0)!.read(0, options).abortedTransactions!.length,
+      1,
+    );
     await reopened.close();
   },
 );

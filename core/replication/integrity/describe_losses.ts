@@ -74,9 +74,9 @@ export function gapLosses(log: PartitionLog): Loss[] {
 
 /** Why a log's verdict is `damaged`, as a phrase that follows its name. */
 export function describeDamage(log: PartitionLog): string {
-  const { gaps: [gap], unreadableOffset } = log.integrity;
+  const { gaps: [gap], corruptOffset } = log.integrity;
   return gap === undefined
-    ? `is corrupt at offset ${unreadableOffset}`
+    ? `is corrupt at offset ${corruptOffset}`
     : describeGap(log, gap);
 }
 

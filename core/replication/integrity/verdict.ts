@@ -14,7 +14,7 @@ export type Verdict = "complete" | "tailUnknown" | "damaged" | "new";
 export type Findings = Pick<
   LogIntegrity,
   | "gaps"
-  | "unreadableOffset"
+  | "corruptOffset"
   | "lostEndOffset"
   | "isUnfinishedCopy"
   | "isInDoubt"
@@ -29,8 +29,8 @@ export function assessReplica(
   { mayHaveLostWrites = false }: { readonly mayHaveLostWrites?: boolean } = {},
 ): Verdict {
   if (findings === undefined) return "new";
-  const { gaps, unreadableOffset, lostEndOffset, isUnfinishedCopy } = findings;
-  if (gaps.length > 0 || unreadableOffset !== undefined) return "damaged";
+  const { gaps, corruptOffset, lostEndOffset, isUnfinishedCopy } = findings;
+  if (gaps.length > 0 || corruptOffset !== undefined) return "damaged";
   return mayHaveLostWrites || lostEndOffset !== -1 || isUnfinishedCopy ||
       findings.isInDoubt
     ? "tailUnknown"

@@ -4,7 +4,7 @@ import { assessReplica, type Findings, type Verdict } from "./verdict.ts";
 
 const NONE: Findings = {
   gaps: [],
-  unreadableOffset: undefined,
+  corruptOffset: undefined,
   lostEndOffset: -1,
   isUnfinishedCopy: false,
   isInDoubt: false,
@@ -18,7 +18,7 @@ Deno.test("assessReplica() gives the verdict of the worst finding", () => {
     [{ lostEndOffset: 5 }, false, "tailUnknown"],
     [{ isUnfinishedCopy: true }, false, "tailUnknown"],
     [{ isInDoubt: true }, false, "tailUnknown"],
-    [{ unreadableOffset: 0 }, false, "damaged"],
+    [{ corruptOffset: 0 }, false, "damaged"],
     [{ gaps, lostEndOffset: 5 }, true, "damaged"],
   ];
   for (const [found, mayHaveLostWrites, verdict] of cases) {

@@ -12,6 +12,9 @@ interface TopicPartitions {
 }
 
 export class Partitions {
+  /** By name: the replicas whose log was withheld as damaged, until the new one has joined the ISR. */
+  readonly rebuilding: Map<string, Pick<Partition, "topic" | "partition">> =
+    new Map();
   readonly #byName = new Map<string, TopicPartitions>();
   readonly #byId = new Map<string, TopicPartitions>();
   readonly #image: () => ClusterImage;

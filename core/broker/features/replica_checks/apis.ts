@@ -32,6 +32,15 @@ export const readBatchChecksums = serve(
       if (!isBroker(context)) context.authorizer.need("Read", "Topic", topic);
       const log = context.broker.partitions.get(topic, partitionIndex)
         .replicaLog(currentLeaderEpoch);
+      if (request.isFetchInvalid && isBroker(context)) {
+        const { segments, integrity, logEndOffset } = log;
+        // A fetch is served from one segment.
+        const index = Math.max(0, segments.floorIndex(request.startOffset));
+        integrity.suspectCorruption(
+          request.startOffset,
+          segments.endOffset(index, logEndOffset),
+        );
+      }
       return { ...OK, ...await log.lookups.checksums(request) };
     },
     failure: (failure) => ({

@@ -2,7 +2,6 @@
 // after another, at a limited rate.
 
 import { stackOf } from "../../../platform/base/logger.ts";
-import { Serial } from "../../../platform/base/serial.ts";
 import { MINUTE_MS } from "../../../platform/base/units.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -30,7 +29,7 @@ export class BackgroundCheck {
   readonly #peers: BrokerCalls;
   /** When each partition was last found to be good, or beyond repair. */
   readonly #checkedMs = new WeakMap<Partition, number>();
-  readonly #urgent = new Serial();
+
   readonly #timers = new Set<() => void>();
   #isStopped = false;
 
@@ -45,13 +44,14 @@ export class BackgroundCheck {
     for (const cancel of this.#timers) cancel();
   }
 
-  /** Compares a partition out of turn, on a follower too, unless the check is turned off. */
-  checkSoon(partition: Partition): void {
+  /** Compares one batch out of turn, on a follower too, unless the check is turned off. */
+  async checkBatch(partition: Partition, offset: number): Promise<void> {
     const { isr, leaderId } = partition.leadership;
-    if (this.#intervalMs === Infinity || leaderId < 0 || isr.length < 2) return;
-    void this.#urgent.run(async () => {
-      if (!this.#isStopped) await this.#tryCheck(partition);
-    });
+    if (this.#intervalMs === Infinity || leaderId < 0) return;
+    if (this.#isStopped || isr.every((id) => id === this.#broker.brokerId)) {
+      return;
+    }
+    await this.#tryCheck(partition, offset);
   }
 
   get #intervalMs(): number {
@@ -76,8 +76,8 @@ export class BackgroundCheck {
     }
   }
 
-  async #tryCheck(partition: Partition): Promise<void> {
-    await this.#check(partition).catch((error) => {
+  async #tryCheck(partition: Partition, onlyOffset?: number): Promise<void> {
+    await this.#check(partition, onlyOffset).catch((error) => {
       // A replica is offline or the leader has changed, which is reported elsewhere.
       if (error instanceof KafkaError || error instanceof HostError) return;
       this.#broker.logger(
@@ -88,7 +88,7 @@ export class BackgroundCheck {
     });
   }
 
-  async #check(partition: Partition): Promise<void> {
+  async #check(partition: Partition, onlyOffset?: number): Promise<void> {
     const { host, brokerId } = this.#broker;
     const {
       topic,
@@ -97,6 +97,7 @@ export class BackgroundCheck {
     } = partition;
     const compared = { topic, partitionIndex, currentLeaderEpoch: leaderEpoch };
     const result = await checkReplicas({
+      onlyOffset,
       replicas: [...new Set([leaderId, brokerId, ...isr])],
       read: async (id, range) =>
         id === brokerId
@@ -118,6 +119,7 @@ export class BackgroundCheck {
       result,
       ({ isTie }) => isTie ? NO_MAJORITY : null,
     );
+    if (onlyOffset !== undefined) return;
     this.checkedPartitionCount++;
     // After a rebuild, the next poll checks the new replica, and continues with the next
     // bad one.

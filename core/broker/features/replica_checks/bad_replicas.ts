@@ -1,5 +1,5 @@
-// This broker's replicas that a comparison has found to be wrong. Each is rebuilt from the
-// leader if that is safe, and is listed until then.
+// This broker's replicas that a read or a comparison has found to be wrong. Each is rebuilt from the
+// leader if that is safe, and is listed until it is back in the ISR.
 
 import { ERROR } from "../../../platform/base/logger.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
@@ -11,7 +11,7 @@ import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import type { DeletedFile } from "./deleted_segments.ts";
 
-type Uses = "logDirs" | "metrics" | "replicas";
+type Uses = "logDirs" | "metrics" | "partitions" | "replicas";
 
 export interface BadReplica {
   readonly topic: string;
@@ -31,32 +31,20 @@ export class BadReplicas {
     this.#broker = broker;
   }
 
-  /** Lists the replicas that were corrupt before this start, if they still are. */
-  reload(): void {
-    const { logDirs, logger } = this.#broker;
-    for (const log of logDirs.logs()) {
-      const offset = log.integrity.unreadableOffset ??
-        log.integrity.corruptOffset;
-      if (offset === undefined) continue;
-      this.#recheck(log, offset).catch((error: Error) =>
-        logger(
-          `Cannot check whether ${log.name} is still corrupt: ${error.message}`,
-        )
-      );
-    }
-  }
-
-  async #recheck(log: PartitionLog, startOffset: number): Promise<void> {
-    const { isCorrupt, endOffset: offset } = await log.lookups.checksums({
-      startOffset,
-      endOffset: log.logEndOffset,
-      verifiesRecords: true,
-    });
+  /** Lists a replica in which this broker has found a corrupt batch. */
+  noteCorrupt(log: PartitionLog, offset: number): void {
+    log.integrity.corruptionFound(offset);
     if (this.#remaining.has(log)) return;
-    if (!isCorrupt) return log.integrity.suspicionCleared();
-    log.integrity.suspectCorruption(offset);
-    const fault = describeFault({ kind: "corrupt", offset });
-    this.#list(log, offset, `${fault}; run kq cluster verify --repair`);
+    const replicas = this.#broker.partitions.find(log.topic, log.partition)
+      ?.leadership.replicas;
+    const step = replicas?.length === 1
+      ? "it has no other replica, so consumers must skip the batch (see kq log verify)"
+      : "run kq cluster verify --repair";
+    this.#list(
+      log,
+      offset,
+      `${describeFault({ kind: "corrupt", offset })}; ${step}`,
+    );
   }
 
   /** Lists a replica whose segment file was deleted under the running broker. */
@@ -80,14 +68,22 @@ export class BadReplicas {
     this.#remaining.set(log, { topic, partition, offset, message });
   }
 
-  /** Those that are not rebuilt, and whose fault retention has not deleted. */
+  /** Those that are being rebuilt, and those whose fault retention has not deleted. */
   all(): BadReplica[] {
     for (const [log, { offset }] of this.#remaining) {
       if (!log.isOpen || log.logStartOffset > offset) {
         this.#remaining.delete(log);
       }
     }
-    return [...this.#remaining.values()];
+    const all = [...this.#remaining.values()];
+    const { logDirs, partitions } = this.#broker;
+    for (const { topic, partition } of partitions.rebuilding.values()) {
+      const log = logDirs.log(topic, partition);
+      const message =
+        `The replica of ${topic}-${partition} was damaged, and is being rebuilt from another replica`;
+      all.push({ topic, partition, offset: log?.logEndOffset ?? 0, message });
+    }
+    return all;
   }
 
   /** @returns Why the replica is not rebuilt; `null` if it is. */
@@ -107,13 +103,13 @@ export class BadReplicas {
       (obstacle === null
         ? "it is set aside in a -stray folder and rebuilt from another replica"
         : `it is not rebuilt: ${obstacle}`);
-    logger(message, ERROR);
+    if (this.#remaining.get(log)?.message !== message) logger(message, ERROR);
     if (!this.#remaining.has(log)) this.faultCount++;
     const found = { topic: log.topic, partition: log.partition, message };
     if (obstacle !== null) {
       this.#remaining.set(log, { ...found, offset: fault.offset });
       if (fault.kind === "corrupt") {
-        log.integrity.suspectCorruption(fault.offset);
+        log.integrity.corruptionFound(fault.offset);
       }
       return obstacle;
     }

@@ -14,6 +14,7 @@ import { readBatchChecksums, reportBadReplica } from "./apis.ts";
 import { BackgroundCheck } from "./background_check.ts";
 import { BadReplicas } from "./bad_replicas.ts";
 import { watchForDeletedSegments } from "./deleted_segments.ts";
+import { SuspectLogs } from "./suspect_logs.ts";
 
 export const replicaChecksFeature: BrokerFeature = {
   apis: [readBatchChecksums, reportBadReplica],
@@ -27,20 +28,18 @@ export const replicaChecksFeature: BrokerFeature = {
       security: links,
     });
     const bad = new BadReplicas(broker);
-    bad.reload();
     const check = new BackgroundCheck(broker, peers);
+    const suspects = new SuspectLogs(broker, bad, check);
     const stopWatching = watchForDeletedSegments(
       broker,
-      (partition, log, deleted) => {
-        bad.noteDeleted(log, deleted);
-        if (deleted.file === deleted.segment.log) check.checkSoon(partition);
-      },
+      (log, deleted) => bad.noteDeleted(log, deleted),
     );
     return {
       service: bad,
       mbeans: () => checkRows(check, bad),
       stop: () => {
         stopWatching();
+        suspects.stop();
         check.stop();
         peers.close();
       },

@@ -342,7 +342,7 @@ Deno.test("health reports a corrupt replica after a restart, until it is repaire
     // Flipping the bit again restores the batch.
     corrupt(world, 2, 5);
     equal(await problemsAfterStart(), "");
-  }));
+  }, { "min.insync.replicas": 3 }));
 
 Deno.test("a follower does not truncate to a restarted leader that no controller has confirmed", () =>
   withBrokers(3, async (world) => {

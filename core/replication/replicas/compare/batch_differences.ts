@@ -31,6 +31,18 @@ export function firstConflict(
   return null;
 }
 
+/** The same, but two batches with one checksum may have different leader epochs: no checksum covers those. */
+export function firstRecordConflict(
+  owns: readonly BatchChecksum[],
+  others: readonly BatchChecksum[],
+): Conflict | null {
+  const crcs = new Map(others.map(({ baseOffset, crc }) => [baseOffset, crc]));
+  return firstConflict(
+    owns.filter(({ baseOffset, crc }) => crcs.get(baseOffset) !== crc),
+    others,
+  );
+}
+
 function mayBeSame(a: BatchChecksum, b: BatchChecksum): boolean {
   return a.baseOffset === b.baseOffset && a.lastOffset === b.lastOffset &&
     a.leaderEpoch === b.leaderEpoch &&

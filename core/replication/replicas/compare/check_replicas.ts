@@ -11,6 +11,7 @@ import {
   areIdentical,
   firstConflict,
   firstMissing,
+  firstRecordConflict,
 } from "./batch_differences.ts";
 import { compareKeys, type Disagreement } from "./compare_keys.ts";
 
@@ -44,6 +45,8 @@ export interface CheckOptions {
   ) => Promise<LogChecksums>;
   /** Called after each round of reads with the most that one replica has read. It may wait. */
   readonly pace: (readBytes: number) => Promise<void>;
+  /** Compares only the batch at this offset. A replica that is known to be corrupt elsewhere is not good either. */
+  readonly onlyOffset?: number;
 }
 
 /** Such as `is corrupt at offset 7`. */
@@ -62,7 +65,7 @@ export function describeFault(
 
 /** Checks up to the lowest high watermark at the start. @throws As `read`. */
 export async function checkReplicas(
-  { replicas, read, pace }: CheckOptions,
+  { replicas, read, pace, onlyOffset }: CheckOptions,
 ): Promise<CheckResult> {
   const faults: ReplicaFault[] = [];
   let good = replicas;
@@ -91,8 +94,11 @@ export async function checkReplicas(
   );
   good = replicas.filter((id) => !skippedReplicas.includes(id));
   await pace(0);
-  const endOffset = Math.min(...bounds.map((log) => log.highWatermark));
-  let startOffset = Math.min(...bounds.map((log) => log.logStartOffset));
+  const endOffset = onlyOffset !== undefined
+    ? onlyOffset + 1
+    : Math.min(...bounds.map((log) => log.highWatermark));
+  let startOffset = onlyOffset ??
+    Math.min(...bounds.map((log) => log.logStartOffset));
   let unequalOffset: number | null = null;
   while (startOffset < endOffset && good.length > 0) {
     const range = { startOffset, endOffset, verifiesRecords: true };
@@ -112,7 +118,9 @@ export async function checkReplicas(
     }
     startOffset = nextOffset;
   }
-  if (unequalOffset !== null) {
+  if (onlyOffset !== undefined) {
+    good = good.filter((id) => !offered[replicas.indexOf(id)]!.isDamaged);
+  } else if (unequalOffset !== null) {
     // An older kq cannot list keys.
     skippedReplicas.push(
       ...good.filter((id) =>
@@ -172,7 +180,10 @@ function judge(logs: ReadonlyMap<number, LogChecksums>): ReplicaFault[] {
       return [{
         brokerId,
         offset: conflict.own.baseOffset,
-        kind: "different",
+        // With the same records, only a header is wrong, and a rebuild loses nothing.
+        kind: firstRecordConflict(log.batches, winner.batches) === null
+          ? "corrupt"
+          : "different",
         isTie: agreeing(log).length === agreeing(winner).length,
       }];
     }

@@ -9,7 +9,7 @@ import type {
   ChecksumRange,
   LogChecksums,
 } from "../../../log/batch_checksums.ts";
-import { type Conflict, firstConflict } from "./batch_differences.ts";
+import { type Conflict, firstRecordConflict } from "./batch_differences.ts";
 
 /** More than one batch, because a producer's retry can put the same one into both histories. */
 const TAIL_OFFSETS = 16;
@@ -21,6 +21,7 @@ export interface FollowerLog {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly lookups: { readonly checksums: ReadChecksums };
+  readonly integrity: { suspectCorruption(offset: number): void };
   readonly leaderEpochs: { epochOf(offset: number): number };
 }
 
@@ -44,16 +45,18 @@ export async function findDivergence(
     for (let startOffset = from; startOffset < endOffset && found === null;) {
       const range = { startOffset, endOffset, verifiesRecords: false };
       let other = await leader.checksums(range);
-      const own = await log.lookups.checksums(range);
-      // A corrupt header on the leader must not make a good follower truncate.
-      if (firstConflict(own.batches, other.batches) !== null) {
+      let own = await log.lookups.checksums(range);
+      // A corrupt header is no divergence.
+      if (firstRecordConflict(own.batches, other.batches) !== null) {
         other = await leader.checksums({ ...range, verifiesRecords: true });
+        own = await log.lookups.checksums({ ...range, verifiesRecords: true });
       }
       floor = Math.max(floor, other.logStartOffset);
       endOffset = Math.min(endOffset, other.logEndOffset);
-      found = firstConflict(own.batches, other.batches);
+      found = firstRecordConflict(own.batches, other.batches);
       if (found !== null) break;
-      // Corruption is for the background check.
+
+      if (own.isCorrupt) log.integrity.suspectCorruption(own.endOffset);
       if (own.isCorrupt || other.isCorrupt) break;
       startOffset = Math.min(own.endOffset, other.endOffset);
     }

@@ -38,7 +38,9 @@ export interface ComparedPartition {
 export async function remoteChecksums(
   brokers: BrokerCalls,
   brokerId: number,
-  request: ComparedPartition & ChecksumRange,
+  request: ComparedPartition & ChecksumRange & {
+    readonly isFetchInvalid?: boolean;
+  },
 ): Promise<LogChecksums> {
   const response = await brokers.ask(brokerId, READ_BATCH_CHECKSUMS, request);
   if (response.errorCode === ErrorCode.NONE) return response;

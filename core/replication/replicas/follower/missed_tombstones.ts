@@ -9,8 +9,8 @@
 // - It has copied the whole log from this leader, and stayed registered meanwhile. The leader
 //   keeps tombstones and markers for such a follower (`LogCompaction.isBeingCopied`).
 //
-// The first two need no stored state and no help from the leader, so they also apply to a
-// replica from an old snapshot, and with Apache Kafka as leader.
+// The setting may have changed meanwhile, so the lowest value counts with which the leader has
+// compacted the missing offsets. Apache Kafka and kq 0.10 do not report it.
 
 import { isCompacted } from "../../../log/compaction/cleaner_schedule.ts";
 import { COPY_HOLD_MS } from "../../../log/compaction/log_compaction.ts";
@@ -24,6 +24,10 @@ import {
 } from "../../../platform/record/batch_header.ts";
 import { batchesIn } from "../../../platform/record/record_stream.ts";
 import { CLOCK_TOLERANCE_MS } from "../cluster_clock.ts";
+import {
+  type DeleteRetention,
+  lowestRetentionMs,
+} from "../../../log/manifest/delete_retentions.ts";
 
 /** A delete horizon counts from the start of a cleaner run, which may precede the copy. */
 const COPY_MAX_MS = COPY_HOLD_MS - DAY_MS;
@@ -39,6 +43,8 @@ export class MissedTombstones {
   readonly #clock: Clock;
   readonly #brokerEpoch: () => number;
   readonly #copies = new WeakMap<PartitionLog, FullCopy>();
+  /** The logs that have received the leader's retentions since they were last caught up, and in which broker epoch. */
+  readonly #informed = new WeakMap<PartitionLog, number>();
   #requestMs = -Infinity;
 
   constructor(clock: Clock, brokerEpoch: () => number) {
@@ -49,6 +55,16 @@ export class MissedTombstones {
   /** The log gets another leader, which has compacted at its own pace. */
   forget(log: PartitionLog): void {
     this.#copies.delete(log);
+    this.#informed.delete(log);
+  }
+
+  /** The log keeps them, because it may lead later. */
+  retentionsReceived(
+    log: PartitionLog,
+    retentions: readonly DeleteRetention[],
+  ): void {
+    log.integrity.compactedWith(retentions);
+    this.#informed.set(log, this.#brokerEpoch());
   }
 
   /** Call it before each fetch: after a pause of this process, a response may be very old. */
@@ -57,22 +73,21 @@ export class MissedTombstones {
   }
 
   /**
-   * Whether the log must start over instead of appending a response.
+   * Decides what to do with a response.
    *
    * @throws {KafkaError} CORRUPT_MESSAGE.
    */
-  mustStartOver(
+  decide(
     log: PartitionLog,
     records: Uint8Array | null,
     highWatermark: number,
-  ): boolean {
+  ): "append" | "requestRetentions" | "startOver" {
     if (log.logEndOffset >= highWatermark) {
-      this.#copies.delete(log);
+      this.forget(log);
       log.compaction.caughtUpMs = this.#requestMs;
-      return false;
+      return "append";
     }
-    const mayBeCompacted = isCompacted(log) || log.cleanedOffset !== null;
-    if (records === null || !mayBeCompacted || log.remote.isInUse) return false;
+    if (records === null || log.remote.isInUse) return "append";
     const brokerEpoch = this.#brokerEpoch();
     const nowMs = this.#clock.monotonicMs();
     if (log.logStartOffset === log.logEndOffset) {
@@ -82,11 +97,20 @@ export class MissedTombstones {
     const copy = this.#copies.get(log);
     const isAwaited = copy?.brokerEpoch === brokerEpoch &&
       nowMs - copy.startMs < COPY_MAX_MS;
-    return !isAwaited && skipsOffsets(records, log.logEndOffset) &&
-      !this.#isRecent(log);
+    if (!skipsOffsets(records, log.logEndOffset)) return "append";
+    if (this.#informed.get(log) !== brokerEpoch) return "requestRetentions";
+    const isCompactedNow = isCompacted(log) || log.cleanedOffset !== null;
+    const retentionMs = Math.min(
+      lowestRetentionMs(log.integrity.deleteRetentions, log.logEndOffset),
+      isCompactedNow ? log.config["delete.retention.ms"] : Infinity,
+    );
+    return isAwaited || retentionMs === Infinity ||
+        this.#isRecent(log, retentionMs)
+      ? "append"
+      : "startOver";
   }
 
-  #isRecent(log: PartitionLog): boolean {
+  #isRecent(log: PartitionLog, retentionMs: number): boolean {
     // After a suspend, the majority's time is behind until the next heartbeats.
     const nowMs = Math.max(
       this.#clock.wallMs(),
@@ -100,7 +124,7 @@ export class MissedTombstones {
     // Producers set the timestamps, so half of the time is left as a margin.
     return timesMs.map((timeMs) => nowMs - timeMs).some((ageMs) =>
       ageMs > -CLOCK_TOLERANCE_MS &&
-      ageMs + CLOCK_TOLERANCE_MS < log.config["delete.retention.ms"] / 2
+      ageMs + CLOCK_TOLERANCE_MS < retentionMs / 2
     );
   }
 }

@@ -61,6 +61,11 @@ import { Serial } from "../../../platform/base/serial.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
 import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import { MissedTombstones } from "./missed_tombstones.ts";
+import type {
+  ChecksumRange,
+  LogChecksums,
+} from "../../../log/batch_checksums.ts";
+import { isCorruption } from "../../../log/corrupt_file_error.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
 const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
@@ -94,7 +99,7 @@ export interface ReplicaFetcherOptions {
   readonly lookups: BrokerCalls;
   readonly throttle: ReplicationThrottle;
   /** Called for each fetch response, which shows that the leader can be reached. */
-  readonly onResponse: (leaderId: number) => void;
+  readonly onResponse: (leaderId: number, hasRecords: boolean) => void;
   /** Sets a replica's log aside, to replicate it again. */
   readonly rebuild: (partition: Partition) => void;
   /** Shared by the fetchers of all leaders. */
@@ -125,6 +130,7 @@ export class ReplicaFetcher {
   readonly #tombstones: MissedTombstones;
   #isClosed = false;
   #isRunning = false;
+  #waitingSinceMs = Infinity;
 
   constructor(leaderId: number, options: ReplicaFetcherOptions) {
     this.leaderId = leaderId;
@@ -140,6 +146,11 @@ export class ReplicaFetcher {
     );
     this.#waits = new Purgatory(options.host.clock);
     this.#behind = new WriteBehind(options.host.disk);
+  }
+
+  /** Since when its requests have had no response; `Infinity` if the last one had. */
+  get waitingSinceMs(): number {
+    return this.#waitingSinceMs;
   }
 
   get size(): number {
@@ -237,7 +248,7 @@ export class ReplicaFetcher {
     );
   }
 
-  /** Rebuilds a log that has a gap, or starts later than the leader's. ListOffsets also proves that the leader really leads. */
+  /** Rebuilds a log that has a doubt, or starts later than the leader's. ListOffsets also proves that the leader really leads. */
   #resolveDoubt(partition: Partition, log: PartitionLog): void {
     const { holds, logger, rebuild } = this.#options;
     const isSameEpoch = this.#sameLeaderEpoch(partition);
@@ -247,14 +258,13 @@ export class ReplicaFetcher {
       );
       if (earliest === null) return await this.#backoff(RETRY_BACKOFF_MS);
       if (this.#isClosed || !isSameEpoch() || partition.log !== log) return;
-      const { hasUnexplainedGap } = log.integrity;
-      if (!hasUnexplainedGap && earliest >= log.earliestOffset) {
+      const { doubt } = log.integrity;
+      if (doubt === undefined && earliest >= log.earliestOffset) {
         log.integrity.startConfirmed();
         return;
       }
-      const reason = hasUnexplainedGap
-        ? "offsets are missing between its segments after a power cut or the loss of its manifest"
-        : `its manifest was lost, and it starts at offset ${log.earliestOffset}, but the log of leader ${this.leaderId} starts at ${earliest}`;
+      const reason = doubt?.reason ??
+        `its manifest was lost, and it starts at offset ${log.earliestOffset}, but the log of leader ${this.leaderId} starts at ${earliest}`;
       logger(`Rebuilding ${log.name}: ${reason}`);
       rebuild(partition);
     };
@@ -269,23 +279,57 @@ export class ReplicaFetcher {
     partition: Partition,
     log: PartitionLog,
   ): Promise<Divergence | null> {
-    const { topic, partition: partitionIndex, leadership: { leaderEpoch } } =
-      partition;
-    const compared = { topic, partitionIndex, currentLeaderEpoch: leaderEpoch };
     try {
       return await findDivergence(log, {
-        epoch: leaderEpoch,
-        checksums: (range) =>
-          remoteChecksums(this.#options.lookups, this.leaderId, {
-            ...compared,
-            ...range,
-          }),
+        epoch: partition.leadership.leaderEpoch,
+        checksums: this.#leaderChecksums(partition),
       });
     } catch (error) {
       // With Apache Kafka or an older kq as leader, only the leader epochs decide.
       if (isUnsupported(error)) return null;
       throw error;
     }
+  }
+
+  /** Returns a function that reads the leader's checksums in the current leader epoch. */
+  #leaderChecksums(
+    { topic, partition: partitionIndex, leadership }: Partition,
+  ): (
+    range: ChecksumRange & { isFetchInvalid?: boolean },
+  ) => Promise<LogChecksums> {
+    const compared = {
+      topic,
+      partitionIndex,
+      currentLeaderEpoch: leadership.leaderEpoch,
+    };
+    return (range) =>
+      remoteChecksums(this.#options.lookups, this.leaderId, {
+        ...compared,
+        ...range,
+      });
+  }
+
+  /** Requests the values of `delete.retention.ms` with which the leader has compacted the log. */
+  #requestRetentions(partition: Partition, log: PartitionLog): void {
+    const request = async () => {
+      const response = await this.#leaderChecksums(partition)(NO_RANGE).catch(
+        (error) => {
+          if (isUnsupported(error)) return null;
+          throw error;
+        },
+      );
+      if (this.has(partition)) {
+        this.#tombstones.retentionsReceived(
+          log,
+          response?.deleteRetentions ?? [],
+        );
+      }
+    };
+    this.#session.leave(partition);
+    this.#options.holds.pause(
+      partition,
+      request().catch((error) => this.#rest(partition, error)),
+    );
   }
 
   #divergesFromLeader({ leadership }: Partition): string {
@@ -401,6 +445,10 @@ export class ReplicaFetcher {
     const now = config();
     const { sessionId, sessionEpoch, wanted, forgotten } = this.#session.next();
     this.#tombstones.beforeRequest();
+    this.#waitingSinceMs = Math.min(
+      this.#waitingSinceMs,
+      this.#options.host.clock.monotonicMs(),
+    );
     const response = await peers.askInVersion(this.leaderId, FETCH, (
       version,
     ) => ({
@@ -432,6 +480,7 @@ export class ReplicaFetcher {
         ({ partition }) => partition,
       ),
     }));
+    this.#waitingSinceMs = Infinity;
     if (this.#isClosed) return;
     if (response.errorCode !== ErrorCode.NONE) {
       this.#session.lost();
@@ -439,7 +488,12 @@ export class ReplicaFetcher {
     }
     this.#session.onResponse(response.sessionId);
     this.#options.metrics.fetched(this.leaderId);
-    this.#options.onResponse(this.leaderId);
+    this.#options.onResponse(
+      this.leaderId,
+      response.responses.some(({ partitions }) =>
+        partitions.some(({ records }) => records?.length)
+      ),
+    );
     const { clock } = this.#options.host;
     let turnEndMs = clock.monotonicMs() + TURN_MS;
     let copied: Uint8Array | null = null;
@@ -491,9 +545,15 @@ export class ReplicaFetcher {
       return this.#waitForSpace(partition, log);
     }
     try {
-      if (
-        this.#tombstones.mustStartOver(log, data.records, data.highWatermark)
-      ) {
+      const step = this.#tombstones.decide(
+        log,
+        data.records,
+        data.highWatermark,
+      );
+      if (step === "requestRetentions") {
+        return this.#requestRetentions(partition, log);
+      }
+      if (step === "startOver") {
         const isWanted = this.#sameLeaderEpoch(partition);
         return this.#longWork(
           partition,
@@ -507,6 +567,16 @@ export class ReplicaFetcher {
       }
       this.#append(partition, log, asked, data);
     } catch (error) {
+      const isOutOfOrder = error instanceof KafkaError &&
+        error.errorName === "OFFSET_OUT_OF_RANGE";
+      if (isOutOfOrder || isCorruption(error)) {
+        // The leader sends batches without reading them. The next fetch repeats a lost report.
+        this.#leaderChecksums(partition)({
+          ...NO_RANGE,
+          startOffset: log.logEndOffset,
+          isFetchInvalid: true,
+        }).catch(() => {});
+      }
       this.#appendFailed(partition, error);
     }
   }
@@ -766,6 +836,12 @@ const WORK_WAIT_MS = 100;
 const SPACE_CHECK_MS = 2000;
 
 const COMPARISONS_MAX = 32;
+
+const NO_RANGE: ChecksumRange = {
+  startOffset: 0,
+  endOffset: 0,
+  verifiesRecords: false,
+};
 
 function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
   return {

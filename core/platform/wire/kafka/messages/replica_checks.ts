@@ -17,6 +17,8 @@ export const readBatchChecksumsRequest = message({
     endOffset: "int64",
     verifiesRecords: "bool",
     listsKeys: { type: "bool", tag: 0 },
+    /** From a follower that has fetched invalid batches from `startOffset` on. The leader checks its log. */
+    isFetchInvalid: { type: "bool", tag: 1 },
   },
 });
 
@@ -57,6 +59,11 @@ export const readBatchChecksumsResponse = message({
         valueCrc: "int64",
         isAborted: "bool",
       },
+    },
+    isDamaged: { type: "bool", tag: 3 },
+    deleteRetentions: {
+      tag: 4,
+      array: { endOffset: "int64", retentionMs: "int64" },
     },
   },
 });
