@@ -19,6 +19,7 @@ import { DecodeError } from "../../platform/wire/reader.ts";
 import { LoadQueue } from "./load_queue.ts";
 import type { InTransaction, ShardContent } from "./shard_content.ts";
 import type { ShardLog } from "./shard_log.ts";
+import { isCorruption } from "../../log/corrupt_file_error.ts";
 
 interface LoadOptions {
   readonly clock: Clock;
@@ -96,6 +97,9 @@ export async function loadShard<S, R>(
         if (turn.isOver()) await turn.next();
         if (!options.isWanted()) break;
       }
+    } catch (error) {
+      if (isCorruption(error)) log.integrity.suspectCorruption(offset);
+      throw error;
     } finally {
       queue.leave();
     }

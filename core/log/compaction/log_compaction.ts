@@ -16,6 +16,8 @@ import {
 } from "./dirty_range.ts";
 import { DAY_MS } from "../../platform/base/units.ts";
 import type { LogIntegrity } from "../manifest/log_integrity.ts";
+import { CorruptFileError, isCorruption } from "../corrupt_file_error.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** What a log says of itself. */
 type LogFacts =
@@ -75,9 +77,35 @@ export class LogCompaction {
     if (run === null) return null;
     try {
       return await cleanLog(this.#cleanable(), run, options);
+    } catch (error) {
+      if (isCorruption(error)) {
+        this.#log.integrity.suspectCorruption(this.#offsetOf(error));
+      }
+      throw error;
     } finally {
+      if (this.#log.integrity.isCompacting) await this.#endUnfinished();
       maintenance.end(run);
     }
+  }
+
+  /** Lets the manifest list the segments again after a run that was aborted, or has failed. */
+  async #endUnfinished(): Promise<void> {
+    try {
+      this.#guard.assertUsable();
+      await this.#storage.flush();
+      this.#log.integrity.compactionEnded();
+    } catch (error) {
+      // The segments stay unlisted until the next run.
+      if (!(error instanceof KafkaError)) throw error;
+    }
+  }
+
+  /** From where on to look for the corruption that has failed a run. */
+  #offsetOf(error: unknown): number {
+    const { segments, logStartOffset } = this.#log;
+    const path = error instanceof CorruptFileError ? error.path : null;
+    return segments.all().find(({ log }) => log.path === path)?.baseOffset ??
+      logStartOffset;
   }
 
   #cleanable(): CleanableLog & CompactedLog {
