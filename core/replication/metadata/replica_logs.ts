@@ -16,6 +16,8 @@ export interface ReplicaLog {
   readonly highWatermark: number;
   /** Whether it lacks records before its end. */
   readonly isDamaged?: boolean;
+  /** From where on it may lack records; -1 or omitted if nothing suggests that. */
+  readonly doubtOffset?: number;
   /** The most recent leader epochs that have records in the log, in ascending order. */
   readonly epochs: readonly {
     readonly epoch: number;
@@ -24,7 +26,8 @@ export interface ReplicaLog {
 }
 
 /**
- * Picks the log to elect. A damaged log wins only if no other has all committed records.
+ * Picks the log to elect. A damaged log wins only if no other has all committed records. A log
+ * with a suspected gap wins only if no other reaches past the start of that gap.
  *
  * @param logs At least one. Of equal logs the first wins.
  * @param lastKnown The brokers of the last ISR and ELR.
@@ -33,15 +36,28 @@ export function bestLog(
   logs: readonly ReplicaLog[],
   lastKnown: readonly number[],
 ): ReplicaLog {
-  const latest = latestLog(logs, lastKnown);
+  const isOutranked = (suspect: ReplicaLog): boolean =>
+    isInDoubt(suspect) &&
+    logs.some((log) =>
+      !log.isDamaged && !isInDoubt(log) &&
+      log.logEndOffset > suspect.doubtOffset! &&
+      (lastKnown.includes(log.brokerId) ||
+        latestLog([log, suspect], lastKnown) === log)
+    );
+  const candidates = logs.filter((log) => !isOutranked(log));
+  const latest = latestLog(candidates, lastKnown);
   if (!latest.isDamaged) return latest;
-  const substitutes = logs.filter((log) =>
+  const substitutes = candidates.filter((log) =>
     !log.isDamaged && knownLossCount(log, logs) === 0 &&
     (lastKnown.includes(log.brokerId)
       ? log.logEndOffset > 0
       : latestLog([log, latest], lastKnown) === log)
   );
   return substitutes.length > 0 ? latestLog(substitutes, lastKnown) : latest;
+}
+
+function isInDoubt({ doubtOffset = -1 }: ReplicaLog): boolean {
+  return doubtOffset >= 0;
 }
 
 function latestLog(

@@ -35,6 +35,9 @@ export function describeLocalLog(
     logEndOffset,
     highWatermark: Math.max(log.highWatermark, log.integrity.lostEndOffset),
     isDamaged: assessReplica(log.integrity) === "damaged",
+    doubtOffset: log.integrity.isStartUnknown
+      ? 0
+      : log.integrity.doubt?.offset ?? -1,
     epochs: log.leaderEpochs.entries
       .filter(({ startOffset }) => startOffset < logEndOffset)
       .slice(-EPOCH_COUNT_MAX),

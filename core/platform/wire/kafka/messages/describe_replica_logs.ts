@@ -37,6 +37,8 @@ export const describeReplicaLogsResponse = message({
         epochs: { array: { epoch: "int32", startOffset: "int64" } },
         /** Whether the log lacks records before its end. */
         isDamaged: { type: "bool", tag: 0, default: false },
+        /** From where on the log may lack records; -1 if nothing suggests that. */
+        doubtOffset: { type: "int64", tag: 1, default: -1 },
       },
     },
   },
