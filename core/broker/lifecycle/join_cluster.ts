@@ -15,7 +15,7 @@ import { KEEP_EVERYTHING } from "./metadata_publisher.ts";
 import { ReplicaVerdicts } from "./replica_verdicts.ts";
 import { saveLosses } from "../../replication/integrity/loss_znodes.ts";
 import {
-  findNewerLog,
+  checkLeaderEpochs,
   joinCoordinator,
   RestartForRecovery,
 } from "./join_coordinator.ts";
@@ -140,8 +140,10 @@ export async function joinCluster(
     beforeJoining: async (cluster) => {
       member = cluster;
       const logDirs = recovered = await recoverLogs(instance, cluster);
-      const newer = findNewerLog(logDirs.logs(), cluster.image);
-      if (newer !== undefined && !joined.wasRecovered) {
+      const newer = joined.wasRecovered
+        ? undefined
+        : checkLeaderEpochs(logDirs.logs(), cluster.image, cluster.brokerId);
+      if (newer !== undefined) {
         logger(
           `The coordinator's metadata is older than the log of ${newer.name}: starting a metadata recovery`,
         );

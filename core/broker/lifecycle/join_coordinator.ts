@@ -177,15 +177,36 @@ async function compareAndRecover(
   return { copy: null, wasRecovered: true };
 }
 
-/** A log with a leader epoch that the metadata has not reached proves that it is older. */
-export function findNewerLog(
+/**
+ * Finds a log that proves that the metadata is old: it has a leader epoch that the metadata has
+ * not reached. No checksum covers a batch's epoch. So while another replica is online, the epoch
+ * checkpoint must have the epoch too; otherwise the log is put in doubt instead.
+ */
+export function checkLeaderEpochs(
   logs: Iterable<PartitionLog>,
-  { topics }: ClusterImage,
+  { topics, brokers }: ClusterImage,
+  brokerId: number,
 ): PartitionLog | undefined {
-  return [...logs].find(({ topic, topicId, partition, leaderEpochs }) => {
-    const known = topics.get(topic);
-    return known?.topicId === topicId &&
-      leaderEpochs.latestEpoch >
-        (known.partitions[partition]?.leaderEpoch ?? Infinity);
-  });
+  for (const log of logs) {
+    const { leaderEpochs, integrity } = log;
+    const topic = topics.get(log.topic);
+    const partition = topic?.partitions[log.partition];
+    if (topic?.topicId !== log.topicId || partition === undefined) continue;
+    const newer = leaderEpochs.entries.find(({ epoch }) =>
+      epoch > partition.leaderEpoch
+    );
+    if (newer === undefined) continue;
+    const isConfirmed = integrity.checkpointEpoch >= newer.epoch &&
+      !integrity.isInDoubt;
+    const hasPeer = partition.replicas.some((id) =>
+      id !== brokerId && brokers.has(id)
+    );
+    if (isConfirmed || !hasPeer) return log;
+    integrity.contradicted({
+      offset: newer.startOffset,
+      reason:
+        `it has leader epoch ${newer.epoch}, but the partition is in leader epoch ${partition.leaderEpoch}`,
+    });
+  }
+  return undefined;
 }
