@@ -49,6 +49,7 @@ async function expiryTimeOf(
             Promise.resolve({ timeMs: timeOf(id), silentBrokers: [] }),
         },
         timeoutMs: () => 3000,
+        isFetchOverdue: () => false,
         onReached: () => --leftCount === 0 && resolve(),
       } as unknown as ConstructorParameters<typeof PeerHeartbeats>[0],
     );

@@ -5,6 +5,9 @@
 // Only a response shows that a broker can be reached. Its own requests do not: its port
 // may be blocked while its outgoing connections work.
 //
+// A link with a wrong MTU passes small packets, and drops large ones. So once a fetch is overdue,
+// heartbeats are padded until one gets a response.
+//
 // A wrong guess costs a leader election and no committed record, because the successor
 // comes from the ISR. Three rules keep wrong guesses rare:
 //
@@ -33,6 +36,8 @@ export const PEER_HEARTBEAT = exchange(
 const TICKS_PER_TIMEOUT = 6;
 /** A broker that has just registered may still be starting, and gets this much longer. */
 const START_TICKS = 5 * TICKS_PER_TIMEOUT;
+/** Larger than a jumbo frame. */
+const PADDING = " ".repeat(16 * 1024);
 const FALSE_ALARM_MEMORY_MS = 60_000;
 /** After its own pause, a broker may take this long to learn that it was replaced. */
 const CATCH_UP_MS = 1000;
@@ -50,6 +55,7 @@ interface PeerHeartbeatsOptions {
   readonly isEnabled: () => boolean;
   /** When a broker last responded to a fetch of this one. */
   readonly respondedMs: (brokerId: number) => number;
+  readonly isFetchOverdue: (brokerId: number) => boolean;
   /** Called when the brokers that another one cannot reach have changed. */
   readonly onReport: () => void;
   readonly onSilent: (brokerId: number, brokerEpoch: number) => void;
@@ -69,6 +75,8 @@ interface Peer {
   /** Ticks since it was last heard; it begins at `-START_TICKS`. */
   missedTicks: number;
   isInFlight: boolean;
+  /** Whether its heartbeats are padded. */
+  isProbed: boolean;
   isSilent: boolean;
   hasResponded: boolean;
   /** Its wall clock minus this broker's monotonic clock. */
@@ -126,6 +134,7 @@ export class PeerHeartbeats {
         epoch,
         missedTicks: -START_TICKS,
         isInFlight: false,
+        isProbed: false,
         isSilent: false,
         hasResponded: false,
         clockOffsetMs: null,
@@ -188,6 +197,11 @@ export class PeerHeartbeats {
       }. Check the time synchronization`,
       WARN,
     );
+  }
+
+  /** Whether a broker has yet to respond to a padded heartbeat. */
+  isProbing(brokerId: number): boolean {
+    return this.#peers.get(brokerId)?.isProbed === true;
   }
 
   isSilent(brokerId: number): boolean {
@@ -347,12 +361,16 @@ export class PeerHeartbeats {
   async #send(brokerId: number, peer: Peer): Promise<void> {
     const { clock, cluster, peers, onReport, onReturned } = this.#options;
     peer.isInFlight = true;
+    peer.isProbed ||= this.#options.isFetchOverdue(brokerId);
     const sentMs = clock.monotonicMs();
-    const response = await peers.ask(brokerId, PEER_HEARTBEAT, {})
+    const response = await peers.ask(brokerId, PEER_HEARTBEAT, {
+      padding: peer.isProbed ? PADDING : "",
+    })
       .catch(() => null);
     peer.isInFlight = false;
     if (response === null || this.#isClosed) return;
     if (this.#peers.get(brokerId) !== peer) return;
+    peer.isProbed = false;
     // A late response makes the other clock seem behind.
     const nowMs = clock.monotonicMs();
     if (response.timeMs >= 0 && nowMs - sentMs < CLOCK_TOLERANCE_MS / 2) {

@@ -78,8 +78,11 @@ export class ReplicaManager {
       host,
       lookups: this.#lookups,
       rebuild: options.rebuild,
-      onResponse: (leaderId) =>
-        respondedMs.set(leaderId, host.clock.monotonicMs()),
+      onResponse: (leaderId, hasRecords) => {
+        if (hasRecords || !this.heartbeats.isProbing(leaderId)) {
+          respondedMs.set(leaderId, host.clock.monotonicMs());
+        }
+      },
       config,
       brokerId: cluster.brokerId,
       brokerEpoch: () => cluster.brokerEpoch,
@@ -123,6 +126,9 @@ export class ReplicaManager {
       timeoutMs,
       isEnabled: () => config()["controller.fast.failover.enable"],
       respondedMs: (brokerId) => respondedMs.get(brokerId) ?? -Infinity,
+      isFetchOverdue: (brokerId) =>
+        host.clock.monotonicMs() - this.#fetchers.waitingSinceMs(brokerId) >
+          config()["replica.fetch.wait.max.ms"] + timeoutMs() / 2,
       onReport: () => {
         if (cluster.isController) cluster.replicasLost();
       },

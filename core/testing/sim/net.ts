@@ -61,6 +61,8 @@ export class SimNet {
   readonly #refusedConnections = new Set<string>();
   /** Extra latency per direction, in milliseconds, by `from>to`. */
   readonly #slowMs = new Map<string, number>();
+  /** By sending node. */
+  readonly #packetMaxBytes = new Map<string, number>();
   #nextPort = 40_000;
 
   constructor(loop: SimLoop, random: SimRandom, options: SimNetOptions = {}) {
@@ -115,6 +117,11 @@ export class SimNet {
     this.#reset((end) => end.node === from && end.madeTo === to);
   }
 
+  /** Drops the larger packets that a node sends to other nodes, as a wrong MTU does. */
+  limitPackets(from: string, maxBytes: number): void {
+    this.#packetMaxBytes.set(from, maxBytes);
+  }
+
   /** Adds latency to all traffic from one node to another; 0 removes it. */
   slow(from: string, to: string, byMs: number): void {
     this.#slowMs.set(`${from}>${to}`, byMs);
@@ -126,6 +133,7 @@ export class SimNet {
     this.#blockedPorts.clear();
     this.#refusedConnections.clear();
     this.#slowMs.clear();
+    this.#packetMaxBytes.clear();
     for (const end of this.#connections) end.outgoing.pump();
   }
 
@@ -307,7 +315,9 @@ export class SimNet {
       segmentMaxBytes: this.segmentMaxBytes,
       latencyMs: () =>
         this.#latency() + (this.#slowMs.get(`${from}>${to}`) ?? 0),
-      isBlocked: () =>
+      isBlocked: (sizeBytes) =>
+        (from !== to &&
+          sizeBytes > (this.#packetMaxBytes.get(from) ?? Infinity)) ||
         this.#isBlocked(from, to) || this.#blockedPorts.has(route),
       splitProbability: this.splitProbability,
     };

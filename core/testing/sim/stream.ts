@@ -18,8 +18,8 @@ export interface SimLink {
   /** The fraction of writes that arrive in pieces. */
   readonly splitProbability: number;
   latencyMs(): number;
-  /** Whether the link is blocked; `pump` resumes delivery afterwards. */
-  isBlocked(): boolean;
+  /** Whether the link is blocked for a segment of this size; `pump` resumes delivery afterwards. */
+  isBlocked(sizeBytes: number): boolean;
 }
 
 /** A delivered unit: bytes, an orderly end, or a reset. */
@@ -85,12 +85,16 @@ export class SimStream {
   /** Resumes delivery after the link was blocked. */
   pump(): void {
     const next = this.#segments[0];
-    if (this.#isPumping || next === undefined || this.#link.isBlocked()) return;
+    if (this.#isPumping || next === undefined) return;
+    const sizeBytes = typeof next.segment === "string"
+      ? 0
+      : next.segment.length;
+    if (this.#link.isBlocked(sizeBytes)) return;
     this.#isPumping = true;
     const { loop } = this.#link;
     loop.schedule(Math.max(0, next.readyMs - loop.nowMs), () => {
       this.#isPumping = false;
-      if (this.#link.isBlocked()) return;
+      if (this.#link.isBlocked(sizeBytes)) return;
       const arrived = this.#segments.shift();
       if (arrived !== undefined) this.#deliver(arrived.segment);
       this.pump();

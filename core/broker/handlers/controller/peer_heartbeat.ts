@@ -20,7 +20,7 @@ export const peerHeartbeat = serve(
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
     handle: async (
-      { handovers },
+      { handovers, padding },
       { broker }: HandlerContext<"handover" | "heartbeats" | "logDirs">,
     ) => {
       if (handovers.length > 0) await broker.handover.prepare(handovers);
@@ -29,6 +29,7 @@ export const peerHeartbeat = serve(
         timeMs: Math.floor(machineClock(broker.host.clock).wallMs()),
         silentBrokers: broker.heartbeats.silentBrokers,
         isDiskFull: broker.logDirs.isAnyFull,
+        padding,
       };
     },
     failure: topLevelFailure,

@@ -69,6 +69,15 @@ export class ReplicaFetcherManager {
     if (place !== undefined) this.#leave(partition, place);
   }
 
+  /** Since when a fetch from a broker has had no response; `Infinity` if none waits. */
+  waitingSinceMs(leaderId: number): number {
+    return this.#fetchers.values().filter((each) => each.leaderId === leaderId)
+      .reduce(
+        (oldest, each) => Math.min(oldest, each.waitingSinceMs),
+        Infinity,
+      );
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const fetcher of this.#fetchers.values()) fetcher.close();

@@ -16,6 +16,8 @@ export const peerHeartbeatRequest = message({
       tag: 0,
       array: { topic: "string", index: "int32", leaderEpoch: "int32" },
     },
+    /** The response repeats it, which shows that large packets pass in both directions. */
+    padding: { type: "string", tag: 1 },
   },
 });
 
@@ -32,5 +34,6 @@ export const peerHeartbeatResponse = message({
     silentBrokers: { array: "int32", tag: 0 },
     /** Whether a log directory is at `log.dirs.min.free.bytes`. */
     isDiskFull: { type: "bool", tag: 1 },
+    padding: { type: "string", tag: 2 },
   },
 });
