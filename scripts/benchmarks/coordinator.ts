@@ -3,16 +3,18 @@
 //
 // One client program, built on ZooKeeper's own library, sets and reads znodes of 1 kB
 // with 1 to 1,000 sessions, in write, mixed and read workloads. In each round both kinds
-// of server start fresh; each load runs on one and then on the other, so that both see
-// the same machine conditions. Each figure is the median of its rounds.
+// of server start fresh, and are warmed up until their rate stops rising. Each load runs on
+// one and then on the other, so that both see the same machine conditions.
+// Each figure is the median of its rounds.
 //
 // Before that, for kq only: the cost of a write and of `kq zk tree` in a small tree and a
 // large one.
 //
 // KQ_BENCH_ROUNDS and KQ_BENCH_MS (per load) make it shorter or longer.
 //
-// short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 scripts/bench coordinator
+// short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 KQ_BENCH_WARM_SECONDS=1 scripts/bench coordinator
 
+import { warmUp } from "./loads/warm_servers.ts";
 import {
   type CoordinatorName,
   Ensemble,
@@ -94,9 +96,18 @@ async function measure(serverCount: number, index: number): Promise<Round> {
     }
     // The order alternates between rounds.
     if (index % 2 === 1) contenders.reverse();
-    for (const { load } of contenders) {
-      const warmUp = { sessionCount: 10, writePercent: 30, warmUpMs: 0 };
-      await load.run({ ...warmUp, measuredMs: 3 * MEASURED_MS });
+    for (const { ensemble, load } of contenders) {
+      const mixed = { sessionCount: 10, writePercent: 30, warmUpMs: 0 };
+      const label = `${ensemble.name}, ${serverCount} server(s)`;
+      console.log(
+        await warmUp(
+          { label },
+          async (seconds) =>
+            (await load.run({ ...mixed, measuredMs: 1000 * seconds }))
+              .operationsPerSecond,
+          3 * MEASURED_MS / 1000,
+        ),
+      );
     }
     for (const plan of plans()) {
       for (const { load, figures } of contenders) {

@@ -10,7 +10,7 @@
 //   KQ_BENCH_ROUNDS=N          turns of the first load (3)
 //   KQ_BENCH_EXTRA_ROUNDS=N    turns of the other loads (1)
 //   KQ_BENCH_SECONDS=N         how long a turn measures each rate (2)
-//   KQ_BENCH_WARM_SECONDS=N    the limit of a cluster's warm-up (90)
+//   KQ_BENCH_WARM_SECONDS=N    the limit of a cluster's warm-up (600)
 //
 // usage: scripts/bench keyed [KQ…]
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_SECONDS=0.5 KQ_BENCH_WARM_SECONDS=6 KQ_BENCH_ROWS=backlog scripts/bench keyed

@@ -48,7 +48,7 @@ const KQ_SETTINGS = {
   ),
 };
 
-const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 90);
+const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 600);
 /** A rate has stopped rising when this many windows in a row gained less than 3 %. */
 const FLAT_WINDOWS = 4;
 /** A server is quiet when it has used less than a quarter of a core for this long. */
@@ -318,7 +318,7 @@ export async function untilQuiet({ pids }: Target): Promise<void> {
 
 /** Repeats a load until its rate stops rising. @returns A sentence for the report. */
 export async function warmUp(
-  target: Target,
+  target: { readonly label: string; readonly name?: string },
   measureRate: (seconds: number) => Promise<number>,
   windowSeconds: number = target.name === "kafka" ? 6 : 1,
 ): Promise<string> {
