@@ -65,10 +65,12 @@ export class Heartbeats {
       ) {
         return false;
       }
-      await ensureTopic(admin, {
+      const isCreated = await ensureTopic(admin, {
         name: HEARTBEATS,
         replicas: config["heartbeats.topic.replication.factor"],
       });
+      // The cluster may have rejected the settings by which an empty topic is recognized.
+      if (isCreated) this.#known.set(this.#keyOf(side, HEARTBEATS), true);
     }
     if (!await this.#holdsHeartbeats(side, HEARTBEATS)) return !isWanted;
     const from = side === "target" ? flow.source : flow.target;
@@ -78,9 +80,13 @@ export class Heartbeats {
     return true;
   }
 
+  #keyOf(side: Side, name: string): string {
+    return `${side} ${name} ${knownTopic(this.#link[side], name)?.topicId}`;
+  }
+
   async #holdsHeartbeats(side: Side, name: string): Promise<boolean> {
     const admin = this.#link[side], topic = knownTopic(admin, name);
-    const key = `${side} ${name} ${topic?.topicId}`;
+    const key = this.#keyOf(side, name);
     if (this.#known.has(key)) return this.#known.get(key)!;
     if (topic === null || topic.partitions.some(({ leader }) => leader < 0)) {
       throw new Outdated(`${name} has no leader`);

@@ -34,6 +34,7 @@ import { SkippedPartitions } from "./skipped_partitions.ts";
 import { TopicReading } from "./topic_reader.ts";
 import { TopicWriter } from "./topic_writer.ts";
 import { LAST_WAIT_MS, lookingUp, waitLimits } from "../admin/wait_reporter.ts";
+import { createInternalTopics } from "../../client/admin/internal_topics.ts";
 
 /** The range in which a topic is read. */
 export interface Span {
@@ -360,7 +361,7 @@ export class SqlTopics implements UserCluster {
       (await this.list()).some(({ name }) => name === topic.name);
     if (await isThere()) return;
     const [{ error }] = await this.#lookUp(() =>
-      this.admin.createTopics([topic])
+      createInternalTopics(this.admin, [topic])
     );
     if (error !== null && error.errorName !== "TOPIC_ALREADY_EXISTS") {
       throw error;

@@ -8,6 +8,8 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { partitionCounts } from "../../../client/group/group_join.ts";
 import { decodeMetadata } from "../../../client/metadata.ts";
 import { type InternalTopic, type Place, TopicsError } from "./work_plan.ts";
+import { createInternalTopics } from "../../../client/admin/internal_topics.ts";
+import { REPARTITION_CONFIG } from "../topology/store_plans.ts";
 
 export interface TopicDefaults {
   readonly replicationFactor: number;
@@ -65,13 +67,15 @@ export async function createTopics(
   missing: readonly InternalTopic[],
   { replicationFactor, config }: TopicDefaults,
 ): Promise<ReadonlySet<string>> {
-  const created = missing.length === 0 ? [] : await admin.createTopics(
+  const created = missing.length === 0 ? [] : await createInternalTopics(
+    admin,
     missing.map((topic) => ({
       name: topic.name,
       partitionCount: topic.partitionCount,
       replicationFactor,
       configs: { ...COMMON_CONFIG, ...topic.config, ...config },
     })),
+    (key, value) => key in config || value !== REPARTITION_CONFIG[key],
   );
   const made = new Set<string>();
   for (const { name, error } of created) {

@@ -14,6 +14,7 @@ import {
 } from "../../../client/batches/produce_batches.ts";
 import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 import { throwFirst } from "../../../client/results.ts";
+import { createInternalTopics } from "../../../client/admin/internal_topics.ts";
 
 const OWN_BATCH_BYTES = 64 * KIB;
 const OWN_REPLICAS = 3;
@@ -67,14 +68,14 @@ interface OwnTopic {
   readonly partitionCount?: number;
 }
 
-/** Creates a compacted topic if it is missing. */
+/** Creates a compacted topic if it is missing. @returns Whether this call created it. */
 export async function ensureTopic(
   admin: Admin,
   { name, replicas, partitionCount = 1 }: OwnTopic,
-): Promise<void> {
+): Promise<boolean> {
   if (knownTopic(admin, name) === null) await refresh(admin, [name]);
-  if (knownTopic(admin, name) !== null) return;
-  const [{ error }] = await admin.createTopics([{
+  if (knownTopic(admin, name) !== null) return false;
+  const [{ error }] = await createInternalTopics(admin, [{
     name,
     partitionCount,
     replicationFactor: replicasAt(admin, replicas, OWN_REPLICAS),
@@ -84,6 +85,7 @@ export async function ensureTopic(
     throw explained(error, `cannot create ${name}`);
   }
   await refresh(admin, [name]);
+  return error === null;
 }
 
 /**
