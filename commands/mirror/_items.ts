@@ -10,6 +10,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { isPassing } from "../../core/tools/mirror/topic_errors.ts";
+import type { CutoverFailure } from "../../core/tools/mirror/failover/cutover.ts";
 
 /** More excluded items of one kind than this would bury the others. */
 const EXCLUDED_LINES_MAX = 20;
@@ -23,6 +24,18 @@ export function summaryOf(items: readonly Item[]): string {
   const counts = STATUSES.filter((status) => byStatus.has(status))
     .map((status) => `${byStatus.get(status)!.length} ${status}`);
   return `compared the clusters: ${counts.join(", ") || "no items"}`;
+}
+
+/** The items that fail a command. */
+export function failedItems(
+  context: CommandContext,
+  items: readonly Item[],
+  isStrict: boolean,
+): Item[] {
+  return items.filter((item) =>
+    (item.isWarning ? isStrict : isFailure(item)) &&
+    !(item.isHidden && context.allowsHidden)
+  );
 }
 
 /** Names the items that are not equal, on standard error. */
@@ -59,14 +72,15 @@ export function reportCutover(
   context: CommandContext,
   done: string,
   items: readonly Item[],
-  failures: readonly Error[],
+  failures: readonly CutoverFailure[],
+  isStrict = false,
 ): number {
-  for (const { message } of failures) {
+  for (const { error: { message } } of failures) {
     context.note(printable(`not copied: ${message}`));
   }
   const count = failures.length +
     items.filter((item) =>
-      isFailure(item) || item.status === "not transferable"
+      isFailure(item) || item.isWarning || item.status === "not transferable"
     ).length;
   context.note(
     count === 0
@@ -75,8 +89,9 @@ export function reportCutover(
         count === 1 ? "item above needs" : "items above need"
       } your attention`,
   );
-  return failures.some((error) =>
-      error instanceof KafkaError && !isPassing(error)
+  return failures.some(({ error, isWarning }) =>
+      isStrict || !isWarning &&
+        error instanceof KafkaError && !isPassing(error)
     )
     ? ExitCode.FAILED
     : ExitCode.DONE;

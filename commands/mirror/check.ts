@@ -26,7 +26,7 @@ import {
 import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
 import { inParts } from "../../core/platform/base/concurrency.ts";
 import { isFailure, type Item } from "../../core/tools/mirror/compare/item.ts";
-import { noteItems, summaryOf } from "./_items.ts";
+import { failedItems, noteItems, summaryOf } from "./_items.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
@@ -55,13 +55,19 @@ export default command({
   details:
     "Compares the keys, values, headers and timestamps of committed records. Then lists the\n" +
     "source's topics, groups, ACLs, users, quotas and schemas as equal, behind, excluded or\n" +
-    "not transferable. Exits with 1 if an item is missing, different or not compared.\n" +
+    "not transferable. Exits with 1 if an item that the flow is set to copy is missing,\n" +
+    "different or not compared, and warns about other items.\n" +
     "Formats other than tables print the partitions, or with --items the items.",
   args: [fileArgument],
   flags: {
     items: {
       kind: "switch",
       doc: "Only list the items; do not compare each record",
+    },
+    strict: {
+      kind: "switch",
+      doc:
+        "Also fail for warnings, such as ACLs that the flow does not copy, or consumers left on the source",
     },
     "from-offset": {
       kind: "text",
@@ -135,9 +141,12 @@ export default command({
         const exitCode = reportItems(context, results);
         if (listsItems) context.note(summaryOf(all));
         else noteItems(context, all);
-        const hasFailed = all.some((item) =>
-          isFailure(item) && !(item.isHidden && context.allowsHidden)
-        );
+        const hasFailed = failedItems(context, all, flags.strict).length > 0;
+        if (!hasFailed && failedItems(context, all, true).length > 0) {
+          context.note(
+            "warning: some items above need your attention; with --strict, they fail the check",
+          );
+        }
         return exitCode || (hasFailed ? ExitCode.FAILED : ExitCode.DONE);
       },
     );

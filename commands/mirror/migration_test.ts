@@ -290,10 +290,15 @@ Deno.test("--acls grants only read access to single topics, and no flag opens an
       const read = "User:app,allow,read,topic,t,literal,*";
       deepEqual(await acls(), [read]);
       match(
-        (await differences(world, 1, "--acls")).join(),
+        (await differences(world, 1, "--acls --strict")).join(),
         /missing: ACL.*etl.*missing: user app,missing: quota/,
       );
-      await differences(world, 0, "--acls --set mirror.all.acls=false");
+      match((await world.mirror("check --acls")).stderr, /warning: .*--strict/);
+      await differences(
+        world,
+        0,
+        "--acls --strict --set mirror.all.acls=false",
+      );
       await world.mirror("promote --all-acls --yes");
       deepEqual(await acls(), [read, "User:etl,allow,write,topic,*,literal,*"]);
     },
@@ -325,4 +330,53 @@ Deno.test("promote does not wait for a stopped source, unless --timeout asks for
     );
     equal(await world.interrupt("promote --yes", 3000), true);
     await world.b.write("t", ["next"]);
+  }));
+
+Deno.test("a failover needs neither the quotas that it does not copy, nor permissions on group settings", () => {
+  const site = {
+    "authorizer.class.name": SECURED["authorizer.class.name"],
+    "allow.everyone.if.no.acl.found": "true",
+  };
+  return withSites({ a: site, b: site }, async (world) => {
+    const { a, b } = world;
+    await a.write("t", values("v", 2));
+    await a.read("t", "--group g -n 1");
+    await a.kq("config set group g consumer.session.timeout.ms=50000");
+    await a.kq("quota set --client-defaults produce=10MB/s");
+    for (const each of [a, b]) await each.kq("acl add * read --group g");
+    world.start();
+    await world.caughtUp();
+    await world.mirror("check --strict", 1);
+    await world.mirror("check");
+    match(
+      (await world.mirror("promote --yes")).stderr,
+      /missing: quota[^]*not copied: .*group "g"/,
+    );
+    deepEqual(await b.read("t", "--group g"), ["v1"]);
+    await world.mirror("return --yes");
+  });
+});
+
+Deno.test("only an empty topic takes over an inherited cleanup policy and minimum ISR", () =>
+  withSites({
+    b: { "log.cleanup.policy": "compact", "min.insync.replicas": 2 },
+    brokerCount: 2,
+  }, async (world) => {
+    const { a, b } = world;
+    await a.write("existing", ["v"], "--key k");
+    const earlier = world.start("--set mirror.all=false");
+    await world.caughtUp();
+    await earlier.stop();
+    for (const site of [a, b]) await site.kq("topic create prepared");
+    await a.kq("topic create new");
+    world.start();
+    await world.caughtUp();
+    await world.mirror("promote --yes");
+    deepEqual(
+      ["existing", "prepared", "new"].map((topic) => {
+        const { config } = b.brokers[0].broker.partitions.get(topic, 0).log!;
+        return `${config["cleanup.policy"]} ${config["min.insync.replicas"]}`;
+      }),
+      ["compact 2", "delete 1", "delete 1"],
+    );
   }));

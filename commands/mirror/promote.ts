@@ -29,8 +29,11 @@ import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
 import { countOf } from "../../core/tools/mirror/offsets/lag.ts";
-import { noteItems, reportCutover } from "./_items.ts";
-import { copyAtCutover } from "../../core/tools/mirror/failover/cutover.ts";
+import { failedItems, noteItems, reportCutover } from "./_items.ts";
+import {
+  copyAtCutover,
+  type CutoverFailure,
+} from "../../core/tools/mirror/failover/cutover.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
 import { KINDS } from "../../core/tools/inventory/inventory.ts";
 
@@ -104,7 +107,9 @@ async function promote(
   else noteUncompared(context, survey);
   // The column LOST counts the records of mirror topics, but nothing else that stays behind.
   const exitCode =
-    items.some(({ kind, status }) => status === "missing" && kind !== "records")
+    failedItems(context, items, false).some(({ kind, status }) =>
+        status === "missing" && kind !== "records"
+      )
       ? ExitCode.FAILED
       : ExitCode.DONE;
   if (costs.length === 0) {
@@ -120,11 +125,11 @@ async function promote(
     return await requireOnTopics(link.target, "Write", names);
   }
   await requireConfirmation(context, flags.yes, question);
-  let failures: Error[] = [];
+  let failures: CutoverFailure[] = [];
   const active = await promotion.run(async () => {
     if (promotion.sourceError === null) {
-      failures = await copyAtCutover(comparison, due);
-    } else if (items.length > 0) failures = [promotion.sourceError];
+      failures = await copyAtCutover(comparison, due, items);
+    } else if (items.length > 0) failures = [{ error: promotion.sourceError }];
   });
   for (const group of active) {
     context.note(

@@ -36,7 +36,10 @@ import { backwardOf } from "../../core/tools/mirror/direction.ts";
 import type { Comparison } from "../../core/tools/mirror/compare/item.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { noteItems, reportCutover } from "./_items.ts";
-import { copyAtCutover } from "../../core/tools/mirror/failover/cutover.ts";
+import {
+  copyAtCutover,
+  type CutoverFailure,
+} from "../../core/tools/mirror/failover/cutover.ts";
 import type { GroupOffset } from "../../core/tools/inventory/groups.ts";
 
 const returnFlags = {
@@ -171,11 +174,12 @@ async function comeBack(
         "this without --copy-only",
     );
   }
-  let failures: Error[] = [];
+  let failures: CutoverFailure[] = [];
   const kept = await plan.finish(async () => {
     failures = await copyAtCutover(
       comparison,
       plan.ways.map(({ mirrored }) => mirrored),
+      items,
     );
   });
   const ahead = Map.groupBy(kept, ({ group }) => group);

@@ -25,6 +25,13 @@ export function copiesAccess({ flow, isBack }: Direction): boolean {
   return !isBack && intervalMs(flow.config, "sync.topic.acls") !== null;
 }
 
+/** Whether the user asked for more than read access, as `--all-acls` does. */
+export function copiesAllAccess(direction: Direction): boolean {
+  const { config } = direction.flow;
+  return copiesAccess(direction) && config["mirror.all"] &&
+    config["mirror.all.acls"];
+}
+
 /** Users come after ACLs, so that none can authenticate before its limits exist. */
 export async function copyAccess(
   direction: Direction,

@@ -5,7 +5,7 @@ import { type Mark, markOf, settingsOf } from "./sink/mirror_calls.ts";
 import { type Link } from "./link.ts";
 import { replicasAt } from "./sink/producing.ts";
 import {
-  changeSettings,
+  changeTopicSettings,
   recipientOf,
   settingChanges,
 } from "./topic_settings.ts";
@@ -59,15 +59,13 @@ export function stageOf({ state }: Mark): Stage {
 export async function targetDefaults(
   { target, flow }: Link,
 ): Promise<Settings> {
-  const { all } = orThrow((await readSettings(target, [flow.names.ledger]))[0]);
+  const { all, own } = orThrow(
+    (await readSettings(target, [flow.names.ledger]))[0],
+  );
   if (all.size === 0) return NO_SETTINGS;
-  return {
-    all: new Map(all).set("cleanup.policy", "delete").set(
-      "segment.bytes",
-      String(GIB),
-    ),
-    own: new Set(),
-  };
+  const defaults = new Map(all).set("cleanup.policy", "delete");
+  if (own.has("segment.bytes")) defaults.set("segment.bytes", String(GIB));
+  return { all: defaults, own: new Set() };
 }
 
 export async function syncSettings(
@@ -75,12 +73,13 @@ export async function syncSettings(
   original: Settings,
   copy: Described,
   stage: Stage,
+  isEmpty = false,
 ): Promise<void> {
   if (copy.settings.all.size === 0) return;
-  await changeSettings(
+  await changeTopicSettings(
     target,
     copy.name,
-    settingChanges(flow, original, recipientOf(copy, stage)),
+    settingChanges(flow, original, { ...recipientOf(copy, stage), isEmpty }),
   );
 }
 

@@ -40,6 +40,7 @@ import { throwFirst } from "../../client/results.ts";
 import { describe, type Described } from "../inventory/topics.ts";
 import { orThrow } from "../inventory/read_errors.ts";
 import type { Flow } from "./flows.ts";
+import { createInternalTopics } from "../../client/admin/internal_topics.ts";
 
 /** Pairs the topics of one share. */
 export class Pairing {
@@ -134,8 +135,9 @@ export class Pairing {
       )
     );
     for (
-      const [index, { name, error }] of (await target.createTopics(wanted))
-        .entries()
+      const [index, { name, error }]
+        of (await createInternalTopics(target, wanted))
+          .entries()
     ) {
       if (error === null) await this.#forget(missing[index].name);
       else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
@@ -218,6 +220,7 @@ export class Pairing {
         original.settings,
         copy,
         mark === null ? "translated" : "exact",
+        pair.isNew || (found.state === "none" && await this.#isEmpty(copy)),
       ).catch(() => {});
     }
     if (flow.config["use.defaults.from"] !== "source") {
@@ -260,16 +263,19 @@ export class Pairing {
       if (await this.#comesFrom(original, copy)) {
         throw loop("it is itself the mirror topic of that topic at the target");
       }
-      const isEmpty = (await spansOf(target, copy.partitions)).every((
-        { end },
-      ) => end === 0);
-      if (isEmpty && await this.#keepsOffsets()) {
+      if (await this.#isEmpty(copy) && await this.#keepsOffsets()) {
         const mark = this.#markFor(original);
         await setMark(target, copy.name, mark);
         return mark.source;
       }
     }
     return null;
+  }
+
+  async #isEmpty({ partitions }: Described): Promise<boolean> {
+    return (await spansOf(this.#link.target, partitions)).every(({ end }) =>
+      end === 0
+    );
   }
 
   /** Whether a mirror in the other direction, from any config file, writes to the source topic. */

@@ -10,9 +10,19 @@ import { retainsLonger } from "../../platform/config/topic/mirror_state.ts";
 import type { Settings } from "../inventory/settings.ts";
 import type { Stage } from "./direction.ts";
 import type { Described } from "../inventory/topics.ts";
+import {
+  isTuningSetting,
+  mayRejectSetting,
+} from "../../client/admin/internal_topics.ts";
 
 const MIN_ISR = "min.insync.replicas";
 const MAX_BYTES = "max.message.bytes";
+/** Changing these on a topic with records can delete records or block writes. */
+const DURABILITY_SETTINGS: ReadonlySet<string> = new Set([
+  "cleanup.policy",
+  MIN_ISR,
+  "unclean.leader.election.enable",
+]);
 /** The default for releases that do not report it. */
 const OLD_MAX_BYTES = 1_000_012;
 
@@ -37,6 +47,23 @@ export async function changeSettings(
       error,
       `cannot change the settings of ${name} at ${addressOf(admin)}`,
     );
+  }
+}
+
+/** Like `changeSettings`, but omits the tuning settings if the cluster rejects them. `kq mirror check` lists them. */
+export async function changeTopicSettings(
+  admin: Admin,
+  name: string,
+  changes: ReadonlyMap<string, string | null>,
+): Promise<void> {
+  try {
+    await changeSettings(admin, name, changes);
+  } catch (error) {
+    const required = [...changes].filter(([key]) => !isTuningSetting(key));
+    if (!mayRejectSetting(error) || required.length === changes.size) {
+      throw error;
+    }
+    await changeSettings(admin, name, new Map(required));
   }
 }
 
@@ -83,6 +110,8 @@ export interface Recipient {
   readonly stage: Stage;
   /** Whether it is being created. An existing topic may hold records that its source has expired. */
   readonly isNew?: boolean;
+  /** Whether it has no records yet. */
+  readonly isEmpty?: boolean;
 }
 
 export function recipientOf(
@@ -98,6 +127,7 @@ export type Obstacle =
   | "unknown"
   | "tiered"
   | "longer"
+  | "existing"
   | "inherited"
   | "replicas"
   | "deferred";
@@ -106,7 +136,7 @@ export function obstacleOf(
   flow: Flow,
   key: string,
   original: Settings,
-  { settings: copy, replicationFactor, stage, isNew }: Recipient,
+  { settings: copy, replicationFactor, stage, isNew, isEmpty }: Recipient,
 ): Obstacle | null {
   const value = original.all.get(key)!;
   const isKnown = copy.all.size === 0
@@ -127,6 +157,16 @@ export function obstacleOf(
       return "longer";
     }
     if (flow.config["use.defaults.from"] !== "source") return "inherited";
+    const isEstablished = !isNew && !isEmpty &&
+      !flow.given.has("use.defaults.from") &&
+      DURABILITY_SETTINGS.has(key) && (key === MIN_ISR || !copy.own.has(key));
+    if (isEstablished) {
+      if (!retainsLonger(key, value, copy.all.get(key) ?? value)) {
+        return "existing";
+      }
+      // Without compaction, a promoted topic would expire the last value of a key.
+      if (stage !== "cutover") return "deferred";
+    }
     // The default is the brokers' release, not a choice.
     if (key === "message.format.version") return "unknown";
   }

@@ -9,6 +9,7 @@ import {
   type Item,
   itemsOf,
   overdue,
+  warning,
 } from "./item.ts";
 import {
   type Inventory,
@@ -77,7 +78,7 @@ function lacking(comparison: Comparison, needsAll = true): Finding {
     return finding("excluded", "--all-acls is not given");
   }
   const setting = copiesAccess(comparison) ? ALL_ACLS : ENABLED;
-  return finding(
+  return warning(
     "missing",
     `${what}; use --all-acls, or exclude it with --set ${setting}=false`,
   );
@@ -143,7 +144,7 @@ export function compareAcls(comparison: Comparison): Promise<Item[]> {
       if (exclusion !== null) return exclusion;
       if (!transferable.has(name)) return unmirroredAcl(comparison, acl);
       if (!atCutover.has(name)) return lacking(comparison);
-      if (theirs === null) {
+      if (theirs === null && copiesAccess(comparison)) {
         return finding(
           "missing",
           `${toAlias} has no authorizer; set authorizer.class.name`,

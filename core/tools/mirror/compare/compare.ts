@@ -9,21 +9,28 @@ import { compareAcls, compareQuotas, compareUsers } from "./access.ts";
 import { compareSchemas } from "./schemas.ts";
 import { isDenied } from "../../inventory/read_errors.ts";
 import { asError } from "../../../client/client_error.ts";
+import { copiesAccess, copiesAllAccess } from "../access.ts";
+import { copiesGroupSettings } from "../group_settings.ts";
 
 interface Comparer {
   readonly compare: (comparison: Comparison) => Promise<Item[]>;
   /** Whether it also runs if the user names topics. */
   readonly isPerTopic?: true;
+  /** Whether the flow is set to copy the kind; always, if omitted. */
+  readonly isCopied?: (comparison: Comparison) => boolean;
 }
 
 const COMPARERS: PerKind<Comparer> = {
   topics: { compare: compareTopics, isPerTopic: true },
   records: { compare: compareRanges, isPerTopic: true },
   offsets: { compare: compareOffsets, isPerTopic: true },
-  groups: { compare: compareGroupSettings },
-  acls: { compare: compareAcls },
-  users: { compare: compareUsers },
-  quotas: { compare: compareQuotas },
+  groups: {
+    compare: compareGroupSettings,
+    isCopied: ({ flow }) => copiesGroupSettings(flow),
+  },
+  acls: { compare: compareAcls, isCopied: copiesAccess },
+  users: { compare: compareUsers, isCopied: copiesAllAccess },
+  quotas: { compare: compareQuotas, isCopied: copiesAllAccess },
   schemas: { compare: compareSchemas },
 };
 
@@ -39,6 +46,10 @@ export async function compareClusters(comparison: Comparison): Promise<Item[]> {
         name: "*",
         status: "not compared",
         isHidden: isDenied(error),
+        isWarning: COMPARERS[kind].isCopied?.(comparison) === false ||
+          // Permissions on the topics are enough to check a mirror of topics.
+          (isDenied(error) && kind !== "records" &&
+            !copiesAllAccess(comparison)),
         detail: isDenied(error)
           ? `this user is not authorized: it needs ${KINDS[kind].needs}`
           : asError(error).message,

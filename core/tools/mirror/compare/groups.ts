@@ -30,6 +30,7 @@ import {
   type GroupDifference,
   groupDifferences,
 } from "../group_settings.ts";
+import { copiesAllAccess } from "../access.ts";
 
 export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const { flow, from, to, toAlias, isNarrowed } = comparison;
@@ -125,8 +126,9 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
 
 /** A listing silently omits groups that ACLs hide, or whose group coordinator is offline. */
 async function unlistedItems(
-  { flow, from, fromAlias }: Comparison,
+  comparison: Comparison,
 ): Promise<Item[]> {
+  const { flow, from, fromAlias } = comparison;
   const isHidden = await hiddenByAcls(from, "groups", {
     args: flow.config.groups,
     isRegex: true,
@@ -134,9 +136,14 @@ async function unlistedItems(
   const detail = isHidden
     ? `this user is not authorized to list all groups on ${fromAlias}`
     : await offlineCoordinators(from, "groups");
-  return detail === null
-    ? []
-    : [{ kind: "group", name: "*", status: "not compared", detail, isHidden }];
+  return detail === null ? [] : [{
+    kind: "group",
+    name: "*",
+    status: "not compared",
+    detail,
+    isHidden,
+    isWarning: isHidden && !copiesAllAccess(comparison),
+  }];
 }
 
 /** Compares a group's offsets in one topic; `null` if they are equal. */

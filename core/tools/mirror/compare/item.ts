@@ -23,6 +23,8 @@ export interface Finding {
   readonly status: Status;
   /** What differs, and what to do. */
   readonly detail: string;
+  /** Whether it fails a command only with `--strict`, as does an item that the flow is not set to copy. */
+  readonly isWarning?: boolean;
 }
 
 export interface Item extends Finding {
@@ -47,6 +49,10 @@ export const EQUAL: Finding = { status: "equal", detail: "" };
 
 export function finding(status: Status, detail: string): Finding {
   return { status, detail };
+}
+
+export function warning(status: Status, detail: string): Finding {
+  return { status, detail, isWarning: true };
 }
 
 export function isFailure({ status }: Finding): boolean {

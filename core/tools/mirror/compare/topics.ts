@@ -27,6 +27,7 @@ import { stageOf } from "../described.ts";
 import { surplusPartitions } from "../pairing.ts";
 import { isManagedSetting, type Settings } from "../../inventory/settings.ts";
 import { intervalMs } from "../flow_config.ts";
+import { isTuningSetting } from "../../../client/admin/internal_topics.ts";
 
 /** The topics whose records move in the comparison's direction, by their names on the sending cluster. */
 export function movingTopics(
@@ -225,6 +226,11 @@ function settingFindings(
           "excluded",
           "the mirror keeps the longer retention; shorten it with kq config set",
         );
+      case "existing":
+        return because(
+          "excluded",
+          "a topic with records keeps its value; change it with kq config set",
+        );
       case "replicas":
         return because(
           "not transferable",
@@ -235,7 +241,12 @@ function settingFindings(
       case null:
         return intervalMs(flow.config, "sync.topic.configs") === null
           ? because("excluded", "sync.topic.configs is off")
-          : overdue(comparison, "different", what);
+          : {
+            ...overdue(comparison, "different", what),
+            // A hosted service may reject the default of the source's brokers.
+            isWarning: !comparison.isCutover && isTuningSetting(key) &&
+              !original.own.has(key),
+          };
     }
   });
 }

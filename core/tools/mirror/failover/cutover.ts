@@ -1,28 +1,43 @@
 // The last copy of everything but records and offsets, just before clients change clusters.
 
-import type { Comparison } from "../compare/item.ts";
+import type { Comparison, Item } from "../compare/item.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { asError } from "../../../client/client_error.ts";
 import { intervalMs } from "../flow_config.ts";
 import { mapAtOnce } from "../link.ts";
 import {
-  changeSettings,
+  changeTopicSettings,
   recipientOf,
   returnedSettings,
   settingChanges,
 } from "../topic_settings.ts";
 import { copyGroupSettings } from "../group_settings.ts";
-import { copiesAccess, copyAccess } from "../access.ts";
+import { copiesAccess, copiesAllAccess, copyAccess } from "../access.ts";
+import { isDenied } from "../../inventory/read_errors.ts";
 
-/** @returns The failures. None stops a cutover, which may be an emergency. */
+export interface CutoverFailure {
+  readonly error: Error;
+  /** Whether it fails the command only with `--strict`. */
+  readonly isWarning?: boolean;
+}
+
+/**
+ * @param items The comparison before the cutover.
+ * @returns The failures. None stops a cutover, which may be an emergency.
+ */
 export async function copyAtCutover(
   direction: Comparison,
   topics: readonly Mirrored[],
-): Promise<Error[]> {
+  items: readonly Item[],
+): Promise<CutoverFailure[]> {
   const { flow, to, isBack, isNarrowed } = direction;
-  const failures: Error[] = [];
-  const noteFailure = (error: unknown): void =>
-    void failures.push(asError(error));
+  const failures: CutoverFailure[] = [];
+  const noteFailure = (error: unknown, mayBeDenied = false): void =>
+    void failures.push({
+      error: asError(error),
+      isWarning: mayBeDenied && isDenied(error),
+    });
+  const isOptional = !copiesAllAccess(direction);
   if (intervalMs(flow.config, "sync.topic.configs") !== null) {
     await mapAtOnce(topics, async ({ original, copy, hasOriginal }) => {
       if (!hasOriginal) return;
@@ -36,10 +51,12 @@ export async function copyAtCutover(
         settings,
         recipientOf(recipient, "cutover"),
       );
-      await changeSettings(to, recipient.name, changes).catch(noteFailure);
+      await changeTopicSettings(to, recipient.name, changes).catch(noteFailure);
     });
   }
-  await copyGroupSettings(direction).catch(noteFailure);
+  await copyGroupSettings(direction).catch((error) =>
+    noteFailure(error, isOptional)
+  );
   if (copiesAccess(direction)) {
     const names = new Set(topics.map(({ topic }) => topic));
     const promoted = {
@@ -51,7 +68,12 @@ export async function copyAtCutover(
       : topics.every((each) => each.keepsOffsets)
       ? "exact"
       : "translated";
-    await copyAccess(direction, promoted, stage).catch(noteFailure);
+    const isDue = items.some(({ kind, status }) =>
+      kind === "ACL" && status === "behind"
+    );
+    await copyAccess(direction, promoted, stage).catch((error) =>
+      noteFailure(error, isOptional && !isDue)
+    );
   }
   return failures;
 }

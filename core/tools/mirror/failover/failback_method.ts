@@ -25,6 +25,7 @@ import type { GroupOffset } from "../../inventory/groups.ts";
 import { NO_SETTINGS } from "../../inventory/settings.ts";
 import { orThrow } from "../../inventory/read_errors.ts";
 import { describe } from "../../inventory/topics.ts";
+import { createInternalTopics } from "../../../client/admin/internal_topics.ts";
 
 const RETRY_MS = 200;
 
@@ -69,7 +70,9 @@ export async function pairBack(
   const home = back.target, partitionCount = copy!.partitions.length;
   if (original === null) {
     throwFirst(
-      await home.createTopics([newCopy(back, topic, copy!, NO_SETTINGS, mark)]),
+      await createInternalTopics(home, [
+        newCopy(back, topic, copy!, NO_SETTINGS, mark),
+      ]),
     );
   } else if (original.partitions.length < partitionCount) {
     throwFirst(await home.createPartitions([{ name: topic, partitionCount }]));
@@ -88,7 +91,7 @@ export async function pairBack(
     const settings = original === null
       ? copy!.settings
       : returnedSettings(copy!, made.settings);
-    await syncSettings(back, settings, made, stageOf(mark));
+    await syncSettings(back, settings, made, stageOf(mark), original === null);
   }
   return {
     topic: copy!.name,
