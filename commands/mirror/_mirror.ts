@@ -284,7 +284,7 @@ export function noteRetention(
   { link: { flow }, topics }: Surveyed,
 ): void {
   const found = topics.flatMap(({ topic, original, copy, state }) => {
-    if (original === null || copy === null || state !== "copy") return [];
+    if (original === null || copy === null || state !== "mirroring") return [];
     return retentionWarning(flow, topic, original.settings, copy.settings) ??
       [];
   });

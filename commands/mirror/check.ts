@@ -31,6 +31,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
 import type { Missing } from "../../core/tools/mirror/offsets/lag.ts";
+import { promotionWarnings } from "../../core/tools/mirror/failover/warnings.ts";
 
 const TOPICS_AT_ONCE = 8;
 
@@ -141,6 +142,12 @@ export default command({
         const exitCode = reportItems(context, results);
         if (listsItems) context.note(summaryOf(all));
         else noteItems(context, all);
+        for (const { link, topics } of surveys) {
+          const due = topics.filter(({ state }) => state === "mirroring");
+          for (const line of await promotionWarnings(link, due)) {
+            context.note(line);
+          }
+        }
         const hasFailed = failedItems(context, all, flags.strict).length > 0;
         if (!hasFailed && failedItems(context, all, true).length > 0) {
           context.note(
@@ -175,7 +182,8 @@ function withDifferences(
 ): FlowItem[] {
   const failed = results.filter(({ error }) => error !== null);
   return items.map((item) => {
-    const first = item.kind === "records" && !isFailure(item) &&
+    const first = item.kind === "records" &&
+      (!isFailure(item) || item.isWarning) &&
       failed.find(({ row }) =>
         row.flow === item.flow && row.topic === item.name
       );
@@ -183,6 +191,7 @@ function withDifferences(
       ? {
         ...item,
         status: "different",
+        isWarning: false,
         detail: `${first.name}: ${first.error!.message}`,
       }
       : item;
@@ -221,6 +230,7 @@ async function checkTopic(
   expired: readonly FlowItem[],
 ) {
   const { link, topic, original, copy, copyName } = mirrored;
+  if (mirrored.state === "recreated") return [];
   const [starts, ends] = await Promise.all(
     range.map((expression) =>
       expression &&
@@ -270,7 +280,7 @@ async function checkTopic(
 }
 
 function faultOf(
-  { difference, equal, skipped }: Verdict,
+  { difference, equal, isInexact }: Verdict,
   gap: Missing | undefined,
 ): Error | null {
   if (difference !== null) return new Error(difference);
@@ -279,7 +289,7 @@ function faultOf(
       `the mirror topic has deleted offsets ${gap.offset} to ${gap.end - 1}`,
     );
   }
-  return equal === 0 && skipped > 0
+  return equal === 0 && isInexact
     ? new Error(
       "nothing was verified: no record in the range is known to be in both " +
         "clusters",

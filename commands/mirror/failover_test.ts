@@ -25,7 +25,7 @@ testBothWays(
     await world.mirror("return --yes", 3);
     await mirror.stop();
     await a.write("t", values("lost", 2));
-    const planned = await world.mirror("promote", 2);
+    const planned = await world.mirror("promote --force", 2);
     deepEqual([planned.rows[0].lost, planned.rows[0].readAgainAtMost], [2, 0]);
     a.kill();
     await world.mirror("status --timeout 1s", 7);
@@ -165,7 +165,7 @@ Deno.test("failback truncates every replica, and waits for one that is down", ()
     await a.write("t", ["lost"]);
     await a.read("t", "--group g");
     await b.brokers[0].stop();
-    await world.mirror("promote --yes");
+    await world.mirror("promote --yes --force");
     await b.write("t", ["new"]);
     await a.brokers[1].stop();
     match(
@@ -193,7 +193,7 @@ Deno.test("a power failure after a failback does not bring back truncated record
     await mirror.stop();
     await a.write("t", ["lost"]);
     for (const log of logs()) await log.flush();
-    await world.mirror("promote --yes");
+    await world.mirror("promote --yes --force");
     await world.mirror("return --yes");
     for (const machine of a.machines) machine.crash("power", "lost");
     await a.start();

@@ -271,7 +271,10 @@ Deno.test("the source's default retention does not delete an existing mirror top
     await world.caughtUp();
     await world.sleep(10_000);
     deepEqual(await b.read("archive"), ["old"]);
-    deepEqual(await differences(world, 0), ["excluded: topic archive"]);
+    deepEqual(await differences(world, 0), [
+      "excluded: topic archive",
+      "extra: records archive",
+    ]);
   }));
 
 Deno.test("--acls grants only read access to single topics, and no flag opens an excluded topic", () =>

@@ -3,8 +3,10 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
+  type FlagRows,
   type FlagValues,
   outputFlags,
+  type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
 import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
 import { formatMoment } from "../../core/tools/cli/expressions/time_expression.ts";
@@ -36,16 +38,33 @@ import {
 } from "../../core/tools/mirror/failover/cutover.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
 import { KINDS } from "../../core/tools/inventory/inventory.ts";
+import type { Item } from "../../core/tools/mirror/compare/item.ts";
+import { isPromoted } from "../../core/tools/mirror/topic_state.ts";
+import { promotionWarnings } from "../../core/tools/mirror/failover/warnings.ts";
+import { TopicStoppedError } from "../../core/tools/mirror/topic_errors.ts";
 
-const promoteFlags = { ...askingFlags, ...lookFlags, ...outputFlags };
+const promoteFlags = {
+  ...askingFlags,
+  strict: {
+    kind: "switch",
+    doc:
+      "Promote nothing if kq mirror check --strict --items would fail, or producers still write to the source",
+  },
+  force: {
+    kind: "switch",
+    doc: "Do not copy the remaining records first (loses them)",
+  },
+  ...lookFlags,
+  ...outputFlags,
+} as const satisfies FlagRows;
 
 export default command({
-  details: "Fails over: mirror topics stop following their source, which may " +
-    "be down, and accept\n" +
-    "writes from clients. Shows the records that are lost and the most that " +
-    "groups will\n" +
+  details:
+    "Fails over: mirror topics stop following their source, and accept writes from clients.\n" +
+    "If the source responds, first copies the remaining records and group offsets, or exits\n" +
+    "with 3 and promotes nothing. Shows the records that are lost, the most that groups will\n" +
     "reprocess, and what else differs, as kq mirror check does. Exits with 1 after the\n" +
-    "promotion if a topic, group, ACL, user, quota or schema is missing on the target.\n" +
+    "promotion if the target lacks a topic or another item that the flow is set to copy.\n" +
     "Asks for confirmation on a terminal; otherwise needs --yes.",
   args: [fileArgument],
   flags: promoteFlags,
@@ -70,21 +89,130 @@ async function promote(
   const { link, sourceError } = survey, target = link.flow.target.alias;
   const due = dueCopies(survey);
   const promotion = new Promotion(link, due, sourceError);
-  const costs = await promotion.costs();
+  const costs = await promotion.costs(!flags.force);
+  const completed = costs.filter(({ catchesUp }) => catchesUp).map((
+    { mirrored },
+  ) => mirrored);
   const comparison = {
     ...forwardOf(link),
     topics: survey.topics,
     isNarrowed: flags.topic.length > 0,
     isCutover: due.length > 0,
+    completed: new Set(completed),
   };
   const items = promotion.sourceError === null
     ? await compareClusters(comparison)
     : [];
+  await printCosts(context, flags.output, promotion, costs, items);
+  if (promotion.sourceError === null) noteItems(context, items);
+  else noteUncompared(context, survey);
+  const failed = failedItems(context, items, flags.strict);
+  if (flags.strict && promotion.sourceError !== null) {
+    throw promotion.sourceError;
+  }
+  if (flags.strict && failed.length > 0) {
+    const [{ status, kind, name }] = failed;
+    throw notPromoted(
+      `${kind} ${name} is ${status}; fix the items above, or omit --strict`,
+    );
+  }
+  // The column LOST counts the records of mirror topics, but nothing else that stays behind.
+  const exitCode =
+    failed.some(({ kind, status }) =>
+        status === "missing" && kind !== "records"
+      )
+      ? ExitCode.FAILED
+      : ExitCode.DONE;
+  if (costs.length === 0) {
+    context.note("the mirror topics are already promoted");
+    return flags["dry-run"] ? ExitCode.DONE : exitCode;
+  }
+  noteRetention(context, survey);
+  if (promotion.sourceError === null) {
+    for (const line of await promotionWarnings(link, due)) context.note(line);
+  }
+  context.note(warningOf(promotion, link.flow.source.alias));
+  const question = `Promote these mirror topics on ${target}?`;
+  if (flags["dry-run"]) {
+    const names = costs.map(({ mirrored }) => mirrored.copyName);
+    await requireOnTopics(link.target, "Alter", names);
+    return await requireOnTopics(link.target, "Write", names);
+  }
+  await requireConfirmation(context, flags.yes, question);
+  await catchUp(context, promotion, completed, flags.strict);
+  let failures: CutoverFailure[] = [];
+  const active = await promotion.run(async () => {
+    if (promotion.sourceError === null) {
+      failures = await copyAtCutover(comparison, due, items);
+    } else if (items.length > 0) failures = [{ error: promotion.sourceError }];
+  });
+  for (const group of active) {
+    context.note(
+      printable(
+        `group ${group} already has members on ${target}, and keeps its ` +
+          "offsets there",
+      ),
+    );
+  }
+  for (const { mirrored, recordCount } of await promotion.leftOnSource()) {
+    if (!comparison.completed.has(mirrored)) continue;
+    context.note(
+      `warning: ${mirrored.topic}: the newest ${recordCount} records are only on ${link.flow.source.alias}, where producers still write`,
+    );
+  }
+  return reportCutover(
+    context,
+    `promoted: clients can continue on ${target}`,
+    items,
+    failures,
+    flags.strict,
+  ) || exitCode;
+}
+
+function notPromoted(why: string): ExitError {
+  return new ExitError(
+    ExitCode.REFUSED,
+    printable(`nothing was promoted: ${why}`),
+  );
+}
+
+async function catchUp(
+  context: CommandContext,
+  promotion: Promotion,
+  topics: readonly Mirrored[],
+  isStrict: boolean,
+): Promise<void> {
+  try {
+    await promotion.catchUp(topics, (line) => context.note(printable(line)));
+  } catch (error) {
+    if (!(error instanceof TopicStoppedError)) {
+      context.note("nothing was promoted");
+      throw error;
+    }
+    throw notPromoted(
+      `${error.message}; to promote without these records, pass --force`,
+    );
+  }
+  const [late] = isStrict ? await promotion.leftOnSource() : [];
+  if (late === undefined) return;
+  const { topic, link } = late.mirrored;
+  throw notPromoted(
+    `producers still write to ${topic} on ${link.flow.source.alias}; stop them, or omit --strict`,
+  );
+}
+
+async function printCosts(
+  context: CommandContext,
+  format: OutputFormat,
+  promotion: Promotion,
+  costs: readonly Cost[],
+  items: readonly Item[],
+): Promise<void> {
   const expired = Map.groupBy(
     items.flatMap((item) => item.expired ?? []),
     ({ topic }) => topic,
   );
-  await printRows(context.out, flags.output, {
+  await printRows(context.out, format, {
     columns: [
       { field: "topic" },
       { field: "copy" },
@@ -103,60 +231,18 @@ async function promote(
     ),
   });
   await context.out.flush();
-  if (promotion.sourceError === null) noteItems(context, items);
-  else noteUncompared(context, survey);
-  // The column LOST counts the records of mirror topics, but nothing else that stays behind.
-  const exitCode =
-    failedItems(context, items, false).some(({ kind, status }) =>
-        status === "missing" && kind !== "records"
-      )
-      ? ExitCode.FAILED
-      : ExitCode.DONE;
-  if (costs.length === 0) {
-    context.note("the mirror topics are already promoted");
-    return flags["dry-run"] ? ExitCode.DONE : exitCode;
-  }
-  noteRetention(context, survey);
-  context.note(warningOf(promotion, link.flow.source.alias));
-  const question = `Promote these mirror topics on ${target}?`;
-  if (flags["dry-run"]) {
-    const names = costs.map(({ mirrored }) => mirrored.copyName);
-    await requireOnTopics(link.target, "Alter", names);
-    return await requireOnTopics(link.target, "Write", names);
-  }
-  await requireConfirmation(context, flags.yes, question);
-  let failures: CutoverFailure[] = [];
-  const active = await promotion.run(async () => {
-    if (promotion.sourceError === null) {
-      failures = await copyAtCutover(comparison, due, items);
-    } else if (items.length > 0) failures = [{ error: promotion.sourceError }];
-  });
-  for (const group of active) {
-    context.note(
-      printable(
-        `group ${group} already has members on ${target}, and keeps its ` +
-          "offsets there",
-      ),
-    );
-  }
-  return reportCutover(
-    context,
-    `promoted: clients can continue on ${target}`,
-    items,
-    failures,
-  ) || exitCode;
 }
 
 function dueCopies({ link, topics }: Surveyed): Mirrored[] {
   const { source, target } = link.flow;
-  if (!topics.some((each) => each.isCopied)) {
+  if (!topics.some((each) => each.isCopied || isPromoted(each.state))) {
     throw new ExitError(
       ExitCode.NOT_FOUND,
       `${target.alias} has no mirror topics of ${source.alias}: use the same ` +
         "file or aliases as the mirror",
     );
   }
-  return topics.filter(({ state }) => state === "copy" || state === "closed");
+  return topics.filter((each) => each.allows("close"));
 }
 
 function noteUncompared(
@@ -170,7 +256,11 @@ function noteUncompared(
       labels.join(", ")
     }`,
   );
-  for (const { topic } of topics.filter((each) => !each.isCopied)) {
+  for (
+    const { topic } of topics.filter((each) =>
+      !each.isCopied && !isPromoted(each.state)
+    )
+  ) {
     context.note(
       `${topic} has no mirror topic on ${target.alias}: none of its records ` +
         "fail over",
@@ -179,7 +269,7 @@ function noteUncompared(
 }
 
 function rowOf(
-  { mirrored, lost, aborted, readAgain }: Cost,
+  { mirrored, lost, toCopy, aborted, readAgain }: Cost,
   mayLoseMore: boolean,
 ) {
   return {
@@ -187,6 +277,7 @@ function rowOf(
     copy: mirrored.copyName,
     lost,
     mayLoseMore,
+    toCopy,
     abortedTransactions: aborted,
     groups: [...readAgain.keys()],
     readAgainAtMost: sum([...readAgain.values()]),

@@ -41,6 +41,7 @@ import {
   type CutoverFailure,
 } from "../../core/tools/mirror/failover/cutover.ts";
 import type { GroupOffset } from "../../core/tools/inventory/groups.ts";
+import { failbackWarnings } from "../../core/tools/mirror/failover/warnings.ts";
 
 const returnFlags = {
   ...askingFlags,
@@ -151,11 +152,7 @@ async function comeBack(
   const items = await compareClusters(comparison);
   noteItems(context, items);
   noteTails(context, plan.ways, flow);
-  if (plan.ways.some(({ cuts, mirrored }) => !cuts && mirrored.keepsOffsets)) {
-    context.note(
-      `the records get new offsets on ${flow.source.alias}: groups are translated, but offsets that applications store elsewhere are not`,
-    );
-  }
+  for (const line of failbackWarnings(flow, plan.ways)) context.note(line);
   await plan.checkIdle("source", [...home, ...standby]);
   if (!flags["copy-only"]) await plan.checkIdle("target", standby);
   if (flags["dry-run"]) return;

@@ -9,7 +9,6 @@ import {
   type RowShape,
 } from "../../core/tools/cli/formats/rows.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { isReturning } from "../../core/tools/mirror/failover/failback_by_truncation.ts";
 import { lagOf } from "../../core/tools/mirror/offsets/lag.ts";
 import { mapAtOnce } from "../../core/tools/mirror/link.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
@@ -23,6 +22,11 @@ import {
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
+import {
+  isFailingBack,
+  isPromoted,
+} from "../../core/tools/mirror/topic_state.ts";
+import { readMembers } from "../../core/tools/mirror/membership.ts";
 
 const SHAPE: RowShape = {
   columns: [
@@ -97,17 +101,25 @@ function judge(
 
 async function rowsOf(
   context: CommandContext,
-  { link: { target, flow }, topics, sourceError }: Surveyed,
+  { link, topics, sourceError }: Surveyed,
 ) {
-  const [{ value, error }] = await target.describeGroups([flow.names.group]);
-  const isNone = error !== null && "errorName" in error &&
-    error.errorName === "GROUP_ID_NOT_FOUND";
-  const processes = isNone ? 0 : value?.members.length ?? null;
-  if (processes === 0) context.note(`${flow.name}: no mirror is running`);
+  const { flow } = link, members = await readMembers(link);
+  const processesOf = ({ ledger, topic }: Mirrored): number | null =>
+    members?.filter(({ selection }) =>
+      selection === null || selection === ledger.owner(topic)
+    ).length ?? null;
+  const unattended = topics.find((each) =>
+    each.state === "mirroring" && each.original !== null &&
+    processesOf(each) === 0
+  );
+  if (members?.length === 0) context.note(`${flow.name}: no mirror is running`);
+  else if (unattended !== undefined) {
+    context.note(`${flow.name}: no running mirror selects ${unattended.topic}`);
+  }
   return await mapAtOnce(topics, async (mirrored) => {
     const state = stateOf(
       mirrored,
-      sourceError === null && processes !== 0,
+      sourceError === null && processesOf(mirrored) !== 0,
       sourceError === null,
     );
     const { stopped, missed = null } = mirrored.ledger.note(mirrored.topic);
@@ -130,7 +142,7 @@ async function rowsOf(
         : Math.round(lag.ms) / 1000,
       bytesBehind: lag?.bytes ?? null,
       recordsBehind: lag?.records ?? null,
-      processes,
+      processes: members?.length ?? null,
       missed,
       ...errorField(
         state === "stopped"
@@ -149,14 +161,12 @@ function stateOf(
   hasSource: boolean,
 ): string {
   const { state, ledger, topic } = mirrored;
-  if (
-    isReturning(mirrored) ||
-    (state !== "copy" && ledger.returning(topic) !== null)
-  ) return "returning";
-  if (state === "promoted" || state === "closed") return state;
+  if (isFailingBack(state)) return "returning";
+  if (isPromoted(state)) return "promoted";
+  if (state === "closed") return state;
   if (hasSource && mirrored.original === null) return "orphaned";
   if (ledger.note(topic).stopped !== undefined) return "stopped";
-  return isFlowing && state === "copy" ? "copying" : "waiting";
+  return isFlowing && state === "mirroring" ? "copying" : "waiting";
 }
 
 function lateness(

@@ -2,20 +2,26 @@
 // one, as far as both clusters have them. Each record must be at the offset to which a
 // group's offset would be translated.
 //
-// The two clusters compact at different times: in a compacted topic the source may lack
-// any record, and the mirror may lack a tombstone or a record whose key appears again
-// later.
+// The two clusters compact at different times, so in a compacted topic either may lack a
+// tombstone, or a record whose key appears again later. Both keep deleting records during the check.
 
 import { decodeLatin1, NO_BYTES } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import type { RecordChunk } from "../../client/consumer/fetched_data.ts";
 import type { Record } from "../../platform/record/record.ts";
-import { recordsFrom } from "../../client/batches/fetch_batches.ts";
+import { type Place, recordsFrom } from "../../client/batches/fetch_batches.ts";
 import type { Found } from "./offsets/offset_map.ts";
 import { differenceOf } from "./same_record.ts";
 import type { Mirrored } from "./flow_status.ts";
 import { isCompacted } from "./topic_settings.ts";
 import { type Span, spansOf } from "../../client/topic_lookups.ts";
+import { hasName } from "../inventory/read_errors.ts";
+import type { Admin } from "../../client/admin.ts";
+import { hasRecords } from "./offsets/lag.ts";
+import { retry } from "../../platform/host/retry.ts";
+
+/** How often a check follows retention or compaction that has overtaken it. */
+const ATTEMPTS_MAX = 5;
 
 export interface Verdict extends Span {
   /** How many records were found equal, and a checksum of their keys and values. */
@@ -23,6 +29,8 @@ export interface Verdict extends Span {
   readonly checksum: number;
   /** Records that retention or compaction has left on only one side. */
   readonly skipped: number;
+  /** Whether records were skipped because their offsets in the mirror topic are unknown. */
+  readonly isInexact: boolean;
   readonly difference: string | null;
 }
 
@@ -57,7 +65,35 @@ class Walk {
  * @param wanted The range of source offsets.
  * @param position The offset up to which it is mirrored; `Infinity` if unknown.
  */
-export async function checkPartition(
+export function checkPartition(
+  mirrored: Mirrored,
+  partition: number,
+  wanted: Span,
+  position: number,
+): Promise<Verdict> {
+  return retry(() => checkOnce(mirrored, partition, wanted, position), {
+    isRetriable: (error) => hasName(error, "OFFSET_OUT_OF_RANGE"),
+    wait: (failureCount) => Promise.resolve(failureCount < ATTEMPTS_MAX),
+  });
+}
+
+/** The records from an offset on, including those that arrive meanwhile. */
+async function* laterRecords(
+  admin: Admin,
+  place: Place,
+): AsyncGenerator<RecordChunk, void> {
+  for (let attempt = 0, { offset } = place; attempt < ATTEMPTS_MAX; attempt++) {
+    const [{ start, end }] = await spansOf(admin, [place], "read_committed");
+    if (end <= offset) return;
+    yield* recordsFrom(admin.cluster, {
+      ...place,
+      offset: Math.max(start, offset),
+    }, end);
+    offset = end;
+  }
+}
+
+async function checkOnce(
   mirrored: Mirrored,
   partition: number,
   wanted: Span,
@@ -102,14 +138,28 @@ export async function checkPartition(
     { ...here, offset: start },
     Math.min(end, own.end),
   );
-  const difference = await comparison.run(originals, last, end >= position);
-  const { equal, checksum, skipped } = comparison;
+  let difference = await comparison.run(originals, last);
+  // After a promotion, each cluster may compact with tombstones that the other never had.
+  const hasSameWrites = mirrored.allows("mirror") ||
+    (own.end <= position &&
+      !await hasRecords(target, {
+        ...there,
+        offset: last?.offset ?? copy.start,
+      }, copy.end));
+  if (difference === null && end >= position && hasSameWrites) {
+    difference = await comparison.unmatchedKey([
+      laterRecords(source, { ...here, offset: end }),
+      laterRecords(target, { ...there, offset: last?.offset ?? copy.end }),
+    ]);
+  }
+  const { equal, checksum, skipped, isInexact } = comparison;
   return {
     start,
     end: Math.min(end, own.end),
     equal,
     checksum,
     skipped,
+    isInexact,
     difference,
   };
 }
@@ -128,9 +178,12 @@ class Comparison {
   equal = 0;
   checksum = 0;
   skipped = 0;
+  isInexact = false;
   readonly #options: ComparisonOptions;
   /** By key, the offsets of records that the mirror lacks and no later record has superseded yet. */
   readonly #lacking = new Map<string, number>();
+  /** The same for the records that the source lacks. */
+  readonly #surplus = new Map<string, number>();
   #isAligned: boolean;
 
   constructor(options: ComparisonOptions) {
@@ -138,11 +191,9 @@ class Comparison {
     this.#isAligned = options.isAligned;
   }
 
-  /** @param isWhole The range extends to the last mirrored record. */
   async run(
     originals: AsyncIterable<RecordChunk>,
     last: Found | null,
-    isWhole: boolean,
   ): Promise<string | null> {
     for await (const { records } of originals) {
       for (const record of records) {
@@ -150,24 +201,55 @@ class Comparison {
         if (difference !== null) return difference;
       }
     }
-    const [lacking] = this.#lacking.values();
-    if (lacking !== undefined && isWhole) {
+    return last?.isExact ? await this.#passBefore(last.offset) : null;
+  }
+
+  /** Describes a record that only one cluster has, and that no later record supersedes. */
+  async unmatchedKey(
+    later: readonly AsyncIterable<RecordChunk>[],
+  ): Promise<string | null> {
+    if (this.isInexact) this.#surplus.clear();
+    for (const chunks of later) {
+      if (!this.#hasUnmatched) break;
+      for await (const { records } of chunks) {
+        for (const record of records) this.#supersede(record);
+        if (!this.#hasUnmatched) break;
+      }
+    }
+    const [lacking] = this.#lacking.values(),
+      [surplus] = this.#surplus.values();
+    if (lacking !== undefined) {
       return `the mirror topic lacks offset ${lacking}`;
     }
-    return last?.isExact ? await this.#passBefore(last.offset) : null;
+    return surplus === undefined
+      ? null
+      : `the source has deleted the key of the mirror topic's offset ${surplus}, and the mirror missed the tombstone; delete the mirror topic to mirror it again`;
+  }
+
+  get #hasUnmatched(): boolean {
+    return this.#lacking.size > 0 || this.#surplus.size > 0;
+  }
+
+  #supersede(record: Record): void {
+    if (!this.#hasUnmatched) return;
+    const key = keyOf(record);
+    this.#lacking.delete(key);
+    this.#surplus.delete(key);
   }
 
   async #compare(record: Record): Promise<string | null> {
     const { copies, copyStart, placeOf, isCompacted, keepsTimes } =
       this.#options;
-    if (this.#lacking.size > 0) this.#lacking.delete(keyOf(record));
     const found = placeOf(record.offset),
       place = found?.isExact ? found.offset : null;
     if (place === null ? isCompacted || !this.#isAligned : place < copyStart) {
+      this.isInexact ||= place === null;
+      this.#supersede(record);
       return this.#skip();
     }
     const stranger = place === null ? null : await this.#passBefore(place);
     if (stranger !== null) return stranger;
+    this.#supersede(record);
     this.#isAligned = true;
     const copy = await copies.peek();
     if (copy === undefined || copy.offset !== (place ?? copy.offset)) {
@@ -201,6 +283,10 @@ class Comparison {
     ) {
       if (this.#isAligned && !isCompacted) {
         return `the source lacks the mirror topic's offset ${copy.offset}`;
+      }
+      this.#supersede(copy);
+      if (this.#isAligned && copy.key !== null && copy.value !== null) {
+        this.#surplus.set(keyOf(copy), copy.offset);
       }
       this.skipped++;
     }

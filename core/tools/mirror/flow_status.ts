@@ -3,7 +3,13 @@
 
 import { asError } from "../../client/client_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { type Mark, markOf, NO_MARK, sourceOf } from "./sink/mirror_calls.ts";
+import {
+  type Mark,
+  markOf,
+  NO_MARK,
+  sourceOf,
+  sourceText,
+} from "./sink/mirror_calls.ts";
 import { Ledger, SHARE_COUNT, shareOf } from "./offsets/ledger.ts";
 import type { Link } from "./link.ts";
 import { type Found, OffsetMap, subjectOf } from "./offsets/offset_map.ts";
@@ -18,25 +24,64 @@ import { describe, type Described } from "../inventory/topics.ts";
 import { probeSource } from "./failover/source_probe.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { orThrow } from "../inventory/read_errors.ts";
+import {
+  nextState,
+  stateOf,
+  type TopicEvent,
+  type TopicState,
+} from "./topic_state.ts";
 
 /** A source topic and its mirror topic, either of which may be missing. */
 export class Mirrored {
   readonly copyName: string;
-  readonly mark: Mark;
   readonly keepsOffsets: boolean;
+  /** Only `transition` changes the mark and the state. */
+  mark: Mark;
+  state: TopicState;
 
   constructor(
     readonly link: Link,
     readonly ledger: Ledger,
     readonly topic: string,
     readonly original: Described | null,
-    readonly copy: Described | null,
+    public copy: Described | null,
   ) {
     this.copyName = link.flow.names.copyOf(topic);
     this.mark = copy === null ? NO_MARK : markOf(copy.settings);
     const from = sourceOf(this.mark);
     this.keepsOffsets = this.mark.state !== "none" && from.topic === topic &&
       from.alias === link.flow.source.alias;
+    this.state = stateOf({
+      existsOnTarget: copy !== null,
+      mark: this.#markState,
+      wasPromoted: ledger.wasPromoted(topic),
+      isSourceMarked: this.isSourceMarked,
+      hasReturnEntry: ledger.returning(topic) !== null,
+    });
+  }
+
+  allows(event: TopicEvent): boolean {
+    return nextState(this.state, event) !== null;
+  }
+
+  /** Whether a failback by truncation has made the source topic follow the target. */
+  get isSourceMarked(): boolean {
+    return this.keepsOffsets && this.original !== null &&
+      markOf(this.original.settings).source.startsWith(
+        sourceText(this.link.flow.target.alias, this.copy!),
+      );
+  }
+
+  get lacksPartitions(): boolean {
+    return this.copy!.partitions.length < this.original!.partitions.length;
+  }
+
+  /** Reads the partitions and settings of the mirror topic again. */
+  async reloadCopy(): Promise<void> {
+    const { target } = this.link;
+    await refresh(target, [this.copyName]);
+    this.copy = orThrow((await describe(target, [this.copyName]))[0]) ??
+      this.copy;
   }
 
   /** Whether the topic on the target is this flow's mirror topic. */
@@ -54,7 +99,7 @@ export class Mirrored {
   }
 
   /** Like `Mark.state`, for both kinds of mirror topic. */
-  get state(): Mark["state"] {
+  get #markState(): Mark["state"] {
     if (this.keepsOffsets) return this.mark.state;
     if (!this.isCopied) return "none";
     const offsets = this.ledger.promotedOffsets(this.topic);

@@ -41,16 +41,24 @@ import { describe, type Described } from "../inventory/topics.ts";
 import { orThrow } from "../inventory/read_errors.ts";
 import type { Flow } from "./flows.ts";
 import { createInternalTopics } from "../../client/admin/internal_topics.ts";
+import { Mirrored } from "./flow_status.ts";
 
 /** Pairs the topics of one share. */
 export class Pairing {
   readonly #link: Link;
   readonly #ledger: Ledger;
   readonly #log: FlowLog;
+  readonly #existedRecently: (name: string) => boolean;
   /** Topics whose mirror topics were created, but are not being mirrored yet. */
   readonly #made = new Set<string>();
 
-  constructor(link: Link, ledger: Ledger, log: FlowLog) {
+  constructor(
+    link: Link,
+    ledger: Ledger,
+    log: FlowLog,
+    existedRecently: (name: string) => boolean = () => false,
+  ) {
+    this.#existedRecently = existedRecently;
     this.#link = link;
     this.#ledger = ledger;
     this.#log = log;
@@ -98,7 +106,16 @@ export class Pairing {
     if (original === null) return new Outdated("it was deleted at the source");
     if (original instanceof Error) return original;
     const { source, target, flow: { names, back } } = this.#link;
-    if (names.copyOf(original.name) !== original.name) return original;
+    const name = names.copyOf(original.name);
+    if (
+      knownTopic(target, name) === null &&
+      this.#ledger.wasPromoted(original.name) && this.#existedRecently(name)
+    ) {
+      return new Promoted(
+        "its promoted topic was deleted, and will be mirrored again unless it is recreated now",
+      );
+    }
+    if (name !== original.name) return original;
     if (
       back.config.enabled && back.names.keepsNames &&
       back.names.choosesTopic(original.name)
@@ -157,9 +174,7 @@ export class Pairing {
   async #forget(topic: string): Promise<void> {
     this.#made.add(topic);
     await this.#ledger.changeNote(topic, { missed: undefined });
-    if (this.#ledger.promotedOffsets(topic) !== null) {
-      await this.#ledger.setPromotedOffsets(topic, null);
-    }
+    await this.#ledger.clearPromotion(topic);
   }
 
   async #keepsOffsets(): Promise<boolean> {
@@ -191,6 +206,9 @@ export class Pairing {
       maxBatchBytes: maxBatchBytes(copy.settings),
       isNew: this.#made.has(original.name),
     };
+    await this.#checkState(
+      new Mirrored(this.#link, this.#ledger, original.name, original, copy),
+    );
     const found = markOf(copy.settings);
     const mark = found.state === "none"
       ? await this.#adopt(pair, original, copy)
@@ -235,6 +253,19 @@ export class Pairing {
     return { ...pair, mark };
   }
 
+  /** Also completes the ledger after a command that was interrupted, or ran with an older release. */
+  async #checkState(mirrored: Mirrored): Promise<void> {
+    const { state, topic, copyName } = mirrored;
+    if (state === "mirroring") await this.#ledger.clearPromotion(topic);
+    if (mirrored.allows("mirror")) return;
+    if (state === "promoted") await this.#ledger.notePromoted([topic]);
+    throw state === "recreated"
+      ? new Promoted(
+        `${copyName} was recreated after its promotion; to mirror it again, delete it at the target`,
+      )
+      : new Promoted();
+  }
+
   #checked(mark: Mark, pair: Pair): string {
     const { alias, topic, topicId } = sourceOf(mark);
     if (alias !== this.#link.flow.source.alias || topic !== pair.topic) {
@@ -243,7 +274,6 @@ export class Pairing {
           `${alias}; delete it there, or leave the topic out`,
       );
     }
-    if (mark.state !== "copy") throw new Promoted();
     if (!mayBeSameTopic(topicId, pair.topicId)) {
       throw new DivergedError("it was recreated at the source", pair.copy);
     }

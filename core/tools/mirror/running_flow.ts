@@ -2,7 +2,7 @@
 // distributes the ledger's partitions. Each mirrors the topics of its shares, with
 // their groups, settings and ACLs. The group only spreads the work: two processes that
 // both claim a share are fenced on the target, by the mirror's log end offset or by the
-// transactional id.
+// transactional id. `membership.ts` covers processes that select different topics.
 
 import type { Logger } from "../../platform/base/logger.ts";
 import type { Admin } from "../../client/admin.ts";
@@ -30,10 +30,18 @@ import { Heartbeats } from "./heartbeats.ts";
 import { copyGroupSettings } from "./group_settings.ts";
 import { forwardOf } from "./direction.ts";
 import { copyAccess } from "./access.ts";
+import {
+  guestShares,
+  type Member,
+  memberClientId,
+  readMembers,
+} from "./membership.ts";
 
 const LOOK_MS = 2000;
 const RETRY_MS = 500;
 const LEAVE_MS = 2000;
+/** How long users have to recreate a promoted topic that they deleted, before it is mirrored again. */
+const RECREATE_MS = 30_000;
 
 export class RunningFlow {
   readonly #link: Link;
@@ -46,6 +54,9 @@ export class RunningFlow {
   readonly #shares = new Map<number, Share>();
   readonly #reached = new Set<Admin>();
   #wanted: Map<number, string[]> | null = null;
+  /** When the target last had each topic, for `RECREATE_MS`. */
+  readonly #targetTopicsMs = new Map<string, number>();
+  #members: readonly Member[] = [];
   #heardMs = 0;
   #isStopped = false;
 
@@ -62,6 +73,7 @@ export class RunningFlow {
     const takeoverMs = flow.config["takeover.ms"];
     this.#member = createGroupConsumer(host, {
       ...Object.fromEntries(flow.target.client),
+      "client.id": memberClientId(flow),
       "group.id": flow.names.group,
       "enable.auto.commit": "false",
       "allow.auto.create.topics": "false",
@@ -119,6 +131,7 @@ export class RunningFlow {
         subject = `cluster ${flow.target.alias}`;
         // The names of existing mirror topics are needed before any is created.
         await refresh(this.#link.target, null);
+        this.#members = await readMembers(this.#link).catch(() => null) ?? [];
         return await ensureLedger(this.#link);
       } catch (error) {
         if (this.#isStopped) return;
@@ -138,6 +151,11 @@ export class RunningFlow {
       onRevoked: (partitions) =>
         this.#giveUp(partitions.map(({ partition }) => partition)),
     });
+    void this.#repeat(
+      `members of ${names.group}`,
+      LOOK_MS,
+      () => this.#updateGuests(),
+    );
     let saidCount = 0;
     await this.#repeat(`group ${names.group}`, 0, async () => {
       await this.#member.poll(RETRY_MS);
@@ -149,22 +167,55 @@ export class RunningFlow {
     });
   }
 
-  #take(partitions: readonly TopicPartition[]): void {
+  async #take(partitions: readonly TopicPartition[]): Promise<void> {
     this.#member.pause(partitions);
-    for (const { partition } of partitions) {
-      if (this.#shares.has(partition) || this.#isStopped) continue;
-      this.#shares.set(
-        partition,
-        new Share(partition, {
-          link: this.#link,
-          pace: this.#pace,
-          voice: this.#voice,
-          wanted: (share) =>
-            this.#reached.size < 2 ? null : this.#wanted?.get(share) ?? [],
-          heardMs: () => this.#heardMs,
-          onSync: (sync) => this.#syncs.add(sync),
-        }),
-      );
+    const indexes = partitions.map(({ partition }) => partition);
+    const closing = this.#giveUp(
+      indexes.filter((index) => this.#shares.get(index)?.isGuest),
+    );
+    for (const index of indexes) this.#open(index, false);
+    await closing;
+  }
+
+  async #updateGuests(): Promise<void> {
+    this.#members = await readMembers(this.#link) ?? this.#members;
+    const isRebalancing =
+      this.#members.flatMap(({ shares }) => shares).length < SHARE_COUNT;
+    if (isRebalancing) return;
+    const indexes = guestShares(this.#members, this.#member.memberId);
+    for (const index of indexes) this.#open(index, true);
+    await this.#giveUp(
+      [...this.#shares].flatMap(([index, { isGuest }]) =>
+        isGuest && !indexes.includes(index) ? index : []
+      ),
+    );
+  }
+
+  #open(index: number, isGuest: boolean): void {
+    if (this.#shares.has(index) || this.#isStopped) return;
+    this.#shares.set(
+      index,
+      new Share(index, isGuest, {
+        link: this.#link,
+        pace: this.#pace,
+        voice: this.#voice,
+        wanted: (share) =>
+          this.#reached.size < 2 ? null : this.#wanted?.get(share) ?? [],
+        members: () => this.#members,
+        existedRecently: (name) => this.#targetTopicsMs.has(name),
+        heardMs: () => this.#heardMs,
+        onSync: (sync) => this.#syncs.add(sync),
+      }),
+    );
+  }
+
+  #noteTargetTopics(): void {
+    const nowMs = this.#link.host.clock.monotonicMs();
+    for (const name of knownNames(this.#link.target)) {
+      this.#targetTopicsMs.set(name, nowMs);
+    }
+    for (const [name, seenMs] of this.#targetTopicsMs) {
+      if (nowMs - seenMs > RECREATE_MS) this.#targetTopicsMs.delete(name);
     }
   }
 
@@ -185,13 +236,20 @@ export class RunningFlow {
     const { source, target, flow: { config, back, source: from, target: to } } =
       link;
     this.#watch(source, from.alias, () => this.#choose());
-    this.#watch(target, to.alias, () => ensureLedger(link));
+    this.#watch(target, to.alias, () => {
+      this.#noteTargetTopics();
+      return ensureLedger(link);
+    });
     const offsets = new GroupFollower(link),
       checkpoints = new GroupFollower(link);
     this.#duty(
       "offsets of groups",
       intervalMs(config, "sync.group.offsets"),
-      () => offsets.commit(this.#topics),
+      () =>
+        offsets.commit(
+          this.#topics,
+          (topic) => this.#shares.get(shareOf(topic))?.ledger,
+        ),
     );
     this.#duty(
       "checkpoints",

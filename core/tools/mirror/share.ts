@@ -16,6 +16,7 @@ import { TranslatingSink } from "./sink/translating_sink.ts";
 import { DivergedError, isPassing, Promoted } from "./topic_errors.ts";
 import type { FlowLog } from "./flow_log.ts";
 import { knownTopic } from "../../client/topic_lookups.ts";
+import { type Member, selectionOf } from "./membership.ts";
 
 const TICK_MS = 500;
 /** The minimum delay before a stopped topic is retried. */
@@ -35,6 +36,9 @@ interface ShareParts {
    * unreachable.
    */
   readonly wanted: (share: number) => readonly string[] | null;
+  readonly members: () => readonly Member[];
+  /** Whether the target had a topic so recently that its users may be recreating it. */
+  readonly existedRecently: (name: string) => boolean;
   /** When the source last responded, by the wall clock. */
   readonly heardMs: () => number;
   readonly onSync: (sync: OffsetSync) => void;
@@ -42,8 +46,9 @@ interface ShareParts {
 
 export class Share {
   readonly #index: number;
+  readonly #selection: string;
   readonly #parts: ShareParts;
-  readonly #ledger: Ledger;
+  readonly ledger: Ledger;
   readonly #pairing: Pairing;
   readonly #alarm: Alarm;
   /** Keyed by whether their mirror topics preserve offsets. */
@@ -60,12 +65,19 @@ export class Share {
   #seenMs = -Infinity;
   #isClosed = false;
 
-  constructor(index: number, parts: ShareParts) {
+  /** @param isGuest The group has assigned the share to a process with another selection. */
+  constructor(index: number, readonly isGuest: boolean, parts: ShareParts) {
     const { link } = parts;
     this.#index = index;
+    this.#selection = selectionOf(link.flow);
     this.#parts = parts;
-    this.#ledger = new Ledger(link.target, link.flow.names.ledger, index);
-    this.#pairing = new Pairing(link, this.#ledger, parts.voice);
+    this.ledger = new Ledger(link.target, link.flow.names.ledger, index);
+    this.#pairing = new Pairing(
+      link,
+      this.ledger,
+      parts.voice,
+      parts.existedRecently,
+    );
     this.#alarm = new Alarm(link.host.clock);
     void this.#run();
   }
@@ -102,12 +114,43 @@ export class Share {
     while (!this.#isClosed) {
       try {
         const topics = wanted(this.#index);
-        if (topics !== null) await this.#tend(topics);
+        if (topics !== null) await this.#tend(await this.#claim(topics));
       } catch (error) {
         if (!this.#isClosed) voice.failed(this.#subject, error);
       }
       if (!this.#isClosed) await this.#alarm.sleep(TICK_MS);
     }
+  }
+
+  /** Claims and returns the topics that no process with another selection mirrors. */
+  async #claim(topics: readonly string[]): Promise<string[]> {
+    const { members, voice, link } = this.#parts;
+    const others = new Set(
+      members().map(({ selection }) => selection).filter((each) =>
+        each !== null && each !== this.#selection
+      ),
+    );
+    if (
+      topics.some((topic) =>
+        others.size > 0 || this.ledger.owner(topic) !== this.#selection
+      )
+    ) await this.ledger.read();
+    const { own = [], taken = [] } = Object.groupBy(
+      topics,
+      (topic) => others.has(this.ledger.owner(topic)) ? "taken" : "own",
+    );
+    for (const topic of taken) {
+      for (const copier of this.#copiers.values()) copier.drop(topic);
+      if (link.flow.names.isOwnTopic(topic)) continue;
+      voice.sayOnce(
+        `${topic} is mirrored by a process with other --topics or --groups, whose settings apply until it stops`,
+      );
+    }
+    // Records do not wait for a claim, because the target fences a second writer.
+    await this.ledger.setOwner(own, this.#selection).catch((error) => {
+      if (!this.#isClosed) voice.failed(this.#subject, error);
+    });
+    return own;
   }
 
   async #tend(wanted: readonly string[]): Promise<void> {
@@ -175,13 +218,14 @@ export class Share {
     const known = this.#copiers.get(keepsOffsets);
     if (known !== undefined && !known.isClosed) return known;
     const { link: { flow }, pace, voice, onSync } = this.#parts;
-    const link = this.#parts.link.another(), ledger = this.#ledger;
+    const link = this.#parts.link.another(), ledger = this.ledger;
     const sink: Sink<Track> = keepsOffsets
       ? new ExactSink(link, pace)
       : new TranslatingSink({
         link,
         ledger,
         pace,
+        guest: this.isGuest ? this.#selection : undefined,
         onSync,
         onNoTransactions: () =>
           voice.sayOnce(
@@ -241,7 +285,7 @@ export class Share {
       20 * REST_MS,
     );
     this.#resting.set(topic, { untilMs: this.#nowMs() + restMs, why });
-    await this.#ledger.changeNote(topic, {
+    await this.ledger.changeNote(topic, {
       stopped: isPromoted ? undefined : why,
     });
   }
@@ -256,7 +300,7 @@ export class Share {
         sourceEnd >= 0 && (position >= sourceEnd || position > began[partition])
       );
       if (goesOn !== true) continue;
-      await this.#ledger.changeNote(topic, { stopped: undefined });
+      await this.ledger.changeNote(topic, { stopped: undefined });
       this.#onTrial.delete(topic);
       voice.worked(topic);
       if (this.#resting.delete(topic)) voice.say(`${topic} resumes`);
@@ -282,6 +326,10 @@ export class Share {
       .map(([topic, tracks]) =>
         [topic, tracks.map(({ sourceEnd }) => sourceEnd)] as const
       );
-    await this.#ledger.setSeen({ timeMs: this.#parts.heardMs(), ends });
+    await this.ledger.setSeen({
+      timeMs: this.#parts.heardMs(),
+      ends,
+      selection: this.#selection,
+    }, this.isGuest);
   }
 }

@@ -22,8 +22,10 @@ export class DivergedError extends TopicStoppedError {
 
 /** The mirror topic belongs to clients until failback. */
 export class Promoted extends Error {
-  constructor() {
-    super("its mirror topic is promoted; kq mirror return brings it back");
+  constructor(
+    message = "its mirror topic is promoted; kq mirror return brings it back",
+  ) {
+    super(message);
   }
 }
 

@@ -124,7 +124,7 @@ export function compareAcls(comparison: Comparison): Promise<Item[]> {
     const present = new Set(theirs?.map(aclName));
     const names = new Set(topics.map(({ topic }) => topic));
     const isTranslated = topics.some((each) =>
-      each.state === "copy" && !each.keepsOffsets
+      each.state === "mirroring" && !each.keepsOffsets
     );
     const atCutover = mirroredAcls(flow, acls, names, "cutover");
     const transferable = mirroredAcls(
@@ -231,7 +231,7 @@ export function compareQuotas(comparison: Comparison): Promise<Item[]> {
     const nameOf = ({ entity }: QuotaDescription): string => quotaName(entity);
     const isPending = copiesAccess(comparison) &&
       comparison.flow.config[ALL_ACLS] &&
-      comparison.topics.some(({ state }) => state === "copy");
+      comparison.topics.some(({ state }) => state === "mirroring");
     const findingOf = (missing: QuotaDescription): Finding =>
       Object.keys(missing.values).length === 0 ? EQUAL : exclusion ??
         (isPending && isDefaultQuota(missing)

@@ -10,6 +10,7 @@ import {
   itemsOf,
   notChosen,
   overdue,
+  warning,
 } from "./item.ts";
 import { isOwnGroup } from "../names.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
@@ -19,7 +20,7 @@ import {
   readGroupTypes,
 } from "../../inventory/groups.ts";
 import { throwFirst } from "../../../client/results.ts";
-import { hasShareGroups } from "../offsets/groups.ts";
+import { activeGroups, hasShareGroups } from "../offsets/groups.ts";
 import { movingTopics } from "./topics.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
@@ -31,6 +32,9 @@ import {
   groupDifferences,
 } from "../group_settings.ts";
 import { copiesAllAccess } from "../access.ts";
+import { isPromoted } from "../topic_state.ts";
+import { isRewound } from "../offsets/synced_offsets.ts";
+import { consumersOnSource } from "./consumers.ts";
 
 export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   const { flow, from, to, toAlias, isNarrowed } = comparison;
@@ -61,6 +65,15 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
     ({ group }) => group,
   );
   const presentByGroup = Map.groupBy(present, ({ group }) => group);
+  const left = await consumersOnSource(comparison, types, offsets);
+  const active = comparison.isBack
+    ? new Set<string>()
+    : await activeGroups(to, [...byGroup.values()].flat());
+  const recreated = new Set(
+    comparison.topics.filter(({ state }) => state === "recreated").map((
+      { topic },
+    ) => topic),
+  );
   const findingsOf = (
     group: string,
     own: readonly GroupOffset[],
@@ -89,9 +102,17 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
       [topic, each],
     ) =>
       moving.has(topic)
-        ? positionFinding(comparison, moving.get(topic)!, each, positions) ?? []
+        ? positionFinding(
+          comparison,
+          moving.get(topic)!,
+          each,
+          positions,
+          active.has(group),
+        ) ?? []
         : finding(
-          named.has(topic) && !comparison.isBack ? "missing" : "excluded",
+          named.has(topic) && !comparison.isBack && !recreated.has(topic)
+            ? "missing"
+            : "excluded",
           `its topic ${topic} is not ${
             comparison.isBack ? "promoted" : "mirrored"
           }`,
@@ -100,13 +121,14 @@ export async function compareOffsets(comparison: Comparison): Promise<Item[]> {
   };
   const items = [...types.keys()].sort().flatMap((group) => {
     const kind = types.get(group) === "share" ? "share group" : "group";
-    if (!flow.names.choosesGroup(group)) {
-      return isNarrowed
-        ? []
-        : itemsOf(kind, group, [notChosen(flow, "groups", group)]);
+    const findings = [left.get(group) ?? []].flat();
+    if (byGroup.has(group)) {
+      findings.push(...findingsOf(group, byGroup.get(group)!));
+    } else if (!isNarrowed && !flow.names.choosesGroup(group)) {
+      findings.push(notChosen(flow, "groups", group));
     }
-    return byGroup.has(group)
-      ? itemsOf(kind, group, findingsOf(group, byGroup.get(group)!))
+    return byGroup.has(group) || findings.length > 0
+      ? itemsOf(kind, group, findings)
       : [];
   });
   const streamsGroups = [...byGroup.keys()].filter((group) =>
@@ -152,11 +174,13 @@ function positionFinding(
   mirrored: Mirrored,
   offsets: readonly GroupOffset[],
   positions: ReadonlyMap<string, number>,
+  hasMembers: boolean,
 ): Finding | null {
   const { isBack, toAlias } = comparison;
   const topic = isBack ? mirrored.topic : mirrored.copyName;
   let isAhead = false;
-  for (const { partition, offset } of offsets) {
+  for (const committed of offsets) {
+    const { partition, offset } = committed;
     const present = positions.get(partitionKey({ topic, partition }));
     const what = `${topic}:${partition} ${
       present === undefined ? "has no offset" : `is at ${present}`
@@ -173,11 +197,28 @@ function positionFinding(
         `${what}, and ${offset} is too old to translate; let the group catch up`,
       );
     }
-    if (actual < wanted) {
-      return !isBack && mirrored.state === "promoted"
-        ? finding(
-          "different",
-          `${what}, not ${wanted}; stop its members on ${comparison.fromAlias}`,
+    const hasMoved = !isBack && isPromoted(mirrored.state);
+    if (actual < wanted && hasMoved) {
+      return finding(
+        "different",
+        `${what}, not ${wanted}; ${
+          hasMembers
+            ? "its members there read these records again"
+            : `stop its members on ${comparison.fromAlias}`
+        }`,
+      );
+    }
+    // An offset that is not mirrored yet translates to the end of the mirror topic.
+    const isPending = !isBack && !hasMoved && (
+      (actual > wanted && isRewound(mirrored.ledger, committed, actual)) ||
+      (actual === wanted &&
+        offset > (mirrored.map(partition)?.position ?? offset))
+    );
+    if (actual < wanted || isPending) {
+      return hasMembers
+        ? warning(
+          "behind",
+          `${what}, and cannot be updated while the group has members there; stop them until it is equal`,
         )
         : finding("behind", `${what}; ${cutoverOf(comparison)} updates it`);
     }

@@ -4,6 +4,7 @@ import type { Missing } from "../offsets/lag.ts";
 import type { Direction } from "../direction.ts";
 import type { Mirrored } from "../flow_status.ts";
 import type { Flow } from "../flows.ts";
+import { isPromoted } from "../topic_state.ts";
 
 /** From the best to the worst. `extra` exists only on the receiving cluster. */
 export const STATUSES = [
@@ -43,6 +44,8 @@ export interface Comparison extends Direction {
   readonly isNarrowed: boolean;
   /** Whether a promotion or a failback follows, which copies what is due. */
   readonly isCutover: boolean;
+  /** The topics whose remaining records the promotion copies. */
+  readonly completed?: ReadonlySet<Mirrored>;
 }
 
 export const EQUAL: Finding = { status: "equal", detail: "" };
@@ -85,7 +88,7 @@ export function overdue(
 ): Finding {
   if (
     !comparison.isCutover &&
-    comparison.topics.every(({ state }) => state === "promoted")
+    comparison.topics.every(({ state }) => isPromoted(state))
   ) {
     return finding(
       status,

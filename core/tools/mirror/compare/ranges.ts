@@ -1,6 +1,13 @@
 // Compares the offset ranges of topics, at both ends.
 
-import { type Comparison, EQUAL, finding, type Item } from "./item.ts";
+import {
+  type Comparison,
+  type Finding,
+  finding,
+  type Item,
+  itemsOf,
+  warning,
+} from "./item.ts";
 import { movingTopics } from "./topics.ts";
 import type { Admin } from "../../../client/admin.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
@@ -8,8 +15,9 @@ import { mapAtOnce } from "../link.ts";
 import type { Mirrored } from "../flow_status.ts";
 import type { PartitionRange } from "../../inventory/topics.ts";
 import { sum } from "../../../platform/base/sum.ts";
-import { isReturning } from "../failover/failback_by_truncation.ts";
-import { countOf, expiredOf } from "../offsets/lag.ts";
+import { countOf, expiredOf, hasRecords } from "../offsets/lag.ts";
+import { isFailingBack, isPromoted } from "../topic_state.ts";
+import { type Span, spansOf } from "../../../client/topic_lookups.ts";
 
 export async function compareRanges(comparison: Comparison): Promise<Item[]> {
   const { from, to, isBack } = comparison;
@@ -46,15 +54,41 @@ export async function compareRanges(comparison: Comparison): Promise<Item[]> {
 }
 
 async function rangeItems(
-  { flow, fromAlias, toAlias, isCutover }: Comparison,
+  comparison: Comparison,
   mirrored: Mirrored,
   originals: readonly PartitionRange[],
   copies: readonly PartitionRange[],
 ): Promise<Item[]> {
-  const { topic, copyName, state, keepsOffsets } = mirrored;
-  const named = { kind: "records", name: topic };
-  const items: Item[] = [];
-  const isFollowing = state === "copy";
+  const ranges = { comparison, mirrored, originals, copies };
+  return itemsOf("records", mirrored.topic, [
+    ...await newestOnSource(ranges),
+    ...await oldestOnSource(ranges),
+    ...skippedByFailback(ranges),
+    ...await onlyOnTarget(ranges),
+  ]);
+}
+
+interface Ranges {
+  readonly comparison: Comparison;
+  readonly mirrored: Mirrored;
+  readonly originals: readonly PartitionRange[];
+  readonly copies: readonly PartitionRange[];
+}
+
+async function newestOnSource(
+  { comparison, mirrored, originals, copies }: Ranges,
+): Promise<Finding[]> {
+  const { fromAlias, isCutover, completed } = comparison;
+  const { state, keepsOffsets } = mirrored;
+  if (isFailingBack(state)) {
+    return [
+      finding(
+        "behind",
+        "a failback is in progress; kq mirror return finishes it",
+      ),
+    ];
+  }
+  const isFollowing = state === "mirroring";
   const positions = keepsOffsets && isFollowing
     ? copies.map(({ end }) => end)
     : await mirrored.positions();
@@ -63,38 +97,137 @@ async function rangeItems(
       Math.max(0, end - Math.max(start, positions[partition] ?? 0))
     ),
   );
-  if (
-    lag > 0 && !isReturning(mirrored) &&
-    mirrored.ledger.returning(topic) === null
-  ) {
-    items.push({
-      ...named,
-      status: isFollowing && !isCutover ? "behind" : "missing",
-      detail: `the newest ${lag} are only on ${fromAlias}`,
-    });
+  if (lag === 0) return [];
+  const what = `the newest ${lag} are only on ${fromAlias}`;
+  if (completed?.has(mirrored)) {
+    return [finding("behind", `${what}; promote copies them`)];
   }
-  // After a promotion, applications may delete records.
-  const expired = state === "promoted" ? [] : (await mapAtOnce(
+  return [finding(isFollowing && !isCutover ? "behind" : "missing", what)];
+}
+
+async function oldestOnSource(
+  { comparison: { flow, fromAlias, toAlias }, mirrored, originals, copies }:
+    Ranges,
+): Promise<(Finding & Pick<Item, "expired">)[]> {
+  const expired = (await mapAtOnce(
     originals,
     (range) => expiredOf(mirrored, range, copies[range.partition]?.start ?? 0),
   )).filter((each) => each !== null);
-  if (expired.length > 0) {
-    const what = `the oldest ${countOf(expired)} are only on ${fromAlias}`;
-    const setting = flow.startsAtEnd
-      ? "auto.offset.reset"
-      : flow.names.choosesRetention
-      ? null
-      : "config.properties.exclude";
-    items.push({
-      ...named,
-      expired,
-      ...setting === null
-        ? finding(
-          "missing",
-          `${what}; to mirror them again, delete ${copyName} on ${toAlias}`,
-        )
-        : finding("excluded", `${what}: by the setting ${setting}`),
-    });
+  if (expired.length === 0) return [];
+  const what = `the oldest ${countOf(expired)} are only on ${fromAlias}`;
+  if (isPromoted(mirrored.state)) {
+    return [
+      finding("excluded", `${what}: the promoted topic has deleted them`),
+    ];
   }
-  return items.length > 0 ? items : [{ ...named, ...EQUAL }];
+  const setting = flow.startsAtEnd
+    ? "auto.offset.reset"
+    : flow.names.choosesRetention
+    ? null
+    : "config.properties.exclude";
+  return [{
+    expired,
+    ...setting === null
+      ? finding(
+        "missing",
+        `${what}; to mirror them again, delete ${mirrored.copyName} on ${toAlias}`,
+      )
+      : finding("excluded", `${what}: by the setting ${setting}`),
+  }];
+}
+
+/** A failback by append starts new offset maps, so earlier records cannot be compared. */
+function skippedByFailback(
+  { comparison: { flow, fromAlias, toAlias }, mirrored, originals, copies }:
+    Ranges,
+): Finding[] {
+  const { ledger, topic, copy, copyName, state } = mirrored;
+  const remedy = state === "mirroring"
+    ? `; to mirror them again, delete ${copyName} on ${toAlias}`
+    : "";
+  const count = sum(
+    ledger.skipped(topic, copy!.topicId).map(({ partition, offset, end }) =>
+      Math.max(0, end - Math.max(offset, originals[partition]?.start ?? end))
+    ),
+  );
+  if (count > 0) {
+    return [
+      warning(
+        "missing",
+        `${count} from the time of a failover are only on ${fromAlias}${remedy}`,
+      ),
+    ];
+  }
+  const mayDiffer = originals.some(({ partition, start }) => {
+    const [since, copySince] = mirrored.map(partition)?.origin.since ?? [0, 0];
+    const copyStart = copies[partition]?.start ?? 0;
+    return (start < since || copyStart < copySince) &&
+      (start > 0 || copyStart > 0 || flow.startsAtEnd);
+  });
+  return mayDiffer
+    ? [
+      finding(
+        "excluded",
+        "the oldest are not compared, because their offsets cannot be translated",
+      ),
+    ]
+    : [];
+}
+
+async function onlyOnTarget(
+  { comparison: { toAlias }, mirrored, originals, copies }: Ranges,
+): Promise<Finding[]> {
+  const { link: { target }, copy, keepsOffsets, ledger, promotedOffsets } =
+    mirrored;
+  const findings: Finding[] = [];
+  // What the mirror has written since the source's ranges were read does not count.
+  const stable = (await spansOf(target, copy!.partitions, "read_committed"))
+    .map(({ start, end }, partition) => ({
+      start,
+      end: Math.min(end, copies[partition]?.end ?? 0),
+    }));
+  if (!keepsOffsets) await ledger.read();
+  const hasRecordsIn = async (
+    spanOf: (partition: number) => Span,
+  ): Promise<boolean> =>
+    (await mapAtOnce([...stable.entries()], ([partition, own]) => {
+      const { start, end } = spanOf(partition);
+      return hasRecords(target, {
+        topic: copy!.name,
+        partition,
+        offset: Math.max(start, own.start),
+      }, Math.min(end, own.end));
+    })).includes(true);
+  const mirroredStart = (partition: number): number =>
+    mirrored.translation(partition).inCopy(originals[partition]?.start ?? 0)
+      ?.offset ?? 0;
+  if (
+    await hasRecordsIn((partition) => ({
+      start: 0,
+      end: mirroredStart(partition),
+    }))
+  ) {
+    findings.push(
+      finding(
+        "extra",
+        `the oldest are only on ${toAlias}`,
+      ),
+    );
+  }
+  const mirroredEnd = (partition: number): number =>
+    keepsOffsets
+      ? Math.min(
+        promotedOffsets[partition] ?? Infinity,
+        originals[partition]?.end ?? 0,
+      )
+      : mirrored.map(partition)?.copyEnd ?? 0;
+  if (
+    await hasRecordsIn((partition) => ({
+      start: mirroredEnd(partition),
+      end: Infinity,
+    }))
+  ) {
+    findings.push(finding("extra", `the newest are only on ${toAlias}`));
+  }
+  return findings;
 }

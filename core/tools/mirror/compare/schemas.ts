@@ -46,7 +46,7 @@ export async function compareSchemas(comparison: Comparison): Promise<Item[]> {
     }
     const isComing = isBack
       ? mirrored !== undefined
-      : mirrored?.state === "copy";
+      : mirrored?.state === "mirroring";
     return finding(
       isComing ? "behind" : "missing",
       `version ${version} is not on ${toAlias}`,

@@ -10,6 +10,7 @@ import {
   notChosen,
   overdue,
   type Status,
+  warning,
 } from "./item.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { isReturnable } from "../failover/failback.ts";
@@ -28,6 +29,7 @@ import { surplusPartitions } from "../pairing.ts";
 import { isManagedSetting, type Settings } from "../../inventory/settings.ts";
 import { intervalMs } from "../flow_config.ts";
 import { isTuningSetting } from "../../../client/admin/internal_topics.ts";
+import { isPromoted } from "../topic_state.ts";
 
 /** The topics whose records move in the comparison's direction, by their names on the sending cluster. */
 export function movingTopics(
@@ -118,6 +120,14 @@ function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
   const { flow, fromAlias, toAlias } = comparison;
   const { topic, original, copy, copyName, state } = mirrored;
   const { stopped } = mirrored.ledger.note(topic);
+  if (state === "recreated") {
+    return [
+      finding(
+        "excluded",
+        `recreated on ${toAlias} after its promotion; to mirror it again, delete it there`,
+      ),
+    ];
+  }
   if (!mirrored.isCopied) {
     return [finding("missing", stopped ?? `no mirror topic on ${toAlias}`)];
   }
@@ -131,19 +141,32 @@ function topicFindings(comparison: Comparison, mirrored: Mirrored): Finding[] {
     original!.settings,
     recipientOf(
       copy!,
-      state === "promoted" ? "cutover" : stageOf(mirrored.mark),
+      isPromoted(state) ? "cutover" : stageOf(mirrored.mark),
     ),
+    isPromoted(state),
   );
-  if (stopped !== undefined && state === "copy") {
+  const isCompleted = comparison.completed?.has(mirrored) === true;
+  if (stopped !== undefined && state === "mirroring") {
     findings.push(finding("different", stopped));
   }
   const [count, copyCount] = [original!, copy!].map(({ partitions }) =>
     partitions.length
   );
-  if (copyCount !== count) {
+  if (copyCount < count && isCompleted) {
+    findings.push(
+      overdue(comparison, "different", `${count - copyCount} more partitions`),
+    );
+  } else if (copyCount > count && isPromoted(state)) {
+    findings.push(
+      warning(
+        "different",
+        `${count} partitions on ${fromAlias}, ${copyCount} on ${toAlias}`,
+      ),
+    );
+  } else if (copyCount !== count) {
     findings.push(finding(
       "different",
-      copyCount > count && state === "copy"
+      copyCount > count && state === "mirroring"
         ? surplusPartitions(flow, original!, copy!)
         : `${count} partitions on ${fromAlias}, ${copyCount} on ${toAlias}`,
     ));
@@ -192,6 +215,7 @@ function settingFindings(
   comparison: Comparison,
   original: Settings,
   recipient: Recipient,
+  wasPromoted = false,
 ): Finding[] {
   const { flow, toAlias } = comparison;
   return [...original.all].flatMap(([key, value]): Finding | [] => {
@@ -239,14 +263,21 @@ function settingFindings(
       case "deferred":
         return because("behind", "promote sets it");
       case null:
-        return intervalMs(flow.config, "sync.topic.configs") === null
-          ? because("excluded", "sync.topic.configs is off")
-          : {
-            ...overdue(comparison, "different", what),
-            // A hosted service may reject the default of the source's brokers.
-            isWarning: !comparison.isCutover && isTuningSetting(key) &&
-              !original.own.has(key),
-          };
+        if (intervalMs(flow.config, "sync.topic.configs") === null) {
+          return because("excluded", "sync.topic.configs is off");
+        }
+        if (wasPromoted) {
+          return warning(
+            "different",
+            `${what}; the mirror does not change a promoted topic`,
+          );
+        }
+        return {
+          ...overdue(comparison, "different", what),
+          // A hosted service may reject the default of the source's brokers.
+          isWarning: !comparison.isCutover && isTuningSetting(key) &&
+            !original.own.has(key),
+        };
     }
   });
 }

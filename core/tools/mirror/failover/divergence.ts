@@ -10,12 +10,15 @@ import {
 } from "../../../platform/record/batch_header.ts";
 import {
   isSameSeam,
+  type Seam,
   seamOf,
   splitBatches,
 } from "../../../client/batches/batch_views.ts";
 import { fetchAt, type Place } from "../../../client/batches/fetch_batches.ts";
 import type { Mirrored } from "../flow_status.ts";
-import { spansOf } from "../../../client/topic_lookups.ts";
+import { type Span, spansOf } from "../../../client/topic_lookups.ts";
+import { mapAtOnce } from "../link.ts";
+import { hasName } from "../../inventory/read_errors.ts";
 
 export async function partingOffset(
   mirrored: Mirrored,
@@ -37,7 +40,44 @@ export async function partingOffset(
   return await search(start) ?? end;
 }
 
-async function* batchesFrom(
+/** Whether the source was recreated or has lost mirrored records, so that the mirror cannot continue. */
+export async function hasDiverged(
+  mirrored: Mirrored,
+  spans: readonly Span[],
+  positions: readonly number[],
+): Promise<boolean> {
+  const { link: { source, target }, topic, copyName, keepsOffsets } = mirrored;
+  const copies = keepsOffsets
+    ? await spansOf(target, mirrored.copy!.partitions)
+    : [];
+  const results = await mapAtOnce(
+    [...spans.entries()],
+    async ([partition, { start, end }]) => {
+      const offset = (positions[partition] ?? 0) - 1;
+      if (offset >= end) return true;
+      if (offset < Math.max(start, copies[partition]?.start ?? 0)) return false;
+      const original = await seamAt(source, { topic, partition, offset });
+      const copy = keepsOffsets
+        ? await seamAt(target, { topic: copyName, partition, offset })
+        : mirrored.map(partition)!.seam;
+      return original !== null && copy !== null && !isSameSeam(original, copy);
+    },
+  );
+  return results.includes(true);
+}
+
+/** `null` if retention or compaction has deleted the batch. */
+async function seamAt(admin: Admin, place: Place): Promise<Seam | null> {
+  try {
+    const { value } = await batchesFrom(admin, place, place.offset + 1).next();
+    return value ? seamOf(value) : null;
+  } catch (error) {
+    if (hasName(error, "OFFSET_OUT_OF_RANGE")) return null;
+    throw error;
+  }
+}
+
+export async function* batchesFrom(
   { cluster }: Admin,
   place: Place,
   end: number,

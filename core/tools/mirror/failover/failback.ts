@@ -4,7 +4,7 @@
 
 import { FailbackByAppend } from "./failback_by_append.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
-import { FailbackByTruncation, isReturning } from "./failback_by_truncation.ts";
+import { FailbackByTruncation } from "./failback_by_truncation.ts";
 import { activeGroups, commitOffsets, groupKey } from "../offsets/groups.ts";
 import { type Link, mapAtOnce } from "../link.ts";
 import type { Mirrored } from "../flow_status.ts";
@@ -24,7 +24,8 @@ import {
 import { withSharePositions } from "../offsets/share_positions.ts";
 
 export function isReturnable(mirrored: Mirrored): boolean {
-  return mirrored.promotedOffsets.length > 0 || isReturning(mirrored);
+  return mirrored.allows("beginReturn") &&
+    (mirrored.promotedOffsets.length > 0 || mirrored.isSourceMarked);
 }
 
 export class Failback {

@@ -1,8 +1,9 @@
 // Failback for a log that cannot be truncated, or a mirror topic with its own offsets.
 // The records that clients wrote to the mirror topic are appended to the source topic,
-// exactly once, and mirroring resumes after them on both sides.
+// exactly once, and mirroring resumes after them on both sides. If clients wrote nothing, as
+// in many rehearsals, a mirror topic with the source's offsets resumes where it was promoted.
 
-import { markAndAsk, NO_MARK } from "../sink/mirror_calls.ts";
+import { NO_MARK } from "../sink/mirror_calls.ts";
 import type { Missing } from "../offsets/lag.ts";
 import { ensureLedger, Ledger, shareOf } from "../offsets/ledger.ts";
 import { mapAtOnce } from "../link.ts";
@@ -12,7 +13,6 @@ import type { Mirrored } from "../flow_status.ts";
 import type { Pair } from "../source/track.ts";
 import { TranslatingSink } from "../sink/translating_sink.ts";
 import {
-  copyAll,
   type FailbackMethod,
   InUse,
   pairBack,
@@ -20,6 +20,8 @@ import {
 } from "./failback_method.ts";
 import { type Span, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
+import { copyAll } from "./copy_records.ts";
+import { transition } from "./transition.ts";
 
 /** The divergence point, on both sides. */
 async function partingOf(
@@ -37,11 +39,22 @@ async function partingOf(
   return [offset, map.inCopy(offset)?.offset ?? 0];
 }
 
+/** Whether the target has nothing but the source's records, at the source's offsets. */
+function canResume(
+  { keepsOffsets, hasOriginal }: Mirrored,
+  starts: readonly number[],
+  copies: readonly Span[],
+): boolean {
+  return keepsOffsets && hasOriginal &&
+    copies.every(({ end }, partition) => end === (starts[partition] ?? 0));
+}
+
 export class FailbackByAppend implements FailbackMethod {
   readonly cuts = false;
   readonly #parts: ReturnParts;
   /** The offsets from which the mirror topic's records are copied back. */
   readonly #starts: readonly number[];
+  readonly #tail: readonly Missing[];
   /** The failback's ledger, on the source. */
   readonly #ledger: Ledger;
   #pair: Pair | null = null;
@@ -71,20 +84,30 @@ export class FailbackByAppend implements FailbackMethod {
         }))
         .filter(({ offset, end }) => offset < end),
     };
-    const counts = (await spansOf(link.target, copy!.partitions)).map((
+    const copies = await spansOf(link.target, copy!.partitions);
+    const counts = copies.map((
       { start, end },
       partition,
     ) => end - Math.max(start, starts[partition] ?? 0));
-    return new FailbackByAppend(parts, mirrored, starts, tail, sum(counts));
+    return new FailbackByAppend(
+      parts,
+      mirrored,
+      starts,
+      tail,
+      sum(counts),
+      canResume(mirrored, starts, copies),
+    );
   }
 
   private constructor(
     parts: ReturnParts,
     readonly mirrored: Mirrored,
     starts: readonly number[],
-    readonly tail: readonly Missing[],
+    tail: readonly Missing[],
     readonly toCopy: number,
+    public keepsOffsets: boolean,
   ) {
+    this.#tail = tail;
     this.#parts = parts;
     this.#starts = starts;
     this.#ledger = new Ledger(
@@ -94,10 +117,18 @@ export class FailbackByAppend implements FailbackMethod {
     );
   }
 
+  /** A mirror that resumes at the promotion copies the tail. */
+  get tail(): readonly Missing[] {
+    return this.keepsOffsets ? [] : this.#tail;
+  }
+
   async copyBack(): Promise<void> {
-    const { back } = this.#parts, { topic, ledger } = this.mirrored;
+    const { back } = this.#parts;
     await ensureLedger(back);
-    await ledger.setReturning(topic, { starts: this.#starts, tail: this.tail });
+    await transition(this.mirrored, {
+      event: "beginReturn",
+      entry: { starts: this.#starts, tail: this.#tail },
+    });
     this.#pair = {
       ...await pairBack(back, this.mirrored, NO_MARK),
       startAt: this.#starts,
@@ -106,17 +137,15 @@ export class FailbackByAppend implements FailbackMethod {
   }
 
   async close(): Promise<void> {
-    const { link: { target, flow }, copy, copyName, keepsOffsets, mark } =
-      this.mirrored;
-    if (keepsOffsets) {
-      await markAndAsk(target, copyName, { ...mark, state: "closed" });
-    }
+    const { link: { target, flow }, copy, copyName } = this.mirrored;
+    await transition(this.mirrored, { event: "closeForReturn" });
     await this.#copy();
     await this.#ledger.readAll();
     this.#maps = copy!.partitions.map((place) =>
       OffsetMap.load(this.#ledger.slots(subjectOf(place)))!
     );
     const spans = await spansOf(target, copy!.partitions);
+    this.keepsOffsets = canResume(this.mirrored, this.#starts, spans);
     if (
       spans.every(({ end }, partition) => end <= this.#maps[partition].position)
     ) return;
@@ -139,8 +168,29 @@ export class FailbackByAppend implements FailbackMethod {
   }
 
   async finish(): Promise<void> {
-    const { link: { source, target }, topic, ledger, copy, keepsOffsets } =
-      this.mirrored;
+    const { source } = this.mirrored.mark;
+    if (!this.keepsOffsets) await this.#restartMaps();
+    await transition(this.mirrored, {
+      event: "finishReturn",
+      mark: this.keepsOffsets ? { state: "copy", source } : NO_MARK,
+    });
+  }
+
+  async #restartMaps(): Promise<void> {
+    const { link: { source }, topic, ledger, copy } = this.mirrored;
+    if (this.#tail.length > 0) {
+      const earlier = ledger.skipped(topic, copy!.topicId).filter((
+        { partition, offset },
+      ) =>
+        !this.#tail.some((each) =>
+          each.partition === partition && each.offset === offset
+        )
+      );
+      await ledger.setSkipped(topic, {
+        copyId: copy!.topicId,
+        ranges: [...earlier, ...this.#tail],
+      });
+    }
     const ids = {
       clusterId: source.cluster.metadata.clusterId,
       sourceId: this.#pair!.copyId,
@@ -155,16 +205,14 @@ export class FailbackByAppend implements FailbackMethod {
         OffsetMap.load(ledger.slots(subject)),
       ).takeChanges(subject);
     }));
-    if (keepsOffsets) await markAndAsk(target, copy!.name, NO_MARK);
-    else await ledger.setPromotedOffsets(topic, null);
-    await ledger.setReturning(topic, null);
   }
 
   #copy(): Promise<void> {
     const { pace } = this.#parts;
     return copyAll(
+      this.#parts.back,
       this.#parts,
-      this.#pair!,
+      [this.#pair!],
       (link) => new TranslatingSink({ link, pace, ledger: this.#ledger }),
     );
   }

@@ -18,7 +18,7 @@ import {
 } from "../sink/mirror_calls.ts";
 import { ExactSink } from "../sink/exact_sink.ts";
 import { commitOffsets } from "../offsets/groups.ts";
-import type { Missing } from "../offsets/lag.ts";
+import { type Missing, openTransactions } from "../offsets/lag.ts";
 import { mapAtOnce } from "../link.ts";
 import { partingOffset } from "./divergence.ts";
 import type { Mirrored } from "../flow_status.ts";
@@ -26,11 +26,9 @@ import { isCompacted } from "../topic_settings.ts";
 import type { Pair } from "../source/track.ts";
 import { Outdated } from "../topic_errors.ts";
 import {
-  copyAll,
   type FailbackMethod,
   InUse,
   pairBack,
-  patiently,
   type ReturnParts,
 } from "./failback_method.ts";
 import {
@@ -40,6 +38,8 @@ import {
 } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
+import { copyAll, patiently } from "./copy_records.ts";
+import { transition } from "./transition.ts";
 
 /** The marks of the source topic during and after its truncation. */
 function marksOf(
@@ -50,15 +50,6 @@ function marksOf(
     cutting: { state: "copy", source: `${source}:cut` },
     following: { state: "copy", source },
   };
-}
-
-/** Whether the source topic's failback is in progress. */
-export function isReturning(mirrored: Mirrored): boolean {
-  const { original, keepsOffsets } = mirrored;
-  return keepsOffsets && original !== null &&
-    markOf(original.settings).source.startsWith(
-      marksOf(mirrored).following.source,
-    );
 }
 
 function isCut(mirrored: Mirrored): boolean {
@@ -102,6 +93,7 @@ async function cutOf(
 
 export class FailbackByTruncation implements FailbackMethod {
   readonly cuts = true;
+  readonly keepsOffsets = true;
   readonly tail: readonly Missing[];
   readonly #parts: ReturnParts;
   /** One entry per source partition. */
@@ -116,7 +108,7 @@ export class FailbackByTruncation implements FailbackMethod {
     const { link, original, copy, topic } = mirrored;
     if (
       original !== null && markOf(original.settings).state !== "none" &&
-      !isReturning(mirrored)
+      !mirrored.isSourceMarked
     ) {
       throw new InUse(
         `${topic} at ${link.flow.source.alias} is a mirror topic of another ` +
@@ -162,6 +154,7 @@ export class FailbackByTruncation implements FailbackMethod {
 
   async copyBack(offsets: readonly GroupOffset[]): Promise<void> {
     const { following } = marksOf(this.mirrored);
+    await transition(this.mirrored, { event: "beginReturn" });
     if (!isCut(this.mirrored)) await this.#cut(offsets);
     this.#pair = {
       ...await pairBack(this.#parts.back, this.mirrored, following),
@@ -213,16 +206,11 @@ export class FailbackByTruncation implements FailbackMethod {
   }
 
   async close(): Promise<void> {
-    const { link, copyName, mark: before } = this.mirrored;
-    if (before.state !== "copy") {
+    await transition(this.mirrored, { event: "closeForReturn" });
+    const { link, copyName, mark } = this.mirrored;
+    if (mark.state !== "copy") {
       await patiently(link, async () => {
-        const ends = await markAndAsk(link.target, copyName, {
-          ...before,
-          state: "closed",
-        });
-        if (ends.every(({ openTransactions }) => openTransactions === 0)) {
-          return;
-        }
+        if (await openTransactions(this.mirrored) === 0) return;
         throw new Outdated(
           `a transaction is open in ${copyName} at ${link.flow.target.alias}, which takes no more records: let it end`,
         );
@@ -240,19 +228,23 @@ export class FailbackByTruncation implements FailbackMethod {
   }
 
   async finish(): Promise<void> {
-    const { link: { target, flow }, topic, copyName } = this.mirrored;
+    const { link: { flow }, topic } = this.mirrored;
     const source = sourceText(flow.source.alias, {
       name: topic,
       topicId: this.#pair!.copyId,
     });
-    await markAndAsk(target, copyName, { state: "copy", source });
+    await transition(this.mirrored, {
+      event: "finishReturn",
+      mark: { state: "copy", source },
+    });
     await markAndAsk(this.#parts.back.target, topic, NO_MARK);
   }
 
   #copy(): Promise<void> {
     return copyAll(
+      this.#parts.back,
       this.#parts,
-      this.#pair!,
+      [this.#pair!],
       (link) => new ExactSink(link, this.#parts.pace),
     );
   }

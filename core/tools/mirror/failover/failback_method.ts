@@ -1,8 +1,5 @@
 // What the two failback methods have in common.
 
-import { asError } from "../../../client/client_error.ts";
-import { sleep } from "../../../platform/host/host.ts";
-import { Copier } from "../copier.ts";
 import type { Mark } from "../sink/mirror_calls.ts";
 import { intervalMs } from "../flow_config.ts";
 import type { Missing } from "../offsets/lag.ts";
@@ -11,23 +8,16 @@ import type { RateLimit } from "../rate_limit.ts";
 import { newCopy, stageOf, syncSettings } from "../described.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { maxBatchBytes, returnedSettings } from "../topic_settings.ts";
-import type { Pair, Sink, Track } from "../source/track.ts";
-import { isPassing, Outdated } from "../topic_errors.ts";
-import {
-  knownTopic,
-  partitionsOf,
-  refresh,
-  spansOf,
-} from "../../../client/topic_lookups.ts";
-import { sum } from "../../../platform/base/sum.ts";
+import type { Pair } from "../source/track.ts";
+import { Outdated } from "../topic_errors.ts";
+import { knownTopic, refresh } from "../../../client/topic_lookups.ts";
 import { throwFirst } from "../../../client/results.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 import { NO_SETTINGS } from "../../inventory/settings.ts";
 import { orThrow } from "../../inventory/read_errors.ts";
 import { describe } from "../../inventory/topics.ts";
 import { createInternalTopics } from "../../../client/admin/internal_topics.ts";
-
-const RETRY_MS = 200;
+import { patiently } from "./copy_records.ts";
 
 /** One topic's failback; each step can be repeated. */
 export interface FailbackMethod {
@@ -36,6 +26,8 @@ export interface FailbackMethod {
   readonly tail: readonly Missing[];
   /** Whether the tail is dropped. Otherwise it stays, and groups that continued in the mirror topic skip it. */
   readonly cuts: boolean;
+  /** Whether both clusters have the same offsets afterwards. */
+  readonly keepsOffsets: boolean;
   /** The number of records to copy back. */
   readonly toCopy: number;
   /** Copies back the mirror topic's current records while its clients keep running. */
@@ -103,64 +95,4 @@ export async function pairBack(
     maxBatchBytes: maxBatchBytes(made.settings),
     isNew: true,
   };
-}
-
-/** Retries transient errors until they have lasted for the link's timeout. */
-export async function patiently<T>(
-  { host: { clock }, timeoutMs }: Link,
-  work: () => Promise<T>,
-): Promise<T> {
-  for (let deadlineMs;; await sleep(clock, RETRY_MS)) {
-    try {
-      return await work();
-    } catch (error) {
-      deadlineMs ??= clock.monotonicMs() + timeoutMs;
-      if (!isPassing(asError(error)) || clock.monotonicMs() >= deadlineMs) {
-        throw error;
-      }
-    }
-  }
-}
-
-/** Copies one topic up to its current end offsets. */
-export function copyAll(
-  parts: ReturnParts,
-  pair: Pair,
-  sinkOf: (link: Link) => Sink<Track>,
-): Promise<void> {
-  const { back, pace, say } = parts;
-  return patiently(back, async () => {
-    const link = back.another(),
-      sink = sinkOf(link);
-    const copier = new Copier(link, sink, pace, {
-      onTrouble: (_topic, error) => {
-        throw error;
-      },
-      onMissed: (topic, what) => say(`${topic}: ${what}`),
-    });
-    const look = () =>
-      spansOf(
-        link.source,
-        partitionsOf(pair.topic, pair.partitionCount),
-        sink.isCommittedOnly ? "read_committed" : "read_uncommitted",
-      );
-    try {
-      const spans = await look();
-      await copier.add([pair]);
-      const tracks = copier.topics.get(pair.topic)!;
-      const left = () =>
-        sum(
-          tracks.map(({ partition, position }) =>
-            Math.max(0, spans[partition].end - position)
-          ),
-        );
-      for (let before; (before = left()) > 0;) {
-        await copier.round();
-        // A reader waits for its source forever; this fails if the source is unreachable.
-        if (left() === before) await look();
-      }
-    } finally {
-      copier.close();
-    }
-  });
 }

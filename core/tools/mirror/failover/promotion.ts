@@ -1,35 +1,36 @@
 // Failover: mirror topics stop following their source and become writable by clients.
 //
-//   copy ─► closed ─► end offsets recorded ─► open transactions aborted ─► promoted
+//   caught up ─► closed ─► end offsets recorded ─► open transactions aborted ─► promoted
 //
 // Each step is recorded on the target, so an interrupted promotion is completed by
 // running it again. The source is only read, and need not be reachable.
 
-import { sleep } from "../../../platform/host/host.ts";
-import { BatchWriter } from "../sink/batch_writer.ts";
-import { askMarked, type Mark, markAndAsk } from "../sink/mirror_calls.ts";
 import { recordsOfTopic } from "../../../client/batches/fetch_batches.ts";
 import { intervalMs } from "../flow_config.ts";
 import { activeGroups, commitOffsets, groupKey } from "../offsets/groups.ts";
-import { countOf, missingOf } from "../offsets/lag.ts";
+import { openTransactions } from "../offsets/lag.ts";
 import { type Link, mapAtOnce } from "../link.ts";
 import { decodeCheckpoint } from "../offsets/mm2_records.ts";
 import type { Mirrored } from "../flow_status.ts";
-import { transactionalIdOf } from "../sink/translating_sink.ts";
-import { spansOf } from "../../../client/topic_lookups.ts";
+import { knownTopic, spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { type GroupOffset, readOffsets } from "../../inventory/groups.ts";
 import { withSharePositions } from "../offsets/share_positions.ts";
-
-/** How long a running mirror gets to copy the last records. */
-const CATCH_UP_MS = 5000;
-const LOOK_MS = 200;
+import { isRewound } from "../offsets/synced_offsets.ts";
+import { transition } from "./transition.ts";
+import { fenceWriters } from "../sink/writers.ts";
+import { type Backlog, backlogOf, catchUp } from "./catch_up.ts";
+import { asError } from "../../../client/client_error.ts";
 
 /** The cost of a failover for one topic. */
 export interface Cost {
   readonly mirrored: Mirrored;
   /** Records that consumers will not get. */
   readonly lost: number;
+  /** Records that the promotion copies first. */
+  readonly toCopy: number;
+  /** Whether the promotion first copies all that the source has. */
+  readonly catchesUp: boolean;
   /** The most records that a group reads a second time. */
   readonly readAgain: ReadonlyMap<string, number>;
   /** Transactions that the source left open, counted once per partition. */
@@ -37,7 +38,13 @@ export interface Cost {
 }
 
 /** A group's position in a mirror topic; `isFinal` if it has certainly read no further. */
-type GroupPlace = GroupOffset & { readonly isFinal: boolean };
+type GroupPlace = GroupOffset & {
+  readonly isFinal: boolean;
+  /** Whether it replaces this higher offset on the target. */
+  readonly rewinds?: (targetOffset: number) => boolean;
+  /** How far the group stays behind this position, because it has members on the target. */
+  readonly behind?: number;
+};
 
 export class Promotion {
   readonly #link: Link;
@@ -56,15 +63,15 @@ export class Promotion {
 
   /** When a mirror last reached the source; the oldest such time among the topics. */
   get heardMs(): number | null {
-    const times = this.#topics.flatMap(({ ledger }) =>
-      ledger.seen?.timeMs ?? []
+    const times = this.#topics.flatMap(({ ledger, topic }) =>
+      ledger.seen(topic)?.timeMs ?? []
     );
     return times.length === 0 ? null : Math.min(...times);
   }
 
   /** Without the source, `lost` is based on a mirror's last observation. */
-  async costs(): Promise<Cost[]> {
-    const lost = await this.#awaitMirror();
+  async costs(mayCatchUp: boolean): Promise<Cost[]> {
+    const backlogs = await this.#backlogs();
     const places = Map.groupBy(
       (await this.#groupPlaces()).all,
       ({ topic }) => topic,
@@ -76,22 +83,35 @@ export class Promotion {
           this.#link.target,
           mirrored.copy!.partitions,
         );
+        const backlog = backlogs[index];
+        const missing = backlog?.recordCount ?? await lastSeenMissing(mirrored);
+        const catchesUp = mayCatchUp && backlog?.canCopy === true;
+        const toCopy = catchesUp ? missing : 0;
         const readAgain = new Map<string, number>();
         for (
-          const { group, partition, offset, isFinal }
+          const { group, partition, offset, isFinal, behind = 0 }
             of places.get(mirrored.copyName) ?? []
         ) {
           const end = mirrored.map(partition)?.copyEnd ??
             spans[partition]?.end ?? 0;
           readAgain.set(
             group,
-            (readAgain.get(group) ?? 0) +
+            (readAgain.get(group) ?? 0) + behind +
               (isFinal ? 0 : Math.max(0, end - offset)),
           );
         }
+        // A group that still consumes on the source may also read the records that are yet to be copied.
+        const unsettled = (places.get(mirrored.copyName) ?? []).filter((
+          { isFinal, behind },
+        ) => !isFinal || behind !== undefined);
+        for (const group of new Set(unsettled.map(({ group }) => group))) {
+          readAgain.set(group, readAgain.get(group)! + toCopy);
+        }
         return {
           mirrored,
-          lost: lost[index],
+          lost: missing - toCopy,
+          toCopy,
+          catchesUp,
           readAgain,
           aborted: await openTransactions(mirrored),
         };
@@ -100,28 +120,70 @@ export class Promotion {
   }
 
   /**
+   * Copies the remaining records and group offsets, as a running mirror would.
+   *
+   * @throws If that fails, unless a part of the source was already down. No topic is closed yet.
+   */
+  async catchUp(
+    topics: readonly Mirrored[],
+    say: (line: string) => void,
+  ): Promise<void> {
+    if (topics.length === 0) return;
+    const isPlanned = this.sourceError === null;
+    try {
+      await catchUp(await mapAtOnce(topics, backlogOf), say);
+    } catch (error) {
+      if (isPlanned) throw error;
+      say(asError(error).message);
+    }
+    if (!isPlanned) return;
+    await commitOffsets(this.#link.target, (await this.#groupPlaces()).moved);
+    if (this.sourceError !== null) throw this.sourceError;
+  }
+
+  /** The topics with records that only the source has, as far as it responds. */
+  async leftOnSource(): Promise<Backlog[]> {
+    return (await this.#backlogs()).filter((each) => each !== null).filter((
+      { recordCount },
+    ) => recordCount > 0);
+  }
+
+  /**
    * @param beforeOpening Runs when no mirror writes any more, and no client yet.
    * @returns The groups that already consume on the target, and so keep their offsets.
    */
   async run(beforeOpening: () => Promise<void>): Promise<Set<string>> {
-    const { target, flow } = this.#link;
-    await mapAtOnce(this.#topics, (mirrored) => this.#close(mirrored));
-    for (
-      const ledger of new Set(
-        this.#topics.filter((each) => !each.keepsOffsets).map(({ ledger }) =>
-          ledger
-        ),
-      )
-    ) {
-      await new BatchWriter(target, transactionalIdOf(flow, ledger)).begin();
-      await ledger.readAll();
-    }
+    const { target } = this.#link;
+    const shares = [...Map.groupBy(this.#topics, ({ ledger }) => ledger)];
+    await mapAtOnce(
+      this.#topics,
+      (each) => transition(each, { event: "close" }),
+    );
+    await mapAtOnce(shares, async ([ledger, own]) => {
+      const translated = own.filter(({ keepsOffsets }) => !keepsOffsets).map((
+        { topic },
+      ) => topic);
+      if (translated.length > 0) {
+        await fenceWriters(this.#link, ledger, translated);
+      }
+    });
     const active = await commitOffsets(
       target,
       (await this.#groupPlaces()).moved,
     );
     await beforeOpening();
-    await mapAtOnce(this.#topics, (mirrored) => this.#open(mirrored));
+    await mapAtOnce(
+      this.#topics,
+      (each) => transition(each, { event: "promote" }),
+    );
+    // If this fails, the topics are still promoted, and the next mirror records that.
+    if (knownTopic(target, this.#link.flow.names.ledger) !== null) {
+      await Promise.allSettled(
+        shares.map(([ledger, own]) =>
+          ledger.notePromoted(own.map(({ topic }) => topic))
+        ),
+      );
+    }
     return active;
   }
 
@@ -133,32 +195,16 @@ export class Promotion {
     });
   }
 
-  async #lostOf(mirrored: Mirrored): Promise<number> {
-    const missing = mirrored.original &&
-      await this.#askSource(() => missingOf(mirrored));
-    return missing === null
-      ? await lastSeenMissing(mirrored)
-      : countOf(missing);
+  /** `null` for a topic that the source does not serve. */
+  #backlogs(): Promise<(Backlog | null)[]> {
+    return mapAtOnce(
+      this.#topics,
+      async (each) =>
+        each.original && await this.#askSource(() => backlogOf(each)),
+    );
   }
 
-  async #awaitMirror(): Promise<number[]> {
-    const { clock } = this.#link.host;
-    const isRunning = clock.wallMs() - (this.heardMs ?? 0) < 2 * CATCH_UP_MS;
-    const deadlineMs = clock.monotonicMs() + (isRunning ? CATCH_UP_MS : 0);
-    for (;;) {
-      const lost = await mapAtOnce(this.#topics, (each) => this.#lostOf(each));
-      const mayShrink = this.#topics.some((mirrored, index) =>
-        lost[index] > 0 && mirrored.hasOriginal
-      );
-      if (
-        !mayShrink || this.sourceError !== null ||
-        clock.monotonicMs() >= deadlineMs
-      ) return lost;
-      await sleep(clock, LOOK_MS);
-    }
-  }
-
-  /** The furthest of the positions on the target, in the checkpoints and on the source. */
+  /** The furthest of the positions on the target, in the checkpoints and on the source, unless the group was rewound. */
   async #groupPlaces() {
     const { target, flow: { names } } = this.#link;
     const copies = new Set(this.#topics.map(({ copyName }) => copyName));
@@ -181,11 +227,20 @@ export class Promotion {
     const reported = new Map([...noted, ...asked].map((
       each,
     ) => [groupKey(each), each]));
+    const active = await activeGroups(target, asked);
     for (const [key, place] of reported) {
-      const offset = places.get(key)?.offset ?? -1;
       if (!isMeant(place)) continue;
-      places.set(key, { ...place, offset: Math.max(offset, place.offset) });
-      if (place.offset > offset) moved.set(key, place);
+      const offset = places.get(key)?.offset ?? -1;
+      const moves = place.offset > offset ||
+        (place.offset < offset && place.rewinds?.(offset) === true);
+      if (moves) moved.set(key, place);
+      places.set(key, {
+        ...place,
+        offset: moves ? place.offset : offset,
+        behind: active.has(place.group)
+          ? Math.max(0, place.offset - Math.max(0, offset))
+          : undefined,
+      });
     }
     return { all: [...places.values()], moved: [...moved.values()] };
   }
@@ -229,6 +284,8 @@ export class Promotion {
           ...each,
           topic: mirrored.copyName,
           offset: found.offset,
+          rewinds: (targetOffset: number) =>
+            isRewound(mirrored.ledger, each, targetOffset),
           isFinal: found.isExact && !active.has(each.group) &&
             // A share group may have acknowledged records after its start offset.
             (!each.isShare ||
@@ -238,63 +295,13 @@ export class Promotion {
       });
     })).flat();
   }
-
-  async #close(mirrored: Mirrored): Promise<void> {
-    const { topic, ledger, copyName } = mirrored;
-    if (mirrored.state === "copy" && ledger.returning(topic) !== null) {
-      await ledger.setReturning(topic, null);
-    }
-    if (!mirrored.keepsOffsets) {
-      return await ledger.setPromotedOffsets(topic, []);
-    }
-    await markAndAsk(this.#link.target, copyName, {
-      ...mirrored.mark,
-      state: "closed",
-    });
-  }
-
-  async #open(mirrored: Mirrored): Promise<void> {
-    const { topic, ledger, copy, copyName } = mirrored;
-    if (!mirrored.keepsOffsets) {
-      return await ledger.setPromotedOffsets(
-        topic,
-        copy!.partitions.map(({ partition }) =>
-          mirrored.map(partition)?.copyEnd ?? 0
-        ),
-      );
-    }
-    const closed: Mark = {
-      ...mirrored.mark,
-      state: "closed",
-      promotedOffsets: await mirrored.positions(),
-    };
-    await markAndAsk(this.#link.target, copyName, closed, "abort");
-    await markAndAsk(this.#link.target, copyName, {
-      ...closed,
-      state: "promoted",
-    });
-  }
-}
-
-async function openTransactions(
-  { link, copy, mark, keepsOffsets }: Mirrored,
-): Promise<number> {
-  if (!keepsOffsets) return 0;
-  const calls = copy!.partitions.map(({ topic, partition }) => ({
-    topic,
-    partition,
-    mark,
-  }));
-  return sum(
-    (await askMarked(link.target, "describe", calls)).map((each) =>
-      each.openTransactions
-    ),
-  );
 }
 
 async function lastSeenMissing(mirrored: Mirrored): Promise<number> {
   const [, ends = []] =
-    mirrored.ledger.seen?.ends.find(([topic]) => topic === mirrored.topic) ??
+    mirrored.ledger.seen(mirrored.topic)?.ends.find(([topic]) =>
+      topic === mirrored.topic
+    ) ??
       [];
   const positions = await mirrored.positions();
   return sum(

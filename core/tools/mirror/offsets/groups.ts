@@ -15,6 +15,8 @@ import {
   readGroupTypes,
 } from "../../inventory/groups.ts";
 import { explained } from "../topic_errors.ts";
+import { isRewound, syncedEntries } from "./synced_offsets.ts";
+import type { Ledger } from "./ledger.ts";
 
 /** The group coordinator's errors for a non-member's commit while the group has members. */
 const HAS_MEMBERS = new Set([
@@ -115,8 +117,7 @@ export async function commitOffsets(
 
 interface Change extends Checkpoint {
   readonly isShare?: boolean;
-  /** The offset that was last synced. */
-  readonly former: Handed | undefined;
+  readonly sourceTopic: string;
   readonly done: () => void;
 }
 
@@ -134,9 +135,12 @@ export class GroupFollower {
   }
 
   /** A group that has advanced on the target is not rewound, unless it was rewound on the source. */
-  commit(topics: ReadonlyMap<string, readonly Track[]>): Promise<void> {
+  commit(
+    topics: ReadonlyMap<string, readonly Track[]>,
+    ledgerOf: (topic: string) => Ledger | undefined,
+  ): Promise<void> {
     const { target } = this.#link;
-    return this.#follow(topics, async (all) => {
+    return this.#follow(topics, async (all, isDeleted) => {
       const changes = await supportedBy(target, all);
       const { offsets, failed } = await offsetsOf(
         target,
@@ -151,16 +155,33 @@ export class GroupFollower {
         !failed.some((each) => each.group === group)
       );
       const due = known.filter((change) => {
-        const { former, upstream, downstream } = change;
+        const { sourceTopic: topic, upstream, downstream } = change;
+        const ledger = ledgerOf(topic);
         const offset = present.get(groupKey(change)) ?? -1;
         // Setting a share group's start offset discards its acknowledgements after that offset.
         if (change.isShare && offset === downstream) return false;
         return offset <= downstream ||
-          (offset === former?.downstream && upstream < former.upstream);
+          (ledger !== undefined &&
+            isRewound(ledger, { ...change, topic, offset: upstream }, offset));
       });
       const active = await commitOffsets(
         target,
         due.map((each) => ({ ...each, offset: each.downstream })),
+      );
+      const committed = Map.groupBy(
+        due.filter(({ group }) => !active.has(group)),
+        ({ sourceTopic }) => sourceTopic,
+      );
+      await Promise.all(
+        [...Map.groupBy(committed, ([topic]) => ledgerOf(topic))].map((
+          [ledger, own],
+        ) =>
+          ledger?.write(
+            own.flatMap(([topic, commits]) =>
+              syncedEntries(ledger, topic, commits, isDeleted)
+            ),
+          )
+        ),
       );
       for (const { group, done } of known) if (!active.has(group)) done();
       throwFirst(failed);
@@ -187,20 +208,24 @@ export class GroupFollower {
 
   async #follow(
     topics: ReadonlyMap<string, readonly Track[]>,
-    handOn: (changes: Change[]) => Promise<void>,
+    handOn: (
+      changes: Change[],
+      isDeleted: (group: string) => boolean,
+    ) => Promise<void>,
   ): Promise<void> {
     if (topics.size === 0) return;
     const { source, flow } = this.#link;
-    const { offsets, failed } = await offsetsOf(
-      source,
-      await readGroupTypes(source, flow.names),
+    const types = await readGroupTypes(source, flow.names);
+    const { offsets, failed } = await offsetsOf(source, types);
+    await handOn(
+      offsets.flatMap((each) => {
+        const track = topics.get(each.topic)?.[each.partition];
+        return track === undefined || track.sourceEnd < 0
+          ? []
+          : this.#changeOf(track, each) ?? [];
+      }),
+      (group) => !types.has(group),
     );
-    await handOn(offsets.flatMap((each) => {
-      const track = topics.get(each.topic)?.[each.partition];
-      return track === undefined || track.sourceEnd < 0
-        ? []
-        : this.#changeOf(track, each) ?? [];
-    }));
     throwFirst(failed);
   }
 
@@ -235,7 +260,7 @@ export class GroupFollower {
     return {
       ...point,
       isShare,
-      former,
+      sourceTopic: track.topic,
       done: () => handed.set(group, { ...point, atMs }),
     };
   }

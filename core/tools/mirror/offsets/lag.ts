@@ -14,6 +14,9 @@ import { spansOf } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import type { PartitionRange } from "../../inventory/topics.ts";
 import { valuesOf } from "../../../client/results.ts";
+import { askMarked } from "../sink/mirror_calls.ts";
+import { hasName } from "../../inventory/read_errors.ts";
+import type { Admin } from "../../../client/admin.ts";
 
 /** This much of the missing data is sampled; the rest is extrapolated. */
 const SAMPLE_BYTES = 64 * KIB;
@@ -31,7 +34,7 @@ export interface Missing extends Place {
 }
 
 /** The records that the source has and the mirror topic lacks. */
-export async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
+async function missingOf(mirrored: Mirrored): Promise<Missing[]> {
   const { link, topic, original, keepsOffsets } = mirrored;
   const spans = await spansOf(
     link.source,
@@ -79,10 +82,23 @@ export async function expiredOf(
     ? valuesOf(await source.listOffsets([{ topic, partition, timestampMs }]))
     : [{ offset: start }];
   const place = { topic, partition, offset: Math.max(start, offset) };
-  return offset < 0 ||
-      (await recordsFrom(source.cluster, place, end).next()).done
-    ? null
-    : { ...place, end };
+  return offset >= 0 && await hasRecords(source, place, end)
+    ? { ...place, end }
+    : null;
+}
+
+/** Whether a range has a committed record. False if retention has just deleted its start. */
+export async function hasRecords(
+  { cluster }: Admin,
+  place: Place,
+  end: number,
+): Promise<boolean> {
+  try {
+    return !(await recordsFrom(cluster, place, end).next()).done;
+  } catch (error) {
+    if (hasName(error, "OFFSET_OUT_OF_RANGE")) return false;
+    throw error;
+  }
 }
 
 export function countOf(missing: readonly Missing[]): number {
@@ -114,4 +130,21 @@ export async function lagOf(mirrored: Mirrored): Promise<Lag> {
     bytes: Math.round(sum(samples.map(({ bytes }) => bytes))),
     ms: Number.isNaN(ms) ? null : ms,
   };
+}
+
+/** The open transactions of a mirror topic with its source's offsets, counted once per partition. */
+export async function openTransactions(
+  { link, copy, mark, keepsOffsets }: Mirrored,
+): Promise<number> {
+  if (!keepsOffsets) return 0;
+  const calls = copy!.partitions.map(({ topic, partition }) => ({
+    topic,
+    partition,
+    mark,
+  }));
+  return sum(
+    (await askMarked(link.target, "describe", calls)).map((each) =>
+      each.openTransactions
+    ),
+  );
 }

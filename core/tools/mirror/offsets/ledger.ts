@@ -5,9 +5,14 @@
 //   key                     value, as JSON
 //   topic NAME              why it is stopped, what was missed
 //   promoted NAME           the end offsets at promotion, if offsets are translated
+//   released NAME           true after a promotion, if offsets are kept
 //   returning NAME          the divergence point, while records are added to the source
+//   skipped NAME            the source's records that a failback left out of the mirror topic
 //   offsets NAME N#SLOT     see `offset_map.ts`
-//   seen                    the source's state when it was last reached
+//   groups NAME#GROUP       see `synced_offsets.ts`
+//   owner NAME              the selection that mirrors it; see `membership.ts`
+//   writers NAME#ID         see `writers.ts`
+//   seen, seen#SELECTION    the source's state when it was last reached
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { partitionForKey } from "../../../platform/base/murmur2.ts";
@@ -37,16 +42,23 @@ interface TopicNote {
 }
 
 interface Seen {
+  /** Missing in the entries of releases up to 0.10.0. */
+  readonly selection?: string;
   readonly timeMs: number;
   /** The end offsets of topics that were ahead of their mirror topics. */
   readonly ends: readonly (readonly [topic: string, ends: readonly number[]])[];
 }
 
-interface Returning {
+export interface Returning {
   /** The offsets from which the mirror topic's records are copied back. */
   readonly starts: readonly number[];
   /** The source's records beyond the end of the mirror topic. */
   readonly tail: readonly (Place & { readonly end: number })[];
+}
+
+interface Skipped {
+  readonly copyId: string;
+  readonly ranges: Returning["tail"];
 }
 
 /** A key and its text; `null` deletes the key. */
@@ -171,12 +183,70 @@ export class Ledger {
     ]]);
   }
 
-  get seen(): Seen | null {
-    return this.#value("seen");
+  /** Whether the topic was promoted and has not failed back, even if it was deleted since. */
+  wasPromoted(topic: string): boolean {
+    return this.#value(`released ${topic}`) !== null ||
+      this.promotedOffsets(topic) !== null;
   }
 
-  setSeen(seen: Seen): Promise<void> {
-    return this.write([["seen", JSON.stringify(seen)]]);
+  /** Records promotions that only the topics' own settings show. */
+  notePromoted(topics: readonly string[]): Promise<void> {
+    return this.write(
+      topics.filter((topic) => !this.wasPromoted(topic)).map((
+        topic,
+      ) => [`released ${topic}`, "true"]),
+    );
+  }
+
+  clearPromotion(topic: string): Promise<void> {
+    const keys = ["promoted", "released", "returning"].map((kind) =>
+      `${kind} ${topic}`
+    );
+    return this.write(
+      keys.filter((key) => this.#value(key) !== null).map((key) => [key, null]),
+    );
+  }
+
+  skipped(topic: string, copyId: string): Skipped["ranges"] {
+    const entry = this.#value<Skipped>(`skipped ${topic}`);
+    return entry?.copyId === copyId ? entry.ranges : [];
+  }
+
+  setSkipped(topic: string, skipped: Skipped): Promise<void> {
+    return this.write([[`skipped ${topic}`, JSON.stringify(skipped)]]);
+  }
+
+  owner(topic: string): string | null {
+    return this.#value(`owner ${topic}`);
+  }
+
+  setOwner(topics: readonly string[], selection: string): Promise<void> {
+    return this.write(
+      topics.filter((topic) => this.owner(topic) !== selection).map((
+        topic,
+      ) => [`owner ${topic}`, JSON.stringify(selection)]),
+    );
+  }
+
+  /** The last observation of a process that mirrors the topic. */
+  seen(topic: string): Seen | null {
+    return this.allSeen.find(({ selection }) =>
+      selection === undefined || selection === this.owner(topic)
+    ) ?? null;
+  }
+
+  /** The newest first. */
+  get allSeen(): Seen[] {
+    return [...this.slots("seen").values()].map((text): Seen =>
+      JSON.parse(text)
+    ).sort((a, b) => b.timeMs - a.timeMs);
+  }
+
+  setSeen(seen: Seen, isGuest: boolean): Promise<void> {
+    return this.write([[
+      isGuest ? `seen#${seen.selection}` : "seen",
+      JSON.stringify(seen),
+    ]]);
   }
 
   async write(entries: readonly Entry[]): Promise<void> {

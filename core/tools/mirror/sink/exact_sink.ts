@@ -115,11 +115,11 @@ export class ExactSink implements Sink<ExactTrack> {
     const troubles: Troubles = new Map();
     const sent = pieces.flatMap((piece) => {
       const { track, batches, next } = piece;
-      const { startOffset, endOffset, openTransactions } = track.ends;
+      const { endOffset, openTransactions } = track.ends;
       const call = { ...callOf(track), offset: endOffset, piece };
       if (batches.length > 0) return [{ ...call, ...this.#packed(piece) }];
       if (openTransactions > 0) troubles.set(track.topic, undecided(track));
-      else if (startOffset === endOffset && next === track.sourceEnd) {
+      else if (next === track.sourceEnd) {
         return [{ ...call, ...emptyUpTo(next) }];
       } else track.position = next;
       return [];
@@ -184,7 +184,7 @@ function callOf(
   };
 }
 
-/** Makes an empty mirror topic start and end at an offset, with an empty batch that followers replicate. */
+/** Makes a mirror topic end at an offset, with an empty batch that followers replicate. An empty topic also starts there. */
 function emptyUpTo(offset: number) {
   const records = encodeBatch({
     records: [],

@@ -6,8 +6,7 @@ import type { CompressionName } from "../../../platform/compress/codecs.ts";
 import type { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { BatchWriter, Delivery } from "./batch_writer.ts";
 import { committedOf } from "../../../client/batches/batch_views.ts";
-import type { Flow } from "../flows.ts";
-import { type Ledger, recordOf } from "../offsets/ledger.ts";
+import { type Entry, type Ledger, recordOf } from "../offsets/ledger.ts";
 import { type Link, mapAtOnce } from "../link.ts";
 import type { OffsetSync } from "../offsets/mm2_records.ts";
 import { type OffsetMap, subjectOf } from "../offsets/offset_map.ts";
@@ -24,6 +23,7 @@ import {
 } from "../topic_errors.ts";
 import { refresh } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
+import { becomeWriter, transactionalIdOf } from "./writers.ts";
 
 interface MappedTrack extends Track {
   readonly map: OffsetMap;
@@ -39,27 +39,31 @@ interface TranslatingParts {
   readonly link: Link;
   readonly ledger: Ledger;
   readonly pace: RateLimit;
+  /** Names a writer that works beside the process to which the share is assigned. */
+  readonly guest?: string;
   /** Called with the last record of each batch that is safely written. */
   readonly onSync?: (sync: OffsetSync) => void;
   readonly onNoTransactions?: (why: Error) => void;
-}
-
-export function transactionalIdOf(flow: Flow, ledger: Ledger): string {
-  return `${flow.names.group}.${ledger.place.partition}`;
 }
 
 export class TranslatingSink implements Sink<MappedTrack> {
   readonly isCommittedOnly = true;
   readonly gatherMs = 100;
   readonly #parts: TranslatingParts;
+  readonly #transactionalId: string;
   readonly #writer: BatchWriter;
   #hasBegun = false;
 
   constructor(parts: TranslatingParts) {
     this.#parts = parts;
+    this.#transactionalId = transactionalIdOf(
+      parts.link.flow,
+      parts.ledger,
+      parts.guest,
+    );
     this.#writer = new BatchWriter(
       parts.link.target,
-      transactionalIdOf(parts.link.flow, parts.ledger),
+      this.#transactionalId,
     );
   }
 
@@ -71,7 +75,12 @@ export class TranslatingSink implements Sink<MappedTrack> {
       if (why !== null) onNoTransactions?.(why);
       this.#hasBegun = true;
     }
-    await ledger.readAll();
+    const deletions = await becomeWriter(
+      link,
+      ledger,
+      pairs.map(({ topic }) => topic),
+      this.#transactionalId,
+    );
     const resumption = new Resumption(link, ledger);
     const opened = await mapAtOnce(
       pairs,
@@ -86,7 +95,7 @@ export class TranslatingSink implements Sink<MappedTrack> {
     const tracks = opened.flatMap((each) => each instanceof Error ? [] : each);
     if (tracks.length > 0) {
       await this.#writer.include([new Delivery(ledger.place, [])]);
-      await this.#commit(tracks);
+      await this.#commit(tracks, deletions);
     }
     return opened;
   }
@@ -157,11 +166,14 @@ export class TranslatingSink implements Sink<MappedTrack> {
     };
   }
 
-  async #commit(tracks: readonly MappedTrack[]): Promise<void> {
+  async #commit(
+    tracks: readonly MappedTrack[],
+    entries: readonly Entry[] = [],
+  ): Promise<void> {
     const { link, ledger } = this.#parts;
     const records = tracks.flatMap((track) =>
       track.map.takeChanges(subjectOf(track))
-    ).map(recordOf);
+    ).concat(entries).map(recordOf);
     const notes = new Delivery(
       ledger.place,
       batchesOf(records, link.host.clock.wallMs()),
