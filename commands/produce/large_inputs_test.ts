@@ -6,6 +6,7 @@ import { createConsumer } from "../../core/client/consumer.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { compress } from "../../core/platform/compress/codecs.ts";
 import { type Host, sleep } from "../../core/platform/host/host.ts";
+import { altered } from "../../core/testing/altered.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { TestBroker } from "../../core/testing/fixtures/broker_fixture.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
@@ -59,6 +60,56 @@ function lines(count: number, width: number = 500): string[] {
     (_, index) => `${index}:`.padEnd(width, `${index} `) + "\n",
   );
 }
+
+/** Limits the uplink of new connections. @returns The size of each request. */
+function limitUplink({ net, clock }: Host, bytesPerMs: number): number[] {
+  const sizes: number[] = [];
+  const connect = net.connect.bind(net);
+  net.connect = async (...args) => {
+    const connection = await connect(...args);
+    let restBytes = 0;
+    return altered(connection, {
+      writePieces: undefined,
+      write: async (bytes: Uint8Array) => {
+        const view = new DataView(bytes.buffer, bytes.byteOffset);
+        while (restBytes < bytes.length) {
+          sizes.push(4 + view.getInt32(restBytes));
+          restBytes += sizes.at(-1)!;
+        }
+        restBytes -= bytes.length;
+        await sleep(clock, bytes.length / bytesPerMs);
+        await connection.write(bytes);
+      },
+    });
+  };
+  return sizes;
+}
+
+Deno.test("a load over a slow link keeps small batches, and does not time out", () =>
+  scene(async (kq, host) => {
+    await kq("topic create t -p 1");
+    const sizes = limitUplink(host, 16);
+    for (const flags of ["--acks all", "-X linger.ms=100"]) {
+      const { stderr } = await kq(
+        `produce t ${flags}`,
+        input(lines(3000, 1000).join("")),
+      );
+      match(stderr, /^3000 records sent/m);
+    }
+    ok(Math.max(...sizes) < 50_000);
+  }));
+
+Deno.test("a load over a fast link fills its requests, within the limit of Event Hubs", () =>
+  scene(async (kq, host) => {
+    await kq("topic create t -p 200");
+    const sizes = limitUplink(host, 50_000);
+    await kq(
+      "produce t -k : -X linger.ms=100",
+      input(lines(12_000, 1000).join("")),
+    );
+    const largest = Math.max(...sizes);
+    ok(largest > 900_000 && largest <= 1_046_528, String(largest));
+  }));
 
 Deno.test("a large input arrives whole and in order, whatever the topic's limit", () =>
   scene(async (kq) => {
@@ -129,13 +180,13 @@ Deno.test("without the DescribeConfigs permission, a load returns to small batch
   scene(async (kq, host) => {
     await kq("topic create t -p 1 -c max.message.bytes=400000");
     await kq("acl add * read write --topic t");
-    await kq("produce t", input(lines(8000).join("")));
+    await kq("produce t", input(lines(16_000).join("")));
     const consumer = createConsumer(host, {
       "bootstrap.servers": "localhost:9092",
     });
     const place = { topic: "t", partition: 0 };
     consumer.assign([place]);
-    consumer.seek(place, 7000);
+    consumer.seek(place, 15_000);
     // Each chunk is a batch.
     const counts = (await consumer.poll(10_000)).map(({ records }) =>
       records.length

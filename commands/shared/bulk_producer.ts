@@ -2,16 +2,13 @@
 // not set.
 //
 // A short input is sent with Kafka's defaults, and costs no extra request. Once the input
-// turns out to be large, or has a large record, it looks up the topic's limits.
+// turns out to be large, or has a large record, it looks up the topic's limits. Batches then
+// grow and shrink with the measured throughput.
 
 import { Admin } from "../../core/client/admin.ts";
 import { ConfigResourceType } from "../../core/client/admin/types.ts";
 import { Cluster } from "../../core/client/cluster.ts";
-import {
-  type BulkAccess,
-  bulkAccessOf,
-  Producer,
-} from "../../core/client/producer.ts";
+import { type BulkAccess, Producer } from "../../core/client/producer.ts";
 import { tooLarge } from "../../core/client/producer/accumulator.ts";
 import {
   type Draft,
@@ -42,6 +39,8 @@ import { SendWindow } from "./send_window.ts";
 const STEP_BYTES = 512 * KIB;
 /** Two fit into a request of the default size. */
 const BATCH_BYTES_MAX = 500_000;
+/** Batches fill this share of `max.request.size`. Azure Event Hubs' limit is just below the default. */
+const REQUEST_SHARE = 0.97;
 /** Long enough to fill the batches of many partitions. */
 const LINGER_MS = 20;
 /** Records that are read together share a reading of the clock. */
@@ -54,19 +53,19 @@ export function recordBytesMaxOf(config: ReadonlyMap<string, string>): number {
     : RECORD_BYTES_MAX;
 }
 
-type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
-
 export class BulkProducer {
   readonly producer: Producer;
   readonly #context: CommandContext;
   readonly #config: ReadonlyMap<string, string>;
   readonly #topic: string;
-  /** The producer reads the sizes and `lingerMs` whenever it needs them. */
-  readonly #settings: Mutable<ProducerSettings>;
-  readonly #initialFormat: ProducerSettings["format"];
+  /** As configured. The accumulator has the current batch size and linger time. */
+  readonly #settings: ProducerSettings;
   readonly #access: BulkAccess;
-  /** `null` if the user's settings decide how much is buffered. */
-  readonly #window: SendWindow | null;
+  readonly #window = new SendWindow();
+  /** Whether the user's settings decide how much is buffered, once batches have their full size. */
+  readonly #hasOwnBuffer: boolean;
+  /** The size to which batches may grow. */
+  #batchMaxBytes: number;
   /** The largest batch that the topic accepts; `null` if it is not visible, `undefined` before the lookup. */
   #limit: TopicLimit | null | undefined;
   #count = 0;
@@ -85,20 +84,23 @@ export class BulkProducer {
     this.#config = config;
     this.#topic = topic;
     const settings = readProducerSettings(config);
-    this.#initialFormat = settings.format;
-    this.#window = config.has("buffer.memory") || settings.lingerMs > LINGER_MS
-      ? null
-      : new SendWindow();
-    this.#settings = {
+    this.#settings = settings;
+    this.#batchMaxBytes = settings.format.maxBytes;
+    this.#hasOwnBuffer = config.has("buffer.memory") ||
+      settings.lingerMs > LINGER_MS;
+    const adjusted: ProducerSettings = {
       ...settings,
       sender: {
         ...settings.sender,
+        requestMaxBytes: Math.floor(
+          REQUEST_SHARE * settings.sender.requestMaxBytes,
+        ),
         compressor: settings.format.compression === "zstd"
           ? context.host.threads?.compressZstd
           : undefined,
       },
       recordMaxBytes: recordBytesMaxOf(config),
-      memoryBytes: this.#window === null ? settings.memoryBytes : Infinity,
+      memoryBytes: this.#hasOwnBuffer ? settings.memoryBytes : Infinity,
     };
     const client = {
       ...settings.client,
@@ -106,9 +108,9 @@ export class BulkProducer {
     };
     this.producer = new Producer(
       new Cluster(context.host, client),
-      this.#settings,
+      adjusted,
     );
-    this.#access = bulkAccessOf(this.producer);
+    this.#access = Producer.bulkAccess(this.producer);
   }
 
   /** Call it after any wait, so that the next record gets the current time. */
@@ -200,14 +202,20 @@ export class BulkProducer {
     await giveWay(clock);
     // The topic has a lower limit, and each large batch would be sent several times.
     if (limit === null && accumulator.splitCount > 0) {
-      this.#settings.format = this.#initialFormat;
+      this.#batchMaxBytes = this.#settings.format.maxBytes;
     }
-    while (this.#window !== null) {
+    while (true) {
+      this.#window.update(accumulator.writtenBytes, clock.monotonicMs());
+      this.#resizeBatches();
+      if (
+        this.#hasOwnBuffer &&
+        accumulator.format.maxBytes === this.#batchMaxBytes
+      ) break;
       let openBytes = 0;
       for (const { sizeBytes } of accumulator.undone) openBytes += sizeBytes;
       if (
         openBytes <
-          this.#window.sizeBytes(accumulator.writtenBytes, clock.monotonicMs())
+          this.#window.sizeBytes
       ) break;
       // Open batches cannot grow while the window is full.
       flush();
@@ -215,13 +223,22 @@ export class BulkProducer {
     }
   }
 
-  /** Changes to large batches, once. */
+  #resizeBatches(): void {
+    const { format } = this.#settings;
+    const wantedBytes = Math.max(format.maxBytes, this.#window.batchBytes);
+    const maxBytes = Math.min(Math.floor(wantedBytes), this.#batchMaxBytes);
+    this.#access.accumulator.format = { ...format, maxBytes };
+  }
+
+  /** Allows large batches, once. */
   async #adapt(): Promise<TopicLimit | null> {
     if (this.#limit !== undefined) return this.#limit;
     const { cluster } = this.producer;
     const limit = this.#limit = await topicLimit(cluster, this.#topic);
     const settings = this.#settings;
-    if (!this.#config.has("linger.ms")) settings.lingerMs = LINGER_MS;
+    if (!this.#config.has("linger.ms")) {
+      this.#access.accumulator.lingerMs = LINGER_MS;
+    }
     // A batch that the broker rejects is split, which keeps the order only with idempotence.
     if (
       this.#config.has("batch.size") || limit === null && !settings.isIdempotent
@@ -234,11 +251,13 @@ export class BulkProducer {
       0.8 * (limit?.bytes ?? Infinity),
       settings.sender.requestMaxBytes / 2,
       Math.max(
-        settings.memoryBytes / (8 * partitionCount),
+        this.#hasOwnBuffer
+          ? settings.memoryBytes / (8 * partitionCount)
+          : Infinity,
         settings.format.maxBytes,
       ),
     );
-    settings.format = { ...settings.format, maxBytes: Math.floor(maxBytes) };
+    this.#batchMaxBytes = Math.floor(maxBytes);
     return limit;
   }
 }

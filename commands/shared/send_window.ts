@@ -12,9 +12,20 @@ export class SendWindow {
   #startMs = -Infinity;
   #startBytes = 0;
   #lastPeriodBytes = 0;
+  #recentBytes = 0;
+
+  /** The limit on unacknowledged bytes. */
+  get sizeBytes(): number {
+    return Math.min(BYTES_MIN + this.#recentBytes, BYTES_MAX);
+  }
+
+  /** The largest batch for this throughput: all requests in flight take only a few seconds. */
+  get batchBytes(): number {
+    return this.#recentBytes / 2;
+  }
 
   /** @param writtenBytes All that has been acknowledged so far. */
-  sizeBytes(writtenBytes: number, nowMs: number): number {
+  update(writtenBytes: number, nowMs: number): void {
     const elapsedMs = nowMs - this.#startMs;
     if (elapsedMs >= PERIOD_MS) {
       this.#lastPeriodBytes = (writtenBytes - this.#startBytes) * PERIOD_MS /
@@ -22,10 +33,9 @@ export class SendWindow {
       this.#startMs = nowMs;
       this.#startBytes = writtenBytes;
     }
-    const recentBytes = Math.max(
+    this.#recentBytes = Math.max(
       this.#lastPeriodBytes,
       writtenBytes - this.#startBytes,
     );
-    return Math.min(BYTES_MIN + recentBytes, BYTES_MAX);
   }
 }

@@ -127,9 +127,6 @@ export interface BulkAccess {
   readonly progress: () => Promise<void>;
 }
 
-/** Not part of the library's API. */
-export let bulkAccessOf: (producer: Producer) => BulkAccess;
-
 /** Sends records. It copies their bytes, so a buffer may be reused after each call. */
 export class Producer {
   readonly cluster: Cluster;
@@ -150,8 +147,9 @@ export class Producer {
   #isClosed = false;
   #onNextProgress: (() => void) | null = null;
 
-  static {
-    bulkAccessOf = (producer) => ({
+  /** Static, so that it is not among the methods of the library's producers. */
+  static bulkAccess(producer: Producer): BulkAccess {
+    return {
       accumulator: producer.#accumulator,
       submit: (draft) => producer.#submit(draft),
       flush: () => {
@@ -160,7 +158,7 @@ export class Producer {
       },
       progress: () =>
         new Promise((resolve) => producer.#onNextProgress = resolve),
-    });
+    };
   }
 
   constructor(cluster: Cluster, settings: ProducerSettings) {
@@ -275,7 +273,7 @@ export class Producer {
   obstacles(): Obstacle[] {
     const [batch] = this.#accumulator.undone;
     if (batch === undefined) return [];
-    const dueAtMs = batch.createdMs + this.#settings.lingerMs;
+    const dueAtMs = batch.createdMs + this.#accumulator.lingerMs;
     const leader = leaderOf(this.cluster, batch);
     return [
       obstacleOfBatch(
@@ -553,9 +551,11 @@ export class Producer {
     }
     this.#pace.appended(draft.sizeMax);
     if (outcome.filledBatch || outcome.startedBatch) {
-      const isReady = outcome.filledBatch || this.#settings.lingerMs === 0;
+      const isReady = outcome.filledBatch || this.#accumulator.lingerMs === 0;
       if (isReady) this.#sender.wake();
-      else this.#sender.wakeAt(clock.monotonicMs() + this.#settings.lingerMs);
+      else {this.#sender.wakeAt(
+          clock.monotonicMs() + this.#accumulator.lingerMs,
+        );}
     }
     this.#choice.appended(draft, draft.sizeMax, {
       isBatchEnd: outcome.filledBatch || outcome.startedBatch,

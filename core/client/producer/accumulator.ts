@@ -40,7 +40,10 @@ const FILLED: AppendOutcome = { startedBatch: false, filledBatch: true };
 export class Accumulator {
   /** How many batches a broker has rejected as too large. */
   splitCount = 0;
-  readonly #options: AccumulatorOptions;
+  /** Applies to new batches. A bulk load adjusts it, and `lingerMs`, as it runs. */
+  format: BatchFormat;
+  lingerMs: number;
+  readonly #memoryBytes: number;
   readonly #queues = new Map<string, PartitionQueue[]>();
   /** Non-empty queues, in the order in which they are served. */
   readonly #busy = new Set<PartitionQueue>();
@@ -57,7 +60,9 @@ export class Accumulator {
   #flushedSerial = -1;
 
   constructor(options: AccumulatorOptions) {
-    this.#options = options;
+    this.format = options.format;
+    this.lingerMs = options.lingerMs;
+    this.#memoryBytes = options.memoryBytes;
   }
 
   /** Bytes that count for `buffer.memory`. */
@@ -117,11 +122,11 @@ export class Accumulator {
       this.#waitingBytes += last.sizeBytes - sizeBefore;
       return last.isClosed ? FILLED : JOINED;
     }
-    const { format, memoryBytes } = this.#options;
+    const { format } = this;
     const reservedBytes = Math.max(format.maxBytes, rest.sizeMax);
     // A record larger than the free memory waits, unless the buffer is empty.
     if (
-      this.#usedBytes > 0 && this.#usedBytes + reservedBytes > memoryBytes
+      this.#usedBytes > 0 && this.#usedBytes + reservedBytes > this.#memoryBytes
     ) return null;
     last?.close();
     const memory = this.#spare.pop();
@@ -151,7 +156,7 @@ export class Accumulator {
     if (head.attemptCount > 0) return head.retryAtMs;
     const isReady = isUrgent || head.isClosed || queue.waiting.length > 1 ||
       head.serial <= this.#flushedSerial;
-    return isReady ? 0 : head.createdMs + this.#options.lingerMs;
+    return isReady ? 0 : head.createdMs + this.lingerMs;
   }
 
   /** Removes the first batch of a queue for sending; the queue moves to the end of the order. */
@@ -206,7 +211,7 @@ export class Accumulator {
   written({ memory, sizeBytes }: ProducerBatch): void {
     this.#writtenBytes += sizeBytes;
     if (
-      memory.length > this.#options.format.maxBytes ||
+      memory.length > this.format.maxBytes ||
       this.#spare.length === SPARE_COUNT_MAX ||
       this.#spareBytes >= SPARE_BYTES_MAX
     ) return;

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
-import { ProducerBatch } from "./producer_batch.ts";
+import { PartitionQueue, ProducerBatch } from "./producer_batch.ts";
 import type { DeliveryCallback } from "./producer_record.ts";
 
 Deno.test("each record's own callback gets its offset and timestamp", () => {
@@ -36,4 +36,23 @@ Deno.test("each record's own callback gets its offset and timestamp", () => {
       },
     ),
   );
+});
+
+Deno.test("the open span starts at the oldest batch without a response", () => {
+  const queue = new PartitionQueue("t", 0);
+  const batches = [0, 1, 2, 3].map((serial) =>
+    new ProducerBatch(queue, {
+      serial,
+      createdMs: 0,
+      reservedBytes: 0,
+      format: { maxBytes: 100, compression: "none" },
+    })
+  );
+  queue.waiting.push(...batches);
+  for (const batch of batches) queue.took(batch);
+  const spans = [0, 2, 1, 3].map((index) => {
+    queue.landed(batches[index]);
+    return queue.openSpan;
+  });
+  deepStrictEqual(spans, [3, 3, 1, 0]);
 });
