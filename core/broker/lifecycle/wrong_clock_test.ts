@@ -1,6 +1,6 @@
 // One node's wall clock is wrong.
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { DAY_MS, HOUR_MS } from "../../platform/base/units.ts";
 import {
   type ReplicatedTopic,
@@ -14,7 +14,12 @@ const settings = {
 };
 
 async function problems({ admin }: ReplicatedTopic): Promise<string> {
-  return (await clusterHealth(admin)).problems.join("\n");
+  const health = await clusterHealth(admin);
+  ok(
+    !health.problems.join().includes("clock"),
+    "it would stop a rolling restart",
+  );
+  return [...health.problems, ...health.dataProblems].join("\n");
 }
 
 for (

@@ -105,7 +105,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...data.problems,
       ...hidden === null ? [] : [hidden],
     ],
-    dataProblems: [...data.dataProblems, ...differences],
+    dataProblems: [...data.dataProblems, ...data.clockProblems, ...differences],
     badReplicas: data.badReplicas,
   };
 }

@@ -23,6 +23,8 @@ interface DataHealth {
   readonly problems: string[];
   /** One line each: lost records and logs set aside. Waiting does not repair these. */
   readonly dataProblems: string[];
+  /** A broker with a wrong clock serves, so these must not stop a rolling restart. */
+  readonly clockProblems: string[];
   readonly badReplicas: BadReplica[];
 }
 
@@ -55,6 +57,7 @@ type BrokerReport =
 export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
   const problems: string[] = [];
   const dataProblems: string[] = [];
+  const clockProblems: string[] = [];
   for (const { id, error } of brokers) {
     if (error === null) continue;
     const what = isNetworkFailure(error)
@@ -105,7 +108,7 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       }
       const skewMs = Number(attributes.ClockSkewMs);
       if (skewMs) {
-        problems.push(
+        clockProblems.push(
           `broker ${id}: its clock is ${
             Math.round(Math.abs(skewMs) / 1000)
           } s ${
@@ -158,5 +161,5 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       partition: Number(keys.partition),
     }))
   );
-  return { problems, dataProblems, badReplicas };
+  return { problems, dataProblems, clockProblems, badReplicas };
 }
