@@ -108,7 +108,7 @@ export const brokerRowsAccess = {
     default: true,
     importance: "medium",
     doc:
-      "Whether a listener may accept signed tokens without sasl.oauthbearer.expected.issuer, with a warning. security.strict forbids that too.",
+      "Whether a listener may accept signed tokens without sasl.oauthbearer.expected.issuer, with a warning.",
   },
   "sasl.oauthbearer.jwt.validator.class": {
     type: "class",

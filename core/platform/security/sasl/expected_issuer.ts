@@ -24,12 +24,9 @@ export function issuerWarning(
 
 /** @throws {ConfigError} If the settings require an expected issuer, and there is none. */
 export function requireIssuer(config: BrokerConfig, listener: string): void {
-  if (
-    config[ISSUER] !== null || (config[ALLOW] && !config["security.strict"])
-  ) return;
-  const reason = config[ALLOW] ? "security.strict=true" : `${ALLOW}=false`;
+  if (config[ISSUER] !== null || config[ALLOW]) return;
   throw new ConfigError(
-    `${ISSUER}: expected the iss claim of the tokens for listener ${listener}, because ${reason}, ` +
+    `${ISSUER}: expected the iss claim of the tokens for listener ${listener}, because ${ALLOW}=false, ` +
       "got none: any issuer with the same signing keys would be accepted",
     { key: ISSUER },
   );
