@@ -23,6 +23,7 @@ import {
 import {
   baseKey,
   listenerPrefix,
+  REPLACE_CA_SETTING,
 } from "../../core/platform/config/broker/listener_keys.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
@@ -35,10 +36,7 @@ import { configEntity } from "../shared/config_entity.ts";
 
 const STORE =
   /^ssl\.((certificate|key|keystore|truststore)\.location|keystore\.key)$/;
-const UNUSED_STORE = {
-  name: "listener.name.kq-reload.ssl.key.location",
-  value: "",
-};
+const UNUSED_STORE = "listener.name.kq-reload.ssl.key.location";
 
 interface Reloaded {
   readonly files: string[];
@@ -71,24 +69,42 @@ export default command({
     const named = args.length === 0 ? null : parseBrokerIds("ID", args.join());
     return withAdmin(context, flags, async (admin) => {
       const running = (await admin.describeCluster()).nodes.map(({ id }) => id);
-      const results = await Promise.all(
-        (named ?? running).map(async (
-          id,
-        ): Promise<Reloaded & { id: number; name: string }> => ({
-          id,
-          name: `broker ${id}`,
-          ...running.includes(id)
-            ? await reload(admin, id, flags["dry-run"])
-            : {
-              files: [],
-              hasKeys: false,
-              error: new KafkaError(
-                "BROKER_NOT_AVAILABLE",
-                "the broker is not running",
-              ),
-            },
-        })),
+      const reloadAll = (trigger: string, isDryRun: boolean) =>
+        Promise.all(
+          (named ?? running).map(async (
+            id,
+          ): Promise<Reloaded & { id: number; name: string }> => ({
+            id,
+            name: `broker ${id}`,
+            ...running.includes(id)
+              ? await reload(admin, id, trigger, isDryRun)
+              : {
+                files: [],
+                hasKeys: false,
+                error: new KafkaError(
+                  "BROKER_NOT_AVAILABLE",
+                  "the broker is not running",
+                ),
+              },
+          })),
+        );
+      let results = await reloadAll(UNUSED_STORE, flags["dry-run"]);
+      // One broker with a new CA would be cut off, but all of them can change together.
+      const isRejectedByAll = running.every((id) =>
+        results.find((result) => result.id === id)?.error?.errorName ===
+          "INVALID_REQUEST"
       );
+      if (
+        isRejectedByAll &&
+        (await reloadAll(REPLACE_CA_SETTING, true)).every(({ error }) =>
+          error === null
+        )
+      ) {
+        context.note(
+          "warning: all brokers change their CA in one step; a client or node that does not trust the new CA cannot connect",
+        );
+        results = await reloadAll(REPLACE_CA_SETTING, flags["dry-run"]);
+      }
       for (const { name, hasFixedKey } of results) {
         if (!hasFixedKey) continue;
         context.note(
@@ -112,9 +128,11 @@ export default command({
   },
 });
 
+/** @param trigger The unused setting whose deletion makes a kq broker reload. */
 async function reload(
   admin: Admin,
   id: number,
+  trigger: string,
   isDryRun: boolean,
 ): Promise<Reloaded> {
   const resource = configEntity("broker", String(id));
@@ -145,7 +163,10 @@ async function reload(
     return {
       files: [...new Set(stores.flatMap(({ value }) => value || []))],
       hasKeys: stores.length > 0,
-      error: await alter("delete", stores.length > 0 ? [UNUSED_STORE] : []),
+      error: await alter(
+        "delete",
+        stores.length > 0 ? [{ name: trigger, value: "" }] : [],
+      ),
     };
   }
   const stores = storesOf(entries);

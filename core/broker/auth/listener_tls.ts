@@ -142,16 +142,19 @@ export class ListenerTls {
    *
    * @throws {ConfigError} If a listener could not use them.
    */
-  async check(texts = this.#options.texts()): Promise<void> {
+  async check(
+    texts = this.#options.texts(),
+    replacesCa = false,
+  ): Promise<void> {
     for (const keys of this.#keys.values()) {
-      await keys.validate(this.#configOf(keys.options.name, texts));
+      await keys.validate(this.#configOf(keys.options.name, texts), replacesCa);
     }
-    await this.#options.ofNode?.check();
+    await this.#options.ofNode?.check(undefined, replacesCa);
   }
 
   /** Call when the configuration or a file may have changed. */
-  async refresh(): Promise<void> {
-    for (const keys of this.all) await keys.refresh();
+  async refresh(replacesCa = false): Promise<void> {
+    for (const keys of this.all) await keys.refresh(replacesCa);
   }
 
   close(): void {

@@ -25,7 +25,10 @@ import { topicNameProblem } from "../../../replication/metadata/topic_name.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { withOwner } from "../../share_partitions/dead_letter_owner.ts";
 import type { BrokerView } from "../../api/broker.ts";
-import { isOfListenerStore } from "../../../platform/config/broker/listener_keys.ts";
+import {
+  isOfListenerStore,
+  REPLACE_CA_SETTING,
+} from "../../../platform/config/broker/listener_keys.ts";
 import {
   listenerTexts,
   withSealedPasswords,
@@ -236,7 +239,9 @@ export async function changeConfig(
     await checkStores(broker, checked(overridesOf(broker, target)), keys);
   if (validateOnly) checked(overridesOf(broker, target));
   else await store(broker, target, checked);
-  if (reloads && !validateOnly) await broker.listenerTls.refresh();
+  if (reloads && !validateOnly) {
+    await broker.listenerTls.refresh(keys.includes(REPLACE_CA_SETTING));
+  }
 }
 
 /** @throws {KafkaError} INVALID_REQUEST if a password cannot be stored. */
@@ -268,6 +273,7 @@ async function checkStores(
   try {
     await listenerTls.check(
       listenerTexts({ ...configLayers, thisBroker }, config),
+      named.includes(REPLACE_CA_SETTING),
     );
     return true;
   } catch (error) {

@@ -74,3 +74,7 @@ export function configOfListener(
   }
   return own as unknown as BrokerConfig;
 }
+
+/** `kq broker reload` deletes this unused setting to tell a broker that all brokers change to a new CA together. */
+export const REPLACE_CA_SETTING =
+  "listener.name.kq-replace-ca.ssl.key.location";

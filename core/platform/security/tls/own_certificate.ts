@@ -127,6 +127,8 @@ interface Renewal extends RenewalRules {
   /** The configuration that `after` was built from. */
   readonly config: SslConfig;
   readonly nowMs: number;
+  /** Whether all brokers change to a new CA together. */
+  readonly replacesCa?: boolean;
 }
 
 /** @throws {ConfigError} If peers that can connect now could no longer do so. */
@@ -219,6 +221,8 @@ function trustProblem(renewal: Renewal): string | null {
   if (own !== null || isAlone || dateProblem(before, nowMs) !== null) {
     return own;
   }
+  // Dedicated controllers are not reloaded with the brokers.
+  if (renewal.replacesCa && !renewal.isClientOnly) return null;
   if (problemOf(after, before) !== null) {
     return "nodes with the previous trust store would reject its certificate: " +
       "add the new CA to the trust store of every node and reload, before you replace the certificates";

@@ -34,13 +34,14 @@ export class ServerKeys {
   readonly #keys: Renewed<TlsServer>;
   #cancelReload = (): void => {};
   #warnedMs = -Infinity;
+  #isReplacingCa = false;
 
   private constructor(readonly options: ServerKeysOptions) {
     const { host, name, config, logger } = options;
     this.#keys = new Renewed<TlsServer>({
       clock: host.clock,
       source: () => sourceOf(config(), host),
-      load: () => this.validate(config()),
+      load: () => this.validate(config(), this.#isReplacingCa),
       renewed: () => this.#report("new connections use the reloaded"),
       kept: (error) =>
         logger(
@@ -68,9 +69,10 @@ export class ServerKeys {
   /**
    * Loads the files of a configuration without putting them to use.
    *
+   * @param replacesCa Whether all brokers change to a new CA together.
    * @throws {ConfigError} If they cannot replace the current ones.
    */
-  async validate(config: SslConfig): Promise<TlsServer> {
+  async validate(config: SslConfig, replacesCa = false): Promise<TlsServer> {
     const { host, name, prefix = "ssl", clientCertificate, rules } =
       this.options;
     const after = await withNamesOf(
@@ -84,6 +86,7 @@ export class ServerKeys {
         before,
         after,
         config,
+        replacesCa,
         nowMs: host.clock.wallMs(),
       });
     }
@@ -91,8 +94,10 @@ export class ServerKeys {
   }
 
   /** Reloads now, if a setting or a file has changed. */
-  async refresh(): Promise<void> {
+  async refresh(replacesCa = false): Promise<void> {
+    if (replacesCa) this.#isReplacingCa = true;
     await this.#keys.refresh();
+    if (replacesCa) this.#isReplacingCa = false;
   }
 
   close(): void {
