@@ -36,6 +36,7 @@ import {
   type Stage,
   violation,
 } from "../core/testing/scenarios/commands/trial.ts";
+import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { ExitCode } from "../core/tools/cli/exit_code.ts";
 import { type CommandResult } from "../core/testing/fixtures/command_world.ts";
 
@@ -259,7 +260,14 @@ Deno.test("with an application's client file, no reading command changes the clu
       const { exitCode, stderr } = await attemptCase(
         cluster,
         { ...each, line },
-        { settings },
+        // A piped `consume` is a job, which commits.
+        {
+          settings,
+          process: new FakeProcess({
+            stdin: each.stdin,
+            stdoutIsTerminal: line.startsWith("consume "),
+          }),
+        },
       );
       if (exitCode === ExitCode.USAGE) found.push(`kq ${line}: ${stderr}`);
       if (state() !== before) found.push(`kq ${line}: changed the cluster`);
