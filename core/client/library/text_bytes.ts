@@ -38,22 +38,27 @@ const METHODS = Object.entries(
 )
   .filter(([name]) => name !== "constructor");
 
-let needsOwnMethods: boolean | undefined;
+const { moduleLoadList = [] } = process as { moduleLoadList?: string[] };
+let checkedModuleCount = 0;
+let needsOwnMethods = false;
 
 /**
  * Node 20's assertions compare prototypes, so there the methods must be own properties. Defining
  * them costs more than reading the record, which only a program that has loaded node:assert pays.
  */
 function comparesPrototypes(): boolean {
-  const { moduleLoadList = [] } = process as { moduleLoadList?: string[] };
-  return moduleLoadList.includes("NativeModule assert") &&
-    !isDeepStrictEqual(new TextBytes(), new Uint8Array());
+  if (checkedModuleCount !== moduleLoadList.length) {
+    checkedModuleCount = moduleLoadList.length;
+    needsOwnMethods = moduleLoadList.includes("NativeModule assert") &&
+      !isDeepStrictEqual(new TextBytes(), new Uint8Array());
+  }
+  return needsOwnMethods;
 }
 
 /** @param view A view that no other code holds. */
 function textBytes(view: Uint8Array): Uint8Array<ArrayBuffer> {
   const bytes = view as Uint8Array<ArrayBuffer>;
-  if (!(needsOwnMethods ??= comparesPrototypes())) {
+  if (!comparesPrototypes()) {
     return new TextBytes(bytes.buffer, bytes.byteOffset, bytes.length);
   }
   for (const [name, method] of METHODS) {
