@@ -17,6 +17,8 @@ import type { Partitions } from "../../replication/replicas/partitions.ts";
 import type { PeerBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 import type { LeaderHandover } from "../../replication/replicas/leader/leader_handover.ts";
+import { withDeadline } from "../../platform/host/deadline.ts";
+import { backOffUntil, retry } from "../../platform/host/retry.ts";
 
 const CONTROLLED_SHUTDOWN = exchange(
   controlledShutdownRequest,
@@ -54,32 +56,35 @@ export async function controlledShutdown(
   await handover.prepareShutdown();
   const attemptsMax = config["controlled.shutdown.max.retries"];
   const untilMs = clock.monotonicMs() + CONTROLLER_TIMEOUT_MS;
-  for (let attempt = 1;; attempt++) {
-    try {
-      const remainingCount = await inTime(
-        clock,
-        untilMs,
-        requestShutdown(cluster, peers),
-      );
-      await awaitLeaderChanges(clock, led.length - remainingCount);
-      if (led.length > remainingCount) await sleep(clock, REDIRECT_MS);
-      return;
-    } catch (error) {
-      if (attempt >= attemptsMax || clock.monotonicMs() >= untilMs) {
-        const why = error instanceof Error ? error.message : String(error);
-        logger(
-          `Controlled shutdown may not have moved all leaderships: ${why}`,
-        );
-        return;
-      }
-      await sleep(
-        clock,
-        Math.min(
-          config["controlled.shutdown.retry.backoff.ms"],
-          RETRY_BACKOFF_MS * attempt,
-        ),
-      );
-    }
+  const backOff = backOffUntil(
+    clock,
+    untilMs,
+    (count) =>
+      Math.min(
+        config["controlled.shutdown.retry.backoff.ms"],
+        RETRY_BACKOFF_MS * count,
+      ),
+  );
+  const attempt = (): Promise<number> =>
+    withDeadline(
+      clock,
+      untilMs - clock.monotonicMs(),
+      requestShutdown(cluster, peers),
+      () => {
+        throw new KafkaError("REQUEST_TIMED_OUT");
+      },
+    );
+  try {
+    const remainingCount = await retry(attempt, {
+      isRetriable: () => true,
+      wait: async (count, error) =>
+        count < attemptsMax && await backOff(count, error),
+    });
+    await awaitLeaderChanges(clock, led.length - remainingCount);
+    if (led.length > remainingCount) await sleep(clock, REDIRECT_MS);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    logger(`Controlled shutdown may not have moved all leaderships: ${why}`);
   }
 
   async function awaitLeaderChanges(
@@ -93,17 +98,6 @@ export async function controlledShutdown(
       await sleep(clock, POLL_MS);
     }
   }
-}
-
-/** @throws {KafkaError} REQUEST_TIMED_OUT; whatever `work` throws. */
-function inTime<T>(clock: Clock, untilMs: number, work: Promise<T>) {
-  return new Promise<T>((resolve, reject) => {
-    const stop = clock.after(
-      Math.max(0, untilMs - clock.monotonicMs()),
-      () => reject(new KafkaError("REQUEST_TIMED_OUT")),
-    );
-    work.then(resolve, reject).finally(stop);
-  });
 }
 
 /** @returns The number of partitions that no other broker can lead. */

@@ -6,6 +6,7 @@ import type { BrokerInstance, Serving } from "./broker_instance.ts";
 import { controlledShutdown } from "./controlled_shutdown.ts";
 import type { ClusterMembership } from "../../replication/controller/cluster.ts";
 import { saveTails } from "../../replication/replicas/uncommitted_tails.ts";
+import { withDeadline } from "../../platform/host/deadline.ts";
 
 /** How long the broker waits for the coordinator to confirm a last write. */
 const COORDINATOR_WAIT_MS = 3000;
@@ -104,7 +105,7 @@ function deregister(
   instance: BrokerInstance,
   cluster: ClusterMembership,
 ): Promise<void> {
-  return withinLimit(instance, cluster.close());
+  return awaitCoordinator(instance, cluster.close());
 }
 
 /** Finishes recent topic deletions, in case Apache Kafka or an earlier release leads next. */
@@ -114,18 +115,22 @@ async function saveTrash(
 ): Promise<void> {
   const { groups } = broker;
   const { deleted } = services;
-  if (groups.cleaning !== null) await withinLimit(instance, groups.cleaning);
-  if (deleted.hasUnsaved) await withinLimit(instance, deleted.save());
+  if (groups.cleaning !== null) {
+    await awaitCoordinator(instance, groups.cleaning);
+  }
+  if (deleted.hasUnsaved) await awaitCoordinator(instance, deleted.save());
 }
 
-function withinLimit(
+function awaitCoordinator(
   instance: BrokerInstance,
   work: Promise<void>,
 ): Promise<void> {
-  return new Promise((done, reject) => {
-    const stop = instance.options.host.clock.after(COORDINATOR_WAIT_MS, done);
-    work.then(done, reject).finally(stop);
-  });
+  return withDeadline(
+    instance.options.host.clock,
+    COORDINATOR_WAIT_MS,
+    work,
+    () => {},
+  );
 }
 
 async function quietly(
