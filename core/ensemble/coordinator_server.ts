@@ -39,6 +39,10 @@ import { wordGate } from "./server/word_gate.ts";
 import { ZnodeStore } from "./storage/znode_store.ts";
 import type { QuorumLogins } from "./quorum/quorum_login.ts";
 import { openPorts, type Ports, requiredSchemes } from "./open_ports.ts";
+import {
+  CorruptStoreError,
+  rejoinAdvice,
+} from "./storage/corrupt_store_error.ts";
 
 export interface CoordinatorOptions {
   readonly host: Host;
@@ -103,7 +107,15 @@ export async function startCoordinator(
     return await starting.run();
   } catch (error) {
     await starting.undo();
-    throw error;
+    const { membership, config: { dataDir, dataLogDir } } = options;
+    const hasPeers = (membership?.members.voterCount ?? 0) > 1;
+    if (!(error instanceof CorruptStoreError) || !hasPeers) throw error;
+    const folders = [dataDir, dataLogDir ?? dataDir].map((each) =>
+      `${each}/version-2`
+    );
+    throw new HostError("io", `${error.problem} ${rejoinAdvice(folders)}`, {
+      cause: error,
+    });
   }
 }
 

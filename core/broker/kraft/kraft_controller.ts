@@ -74,6 +74,7 @@ import {
 import { discoverVoters } from "./voter_discovery.ts";
 import { WaitLog } from "./wait_log.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
+import { rejoinAdvice } from "../../ensemble/storage/corrupt_store_error.ts";
 
 const POLL_MS = 25;
 /** How often a controller without a leader queries the others for their state. */
@@ -394,7 +395,7 @@ export class KraftController implements ControllerState {
     if ((this.net.clusterId ??= clusterId) !== clusterId) {
       throw new ConfigError(
         `The quorum holds cluster ${clusterId}, but this node belongs to cluster ` +
-          `${this.net.clusterId}; correct cluster.id, log.dirs or the controllers' addresses`,
+          `${this.net.clusterId}; correct cluster.id, log.dirs or the controllers' addresses, or meta.properties if that is corrupt`,
         { key: "cluster.id" },
       );
     }
@@ -471,7 +472,8 @@ export function checkSameVoters(
   throw new ConfigError(
     `${key}: expected the voters of the quorum in "${directory}" (${before}), got ${now}; ` +
       "to change the voters, use controller.quorum.bootstrap.servers on every node, and " +
-      "kafka-metadata-quorum add-controller or remove-controller",
+      "kafka-metadata-quorum add-controller or remove-controller. " +
+      `If the stored voters are corrupt, ${rejoinAdvice([directory])}`,
     { key },
   );
 }

@@ -77,7 +77,7 @@ export function storedClusterId(
       readMetaProperties(disk, directory) ?? {};
     if (brokerId !== null && brokerId !== nodeId) {
       throw new ConfigError(
-        `"${directory}" belongs to node ${brokerId}, not to ${nodeId}; correct node.id or log.dirs`,
+        `"${directory}" belongs to node ${brokerId}, not to ${nodeId}; correct node.id or log.dirs, or the id in its meta.properties if that is corrupt`,
         { key: "node.id" },
       );
     }

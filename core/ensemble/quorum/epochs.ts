@@ -8,9 +8,10 @@
 //
 // Source: observed in data directories of ZooKeeper 3.8; testdata/quorum/.
 
-import { type Disk, HostError } from "../../platform/host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { Serial } from "../../platform/base/serial.ts";
+import { CorruptStoreError } from "../storage/corrupt_store_error.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
@@ -65,9 +66,8 @@ export class Epochs {
     const current = written < logged ? logged : written;
     const accepted = read(disk, directory, "acceptedEpoch") ?? current;
     if (accepted < current) {
-      throw new HostError(
-        "io",
-        `"${directory}/acceptedEpoch" says ${accepted}, less than currentEpoch ${current}; restore the directory from a backup`,
+      throw new CorruptStoreError(
+        `"${directory}/acceptedEpoch" says ${accepted}, less than currentEpoch ${current};`,
       );
     }
     return new Epochs(disk, directory, accepted, current, run);
@@ -146,9 +146,8 @@ function read(disk: Disk, directory: string, name: EpochName): bigint | null {
     const size = file.readAt(bytes, 0);
     const text = decodeUtf8Lossy(bytes.subarray(0, size)).trim();
     if (!/^\d+$/.test(text)) {
-      throw new HostError(
-        "io",
-        `"${path}" holds "${text}", not an epoch; restore the directory from a backup`,
+      throw new CorruptStoreError(
+        `"${path}" holds "${text}", not an epoch;`,
       );
     }
     return BigInt(text);

@@ -50,6 +50,7 @@ import {
   type RoleOptions,
   syncLimitMs,
 } from "./role.ts";
+import { rejoinAdvice } from "../storage/corrupt_store_error.ts";
 
 const NO_ZXID = -1n;
 
@@ -216,7 +217,8 @@ export class LearnerRole implements Replica {
     const epoch = info.zxid >> 32n;
     if (epoch < epochs.accepted) {
       throw new RoleEnd(
-        `server ${this.#leader.id} leads in epoch ${epoch}, but epoch ${epochs.accepted} is promised to another`,
+        `server ${this.#leader.id} leads in epoch ${epoch}, but epoch ${epochs.accepted} is promised to another; ` +
+          `if this repeats, ${rejoinAdvice([store.files, store.logs])}`,
       );
     }
     // A server that was in this epoch before does not count as new to it.

@@ -7,7 +7,7 @@
 //
 // Source: ZOOKEEPER-2325, -2332 and -1621, which are about starting without one.
 
-import { type Disk, HostError } from "../../platform/host/host.ts";
+import type { Disk } from "../../platform/host/host.ts";
 import { DecodeError } from "../../platform/wire/reader.ts";
 import {
   type DataFile,
@@ -22,6 +22,7 @@ import { readSnapshot } from "./snapshot_file.ts";
 import type { LoggedTxn } from "../tree/txn.ts";
 import { type LogContents, readLogFile } from "./txn_log.ts";
 import { ZnodeTree } from "../tree/znode_tree.ts";
+import { CorruptStoreError } from "./corrupt_store_error.ts";
 
 /** The most bytes that one group commit writes; a single crash cannot tear more. */
 export const GROUP_BYTES_MAX = 4 * 1024 * 1024;
@@ -144,10 +145,8 @@ function loadNewestSnapshot(
   if (firstError === null || unknown.length > 0) {
     return { snapshot: null, unknown };
   }
-  throw new HostError(
-    "io",
-    `Cannot start from "${directory}": no snapshot is intact, the oldest "${path}" neither; ` +
-      "restore the directory from a backup",
+  throw new CorruptStoreError(
+    `Cannot start from "${directory}": no snapshot is intact, the oldest "${path}" neither;`,
     { cause: firstError },
   );
 }
@@ -181,11 +180,9 @@ function rejectOrphanLogs(
   if (isTrusted && isFromBeginning) return;
   const why = isFromBeginning
     ? "set snapshot.trust.empty=true for one start if ZooKeeper 3.4 wrote it, which takes " +
-      "its first snapshot late; otherwise restore the directory from a backup"
-    : `those before 0x${zxid.toString(16)} are missing; restore the ` +
-      "directory from a backup";
-  throw new HostError(
-    "io",
+      "its first snapshot late; otherwise"
+    : `those before 0x${zxid.toString(16)} are missing;`;
+  throw new CorruptStoreError(
     `Cannot start from "${directory}": "${path}" has entries but there is no snapshot ` +
       `to begin from; ${why}`,
   );
@@ -239,10 +236,9 @@ function rejectLoss(
   const isContinued = nextLog !== null &&
     (last === undefined || nextLog === last + 1n || isNewEpoch(nextLog, last));
   if (!isFarBehind && (nextLog === null || isContinued)) return;
-  throw new HostError(
-    "io",
+  throw new CorruptStoreError(
     `Cannot replay "${path}": the entry at byte ${endPosition} is corrupt ` +
-      "and newer ones follow it; restore the directory from a backup",
+      "and newer ones follow it;",
   );
 }
 
@@ -261,14 +257,11 @@ function replayEntries(
     if (zxid <= tree.lastZxid) continue;
     const last = tree.lastZxid;
     if (zxid !== last + 1n && !isNewEpoch(zxid, last)) {
-      throw new HostError(
-        "io",
+      throw new CorruptStoreError(
         `Cannot replay "${path}": transactions between 0x${
           last.toString(16)
         } and ` +
-          `0x${
-            zxid.toString(16)
-          } are missing; restore the directory from a backup`,
+          `0x${zxid.toString(16)} are missing;`,
       );
     }
     tree.apply(context, txn);
@@ -277,12 +270,11 @@ function replayEntries(
     const isExact = digest !== null && zxid >= digest.zxid;
     const wanted = zxid === digest?.zxid ? digest.digest : expected?.treeDigest;
     if (isExact && wanted !== undefined && wanted !== tree.digest) {
-      throw new HostError(
-        "io",
+      throw new CorruptStoreError(
         `Cannot replay "${path}": the state after transaction 0x${
           zxid.toString(16)
         } ` +
-          "has another digest than the log says; restore the directory from a backup",
+          "has another digest than the log says;",
       );
     }
   }

@@ -34,7 +34,17 @@ export class LogDirectoryState {
   fail(error: Error): void {
     if (this.#failure !== null) return;
     this.#failure = error;
-    this.#onFailure(this.path, error);
+    const isMissing = error instanceof HostError && error.kind === "notFound";
+    this.#onFailure(
+      this.path,
+      isMissing
+        ? new HostError(
+          "notFound",
+          `${error.message}; check the mount, and restart the broker to rebuild what is missing`,
+          { cause: error },
+        )
+        : error,
+    );
   }
 
   /** @throws {KafkaError} KAFKA_STORAGE_ERROR if the directory is offline. */
