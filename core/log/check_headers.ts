@@ -46,6 +46,7 @@ export function checkHeaders(
   let endOffset = segment.baseOffset;
   let suspectOffset: number | undefined;
   let magic = 2;
+  const fileBytes = segment.log.size();
   /** Set if the last batch followed a hole: only its successor shows that its offset is right. */
   let unconfirmed: { position: number; offset: number } | null = null;
   const endAt = (
@@ -72,6 +73,9 @@ export function checkHeaders(
       return endAt(scan.fault.position, endOffset, scan.fault.reason);
     }
     const { position, baseOffset, lastOffset, partitionLeaderEpoch } = batch;
+    if (position + batch.sizeBytes > fileBytes) {
+      return endAt(position, endOffset, "the file ends inside of a batch");
+    }
     // A reader may seek past a corrupt batch.
     const isPassed = position < start && first !== null &&
       first.baseOffset <= offset;

@@ -193,12 +193,17 @@ export class ReplicaVerdicts {
    * A snapshot of a running broker has no such marker, and looks like a power failure.
    */
   get #isOldSnapshot(): boolean {
-    const { logDirs, latestEpoch, savedTopics } = this.#options;
+    const { host, logDirs, latestEpoch, savedTopics } = this.#options;
+    const [{ path, state }] = logDirs.directories;
     // Without a current copy of the metadata, the epochs may be from another history.
-    return savedTopics !== undefined &&
+    const isMarkerOld = savedTopics !== undefined &&
       logDirs.directories.every(({ previousBrokerEpoch: epoch }) =>
         epoch !== null && epoch > 0 && epoch < latestEpoch
       );
+    // If the directory knows the latest registration, only the marker is wrong.
+    return isMarkerOld &&
+      (!state.isOnline ||
+        startTimeOf(host.disk, path, latestEpoch) === undefined);
   }
 
   /** Resolves when the cluster has recorded the loss. */

@@ -67,7 +67,10 @@ export function checkedStartOffset(
   const listed = entry?.checks?.logStartOffset ?? entry?.startOffset;
   if (listed === undefined) return checkpointOffset;
   if (checkpointOffset > listed) {
-    return checkpointOffset <= files.firstOffset ? checkpointOffset : listed;
+    // If earlier segments are gone too, the manifest is the one that is out of date.
+    return files.firstOffset > (entry?.firstOffset ?? listed)
+      ? checkpointOffset
+      : listed;
   }
   // A log that restarts at a lower offset does so before the manifest is saved.
   return listed <= files.endOffset ? listed : checkpointOffset;
