@@ -14,6 +14,7 @@ import { CHECKPOINT_FILES } from "../directories/checkpoint_kinds.ts";
 import { offsetName } from "../segment/segment.ts";
 import { repairDirectory } from "../verify/repair_directory.ts";
 import { MANIFEST, MARKED_KINDS } from "./manifest_file.ts";
+import { surveySegments } from "./survey_segments.ts";
 
 const DIRECTORY = "/data/logs";
 const MANIFEST_PATH = `${DIRECTORY}/${MANIFEST}`;
@@ -225,6 +226,64 @@ onLog(
       reopened.log("t", 0)!.read(0, options).abortedTransactions!.length,
       1,
     );
+    await reopened.close();
+  },
+);
+
+onLog(
+  "a survey lists the segments with an abort marker",
+  async (_, { dirs, log }) => {
+    for (const isCommit of [true, false]) {
+      const producer = { producerId: Number(isCommit), producerEpoch: 0 };
+      log.roll();
+      appendTest(log, ["v"], {
+        ...producer,
+        baseSequence: 0,
+        isTransactional: true,
+      });
+      log.appendMarker({ ...producer, isCommit, coordinatorEpoch: 0 }, {
+        leaderEpoch: 0,
+        nowMs: 2_000_000,
+      });
+    }
+    deepEqual(surveySegments(log.segments.all()), {
+      transactionIndexes: [10],
+      hasUnexplainedGap: false,
+    });
+    await dirs.close();
+  },
+);
+
+onLog(
+  "a kill does not make a hole after the checkpoints a gap",
+  async (sim, { dirs, log }) => {
+    // As on a follower that has just fetched from a compacted leader.
+    log.skipTo(20);
+    appendTest(log, ["v"]);
+    dirs.abandon();
+    const topicConfig = testTopicConfig({ "cleanup.policy": "compact" });
+    const reopened = await openTestLogs(sim.host, { topicConfig });
+    const { logEndOffset, integrity } = reopened.log("t", 0)!;
+    deepEqual([logEndOffset, integrity.gaps, integrity.isInDoubt], [
+      21,
+      [],
+      false,
+    ]);
+    await reopened.close();
+  },
+);
+
+onLog(
+  "a cleaner checkpoint counts only as far as the manifest confirms it",
+  async (sim, { dirs, log }) => {
+    log.cleanedOffset = 2;
+    await dirs.close();
+    sim.disk.writeFile(
+      `${DIRECTORY}/${CHECKPOINT_FILES.cleaned}`,
+      encodeUtf8("0\n1\nt 0 6\n"),
+    );
+    const reopened = await openTestLogs(sim.host);
+    equal(reopened.log("t", 0)!.cleanedOffset, 2);
     await reopened.close();
   },
 );

@@ -42,3 +42,28 @@ Deno.test("a damaged log wins a comparison only if the other may lack committed 
   equal(winner(8, [1]), 1);
   equal(winner(7, [1, 2]), 1);
 });
+
+Deno.test("a log with a suspected gap loses to an intact log that reaches past the gap's start", () => {
+  const cases: [other: Partial<ReplicaLog>, isr: number[], winner: number][] = [
+    [{ logEndOffset: 10 }, [1, 2], 2],
+    [{ logEndOffset: 6 }, [1, 2], 2],
+    [{ logEndOffset: 5 }, [1, 2], 1],
+    [{ logEndOffset: 10 }, [1], 2],
+    [{ logEndOffset: 9 }, [1], 1],
+    [{ isDamaged: true }, [1, 2], 1],
+    [{ doubtOffset: 0 }, [1, 2], 1],
+  ];
+  const log = {
+    logEndOffset: 10,
+    highWatermark: 0,
+    epochs: [{ epoch: 0, startOffset: 0 }],
+  };
+  for (const [other, isr, winner] of cases) {
+    const logs = [{ ...log, brokerId: 1, doubtOffset: 5 }, {
+      ...log,
+      brokerId: 2,
+      ...other,
+    }];
+    equal(bestLog(logs, isr).brokerId, winner, JSON.stringify([other, isr]));
+  }
+});
