@@ -32,6 +32,7 @@ import {
 import { badNodesScenario } from "../../core/testing/scenarios/nodes/bad_nodes.ts";
 import { badDaysScenario } from "../../core/testing/scenarios/cluster/bad_days.ts";
 import { faultModelScenario } from "../../core/testing/scenarios/nodes/fault_model.ts";
+import { powerCutScenario } from "../../core/testing/scenarios/nodes/power_cut.ts";
 
 export const scenarios: readonly Scenario[] = [
   fileScenario,
@@ -47,6 +48,7 @@ export const scenarios: readonly Scenario[] = [
   badDaysScenario,
   badNodesScenario,
   faultModelScenario,
+  powerCutScenario,
   tieredScenario,
   backupScenario,
   shareScenario,

@@ -19,7 +19,6 @@ import { NodeProbe, TOPIC } from "./node_probe.ts";
 
 export const RESERVE_BYTES = 400_000;
 const PARTITION_COUNT = 3;
-const HEALING_MS = 120_000;
 const STEP_MS = 100;
 /** The tests of the protocols split every write. Here that would double the CPU time. */
 const SPLIT_PROBABILITY = 0.02;
@@ -44,6 +43,12 @@ export class CombinedNodes {
   readonly world: KraftWorld;
   readonly probe: NodeProbe;
   readonly copies: LastCopyChecker;
+  /** How often `until` checks. */
+  pollMs = 300;
+  /** When `until` gives up. */
+  healingMs = 120_000;
+  /** Called if a node stops by itself. Returns whether the run may continue. */
+  onFailure: (id: number, error: unknown) => boolean = () => false;
   /** Of the cluster that any disk still has; 0 if none has one. */
   #originMs = 0;
   /** Acknowledged values that need only be on some disk, because several replicas lost data. */
@@ -93,7 +98,7 @@ export class CombinedNodes {
       const { node, running } = this.world.nodes.get(id)!;
       throw await Promise.race([node.failed, running!.failed]);
     }).catch((error) => {
-      if (isAlive()) this.#failure ??= error;
+      if (isAlive() && !this.onFailure(id, error)) this.#failure ??= error;
     });
   }
 
@@ -185,9 +190,9 @@ export class CombinedNodes {
   async until(
     findProblem: () => string | null | Promise<string | null>,
   ): Promise<void> {
-    const limitMs = this.nowMs + HEALING_MS;
+    const limitMs = this.nowMs + this.healingMs;
     for (;;) {
-      await this.wait(300);
+      await this.wait(this.pollMs);
       const problem = await findProblem();
       if (problem === null) return;
       check(this.nowMs < limitMs, `The cluster does not heal: ${problem}`);
