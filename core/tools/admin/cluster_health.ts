@@ -57,7 +57,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   );
   const { liveBrokers } = facts;
   const hidden = await hiddenByAcls(admin, "topics");
-  const [{ differences, absent }, data] = await Promise.all([
+  const [{ differences, absent, brokerId }, data] = await Promise.all([
     voterFindings(admin),
     dataHealth(admin, liveBrokers),
   ]);
@@ -65,6 +65,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
   const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
     admin,
     absent,
+    brokerId,
   );
   const missing = new Set(
     partitions.flatMap(({ replicas }) => replicas)

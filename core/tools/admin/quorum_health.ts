@@ -35,14 +35,18 @@ export interface QuorumHealth {
   readonly problems: readonly string[];
 }
 
-/** @param absent Voters known to be offline: the leader's report shows a stop only after seconds. */
+/**
+ * @param absent Voters known to be offline: the leader's report shows a stop only after seconds.
+ * @param brokerId A broker that is known to reach the quorum.
+ */
 export async function quorumHealth(
   admin: Admin,
   absent: readonly number[] = [],
+  brokerId?: number,
 ): Promise<QuorumHealth> {
   let voters: Voter[];
   try {
-    voters = (await ifAvailable(readVoters(admin))).map((voter) =>
+    voters = (await ifAvailable(readVoters(admin, brokerId))).map((voter) =>
       absent.includes(voter.id) ? { ...voter, isOnline: false } : voter
     );
   } catch (error) {
@@ -70,14 +74,15 @@ export async function quorumHealth(
 }
 
 /** The voters by id, as the quorum's leader reports them. */
-export async function readVoters({ cluster }: Admin): Promise<Voter[]> {
-  const { errorCode, errorMessage, topics, nodes } = await cluster.callAny(
-    DESCRIBE_QUORUM,
-    METADATA_QUORUM,
-    {
-      deadlineMs: cluster.deadline(TIMEOUT_MS),
-    },
-  );
+export async function readVoters(
+  { cluster }: Admin,
+  brokerId?: number,
+): Promise<Voter[]> {
+  const options = { deadlineMs: cluster.deadline(TIMEOUT_MS) };
+  const { errorCode, errorMessage, topics, nodes } =
+    await (brokerId === undefined
+      ? cluster.callAny(DESCRIBE_QUORUM, METADATA_QUORUM, options)
+      : cluster.callNode(brokerId, DESCRIBE_QUORUM, METADATA_QUORUM, options));
   const state = topics[0]?.partitions[0];
   const error = errorOfCode(errorCode, errorMessage) ??
     errorOfCode(state.errorCode, state.errorMessage);

@@ -18,6 +18,7 @@ import { ifAvailable } from "./replica_status.ts";
 
 /** A broker waits up to 2 s for a voter that does not respond. */
 const HEALTH_TIMEOUT_MS = 5000;
+const SECOND_TIMEOUT_MS = 3000;
 const DESCRIBE_VOTERS = exchange(describeVotersRequest, describeVotersResponse);
 
 export type VoterReport = Pick<DescribeVotersResponse, "voters" | "nodeUser">;
@@ -29,17 +30,22 @@ export type VoterReport = Pick<DescribeVotersResponse, "voters" | "nodeUser">;
  */
 export async function describeVoters(
   { cluster }: Pick<Admin, "cluster">,
-  { compare, timeoutMs }: {
+  { compare, timeoutMs, brokerId }: {
+    /** Any broker if omitted. */
+    readonly brokerId?: number;
     readonly compare: boolean;
     readonly timeoutMs?: number;
   },
 ): Promise<VoterReport | null> {
   try {
-    const response = await cluster.callAny(DESCRIBE_VOTERS, { compare }, {
-      deadlineMs: cluster.deadline(timeoutMs),
-    });
+    const options = { deadlineMs: cluster.deadline(timeoutMs) };
+    const response = await (brokerId === undefined
+      ? cluster.callAny(DESCRIBE_VOTERS, { compare }, options)
+      : cluster.callNode(brokerId, DESCRIBE_VOTERS, { compare }, options));
     const error = errorOfCode(response.errorCode, response.errorMessage);
-    if (error !== null) throw error;
+    if (error !== null) {
+      throw error;
+    }
     return response;
   } catch (error) {
     if (isUnsupported(error)) return null;
@@ -64,6 +70,8 @@ export interface VoterFindings {
   readonly differences: readonly string[];
   /** The voters that are unreachable, or follow no leader. */
   readonly absent: readonly number[];
+  /** Set if the first broker could not reach voters that this one reaches. */
+  readonly brokerId?: number;
 }
 
 /** What the voters report about themselves. Never rejects. */
@@ -74,12 +82,10 @@ export async function voterFindings(admin: Admin): Promise<VoterFindings> {
       describeVoters(admin, options).then((found) => [found]),
     );
     if (!report) return { differences: [], absent: [] };
-    return {
-      differences: voterDifferences(report),
-      absent: report.voters.filter(({ state }) =>
-        state === "unreachable" || state === "joining"
-      ).map(({ id }) => id),
-    };
+    const first = findingsOf(report);
+    const hasLeader = report.voters.some(({ state }) => state === "leader");
+    if (hasLeader && first.absent.length === 0) return first;
+    return await bestFindings(admin, report);
   } catch (error) {
     // The caller reports brokers that do not respond.
     const differences = isNetworkFailure(error)
@@ -87,6 +93,38 @@ export async function voterFindings(admin: Admin): Promise<VoterFindings> {
       : [`the voters cannot be compared: ${asError(error).message}`];
     return { differences, absent: [] };
   }
+}
+
+function findingsOf(report: VoterReport): VoterFindings {
+  return {
+    differences: voterDifferences(report),
+    absent: report.voters.filter(({ state }) =>
+      state === "unreachable" || state === "joining"
+    ).map(({ id }) => id),
+  };
+}
+
+/** A broker that is cut off sees working voters as absent, so the broker that reaches the most voters counts. */
+async function bestFindings(
+  admin: Admin,
+  first: VoterReport,
+): Promise<VoterFindings> {
+  const presentCount = (report: VoterReport): number =>
+    report.voters.length - findingsOf(report).absent.length;
+  const { nodes } = await admin.describeCluster();
+  let best: { report: VoterReport; brokerId?: number } = { report: first };
+  await Promise.all(nodes.map(async ({ id: brokerId }) => {
+    // The caller reports brokers that do not respond.
+    const report = await describeVoters(admin, {
+      compare: false,
+      timeoutMs: SECOND_TIMEOUT_MS,
+      brokerId,
+    }).catch(() => null);
+    if (report !== null && presentCount(report) > presentCount(best.report)) {
+      best = { report, brokerId };
+    }
+  }));
+  return { ...findingsOf(best.report), brokerId: best.brokerId };
 }
 
 /** The SCRAM user that nodes need to reach the controllers; `null` if none is known, or on a single node. */
