@@ -27,6 +27,7 @@ import { partitionName } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { Retention } from "../retention/retention.ts";
 import { DirectWrites } from "../writer/direct_writes.ts";
+import { RetentionDelays } from "./retention_delays.ts";
 
 const PRODUCER_CHECK_MS = 600_000;
 const SPACE_CHECK_MS = 1000;
@@ -85,6 +86,7 @@ export class LogDirs {
   readonly retention: Retention;
   /** Moves logs between the directories. */
   readonly moves: LogMoves;
+  readonly #delays: RetentionDelays;
   readonly #cancelTimers = new Map<string, () => void>();
   #retirementCount = 0;
   #isClosed = false;
@@ -92,10 +94,17 @@ export class LogDirs {
   private constructor(options: LogDirsOptions) {
     this.#options = options;
     const { host } = options;
+    this.#delays = new RetentionDelays({
+      clock: host.clock,
+      delayMs: () => this.#now["log.retention.change.delay.ms"],
+      logs: this.#logs,
+      report: options.report ?? (() => {}),
+    });
     this.cleaner = new LogCleaner({
       host,
       config: options.currentConfig ?? (() => options.config),
-      logs: () => this.#logs.values(),
+      logs: () =>
+        this.#logs.values().filter((log) => !this.#delays.holdsCompaction(log)),
       report: options.report ?? (() => {}),
       activity: options.activity,
     });
@@ -200,6 +209,10 @@ export class LogDirs {
 
   /** Gives a log a new configuration, and acts on it now if its own timer would fire much later. */
   configure(log: PartitionLog, config: TopicConfig): void {
+    this.#applyConfig(log, this.#delays.admit(log, config));
+  }
+
+  #applyConfig(log: PartitionLog, config: TopicConfig): void {
     const before = log.config;
     log.updateConfig(config);
     const isChanged = (key: keyof TopicConfig) =>
@@ -487,6 +500,9 @@ export class LogDirs {
     this.#every("freeSpace", SPACE_CHECK_MS, () => {
       for (const { state, freeSpace } of this.#directories) {
         if (state.isOnline) freeSpace.look();
+      }
+      for (const [log, config] of this.#delays.takeDue()) {
+        this.#applyConfig(log, config);
       }
       return Promise.resolve();
     });

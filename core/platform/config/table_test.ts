@@ -88,6 +88,7 @@ const NOT_SHOWN_THERE = [
   "log.initial.task.delay.ms",
   "log.dir.stall.timeout.ms",
   "log.dirs.min.free.bytes",
+  "log.retention.change.delay.ms",
   "log.trash.retention.ms",
   "metadata.recovery.timeout.ms",
   "mirror.promoted.offsets",

@@ -501,6 +501,15 @@ export const brokerRowsUsed = {
       "work; 0 disables it. If unset: 256 MiB, or 5% of a smaller file " +
       "system. Specific to kq.",
   },
+  "log.retention.change.delay.ms": {
+    type: "long",
+    default: 0,
+    min: 0,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc:
+      "How long a shorter retention or a new cleanup policy waits before it deletes records, so that a mistake can be undone. A nearly full disk or a restart of the broker ends the delay. Specific to kq.",
+  },
   "log.trash.retention.ms": {
     type: "long",
     default: 86_400_000,
