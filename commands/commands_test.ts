@@ -114,8 +114,8 @@ Deno.test("consume stops at the log end offset, and reports if that is before --
       // On a busy machine, the command also reports that it is waiting.
       return got.stderr.replaceAll(/^.*waiting.*\n/gm, "");
     };
-    const said = "t:0 ends at 0, before offset 1 " +
-      "(and 1 more partition before that, too)\n";
+    const said =
+      "no partition reaches offset 1: the highest end offset is 0, in t:0\n";
     equal(await consume("-e", "1"), said);
     equal(await consume("-e", "1", "--group", "g"), said);
     equal(await consume("-e", "0"), "");

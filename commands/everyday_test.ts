@@ -204,7 +204,7 @@ test("a terminal asks before a retention time that lacks its unit", async (clust
   equal(await declining("config set topic t retention.ms=7"), 3);
   equal(await declining("topic alter t -c segment.ms=1d,retention.ms=30"), 3);
   doesNotMatch(await cluster.kq("config get topic t"), /retention/);
-  equal(await declining("config set topic t retention.ms=7ms"), 0);
+  equal(await declining("config set topic t retention.ms=7ms --yes"), 0);
   await cluster.kq("config set topic t retention.ms=7");
 });
 

@@ -183,7 +183,12 @@ async function* previewMistakes(
   if (exitCode !== ExitCode.DONE && exitCode !== ExitCode.DRIFT) {
     yield `the dry run fails: ${stderr}`;
   }
-  if (stdout + stderr === "") yield "the dry run shows nothing";
+  if (stdout + stderr.replace("dry run: nothing was changed\n", "") === "") {
+    yield "the dry run shows nothing";
+  }
+  if (!line.startsWith("kafka-") && !stderr.includes("dry run:")) {
+    yield "the dry run does not say that it is one";
+  }
   await cluster.sleep(100);
   if (await effectOf(cluster, each) !== before) {
     yield "the dry run has changed the cluster";

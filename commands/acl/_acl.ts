@@ -24,6 +24,12 @@ import {
   resourceTypes,
   wordOf,
 } from "../../core/platform/security/acl/rule.ts";
+import {
+  cannotRestore,
+  type Undo,
+  undoBy,
+} from "../../core/tools/change/undo.ts";
+import { aclMistake } from "../../core/tools/admin/acls.ts";
 
 export const resourceFlags = {
   topic: {
@@ -129,6 +135,7 @@ export function filterOf(options: {
   readonly resource?: Resource;
   readonly isPrefix?: boolean;
   readonly principal?: string;
+  readonly host?: string;
   readonly operation?: Operation;
   readonly permission?: "Allow" | "Deny";
 }): AclFilter {
@@ -142,7 +149,7 @@ export function filterOf(options: {
       ? 1
       : patternTypes[isPrefix ? "Prefixed" : "Literal"],
     principalFilter: principal ?? null,
-    hostFilter: null,
+    hostFilter: options.host ?? null,
     operation: operation === undefined ? 1 : operations[operation],
     permissionType: permission === undefined ? 1 : permissions[permission],
   };
@@ -199,3 +206,29 @@ export function ruleText(entry: AclEntry): string {
 
 /** The pattern type of a filter for all ACLs that apply to a name. */
 export const MATCH = 2;
+
+/** The command that adds or removes exactly this ACL. */
+export function aclUndo(verb: "add" | "remove", entry: AclEntry): Undo {
+  const type = wordOf(resourceTypes, entry.resourceType)!;
+  const operation = wordOf(operations, entry.operation)!;
+  const isValid = aclMistake(entry) === null &&
+    (operation === "All" || operationsOf[type].includes(operation));
+  if (!isValid) {
+    return cannotRestore(
+      `the ACL "${ruleText(entry)}", which kq acl add rejects`,
+    );
+  }
+  return undoBy({
+    command: `acl ${verb}`,
+    args: [entry.principal, inWords(operation)],
+    flags: {
+      [type === "User" ? "user-principal" : inWords(type)]:
+        type === "Cluster" || entry.resourceName,
+      prefix: entry.resourcePatternType === patternTypes.Prefixed,
+      deny: entry.permissionType === permissions.Deny,
+      host: entry.host,
+      // If the removal opens the resource, it was open before the change too.
+      ...verb === "remove" && { "if-exists": true, force: true, yes: true },
+    },
+  });
+}

@@ -14,6 +14,7 @@ import {
   resourceTypes,
 } from "../../core/platform/security/acl/rule.ts";
 import {
+  aclUndo,
   neededResources,
   operationOf,
   PREFIX_FLAG,
@@ -33,6 +34,9 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { aclMistake, aclName, readAcls } from "../../core/tools/admin/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import { joinUndos } from "../../core/tools/change/undo.ts";
+import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 
 export default command({
   details: "Adds ACLs that allow an operation, or deny it with --deny: one " +
@@ -57,6 +61,7 @@ export default command({
       doc: "Apply only to clients from this address or CIDR range",
     },
     ...dryRunFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -87,19 +92,34 @@ export default command({
       }
     }
     return withAdmin(context, flags, async (admin) => {
-      const errors = flags["dry-run"]
-        ? entries.map(() => null)
-        : await admin.createAcls(entries);
-      if (flags["dry-run"]) {
+      const newEntries = async (): Promise<AclEntry[]> => {
         await requireAlterCluster(admin);
-        const existing = new Set((await readAcls(admin)).map(aclName));
-        for (const entry of entries) {
-          const verb = existing.has(aclName(entry))
-            ? "keep the existing"
-            : "add the";
-          noteDryRun(context, `${verb} ACL "${ruleText(entry)}"`);
-        }
-      }
+        const existing = new Set(
+          (await readAcls(admin, { principalFilter: principalOf(who) })).map(
+            aclName,
+          ),
+        );
+        return entries.filter((entry) => !existing.has(aclName(entry)));
+      };
+      const errors = await runChange(context, admin, flags, {
+        undo: async () =>
+          joinUndos(
+            (await newEntries()).map((entry) => aclUndo("remove", entry)),
+          ),
+        run: async (isDryRun) => {
+          if (!isDryRun) return await admin.createAcls(entries);
+          const added = await newEntries();
+          for (const entry of entries) {
+            noteDryRun(
+              context,
+              `${
+                added.includes(entry) ? "add the" : "keep the existing"
+              } ACL "${ruleText(entry)}"`,
+            );
+          }
+          return entries.map(() => null);
+        },
+      });
       const hasErrorField = ["json", "ndjson", "yaml"].includes(flags.output);
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,

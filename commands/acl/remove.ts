@@ -8,6 +8,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
+  aclUndo,
   filterOf,
   neededResources,
   operationOf,
@@ -31,6 +32,8 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { checkStaysClosed } from "../shared/access_settings.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import { joinUndos } from "../../core/tools/change/undo.ts";
 
 export default command({
   details:
@@ -49,6 +52,10 @@ export default command({
     prefix: PREFIX_FLAG,
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
     deny: { kind: "switch", doc: "Remove deny ACLs instead of allow ACLs" },
+    host: {
+      kind: "text",
+      doc: "Only ACLs with exactly this host (default: any)",
+    },
     "if-exists": { kind: "switch", doc: "Do not fail if no ACL matches" },
     force: {
       kind: "switch",
@@ -56,6 +63,7 @@ export default command({
         "Remove the last ACL of a resource even if that opens it to everyone",
     },
     ...dryRunFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -75,6 +83,7 @@ export default command({
           operation,
           isPrefix: flags.prefix,
           principal: principalOf(who),
+          host: flags.host,
           permission: flags.deny ? "Deny" : "Allow",
         })
       )
@@ -98,20 +107,29 @@ export default command({
       }
       if (found.length === 0) context.note("No matching ACL");
       else if (!flags.force) await checkStaysClosed(context, admin, found);
-      const removed: { entry: AclEntry; error: Error | null }[] = [];
-      if (flags["dry-run"]) {
-        await requireAlterCluster(admin);
-        removed.push(...found.map((entry) => ({ entry, error: null })));
-        noteDryRun(context, "remove these ACLs");
-      } else if (found.length > 0) {
-        const question = found.length === 1
-          ? `Remove the ACL "${ruleText(found[0])}"?`
-          : `Remove ${found.length} ACLs?`;
-        await requireConfirmation(context, flags.yes, question);
-        for (const filter of filters) {
-          removed.push(...await admin.deleteAcls(filter));
-        }
-      }
+      if (flags["dry-run"]) await requireAlterCluster(admin);
+      const question = found.length === 1
+        ? `Remove the ACL "${ruleText(found[0])}"?`
+        : `Remove ${found.length} ACLs?`;
+      const removed = await runChange(context, admin, flags, {
+        undo: () => joinUndos(found.map((entry) => aclUndo("add", entry))),
+        confirm: async () => {
+          if (found.length > 0) {
+            await requireConfirmation(context, flags.yes, question);
+          }
+        },
+        run: async (isDryRun) => {
+          if (isDryRun) noteDryRun(context, "remove these ACLs");
+          if (isDryRun || found.length === 0) {
+            return found.map((entry) => ({ entry, error: null }));
+          }
+          const results: { entry: AclEntry; error: Error | null }[] = [];
+          for (const filter of filters) {
+            results.push(...await admin.deleteAcls(filter));
+          }
+          return results;
+        },
+      });
       await printRows(context.out, flags.output, {
         ...RULE_SHAPE,
         rows: removed.map(({ entry, error }) => ({

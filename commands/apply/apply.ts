@@ -34,6 +34,11 @@ import { nodeUserError } from "../../core/tools/admin/node_user.ts";
 import { nodeUserOf } from "../../core/tools/admin/voters.ts";
 import type { Change } from "../../core/tools/apply/plan.ts";
 import { warnOfMovedKeys } from "../shared/added_partitions.ts";
+import { confirmRetention, warnOfRetention } from "../shared/retention_cost.ts";
+import {
+  type ConfigChanges,
+  ConfigResourceType,
+} from "../../core/client/admin/types.ts";
 
 export default command({
   details:
@@ -154,11 +159,15 @@ export default command({
       await noteTopicDeletions(context, flags, admin, deleted);
       const execution = new Execution(context, admin, changes, (request) =>
         changeFactor(context, admin, request));
+      await (flags["dry-run"] ? execution.askCluster() : execution.validate());
+      const deletesRecords = await warnOfRetention(
+        context,
+        admin,
+        topicConfigChanges(changes),
+      );
       if (flags["dry-run"]) {
-        await execution.askCluster();
         return ExitCode.DRIFT;
       }
-      await execution.validate();
       if (
         changes.some(({ prunes }) =>
           prunes
@@ -169,6 +178,9 @@ export default command({
           flags.yes,
           "The plan deletes from the cluster. Apply it?",
         );
+      } else {
+        const { yes } = flags;
+        await confirmRetention(context, { yes, deletesRecords });
       }
       const users = changes.filter(({ kind }) =>
         kind === "user"
@@ -202,6 +214,17 @@ async function noteUnlistedUsers(
     `warning: these users are not in the files, and keep their access without --prune: ${
       others.map(({ name }) => JSON.stringify(name)).join(", ")
     }`,
+  );
+}
+
+function topicConfigChanges(changes: readonly Change[]): ConfigChanges[] {
+  return changes.flatMap(({ name, step }) =>
+    step.type === "configure"
+      ? [{
+        resource: { type: ConfigResourceType.topic, name },
+        changes: step.changes,
+      }]
+      : []
   );
 }
 

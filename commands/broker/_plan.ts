@@ -6,10 +6,29 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import type { MovePlan } from "../../core/replication/planner/plan_types.ts";
-import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
+import {
+  originOf,
+  targetOf,
+} from "../../core/replication/metadata/reassigning_replicas.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
-import { runMoves } from "../../core/tools/reassignment/execute.ts";
+import {
+  checkedPlan,
+  paceOf,
+  runMoves,
+} from "../../core/tools/reassignment/execute.ts";
 import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { joinUndos, type Undo } from "../../core/tools/change/undo.ts";
+import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import { configUndo } from "../shared/config_undo.ts";
+import {
+  cordonableBrokers,
+  cordonChange,
+} from "../../core/tools/reassignment/cordoned_brokers.ts";
+import {
+  clearingFailures,
+  ThrottleConfigs,
+} from "../../core/tools/reassignment/throttle_configs.ts";
+import { errorText } from "../../core/tools/admin/connect.ts";
 
 export const dryRunFlag = {
   "dry-run": {
@@ -18,7 +37,7 @@ export const dryRunFlag = {
   },
 } as const;
 
-interface PlanFlags {
+export interface PlanFlags {
   readonly rate: number | null;
   readonly concurrency: number | undefined;
   readonly detach: boolean;
@@ -66,8 +85,7 @@ export async function runPlan(
         "already being reassigned",
     );
   }
-  return await runMoves(
-    context,
+  const wanted = await checkedPlan(
     admin,
     [
       ...begun.map((move) => ({ ...move, replicas: targetOf(move) })),
@@ -78,14 +96,51 @@ export async function runPlan(
       replicas,
       logDirs: replicas.map(() => null),
     })),
-    {
-      bytesPerSecond: flags.rate,
-      concurrency: flags.concurrency,
-      isDetached: flags.detach,
-      isAdditional: false,
-      isForced: false,
-      output: flags.output,
-      again: flags.again,
-    },
+    { isAdditional: false, isForced: false },
   );
+  return await runMoves(context, admin, wanted, {
+    bytesPerSecond: flags.rate,
+    concurrency: flags.concurrency,
+    isDetached: flags.detach,
+    output: flags.output,
+    again: flags.again,
+  });
+}
+
+/** The undo of `runPlan`, and of opening or cordoning the brokers. */
+export async function planUndo(
+  admin: Admin,
+  { plan, begun }: {
+    readonly plan: MovePlan;
+    readonly begun: readonly PartitionReassignment[];
+  },
+  brokers: { readonly ids: readonly number[]; readonly isOpen: boolean },
+  flags: Parameters<typeof paceOf>[0],
+): Promise<Undo> {
+  const moves = [
+    ...begun.map((move) => ({
+      ...move,
+      from: originOf(move),
+      to: targetOf(move),
+    })),
+    ...plan.moves,
+  ];
+  return joinUndos([
+    await configUndo(admin, await cordonableBrokers(admin, brokers.ids), [
+      cordonChange(brokers.isOpen),
+    ]),
+    await reassignmentUndo(admin, moves, paceOf(flags)),
+  ]);
+}
+
+/** Removes the throttles that a detached or interrupted call has left on Apache Kafka. A failure is only a warning. */
+export async function clearEarlierThrottles(
+  context: CommandContext,
+  admin: Admin,
+  ids: readonly number[],
+): Promise<void> {
+  const clearing = new ThrottleConfigs(context, admin).clearCompleted(ids);
+  for (const { name, error } of await clearingFailures(clearing)) {
+    context.note(`warning: ${name}: ${errorText(error)}`);
+  }
 }

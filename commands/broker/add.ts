@@ -11,15 +11,25 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { dryRunFlag, previewPlan, runPlan } from "./_plan.ts";
+import {
+  clearEarlierThrottles,
+  dryRunFlag,
+  planUndo,
+  previewPlan,
+  runPlan,
+} from "./_plan.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
-import { moveFlags } from "../../core/tools/reassignment/execute.ts";
+import {
+  checkMoveFlags,
+  moveFlags,
+} from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 import { newReplicasOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { withFurtherBrokers } from "./_node_brokers.ts";
+import { runChange } from "../../core/tools/change/change.ts";
 
 export default command({
   details: "Reassigns replicas from the most loaded brokers to a new broker " +
@@ -44,6 +54,7 @@ export default command({
   finishesItself: true,
   run: async (context, { flags, args: [text] }) => {
     const named = parseBrokerIds("ID", text);
+    checkMoveFlags(flags);
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
       await incompleteIfHidden(context, admin, "topics");
@@ -78,24 +89,34 @@ export default command({
           },
         )
       );
-      if (flags["dry-run"]) {
-        return await previewPlan(context, admin, plan, { ...flags, rate });
-      }
-      context.stopIfIncomplete();
-      await openBrokers(admin, ids, true);
       const begun = moving.filter((move) =>
         newReplicasOf(move).some((id) => ids.includes(id))
       );
-      if (plan.moves.length + begun.length === 0) {
-        context.note(
-          `broker ${ids.join(", ")}: already has its share of replicas`,
-        );
-        return;
-      }
-      return await runPlan(context, admin, { plan, begun }, {
-        ...flags,
-        rate,
-        again: `kq broker add ${text}`,
+      return await runChange(context, admin, flags, {
+        undo: () =>
+          planUndo(admin, { plan, begun }, { ids, isOpen: true }, flags),
+        confirm: () => context.stopIfIncomplete(),
+        run: async (isDryRun) => {
+          if (isDryRun) {
+            return await previewPlan(context, admin, plan, { ...flags, rate });
+          }
+          const isKq = await openBrokers(admin, ids, true);
+          if (plan.moves.length + begun.length === 0) {
+            context.note(
+              `broker ${ids.join(", ")}: already has its share of replicas`,
+            );
+            return await clearEarlierThrottles(context, admin, ids);
+          }
+          const exitCode = await runPlan(context, admin, { plan, begun }, {
+            ...flags,
+            rate,
+            again: `kq broker add ${text}`,
+          });
+          if (!isKq && !flags.detach) {
+            await clearEarlierThrottles(context, admin, ids);
+          }
+          return exitCode;
+        },
       });
     });
   },

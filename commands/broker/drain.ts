@@ -19,10 +19,20 @@ import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { figureOf, mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
 import { quorumHealth } from "../../core/tools/admin/quorum_health.ts";
 import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { dryRunFlag, previewPlan, runPlan } from "./_plan.ts";
+import {
+  clearEarlierThrottles,
+  dryRunFlag,
+  type PlanFlags,
+  planUndo,
+  previewPlan,
+  runPlan,
+} from "./_plan.ts";
 import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
-import { moveFlags } from "../../core/tools/reassignment/execute.ts";
+import {
+  checkMoveFlags,
+  moveFlags,
+} from "../../core/tools/reassignment/execute.ts";
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import {
@@ -32,6 +42,7 @@ import {
 import { requireVisible } from "../../core/tools/admin/visibility.ts";
 import { withFurtherBrokers } from "./_node_brokers.ts";
 import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_brokers.ts";
+import { runChange } from "../../core/tools/change/change.ts";
 
 /** If the cluster cannot exclude the broker from placement, new topics may land on it during the drain. */
 const ROUNDS_MAX = 5;
@@ -62,10 +73,11 @@ export default command({
   finishesItself: true,
   run: async (context, { flags, args: [text] }) => {
     const named = parseBrokerIds("ID", text);
+    checkMoveFlags(flags);
     const rate = parseThrottle(flags.throttle);
     return await withAdmin(context, flags, async (admin) => {
       await requireVisible(admin, "topics");
-      let placement = await readPlacement(admin);
+      const placement = await readPlacement(admin);
       const known = knownBrokers(placement);
       const ids = withFurtherBrokers(context, placement, named, known);
       // An interrupted drain may have emptied only the first broker of a dead node.
@@ -75,34 +87,67 @@ export default command({
           !ids.some((each) => each !== id && each % BROKER_ID_STEP === id)
         ),
       );
-      let plan = planDrain(placement, ids);
+      const plan = planDrain(placement, ids);
       noteCrowding(context, placement, plan);
-      if (flags["dry-run"]) {
-        await previewPlan(context, admin, plan, { ...flags, rate });
-        return checkNoneStays(placement, ids);
-      }
-      const isExcluded = await openBrokers(admin, ids, false);
-      if (isExcluded) noteOffline(context, placement, ids);
-      for (let round = 0; round < ROUNDS_MAX; round++) {
-        const begun = leavingOf(placement, ids);
-        if (plan.moves.length + begun.length === 0) break;
-        await handOver(admin, placement.partitions, ids);
-        const exitCode = await runPlan(context, admin, { plan, begun }, {
-          ...flags,
-          rate,
-          again: `kq broker drain ${text}`,
-        });
-        if (exitCode !== ExitCode.DONE) return exitCode;
-        if (flags.detach) return checkNoneStays(placement, ids);
-        placement = await readPlacement(admin);
-        plan = planDrain(placement, ids);
-      }
-      checkNoneStays(placement, ids);
-      const duties = await remainingDuties(admin, ids);
-      return reportResult(context, placement, { ids, isExcluded, duties });
+      const online = ids.filter((id) => isOnline(placement, id));
+      return await runChange(context, admin, flags, {
+        undo: () =>
+          planUndo(admin, { plan, begun: leavingOf(placement, ids) }, {
+            ids: online,
+            isOpen: false,
+          }, flags),
+        run: async (isDryRun) => {
+          if (!isDryRun) {
+            return await drain(context, admin, { ids, placement, plan }, {
+              ...flags,
+              rate,
+              again: `kq broker drain ${text}`,
+            });
+          }
+          await previewPlan(context, admin, plan, { ...flags, rate });
+          checkNoneStays(placement, ids);
+        },
+      });
     });
   },
 });
+
+/** @returns The exit code. */
+async function drain(
+  context: CommandContext,
+  admin: Admin,
+  { ids, placement, plan }: {
+    readonly ids: readonly number[];
+    readonly placement: Placement;
+    readonly plan: MovePlan;
+  },
+  flags: PlanFlags,
+): Promise<number | void> {
+  const isExcluded = await openBrokers(admin, ids, false);
+  if (isExcluded) noteOffline(context, placement, ids);
+  let round = 0;
+  for (; round < ROUNDS_MAX; round++) {
+    const begun = leavingOf(placement, ids);
+    if (plan.moves.length + begun.length === 0) break;
+    await handOver(admin, placement.partitions, ids);
+    const exitCode = await runPlan(context, admin, { plan, begun }, flags);
+    if (exitCode !== ExitCode.DONE) return exitCode;
+    if (flags.detach) return checkNoneStays(placement, ids);
+    placement = await readPlacement(admin);
+    plan = planDrain(placement, ids);
+  }
+  // Right after a move, kq's controller is removing the throttles itself.
+  if (round === 0 || !isExcluded) {
+    await clearEarlierThrottles(context, admin, ids);
+  }
+  checkNoneStays(placement, ids);
+  const duties = await remainingDuties(admin, ids);
+  return reportResult(context, placement, { ids, isExcluded, duties });
+}
+
+function isOnline({ brokers, unreported }: Placement, id: number): boolean {
+  return brokers.some((broker) => broker.id === id) && !unreported.includes(id);
+}
 
 function noteCrowding(
   { note }: CommandContext,
@@ -138,13 +183,11 @@ function leavingOf(
 /** Only a running broker can be cordoned. */
 function noteOffline(
   { note }: CommandContext,
-  { brokers, unreported }: Placement,
+  placement: Placement,
   ids: readonly number[],
 ): void {
   for (const id of ids) {
-    const isOnline = brokers.some((broker) => broker.id === id) &&
-      !unreported.includes(id);
-    if (isOnline) continue;
+    if (isOnline(placement, id)) continue;
     note(
       `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it`,
     );

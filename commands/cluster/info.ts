@@ -9,6 +9,8 @@ import { printDocument, printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { apiRows } from "../../core/platform/wire/kafka/api_keys.ts";
 import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
 
 const API_COLUMNS = [
   { field: "broker" },
@@ -25,13 +27,23 @@ export default command({
       kind: "switch",
       doc: "Show the API versions that each broker supports",
     },
+    "expect-id": {
+      kind: "text",
+      value: "ID",
+      doc: "Exit with 3 unless the cluster has this id",
+    },
     ...outputFlags,
     ...connectionFlags,
   },
   examples: ["kq cluster info", "kq cluster info --apis -o csv"],
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {
-      if (flags.apis) return await showApis(context, admin, flags.output);
+      if (flags["expect-id"] !== undefined) {
+        await checkId(admin, flags["expect-id"]);
+      }
+      if (flags.apis) {
+        return await showApis(context, admin, flags.output);
+      }
       const { clusterId, controllerId, nodes } = await admin.describeCluster();
       const brokers = nodes.map(({ id, host, port, rack }) => ({
         id,
@@ -62,6 +74,15 @@ export default command({
       });
     }),
 });
+
+async function checkId(admin: Admin, expected: string): Promise<void> {
+  const { clusterId } = await admin.describeCluster();
+  if (clusterId === expected) return;
+  throw new ExitError(
+    ExitCode.REFUSED,
+    `connected to cluster ${clusterId}, but expected ${expected}: check the connection flags`,
+  );
+}
 
 async function showApis(
   context: CommandContext,

@@ -2,7 +2,6 @@
 // before and after it, and which entities override it.
 
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import type { ConnectionFlags } from "../../core/tools/cli/connection.ts";
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
@@ -30,10 +29,19 @@ import {
   sourceName,
   stateOf,
 } from "./_view.ts";
+import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
+import { confirmRetention, warnOfRetention } from "../shared/retention_cost.ts";
+import { configUndo } from "../shared/config_undo.ts";
+import { throwFirst } from "../../core/client/results.ts";
+import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import { bestEffort } from "../../core/tools/change/best_effort.ts";
+import { valueAfterUnset } from "../shared/inherited_configs.ts";
 
-type Flags = ConnectionFlags & {
+type Flags = ChangeFlags & {
   readonly output: OutputFormat;
-  readonly "dry-run": boolean;
+  readonly yes: boolean;
+  /** The new settings as the user wrote them. */
+  readonly typed?: readonly string[];
 };
 
 /** How long to wait for the queried broker to report a change. */
@@ -45,6 +53,18 @@ const NAMED_MAX = 5;
 
 const UNKNOWN: KeyState = stateOf([], false);
 
+/** The changes that reset settings, given as names or lists of names. */
+export function deletionsOf(keys: readonly string[]): ConfigChange[] {
+  return keys.flatMap((text) => text.split(",")).map((name) => {
+    if (name.includes("=")) {
+      throw new UsageError(
+        `expected a setting name without a value, got ${JSON.stringify(name)}`,
+      );
+    }
+    return { name, operation: "delete", value: null };
+  });
+}
+
 /** Changes the settings of one entity atomically, and prints them. */
 export async function changeConfig(
   context: CommandContext,
@@ -53,7 +73,6 @@ export async function changeConfig(
   changes: readonly ConfigChange[],
 ): Promise<void> {
   const keys = changes.map(({ name }) => name);
-  const isDryRun = flags["dry-run"];
   const { before, after, isSettled } = await withAdmin(
     context,
     flags,
@@ -61,15 +80,36 @@ export async function changeConfig(
       const before = await configView(admin, resource, keys);
       const unknown = changes.filter(({ name }) => !before.keys.has(name));
       await checkDeletedConfigs(context, admin, [resource], unknown);
-      const [{ error }] = await admin.incrementalAlterConfigs(
-        [{ resource, changes }],
-        { validateOnly: isDryRun },
-      );
-      if (error !== null) throw error;
+      const requests = [{ resource, changes }];
+      const [{ error }] = await admin.incrementalAlterConfigs(requests, {
+        validateOnly: true,
+      });
+      // A denied change is still sent, because the audit log omits validations.
+      if (
+        error !== null &&
+        (flags["dry-run"] || !error.errorName.endsWith("_AUTHORIZATION_FAILED"))
+      ) throw error;
+      const deletesRecords = error === null &&
+        await warnOfRetention(context, admin, requests);
       const foreseen = foresee(before, resource, changes);
-      return isDryRun
-        ? { before, after: foreseen, isSettled: true }
-        : { before, ...await settle(context, admin, { resource, foreseen }) };
+      return await runChange(context, admin, flags, {
+        undo: () => configUndo(admin, [resource], changes),
+        confirm: () => confirmRetention(context, { ...flags, deletesRecords }),
+        run: async (isDryRun) => {
+          if (isDryRun) {
+            return {
+              before,
+              after: await withDefaults(admin, resource, foreseen),
+              isSettled: true,
+            };
+          }
+          throwFirst(await admin.incrementalAlterConfigs(requests));
+          return {
+            before,
+            ...await settle(context, admin, { resource, foreseen }),
+          };
+        },
+      });
     },
   );
   await printRows(context.out, flags.output, {
@@ -161,6 +201,27 @@ function foresee(
     );
   }
   return { keys, overrides: before.overrides };
+}
+
+/** Adds the values that a topic would inherit, where its own description lacks them. */
+async function withDefaults(
+  admin: Admin,
+  resource: ConfigResource,
+  view: ConfigView,
+): Promise<ConfigView> {
+  if (resource.type !== ConfigResourceType.topic) return view;
+  const keys = new Map(view.keys);
+  for (const [name, { synonyms, isSensitive }] of keys) {
+    if (synonyms.length > 0) continue;
+    const value = await bestEffort(
+      admin,
+      () => valueAfterUnset(admin, { name, synonyms }),
+    );
+    if (value === undefined || value instanceof Error) continue;
+    // Brokers report a value without synonyms as a default.
+    keys.set(name, { ...stateOf([], isSensitive), value: value.value });
+  }
+  return { ...view, keys };
 }
 
 /** Waits until the brokers report the change; the last reported values are printed. */

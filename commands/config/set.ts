@@ -7,9 +7,11 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import type { ConfigOperation } from "../../core/client/admin/types.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { changeConfig } from "./_change.ts";
-import { configItems, confirmShortRetention } from "../shared/config_items.ts";
+import { changeConfig, deletionsOf } from "./_change.ts";
+import { configItems } from "../shared/config_items.ts";
 import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";
+import { undoFlags } from "../../core/tools/change/change.ts";
+import { retentionFlags } from "../shared/retention_cost.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
   "=": "set",
@@ -31,7 +33,15 @@ export default command({
     },
   ],
   flags: {
+    unset: {
+      kind: "text",
+      many: true,
+      value: "KEY",
+      doc: "Reset this setting to its default in the same request",
+    },
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
+    ...retentionFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -53,7 +63,9 @@ export default command({
       return { name: key, operation: OPERATIONS[sign], value };
     });
     const entity = configEntity(type, name);
-    if (!flags["dry-run"]) await confirmShortRetention(context, items);
-    await changeConfig(context, flags, entity, changes);
+    await changeConfig(context, { ...flags, typed: items }, entity, [
+      ...changes,
+      ...deletionsOf(flags.unset),
+    ]);
   },
 });

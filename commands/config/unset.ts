@@ -5,9 +5,10 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { changeConfig } from "./_change.ts";
+import { changeConfig, deletionsOf } from "./_change.ts";
 import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";
+import { undoFlags } from "../../core/tools/change/change.ts";
+import { retentionFlags } from "../shared/retention_cost.ts";
 
 export default command({
   details: "Shows the old and new value with its source.",
@@ -22,19 +23,14 @@ export default command({
   ],
   flags: {
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
+    ...retentionFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
   examples: ["kq config unset topic orders retention.ms"],
   run: (context, { flags, args: [type, name, ...keys] }) => {
-    const changes = keys.flatMap((text) => text.split(",")).map((key) => {
-      if (key.includes("=")) {
-        throw new UsageError(
-          `expected a setting name without a value, got ${JSON.stringify(key)}`,
-        );
-      }
-      return { name: key, operation: "delete" as const, value: null };
-    });
+    const changes = deletionsOf(keys);
     return changeConfig(context, flags, configEntity(type, name), changes);
   },
 });

@@ -27,6 +27,9 @@ import { type Admin } from "../../core/client/admin.ts";
 import { groupLags } from "../../core/tools/admin/group_lags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { noteImpact } from "../shared/deletion_impact.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import { offsetUndo } from "../shared/offset_undo.ts";
+import { throwFirst } from "../../core/client/results.ts";
 
 export default command({
   details: "Deletes consumer groups and their offsets. A group with members " +
@@ -47,6 +50,7 @@ export default command({
     },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     ...listingFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -66,19 +70,37 @@ export default command({
           ? `: ${value.members.map(memberLabel).join(", ") || value.state}`
           : "",
       ]));
-      if (names.length > 0 && !flags["dry-run"]) {
-        await noteImpact(
-          context,
-          flags,
-          "delete",
-          () => impactOf(admin, names),
-        );
-        const question = `Delete ${nameList(names)} with all offsets?`;
-        await requireConfirmation(context, flags.yes, question);
-      }
-      const results = names.length === 0 || flags["dry-run"]
-        ? await preview(admin, described)
-        : await admin.deleteGroups(names);
+      const idle = described.filter(({ value }) =>
+        value !== null && !isActive(value)
+      );
+      const results = await runChange(context, admin, flags, {
+        undo: () => {
+          // A group that could not be described may still be deleted.
+          throwFirst(described.filter(({ error }) => !isMissing(error)));
+          return offsetUndo(
+            admin,
+            idle.map(({ group }) => ({ group, partitions: null })),
+          );
+        },
+        confirm: async () => {
+          if (names.length === 0) return;
+          await noteImpact(
+            context,
+            flags,
+            "delete",
+            () => impactOf(admin, names),
+          );
+          await requireConfirmation(
+            context,
+            flags.yes,
+            `Delete ${nameList(names)} with all offsets?`,
+          );
+        },
+        run: (isDryRun): ReturnType<typeof preview> =>
+          isDryRun || names.length === 0
+            ? preview(admin, described)
+            : admin.deleteGroups(names),
+      });
       const items = results
         .map(({ group, error }) => ({ name: group, error }))
         .filter(({ error }) => !flags["if-exists"] || !isMissing(error));

@@ -23,6 +23,7 @@ import { actionOf, expectAll, on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
 import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
 import { type ConfigChange } from "../../core/client/admin/types.ts";
+import { warnOfRetention } from "../shared/retention_cost.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
 const RESOURCES: Readonly<
@@ -224,6 +225,7 @@ async function alter(
       operation: value === null ? "delete" : "set",
     }));
     await checkDeletedConfigs(context, admin, [resource], list);
+    await warnOfRetention(context, admin, [{ resource, changes: list }]);
     expectAll(
       await admin.incrementalAlterConfigs([{ resource, changes: list }]),
     );

@@ -31,6 +31,8 @@ import {
   requireOnGroups,
   requireOnTopics,
 } from "../../core/tools/admin/permissions.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import { offsetUndo, scopesOfOffsets } from "../shared/offset_undo.ts";
 
 interface Deletion extends GroupOffset {
   readonly error: Error | null;
@@ -50,8 +52,13 @@ export default command({
       doc: "All partitions for which the group has committed offsets",
     },
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
+    "if-exists": {
+      kind: "switch",
+      doc: "Do not fail if a partition has no committed offset",
+    },
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     ...listingFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -71,7 +78,7 @@ export default command({
         flags,
         "committing",
       );
-      if (unmatched.length > 0) {
+      if (unmatched.length > 0 && !flags["if-exists"]) {
         return reportItems(context, unmatchedItems(unmatched));
       }
       const isChosen = topicFilter(flags.topic);
@@ -89,16 +96,25 @@ export default command({
       const groups = [...new Set(chosen.map(({ group }) => group))];
       await requireOnGroups(admin, "Delete", groups);
       await requireOnTopics(admin, "Read", chosen.map(({ topic }) => topic));
-      if (chosen.length > 0 && !flags["dry-run"]) {
-        const topics = [...new Set(chosen.map(({ topic }) => topic))];
-        const question = `Delete ${chosen.length} offsets of ${
-          nameList(groups)
-        } in ${nameList(topics)}?`;
-        await requireConfirmation(context, flags.yes, question);
-      }
-      const results = flags["dry-run"]
-        ? await preview(admin, groups, chosen)
-        : await deleteAll(admin, chosen);
+      const topics = [...new Set(chosen.map(({ topic }) => topic))];
+      const question = `Delete ${chosen.length} offsets of ${
+        nameList(groups)
+      } in ${nameList(topics)}?`;
+      const planned = await validate(admin, chosen, flags["allow-partial"]);
+      const valid = planned.filter(({ error }) => error === null);
+      const results = await runChange(context, admin, flags, {
+        undo: () => offsetUndo(admin, scopesOfOffsets(valid)),
+        confirm: async () => {
+          if (chosen.length > 0) {
+            await requireConfirmation(context, flags.yes, question);
+          }
+        },
+        run: async (isDryRun) =>
+          isDryRun ? planned : [
+            ...await deleteAll(admin, valid),
+            ...planned.filter(({ error }) => error !== null),
+          ],
+      });
       await printRows(context.out, flags.output, {
         columns: [
           { field: "group" },
@@ -132,18 +148,19 @@ export default command({
 });
 
 /** The results that a deletion would have. */
-async function preview(
+async function validate(
   admin: Admin,
-  groups: readonly string[],
   offsets: readonly GroupOffset[],
+  allowsPartial: boolean,
 ): Promise<Deletion[]> {
+  const groups = [...new Set(offsets.map(({ group }) => group))];
   const described = groups.length === 0
     ? []
     : await admin.describeGroups(groups);
   const membersOf = new Map(
     described.map(({ group, value }) => [group, value?.members ?? []]),
   );
-  return offsets.map((offset) => {
+  const results = offsets.map((offset) => {
     const members = membersOf.get(offset.group)!;
     const error = "lag" in offset && members.length > 0
       ? new KafkaError("NON_EMPTY_GROUP")
@@ -154,6 +171,17 @@ async function preview(
       : null;
     return { ...offset, error };
   });
+  if (allowsPartial) return results;
+  const failed = new Set(
+    results.filter(({ error }) => error !== null).map(({ group }) => group),
+  );
+  const kept = new Error(
+    "not deleted, because other partitions of the group failed; --allow-partial deletes the rest",
+  );
+  return results.map((each) => ({
+    ...each,
+    error: each.error ?? (failed.has(each.group) ? kept : null),
+  }));
 }
 
 async function deleteAll(

@@ -12,7 +12,8 @@ import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
 export default command({
   details: "Imports offsets written by kq offset export or Kafka's --export. " +
     "Shows the old and\n" +
-    "new offsets, and changes nothing without --execute.",
+    "new offsets, and changes nothing without --execute. Under a header line, a column\n" +
+    "metadata-base64 sets the metadata of each offset.",
   args: [
     { name: "FILE", doc: "A CSV file; - is standard input" },
     {
@@ -23,7 +24,15 @@ export default command({
       many: true,
     },
   ],
-  flags: { ...changeFlags, ...outputFlags, ...connectionFlags },
+  flags: {
+    exact: {
+      kind: "switch",
+      doc: "Do not clamp offsets that are out of range",
+    },
+    ...changeFlags,
+    ...outputFlags,
+    ...connectionFlags,
+  },
   examples: [
     "kq offset import offsets.csv billing --execute",
     "kq offset export a | kq offset import - b",
@@ -34,7 +43,7 @@ export default command({
       await changeOffsets(
         context,
         admin,
-        await planGiven(admin, offsets),
+        await planGiven(admin, offsets, flags.exact),
         flags,
       ));
   },

@@ -1,6 +1,6 @@
 // kq offset reset
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
@@ -11,7 +11,7 @@ import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { nameList, withAdmin } from "../../core/tools/admin/connect.ts";
 import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
 import {
   changeFlags,
@@ -19,7 +19,11 @@ import {
   noteMoment,
 } from "../shared/offset_changes.ts";
 import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
-import { type OffsetScope, planOffsets } from "../shared/offset_plan.ts";
+import {
+  type OffsetChange,
+  type OffsetScope,
+  planOffsets,
+} from "../shared/offset_plan.ts";
 import {
   SCENARIO_NAMES,
   SCENARIOS,
@@ -27,6 +31,7 @@ import {
 } from "../shared/offset_scenarios.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { byTopic } from "../../core/platform/base/by_topic.ts";
 
 export default command({
   details: "Resets the offsets of groups that have no members. Shows the old " +
@@ -54,8 +59,8 @@ export default command({
     },
     ...SCENARIOS,
     export: { kind: "switch", doc: "Print the new offsets as CSV" },
-    ...changeFlags,
     ...listingFlags,
+    ...changeFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -75,6 +80,9 @@ export default command({
     }
     const nowMs = context.host.clock.wallMs();
     if (flags["from-file"] !== undefined) {
+      if (flags.regex) {
+        context.note("warning: --regex has no effect with --from-file");
+      }
       const offsets = await readOffsetFile(context, flags["from-file"], [
         ...args,
         ...flags.group,
@@ -124,10 +132,35 @@ export default command({
             "nothing; specify topics with --topic",
         );
       }
+      if (flags["all-topics"]) await warnOfUncommitted(context, admin, changes);
       return await changeOffsets(context, admin, changes, flags);
     });
   },
 });
+
+/** As in Kafka's tool, `--all-topics` covers only the partitions that have an offset. */
+async function warnOfUncommitted(
+  { note }: CommandContext,
+  admin: Admin,
+  changes: readonly OffsetChange[],
+): Promise<void> {
+  if (changes.length === 0) return;
+  const topics = byTopic(changes);
+  for (
+    const { name, partitions } of await admin.describeTopics([...topics.keys()])
+  ) {
+    const groups = [...Map.groupBy(topics.get(name)!, ({ group }) => group)]
+      .filter(([, own]) => own.length < partitions.length).map(([group]) =>
+        group
+      );
+    if (groups.length === 0) continue;
+    note(
+      `warning: ${
+        nameList(groups)
+      }: --all-topics skips the partitions of ${name} that have no committed offset; --topic ${name} includes them`,
+    );
+  }
+}
 
 async function scopesOf(
   admin: Admin,

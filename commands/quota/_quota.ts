@@ -12,6 +12,13 @@ import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
+import {
+  cannotRestore,
+  type Undo,
+  undoBy,
+} from "../../core/tools/change/undo.ts";
+import { quotaMistake } from "../../core/tools/admin/quotas.ts";
 
 /** Maps the command line's quota names to Kafka's. */
 const KEYS: Readonly<Record<string, string>> = {
@@ -179,15 +186,54 @@ export async function changeQuotas(
   admin: Admin,
   entity: readonly QuotaEntityPart[],
   changes: ReadonlyMap<string, number | null>,
-  validateOnly: boolean,
+  flags: ChangeFlags,
 ): Promise<void> {
-  await admin.alterQuotas(entity, changes, { validateOnly });
-  if (!validateOnly) return;
-  const before = await quotasOf(admin, entity);
-  for (const [key, value] of changes) {
-    noteDryRun(
-      context,
-      `change ${key} from ${before[key] ?? "none"} to ${value ?? "none"}`,
-    );
+  await runChange(context, admin, flags, {
+    undo: async () => quotaUndo(entity, await quotasOf(admin, entity), changes),
+    run: async (validateOnly) => {
+      if (changes.size === 0) return context.note("No matching quota");
+      await admin.alterQuotas(entity, changes, { validateOnly });
+      if (!validateOnly) return;
+      const before = await quotasOf(admin, entity);
+      for (const [key, value] of changes) {
+        noteDryRun(
+          context,
+          `change ${key} from ${before[key] ?? "none"} to ${value ?? "none"}`,
+        );
+      }
+    },
+  });
+}
+
+function quotaUndo(
+  entity: readonly QuotaEntityPart[],
+  before: QuotaDescription["values"],
+  changes: ReadonlyMap<string, number | null>,
+): Undo {
+  const flags = Object.fromEntries(entity.map(({ entityType, entityName }) => {
+    const flag = entityType.replace("-id", "");
+    return entityName === null
+      ? [`${flag}-defaults`, true]
+      : [flag, entityName];
+  }));
+  const keys = [...changes.keys()].filter((key) =>
+    changes.get(key) !== (before[key] ?? null)
+  );
+  if (keys.length > 0 && quotaMistake(entity) !== null) {
+    return cannotRestore("a quota whose entity kq quota set rejects");
   }
+  return undoBy(...[
+    {
+      command: "quota set",
+      args: keys.filter((key) => key in before).map((key) =>
+        `${key}=${before[key]}`
+      ),
+      flags,
+    },
+    {
+      command: "quota unset",
+      args: keys.filter((key) => !(key in before)),
+      flags,
+    },
+  ].filter(({ args }) => args.length > 0));
 }

@@ -18,6 +18,7 @@ import {
   quotaChange,
   quotaRows,
 } from "./_quota.ts";
+import { undoFlags } from "../../core/tools/change/change.ts";
 
 export default command({
   details: "Sets per-broker client quotas: produce and consume in bytes per " +
@@ -31,7 +32,13 @@ export default command({
     doc: "produce, consume, requests, mutations, connections",
     many: true,
   }],
-  flags: { ...entityFlags, ...dryRunFlags, ...outputFlags, ...connectionFlags },
+  flags: {
+    ...entityFlags,
+    ...dryRunFlags,
+    ...undoFlags,
+    ...outputFlags,
+    ...connectionFlags,
+  },
   examples: [
     "kq quota set --user alice produce=10MB/s consume=20MB/s",
     "kq quota set --client-defaults requests=50",
@@ -43,7 +50,7 @@ export default command({
     if (mistake !== null) throw new UsageError(mistake);
     const changes = new Map(args.map(quotaChange));
     return withAdmin(context, flags, async (admin) => {
-      await changeQuotas(context, admin, entity, changes, flags["dry-run"]);
+      await changeQuotas(context, admin, entity, changes, flags);
       const values = Object.fromEntries(changes);
       await printRows(context.out, flags.output, {
         ...QUOTA_SHAPE,

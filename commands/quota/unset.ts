@@ -13,6 +13,7 @@ import {
   quotaKey,
   quotasOf,
 } from "./_quota.ts";
+import { undoFlags } from "../../core/tools/change/change.ts";
 
 export default command({
   details: "Removes the given quotas of an entity, or all of them.",
@@ -22,7 +23,7 @@ export default command({
     optional: true,
     many: true,
   }],
-  flags: { ...entityFlags, ...dryRunFlags, ...connectionFlags },
+  flags: { ...entityFlags, ...dryRunFlags, ...undoFlags, ...connectionFlags },
   examples: [
     "kq quota unset --user alice produce",
     "kq quota unset --client-defaults",
@@ -36,9 +37,8 @@ export default command({
         context.note(`warning: no matching quota ${key}`);
       }
       const keys = named.length > 0 ? named : existing;
-      if (keys.length === 0) return context.note("No matching quota");
       const changes = new Map(keys.map((key) => [key, null]));
-      await changeQuotas(context, admin, entity, changes, flags["dry-run"]);
+      await changeQuotas(context, admin, entity, changes, flags);
     });
   },
 });

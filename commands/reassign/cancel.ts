@@ -18,8 +18,12 @@ import {
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
 import { cancelWarnings } from "../../core/tools/reassignment/cancel_warnings.ts";
-import { originOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import {
+  originOf,
+  targetOf,
+} from "../../core/replication/metadata/reassigning_replicas.ts";
+import {
+  formatReassignments,
   parseReassignments,
   type Reassignment,
 } from "../../core/tools/reassignment/reassignment_file.ts";
@@ -39,6 +43,8 @@ import {
   clearingFailures,
   ThrottleConfigs,
 } from "../../core/tools/reassignment/throttle_configs.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import type { Undo } from "../../core/tools/change/undo.ts";
 
 export default command({
   details: "Cancels reassignments: partitions return to their original " +
@@ -60,6 +66,7 @@ export default command({
         "Keep the replication throttles, except those that kq's controller set",
     },
     ...dryRunFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -84,6 +91,19 @@ export default command({
       const moves = [...observed.moving.values()].filter((move) =>
         wanted.has(partitionKey(move))
       );
+      const results = await runChange(context, admin, flags, {
+        undo: () => cancellationUndo(moves, plan),
+        run: async (isDryRun) =>
+          isDryRun || moves.length === 0
+            ? []
+            : await admin.alterPartitionReassignments(
+              moves.map(({ topic, partition }) => ({
+                topic,
+                partition,
+                replicas: null,
+              })),
+            ),
+      });
       if (flags["dry-run"]) {
         const { replicas, unknown } = await directoryMoves(admin, plan, moves);
         const names = new Set([...moves, ...replicas].map(partitionKey));
@@ -99,15 +119,6 @@ export default command({
         }
         return reportItems(context, unknown);
       }
-      const results = moves.length === 0
-        ? []
-        : await admin.alterPartitionReassignments(
-          moves.map(({ topic, partition }) => ({
-            topic,
-            partition,
-            replicas: null,
-          })),
-        );
       const canceled = moves.filter((_, index) =>
         results[index].error === null
       );
@@ -151,6 +162,27 @@ export default command({
     });
   },
 });
+
+/** Starts the reassignments again. It reads nothing, so that a broker that hangs cannot delay the cancellation. */
+function cancellationUndo(
+  moves: readonly PartitionReassignment[],
+  plan: readonly Reassignment[] | null,
+): Undo {
+  const input = formatReassignments(
+    moves.map((move) => ({ ...move, replicas: targetOf(move) })),
+  ).trimEnd();
+  return {
+    steps: moves.length === 0 ? [] : [{
+      command: "reassign execute",
+      args: ["-"],
+      flags: { detach: true, additional: true },
+      input,
+    }],
+    losses: moves.length === 0 && !plan?.flatMap(directoriesOf).length
+      ? []
+      : ["throttles, replication progress or moves between log directories"],
+  };
+}
 
 interface DirectoryMoves {
   readonly replicas: readonly ReplicaLocation[];

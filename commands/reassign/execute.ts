@@ -9,8 +9,16 @@ import {
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
-import { moveFlags, runMoves } from "../../core/tools/reassignment/execute.ts";
+import {
+  checkedPlan,
+  checkMoveFlags,
+  moveFlags,
+  paceOf,
+  runMoves,
+} from "../../core/tools/reassignment/execute.ts";
 import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
+import { runChange } from "../../core/tools/change/change.ts";
+import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 
 export default command({
   details: "Executes a reassignment plan and waits for it to complete. " +
@@ -49,6 +57,7 @@ export default command({
   ],
   finishesItself: true,
   run: async (context, { flags, args: [path] }) => {
+    checkMoveFlags(flags);
     const bytesPerSecond = parseThrottle(flags.throttle);
     const directoryBytesPerSecond = parseThrottle(
       flags["replica-alter-log-dirs-throttle"],
@@ -58,21 +67,34 @@ export default command({
       await readText(context, path),
       sourceName(path),
     );
-    return await withAdmin(
-      context,
-      flags,
-      (admin) =>
-        runMoves(context, admin, plan, {
-          bytesPerSecond,
-          directoryBytesPerSecond,
-          concurrency: flags.concurrency,
-          isDetached: flags.detach,
-          isDryRun: flags["dry-run"],
-          isAdditional: flags.additional,
-          isForced: flags.force,
-          output: flags.output,
-          again: `kq reassign execute ${path === "-" ? "PLAN" : path}`,
-        }),
-    );
+    return await withAdmin(context, flags, async (admin) => {
+      const wanted = await checkedPlan(admin, plan, {
+        isAdditional: flags.additional,
+        isForced: flags.force,
+      });
+      const moves = wanted.filter(({ before, replicas, logDirs }) =>
+        before.join() !== replicas.join() ||
+        logDirs.some((path) => path !== null)
+      )
+        .map((move) => ({ ...move, from: move.before, to: move.replicas }));
+      return await runChange(context, admin, flags, {
+        undo: () =>
+          reassignmentUndo(admin, moves, {
+            ...paceOf(flags),
+            "replica-alter-log-dirs-throttle":
+              flags["replica-alter-log-dirs-throttle"],
+          }),
+        run: (isDryRun) =>
+          runMoves(context, admin, wanted, {
+            bytesPerSecond,
+            directoryBytesPerSecond,
+            concurrency: flags.concurrency,
+            isDetached: flags.detach,
+            isDryRun,
+            output: flags.output,
+            again: `kq reassign execute ${path === "-" ? "PLAN" : path}`,
+          }),
+      });
+    });
   },
 });

@@ -128,7 +128,7 @@ Deno.test("replicas and leaders are reassigned as the manual describes", async (
     equal(await waiting.stop("SIGINT"), 130);
     match(
       waiting.output,
-      /: the reassignment continues without this command: .* kq reassign execute \S+one\.json waits for it again/,
+      /: the reassignment continues without this command\n.*\nto wait again.*: kq reassign execute \S+one\.json\n/,
     );
     await kq("reassign", "cancel", "--all");
     match(

@@ -63,10 +63,17 @@ export function configEntity(type: string, name: string): ConfigResource {
 }
 
 /** The entity as it was typed. */
-export function entityName({ type, name }: ConfigResource): string {
-  if (type === ConfigResourceType.brokerLogger) return `broker-loggers ${name}`;
-  if (type === ConfigResourceType.group) return `group ${name}`;
+export function entityName(resource: ConfigResource): string {
+  return entityWords(resource).join(" ");
+}
+
+/** The arguments that name an entity. */
+export function entityWords(
+  { type, name }: ConfigResource,
+): [type: string, name: string] {
+  if (type === ConfigResourceType.brokerLogger) return ["broker-loggers", name];
+  if (type === ConfigResourceType.group) return ["group", name];
   return type === ConfigResourceType.topic
-    ? `topic ${name}`
-    : `broker ${name === "" ? "default" : name}`;
+    ? ["topic", name]
+    : ["broker", name || "default"];
 }

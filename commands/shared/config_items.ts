@@ -5,10 +5,12 @@
 
 import { brokerConfig } from "../../core/platform/config/broker/broker_config.ts";
 import { topicConfig } from "../../core/platform/config/topic/topic_config.ts";
-import { withoutUnit } from "../../core/tools/cli/expressions/setting_units.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { requireConfirmation } from "../../core/tools/admin/connect.ts";
-import { UsageError } from "../../core/tools/cli/usage_error.ts";
+import {
+  unitAdvice,
+  withoutUnit,
+} from "../../core/tools/cli/expressions/setting_units.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 
 /**
  * The `KEY=VALUE` items of one argument. A comma separates two items only if a known key
@@ -28,29 +30,6 @@ export function configItems(text: string): string[] {
   );
 }
 
-/**
- * On a terminal, asks before a change such as `retention.ms=7`, which probably lacks its unit.
- * The values 0, 1 and 1000 are common ways to empty a topic on purpose.
- *
- * @throws {ExitError} If the user declines.
- */
-export async function confirmShortRetention(
-  context: CommandContext,
-  texts: readonly string[],
-): Promise<void> {
-  const { stdinIsTerminal, stderrIsTerminal } = context.process;
-  if (!stdinIsTerminal || !stderrIsTerminal) return;
-  for (const item of texts.flatMap((text) => text.split(","))) {
-    const count = /^(?:log\.)?retention\.ms=(\d{1,3})$/.exec(item.trim())?.[1];
-    if (count === undefined || Number(count) <= 1) continue;
-    await requireConfirmation(
-      context,
-      false,
-      `${item} deletes records after ${count} milliseconds; for days, write ${count}d. Continue?`,
-    );
-  }
-}
-
 /** @throws {UsageError} For a topic config that is named in another unit than it has. */
 function inPlainUnits(item: string): string {
   const [, key, text] = /^([\w.-]+)=(.*)$/s.exec(item) ?? [];
@@ -64,5 +43,15 @@ function inPlainUnits(item: string): string {
       `there is no setting ${key}: write ${stem}.ms=${text}${unit[0]}`,
     );
   }
-  return `${key}=${withoutUnit(key, text)}`;
+  const plain = withoutUnit(key, text);
+  const advice = (topicConfig.row(key) ?? brokerConfig.row(key)) &&
+    unitAdvice(key, plain);
+  // The exit code is that of a value that the broker rejects.
+  if (advice) {
+    throw new ExitError(
+      ExitCode.FAILED,
+      `${item} has no valid unit: ${advice} (INVALID_CONFIG)`,
+    );
+  }
+  return `${key}=${plain}`;
 }

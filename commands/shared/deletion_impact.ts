@@ -6,17 +6,11 @@ import {
   type TopicPartition,
 } from "../../core/client/metadata.ts";
 import { byTopic } from "../../core/platform/base/by_topic.ts";
-import { HostError } from "../../core/platform/host/host.ts";
-import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { nameList, willPrompt } from "../../core/tools/admin/connect.ts";
-import { groupPositions } from "../../core/tools/admin/group_positions.ts";
 import { boundsOf } from "../../core/tools/admin/groups.ts";
-import {
-  hiddenByAcls,
-  offlineCoordinators,
-} from "../../core/tools/admin/visibility.ts";
+import { groupsBehind, readersOf, recordCount } from "./topic_readers.ts";
 
 /** A partition's records before an offset; all of them without one, or with -1. */
 type Doomed = TopicPartition & { readonly beforeOffset?: number };
@@ -71,20 +65,23 @@ export async function describeImpact(
     readersOf(admin),
   ]);
   return [...byTopic(doomed)].map(([topic, own]) => {
-    const count = own.reduce((sum, place) => {
+    const ranges = own.map(({ beforeOffset = -1, ...place }) => {
       const { start, end } = bounds.get(partitionKey(place))!;
-      const { beforeOffset = -1 } = place;
-      return sum +
-        Math.max(
-          (beforeOffset < 0 ? end ?? NaN : beforeOffset) - (start ?? NaN),
-          0,
-        );
-    }, 0);
+      return {
+        ...place,
+        start: start ?? NaN,
+        end: beforeOffset < 0 ? end ?? NaN : beforeOffset,
+      };
+    });
+    const count = ranges.reduce(
+      (sum, { start, end }) => sum + Math.max(end - start, 0),
+      0,
+    );
     const records = Number.isNaN(count)
       ? "an unknown number of records"
       : count === 0
       ? "no records"
-      : `up to ${count} record${count === 1 ? "" : "s"}`;
+      : `up to ${recordCount(count)}`;
     const groups = [
       ...new Set(readers.byTopic.get(topic)?.map(({ group }) => group)),
     ].sort();
@@ -95,45 +92,10 @@ export async function describeImpact(
       : readers.isComplete
       ? "no group reads it"
       : "no visible group reads it";
-    return `${topic} (${records}; ${reading})`;
+    const behind = groupsBehind(readers, topic, ranges).map((
+      { group, count },
+    ) => `${group} has not read ${count} of them`);
+    return `${topic} (${records}; ${reading})` +
+      (behind.length === 0 ? "" : `; ${nameList(behind)}`);
   });
-}
-
-interface Readers {
-  readonly byTopic: ReadonlyMap<string, readonly { readonly group: string }[]>;
-  readonly isComplete: boolean;
-}
-
-/** A failure here must not stop a deletion, which needs no group coordinator. */
-async function readersOf(admin: Admin): Promise<Readers> {
-  try {
-    const names = (await admin.listGroups()).map(({ group }) => group);
-    const gap = await hiddenByAcls(admin, "groups") ??
-      await offlineCoordinators(admin, "groups");
-    const describing = admin.describeGroups(names);
-    const [described, positions] = await Promise.all([
-      describing,
-      groupPositions(admin, names, describing),
-    ]);
-    return {
-      byTopic: byTopic(
-        names.flatMap((group, index) =>
-          [
-            ...positions[index].value ?? [],
-            ...described[index].value?.members.flatMap(({ partitions }) =>
-              partitions
-            ) ?? [],
-          ]
-            .map(({ topic }) => ({ topic, group }))
-        ),
-      ),
-      isComplete: gap === null &&
-        positions.every(({ error }) => error === null),
-    };
-  } catch (error) {
-    if (!(error instanceof KafkaError || error instanceof HostError)) {
-      throw error;
-    }
-    return { byTopic: new Map(), isComplete: false };
-  }
 }

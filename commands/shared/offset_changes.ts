@@ -23,6 +23,12 @@ import {
   deniedGroups,
   deniedTopics,
 } from "../../core/tools/admin/permissions.ts";
+import {
+  type ChangeFlags,
+  runChange,
+  undoFlags,
+} from "../../core/tools/change/change.ts";
+import { offsetUndo, scopesOfOffsets } from "./offset_undo.ts";
 
 /** Prints the time for which offsets are looked up, in case it was mistyped. */
 export function noteMoment(
@@ -52,15 +58,21 @@ export const changeFlags = {
     kind: "switch",
     doc: "Only share groups; a group that does not exist is created as one",
   },
+  "allow-partial": {
+    kind: "switch",
+    doc:
+      "Change the other offsets even if some partitions fail or some groups cannot be listed",
+  },
+  ...undoFlags,
 } as const;
 
-interface ChangeFlags {
+interface OffsetFlags extends ChangeFlags {
   readonly execute: boolean;
-  readonly "dry-run": boolean;
+  readonly "allow-partial"?: boolean;
   readonly live: boolean;
   readonly share?: boolean;
   readonly output: OutputFormat;
-  /** Prints the new offsets as CSV, and changes nothing. */
+  /** Prints the new offsets as CSV instead of the table. */
   readonly export?: boolean;
 }
 
@@ -73,19 +85,66 @@ export async function changeOffsets(
   context: CommandContext,
   admin: Admin,
   changes: readonly OffsetChange[],
-  flags: ChangeFlags,
+  flags: OffsetFlags,
 ): Promise<number> {
   if (flags.execute && flags["dry-run"]) {
     throw new UsageError("--execute and --dry-run are mutually exclusive");
   }
-  const planned = changes.filter(({ error }) => error === null);
-  if (flags.export) {
-    await offsetCsv(
-      context.out,
-      planned.map((change) => ({ ...change, offset: change.new! })),
+  if (flags.export && flags.output !== "table") {
+    context.note(
+      `warning: --export prints Kafka's CSV, so -o ${flags.output} has no effect`,
     );
-    return reportChanges(context, changes);
   }
+  // An export alone also works for a group that is active, or that the user may only describe.
+  const plan = flags.export && !flags.execute
+    ? { changes, shareGroups: new Set<string>(), isAllowed: true }
+    : await validate(context, admin, changes, flags);
+  const valid = plan.changes.filter(({ error }) => error === null);
+  const executes = flags.execute && plan.isAllowed;
+  return await runChange(context, admin, { ...flags, "dry-run": !executes }, {
+    // A command that changes more than offsets has no undo, and lacks the flag.
+    undo: () =>
+      offsetUndo(
+        admin,
+        "undo-file" in flags ? scopesOfOffsets(valid) : [],
+        flags.live,
+      ),
+    run: async (isDryRun) => {
+      const results = isDryRun
+        ? plan.changes
+        : await execute(admin, plan, flags.live);
+      await print(context, results, { ...flags, execute: executes });
+      if (changes.length === 0) context.note("no offsets to change");
+      else if (isDryRun && !flags["dry-run"]) {
+        context.note(
+          `nothing was changed${
+            plan.isAllowed ? ": add --execute to apply" : ""
+          }`,
+        );
+      }
+      return reportChanges(context, results);
+    },
+  });
+}
+
+interface ValidatedPlan {
+  /** Each change that will not be made has an error. */
+  readonly changes: readonly OffsetChange[];
+  readonly shareGroups: ReadonlySet<string>;
+  /** False if the user lacks a permission; then no group is changed. */
+  readonly isAllowed: boolean;
+}
+
+/** A group's offsets are kept because some of its partitions have failed. */
+class PartialChangeError extends Error {}
+
+async function validate(
+  context: CommandContext,
+  admin: Admin,
+  changes: readonly OffsetChange[],
+  flags: OffsetFlags,
+): Promise<ValidatedPlan> {
+  const planned = changes.filter(({ error }) => error === null);
   const groups = [...new Set(changes.map(({ group }) => group))];
   const { rejections, shareGroups, newGroups } = await inspectGroups(
     admin,
@@ -111,28 +170,27 @@ export async function changeOffsets(
     deniedGroups(admin, "Read", planned.map(({ group }) => group)),
     deniedTopics(admin, "Read", planned.map(({ topic }) => topic)),
   ]);
-  const isAllowed = groupErrors.size + topicErrors.size === 0;
-  const executes = flags.execute && isAllowed;
-  const results = executes
-    ? await execute(admin, changes, {
-      rejections,
-      shareGroups,
-      isLive: flags.live,
-    })
-    : changes.map((change) => ({
+  for (const { group, error } of flags["allow-partial"] ? [] : changes) {
+    if (error === null || rejections.has(group)) continue;
+    const remedy = "allow-partial" in flags
+      ? "; --allow-partial changes the others"
+      : "";
+    rejections.set(
+      group,
+      new PartialChangeError(
+        `no offset of the group was changed, because some of its partitions failed${remedy}`,
+      ),
+    );
+  }
+  return {
+    changes: changes.map((change) => ({
       ...change,
       error: change.error ?? groupErrors.get(change.group) ??
         topicErrors.get(change.topic) ?? rejections.get(change.group) ?? null,
-    }));
-  await print(context, results, { ...flags, execute: executes });
-  if (changes.length === 0) context.note("no offsets to change");
-  else if (!executes) {
-    const needsFlag = isAllowed && !flags["dry-run"];
-    context.note(
-      `nothing was changed${needsFlag ? ": add --execute to apply" : ""}`,
-    );
-  }
-  return reportChanges(context, results);
+    })),
+    shareGroups,
+    isAllowed: groupErrors.size + topicErrors.size === 0,
+  };
 }
 
 /** Reports partition errors individually, and group errors once per group. */
@@ -157,7 +215,8 @@ function reportChanges(
 }
 
 function isWhole(error: Error): boolean {
-  return error instanceof KafkaError && error.errorName === "NON_EMPTY_GROUP";
+  return error instanceof PartialChangeError ||
+    (error instanceof KafkaError && error.errorName === "NON_EMPTY_GROUP");
 }
 
 function label({ group, topic, partition }: OffsetChange): string {
@@ -168,7 +227,7 @@ function label({ group, topic, partition }: OffsetChange): string {
 async function inspectGroups(
   admin: Admin,
   groups: readonly string[],
-  flags: ChangeFlags,
+  flags: OffsetFlags,
 ) {
   const rejections = new Map<string, Error>();
   const shareGroups = new Set<string>();
@@ -236,25 +295,18 @@ function activeGroup(group: GroupDescription, isLive: boolean): KafkaError {
 
 async function execute(
   admin: Admin,
-  changes: readonly OffsetChange[],
-  options: {
-    readonly rejections: ReadonlyMap<string, Error>;
-    readonly shareGroups: ReadonlySet<string>;
-    readonly isLive: boolean;
-  },
+  { changes, shareGroups }: ValidatedPlan,
+  isLive: boolean,
 ): Promise<OffsetChange[]> {
-  const { rejections, shareGroups, isLive } = options;
   const byGroup = Map.groupBy(changes, ({ group }) => group);
   const results = await Promise.all([...byGroup].map(async ([group, list]) => {
-    const rejection = rejections.get(group);
-    if (rejection !== undefined) {
-      return list.map((change) => ({ ...change, error: rejection }));
-    }
     const offsets = list.filter(({ error }) => error === null)
-      .map(({ topic, partition, new: offset }) => ({
+      .map(({ topic, partition, new: offset, newMetadata }) => ({
         topic,
         partition,
-        offset: offset!,
+        offset: Number(offset),
+        ...typeof offset === "bigint" && { wideOffset: offset },
+        metadata: newMetadata,
       }));
     // Do not fence members if there is nothing to commit.
     if (offsets.length === 0) return list;
@@ -289,8 +341,15 @@ async function execute(
 async function print(
   { out }: CommandContext,
   changes: readonly OffsetChange[],
-  flags: ChangeFlags,
+  flags: OffsetFlags,
 ): Promise<void> {
+  if (flags.export) {
+    const done = changes.filter(({ error }) => error === null);
+    return await offsetCsv(
+      out,
+      done.map((change) => ({ ...change, offset: change.new! })),
+    );
+  }
   await printRows(out, flags.output, {
     columns: [
       { field: "group" },

@@ -16,10 +16,37 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 
 export interface GroupOffset extends TopicPartition {
   readonly group: string;
   readonly offset: Int64;
+}
+
+/** A line of a file. */
+export interface ImportedOffset extends GroupOffset {
+  /** The metadata to commit with the offset. */
+  readonly newMetadata?: string;
+}
+
+/** Metadata may contain line breaks, so its column is encoded. */
+const METADATA = "metadata-base64";
+
+/** One group's offsets with their metadata, without a final line break. */
+export function exactOffsetCsv(
+  offsets:
+    readonly (Omit<GroupOffset, "group"> & { readonly metadata: string })[],
+): string {
+  const lines = offsets.map(({ topic, partition, offset }) =>
+    `${topic},${partition},${offset}`
+  );
+  if (offsets.every(({ metadata }) => !metadata)) return lines.join("\n");
+  return [
+    `topic,partition,offset,${METADATA}`,
+    ...lines.map((line, index) =>
+      `${line},${encodeUtf8(offsets[index].metadata).toBase64()}`
+    ),
+  ].join("\n");
 }
 
 /** Prints offsets; the group is included if there are several, or on request. */
@@ -57,8 +84,8 @@ export function parseOffsetCsv(
   text: string,
   path: string,
   groups: readonly string[],
-): GroupOffset[] {
-  const offsets = new Map<string, GroupOffset>();
+): ImportedOffset[] {
+  const offsets = new Map<string, ImportedOffset>();
   // Drop Excel's separator line: the separator is detected from the data lines.
   const lines = text.replace(/^sep=.(?=[\r\n])/, "").split(/\r\n|\r|\n/);
   const first = lines.findIndex((line) => line.trim() !== "");
@@ -97,12 +124,18 @@ export function parseOffsetCsv(
           : "has no group, and several are specified",
       );
     }
+    const metadata = cell(METADATA) ?? "";
+    if (metadata.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(metadata)) {
+      throw wrong("expected the metadata in base64");
+    }
     const group = named ?? groups[0];
     const place = { topic, partition: Number(partition) };
     offsets.set(`${group} ${partitionKey(place)}`, {
       group,
       ...place,
       offset: toInt64(BigInt(offset)),
+      ...metadata !== "" &&
+        { newMetadata: decodeUtf8Lossy(Uint8Array.fromBase64(metadata)) },
     });
   });
   return [...offsets.values()];

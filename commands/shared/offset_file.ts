@@ -5,7 +5,7 @@ import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { type GroupOffset, parseOffsetCsv } from "./offset_csv.ts";
+import { type ImportedOffset, parseOffsetCsv } from "./offset_csv.ts";
 import { type OffsetChange, planOffsets } from "./offset_plan.ts";
 
 /**
@@ -18,7 +18,7 @@ export async function readOffsetFile(
   context: CommandContext,
   path: string,
   groups: readonly string[],
-): Promise<GroupOffset[]> {
+): Promise<ImportedOffset[]> {
   const name = sourceName(path);
   const offsets = parseOffsetCsv(await readText(context, path), name, groups);
   const present = new Set(offsets.map(({ group }) => group));
@@ -45,7 +45,8 @@ function listed(groups: readonly string[]): string {
 /** Builds a plan from explicitly listed offsets. */
 export function planGiven(
   admin: Admin,
-  offsets: readonly GroupOffset[],
+  offsets: readonly ImportedOffset[],
+  isExact: boolean = false,
 ): Promise<OffsetChange[]> {
   const byGroup = Map.groupBy(offsets, ({ group }) => group);
   const scopes = [...byGroup].map(([group, partitions]) => ({
@@ -55,9 +56,10 @@ export function planGiven(
   if (scopes.length === 0) return Promise.resolve([]);
   return planOffsets(admin, scopes, {
     kind: "given",
+    isExact,
     offsets: new Map([...byGroup].map(([group, list]) => [
       group,
-      new Map(list.map((place) => [partitionKey(place), place.offset])),
+      new Map(list.map((place) => [partitionKey(place), place])),
     ])),
   });
 }

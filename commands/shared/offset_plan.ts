@@ -17,6 +17,8 @@ import {
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { groupPositions } from "../../core/tools/admin/group_positions.ts";
 import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
+import type { ImportedOffset } from "./offset_csv.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
 
 /** The target of an offset change. */
 export type OffsetTarget =
@@ -27,7 +29,9 @@ export type OffsetTarget =
   /** By group, then by `partitionKey`. */
   | {
     readonly kind: "given";
-    readonly offsets: ReadonlyMap<string, ReadonlyMap<string, Int64>>;
+    readonly offsets: ReadonlyMap<string, ReadonlyMap<string, ImportedOffset>>;
+    /** Keeps offsets that are out of range, and so needs no partition leader. */
+    readonly isExact: boolean;
   };
 
 /** The selected partitions of a group; `null` for all in which it has offsets. */
@@ -44,7 +48,8 @@ export interface OffsetChange extends TopicPartition {
   /** The requested offset, which may be out of the partition's range. */
   readonly wanted: Int64 | null;
   /** The resulting offset; `null` on failure. */
-  readonly new: number | null;
+  readonly new: Int64 | null;
+  readonly newMetadata?: string;
   readonly error: Error | null;
 }
 
@@ -62,9 +67,37 @@ export async function planOffsets(
       const place = { topic, partition };
       const found = old.get(partitionKey(place));
       const isCommitted = found !== undefined && found.offset >= 0;
-      return { group, ...place, old: isCommitted ? exactOffset(found) : null };
+      const { newMetadata } = target.kind === "given"
+        ? target.offsets.get(group)!.get(partitionKey(place))!
+        : {};
+      return {
+        group,
+        ...place,
+        old: isCommitted ? exactOffset(found) : null,
+        ...newMetadata !== undefined && { newMetadata },
+      };
     });
   });
+  if (target.kind === "given" && target.isExact) {
+    const topics = await admin.describeTopics([
+      ...new Set(places.map(({ topic }) => topic)),
+    ]);
+    const topicOf = new Map(topics.map((topic) => [topic.name, topic]));
+    return places.map((place) => {
+      const { partitions, error } = topicOf.get(place.topic)!;
+      const { offset } = target.offsets.get(place.group)!.get(
+        partitionKey(place),
+      )!;
+      return place.partition < partitions.length
+        ? { ...place, wanted: offset, new: offset, error: null }
+        : {
+          ...place,
+          wanted: null,
+          new: null,
+          error: partitionError(place, error),
+        };
+    });
+  }
   const unique = [
     ...new Map(places.map((place) => [partitionKey(place), place])).values(),
   ];
@@ -75,13 +108,7 @@ export async function planOffsets(
   return places.map((place): OffsetChange => {
     const limits = bounds.get(partitionKey(place))!;
     if (limits.start === null || limits.end === null) {
-      const { error: reason } = limits;
-      const isThere = reason instanceof KafkaError &&
-        reason.errorName !== "UNKNOWN_TOPIC_OR_PARTITION";
-      const error = isThere ? reason : new KafkaError(
-        "UNKNOWN_TOPIC_OR_PARTITION",
-        `partition ${place.partition} of topic ${place.topic} does not exist`,
-      );
+      const error = partitionError(place, limits.error);
       return { ...place, wanted: null, new: null, error };
     }
     const atTime = times.get(partitionKey(place)) ?? limits.end;
@@ -103,6 +130,20 @@ export async function planOffsets(
       : Number(wanted);
     return { ...place, wanted, new: offset, error: null };
   });
+}
+
+function partitionError(
+  { topic, partition }: TopicPartition,
+  reason: Error | null,
+): Error {
+  const isMissing = reason === null ||
+    hasName(reason, "UNKNOWN_TOPIC_OR_PARTITION");
+  return isMissing
+    ? new KafkaError(
+      "UNKNOWN_TOPIC_OR_PARTITION",
+      `partition ${partition} of topic ${topic} does not exist`,
+    )
+    : reason;
 }
 
 async function committedOffsets(
@@ -170,7 +211,7 @@ function wantedOffset(
         )
         : addInt64(place.old, target.count);
     case "given":
-      return target.offsets.get(place.group)!.get(partitionKey(place))!;
+      return target.offsets.get(place.group)!.get(partitionKey(place))!.offset;
     case "expression": {
       const { expression } = target;
       switch (expression.kind) {

@@ -1,6 +1,6 @@
 // kq topic alter
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   connectionFlags,
   listingFlags,
@@ -11,6 +11,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
+  type ConfigResource,
   ConfigResourceType,
 } from "../../core/client/admin/types.ts";
 import {
@@ -19,7 +20,7 @@ import {
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
-import { configItems, confirmShortRetention } from "../shared/config_items.ts";
+import { configItems } from "../shared/config_items.ts";
 import { changeFactor, planFactor } from "../shared/replication_factor.ts";
 import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
@@ -28,6 +29,19 @@ import {
   topicsToChange,
 } from "../../core/tools/admin/name_patterns.ts";
 import { warnOfMovedKeys } from "../shared/added_partitions.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import {
+  confirmRetention,
+  retentionFlags,
+  warnOfRetention,
+} from "../shared/retention_cost.ts";
+import { configUndo } from "../shared/config_undo.ts";
+import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import {
+  cannotRestore,
+  joinUndos,
+  type Undo,
+} from "../../core/tools/change/undo.ts";
 
 export default command({
   args: [{
@@ -72,6 +86,8 @@ export default command({
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
     ...internalFlags,
     ...listingFlags,
+    ...retentionFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -114,7 +130,6 @@ export default command({
           "--config or --delete-config",
       );
     }
-    if (!flags["dry-run"]) await confirmShortRetention(context, flags.config);
     const { items, perBroker } = await withAdmin(
       context,
       flags,
@@ -138,20 +153,31 @@ export default command({
         const perBroker = flags.partitions === undefined
           ? null
           : await replicasWith(admin, names, flags.partitions);
-        const items = await alter(admin, names, {
+        const alteration = {
           changes,
           partitionCount: flags.partitions,
-          validateOnly: flags["dry-run"],
+          factor,
+        };
+        const resources = await acceptingTopics(admin, names, changes);
+        const deletesRecords = await warnOfRetention(
+          context,
+          admin,
+          resources.map((resource) => ({ resource, changes })),
+        );
+        const items = await runChange(context, admin, flags, {
+          undo: () => alterationUndo(admin, resources, alteration),
+          confirm: () =>
+            confirmRetention(context, {
+              yes: flags.yes,
+              deletesRecords,
+              typed: flags.config,
+            }),
+          run: (isDryRun) =>
+            alter(context, admin, names, {
+              ...alteration,
+              validateOnly: isDryRun,
+            }),
         });
-        if (factor !== undefined) {
-          const rest = items.filter(({ error }) => error === null);
-          const errors = await changeFactor(context, admin, {
-            names: rest.map(({ name }) => name),
-            factor,
-            validateOnly: flags["dry-run"],
-          });
-          for (const item of rest) item.error = errors.get(item.name) ?? null;
-        }
         const isAltered = items.some(({ error }) => error === null);
         return { items, perBroker: isAltered ? perBroker : null };
       },
@@ -173,13 +199,61 @@ export default command({
 interface Alteration {
   readonly changes: readonly ConfigChange[];
   readonly partitionCount: number | undefined;
-  readonly validateOnly: boolean;
+  readonly factor: number | undefined;
+}
+
+/** Omits the topics whose new settings the brokers reject. */
+async function acceptingTopics(
+  admin: Admin,
+  names: readonly string[],
+  changes: readonly ConfigChange[],
+): Promise<ConfigResource[]> {
+  const resources = names.map((name) => ({
+    type: ConfigResourceType.topic,
+    name,
+  }));
+  if (changes.length === 0) return resources;
+  const results = await admin.incrementalAlterConfigs(
+    resources.map((resource) => ({ resource, changes })),
+    { validateOnly: true },
+  );
+  return results.filter(({ error }) => error === null).map(({ resource }) =>
+    resource
+  );
+}
+
+async function alterationUndo(
+  admin: Admin,
+  resources: readonly ConfigResource[],
+  { changes, partitionCount, factor }: Alteration,
+): Promise<Undo> {
+  const names = resources.map(({ name }) => name);
+  const parts = [await configUndo(admin, resources, changes)];
+  if (factor !== undefined) {
+    parts.push(
+      await reassignmentUndo(
+        admin,
+        (await planFactor(admin, names, factor)).moves,
+      ),
+    );
+  }
+  if (partitionCount !== undefined) {
+    parts.push(
+      cannotRestore(
+        "the partition count, because partitions cannot be removed",
+      ),
+    );
+  }
+  return joinUndos(parts);
 }
 
 async function alter(
+  context: CommandContext,
   admin: Admin,
   names: readonly string[],
-  { changes, partitionCount, validateOnly }: Alteration,
+  { changes, partitionCount, factor, validateOnly }: Alteration & {
+    readonly validateOnly: boolean;
+  },
 ): Promise<{ name: string; error: Error | null }[]> {
   const errors = new Map<string, Error>();
   if (changes.length === 0 && partitionCount === undefined) {
@@ -210,6 +284,14 @@ async function alter(
     ) {
       if (error !== null) errors.set(name, error);
     }
+  }
+  if (factor !== undefined) {
+    const rejected = await changeFactor(context, admin, {
+      names: names.filter((name) => !errors.has(name)),
+      factor,
+      validateOnly,
+    });
+    for (const [name, error] of rejected) errors.set(name, error);
   }
   return names.map((name) => ({ name, error: errors.get(name) ?? null }));
 }

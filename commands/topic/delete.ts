@@ -26,6 +26,24 @@ import { ConfigResourceType } from "../../core/client/admin/types.ts";
 import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
 import { noteTopicDeletions } from "../shared/deletion_impact.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import {
+  cannotRestore,
+  joinUndos,
+  type Undo,
+  undoBy,
+} from "../../core/tools/change/undo.ts";
+import { ifSupported } from "../../core/tools/inventory/read_errors.ts";
+import { configUndo } from "../shared/config_undo.ts";
+import { offsetUndo, scopesOfOffsets } from "../shared/offset_undo.ts";
+import {
+  replicasKey,
+  SIDES,
+} from "../../core/replication/controller/reassignment/decide_throttle.ts";
+import { asError } from "../../core/client/client_error.ts";
+import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { offsetsOf } from "../../core/tools/inventory/groups.ts";
+import { throwFirst } from "../../core/client/results.ts";
 
 export default command({
   details: "Asks for confirmation on a terminal; otherwise needs --yes.\n" +
@@ -56,6 +74,7 @@ export default command({
     "dry-run": { kind: "switch", doc: "Show what would be deleted" },
     ...internalFlags,
     ...listingFlags,
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -66,19 +85,24 @@ export default command({
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const names = await topicsToChange(context, admin, args, flags);
-      if (names.length > 0 && !flags["dry-run"]) {
-        await noteTopicDeletions(context, flags, admin, names);
-        const list = nameList(names);
-        const question = flags.purge
-          ? `Delete ${list} for good, also earlier topics with the same name in the trash?`
-          : `Delete ${list} with all records?`;
-        await requireConfirmation(context, flags.yes, question);
-      }
-      const results = names.length === 0
-        ? []
-        : flags["dry-run"]
-        ? await preview(admin, names)
-        : await admin.deleteTopics(names);
+      const results = await runChange(context, admin, flags, {
+        undo: () => deletionUndo(admin, names, flags.purge),
+        confirm: async () => {
+          if (names.length === 0) return;
+          await noteTopicDeletions(context, flags, admin, names);
+          const list = nameList(names);
+          const question = flags.purge
+            ? `Delete ${list} for good, also earlier topics with the same name in the trash?`
+            : `Delete ${list} with all records?`;
+          await requireConfirmation(context, flags.yes, question);
+        },
+        run: async (isDryRun) =>
+          names.length === 0
+            ? []
+            : await (isDryRun
+              ? preview(admin, names)
+              : admin.deleteTopics(names)),
+      });
       const purged = flags.purge
         ? await purge(admin, results, flags["dry-run"])
         : [];
@@ -109,11 +133,83 @@ export default command({
     }),
 });
 
+/** Restores the topics from the trash, if they go there. */
+async function deletionUndo(
+  admin: Admin,
+  names: readonly string[],
+  isPurged: boolean,
+): Promise<Undo> {
+  if (names.length === 0) return undoBy();
+  const valid = (await preview(admin, names)).filter(({ error }) =>
+    error === null
+  ).map(({ name }) => name);
+  if (valid.length === 0) return undoBy();
+  const reason = isPurged
+    ? "--purge skips the trash"
+    : await ifSupported(admin.listDeletedTopics()) === null
+    ? "this cluster has no trash"
+    : await controllerHas(admin, "log.trash.retention.ms", "0")
+    ? "log.trash.retention.ms=0 turns the trash off"
+    : null;
+  if (reason !== null) {
+    return cannotRestore(`${nameList(valid)}, because ${reason}`);
+  }
+  const topics = await admin.describeTopics(valid);
+  return joinUndos([
+    undoBy(
+      ...topics.map(({ name, topicId }) => ({
+        command: "topic undelete",
+        args: [name],
+        flags: { id: topicId },
+      })),
+    ),
+    // The trash keeps neither throttles nor the state of share groups.
+    await configUndo(
+      admin,
+      valid.map((name) => ({ type: ConfigResourceType.topic, name })),
+      SIDES.map((side) => ({
+        name: replicasKey(side),
+        operation: "delete",
+        value: null,
+      })),
+    )
+      .catch((error) =>
+        cannotRestore(`any replication throttles: ${asError(error).message}`)
+      ),
+    await shareOffsetUndo(admin, valid).catch((error) =>
+      cannotRestore(
+        `the offsets of any share groups: ${asError(error).message}`,
+      )
+    ),
+  ]);
+}
+
+async function shareOffsetUndo(
+  admin: Admin,
+  topics: readonly string[],
+): Promise<Undo> {
+  const groups = (await admin.listGroups()).filter(({ type }) =>
+    type === SHARE
+  );
+  const { offsets, failed } = await offsetsOf(
+    admin,
+    new Map(groups.map(({ group }) => [group, SHARE])),
+  );
+  throwFirst(failed);
+  return await offsetUndo(
+    admin,
+    scopesOfOffsets(offsets.filter(({ topic }) => topics.includes(topic))),
+  );
+}
+
 /** False if this user may not read the setting. */
-async function isDeletionDisabled(admin: Admin): Promise<boolean> {
+async function controllerHas(
+  admin: Admin,
+  key: string,
+  wanted: string,
+): Promise<boolean> {
   const { controllerId, nodes } = admin.cluster.metadata;
   if (!nodes.has(controllerId)) return false;
-  const key = "delete.topic.enable";
   const described = await ifAvailable(
     admin.describeConfigs([{
       type: ConfigResourceType.broker,
@@ -121,7 +217,7 @@ async function isDeletionDisabled(admin: Admin): Promise<boolean> {
     }], { keys: [key] }),
   );
   return described.flatMap(({ entries }) => entries).some(({ name, value }) =>
-    name === key && value === "false"
+    name === key && value === wanted
   );
 }
 
@@ -131,7 +227,7 @@ async function preview(
   names: readonly string[],
 ): Promise<ItemResult[]> {
   const denied = await deniedTopics(admin, "Delete", names);
-  const disabled = await isDeletionDisabled(admin)
+  const disabled = await controllerHas(admin, "delete.topic.enable", "false")
     ? new KafkaError(
       "TOPIC_DELETION_DISABLED",
       "the brokers have delete.topic.enable=false",

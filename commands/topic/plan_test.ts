@@ -147,7 +147,10 @@ Deno.test("topic create and topic alter warn of too many partitions per broker",
     for (const [argv, count] of cases) {
       const { exitCode, stderr } = await broker.kq(argv.split(" "));
       equal(exitCode, 0, stderr);
-      match(stderr, new RegExp(`^warning: ${count} partitions per broker`));
+      match(
+        stderr,
+        new RegExp(`^warning: ${count} partitions per broker`, "m"),
+      );
     }
     const enough = await broker.kq(
       "topic create u -p 1980 --dry-run".split(" "),

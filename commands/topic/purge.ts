@@ -94,6 +94,11 @@ export default command({
       }
       let targets: RecordsToDelete[];
       if (file !== undefined) {
+        if (before !== undefined) {
+          context.note(
+            "warning: --before and --all have no effect with --offset-json-file",
+          );
+        }
         targets = parseOffsetFile(
           await readText(context, file),
           sourceName(file),

@@ -57,7 +57,7 @@ const GROUPS: readonly Group[] = [
     name: "tools",
     description: "the commands' logic",
     folders:
-      "cli admin inventory mirror reassignment doctor top sql_shell apply backup console_runner test_cluster",
+      "cli admin change inventory mirror reassignment doctor top sql_shell apply backup console_runner test_cluster",
   },
   {
     name: "testing",

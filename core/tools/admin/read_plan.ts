@@ -80,13 +80,13 @@ export function noteEarlyEnds(
 ): void {
   if (to?.kind !== "offset" || ends.length === 0) return;
   if (ends.some(({ end }) => end >= to.offset)) return;
-  const [{ topic, partition, end }] = ends;
-  const more = ends.length - 1;
-  const others = more === 0
-    ? ""
-    : ` (and ${more} more partition${more === 1 ? "" : "s"} before that, too)`;
+  const { topic, partition, end } = ends.reduce((a, b) =>
+    b.end > a.end ? b : a
+  );
   context.note(
-    `${topic}:${partition} ends at ${end}, before offset ${to.offset}${others}`,
+    ends.length === 1
+      ? `${topic}:${partition} ends at ${end}, before offset ${to.offset}`
+      : `no partition reaches offset ${to.offset}: the highest end offset is ${end}, in ${topic}:${partition}`,
   );
 }
 

@@ -6,6 +6,7 @@
 import type { Host, Process } from "../../platform/host/host.ts";
 import type { ArgumentRow, FlagRows, FlagValues } from "./args/flags.ts";
 import type { Output } from "./output.ts";
+import type { Call } from "../../broker/features/console/call.ts";
 
 /** The context that a command receives besides its flags. */
 export interface CommandContext {
@@ -17,6 +18,8 @@ export interface CommandContext {
   readonly out: Output;
   /** Prints one line of status or warning on standard error. */
   note(line: string): void;
+  /** Like `note`, but prints the line when the command ends, after its output. */
+  noteAtEnd(line: string): void;
   /** Prints that one item failed, after the command's name. */
   fail(message: string): void;
   /**
@@ -37,6 +40,8 @@ export interface CommandContext {
   readonly interrupted: AbortSignal;
   /** Asks for confirmation on the terminal; returns `false` without asking if there is no terminal. */
   confirm(question: string): Promise<boolean>;
+  /** Receives the commands that reverse a change, which are then not printed. */
+  readonly onUndo?: (steps: readonly Call[]) => void;
 }
 
 /** A command's rows and its function. */
@@ -102,6 +107,8 @@ export interface CommandEntry {
   readonly name: string;
   /** A one-line description. */
   readonly summary: string;
+  /** For a changing command without `--undo-file`: why it has no undo, or what to do instead. */
+  readonly noUndo?: string;
   readonly load: () => Promise<{ readonly default: AnyCommand }>;
 }
 

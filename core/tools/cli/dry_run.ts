@@ -2,10 +2,13 @@
 
 import type { CommandContext } from "./command.ts";
 
+/** Every dry run prints a line that starts with this on standard error. */
+export const DRY_RUN = "dry run:";
+
 /** @param change What the command would do, such as `create user alice`. */
 export function noteDryRun(
   { note }: Pick<CommandContext, "note">,
   change: string,
 ): void {
-  note(`dry run: would ${change}`);
+  note(`${DRY_RUN} would ${change}`);
 }

@@ -12,11 +12,13 @@ import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import { allFlags, connectionFlags, type FlagRow } from "./args/flags.ts";
+import { DRY_RUN } from "./dry_run.ts";
 
 export interface World {
   readonly host: Host;
   readonly process: Process;
   readonly table: CommandTable;
+  readonly onUndo?: CommandContext["onUndo"];
 }
 
 /**
@@ -156,8 +158,12 @@ async function runCommand(
   argv: readonly string[],
   { world, interrupted }: { world: World; interrupted: AbortSignal },
 ): Promise<number> {
-  const { host, process, table } = world;
-  const note = (line: string) => printError(process, line);
+  const { host, process, table, onUndo } = world;
+  let hasNotedDryRun = false;
+  const note = (line: string): void => {
+    hasNotedDryRun ||= line.startsWith(DRY_RUN);
+    printError(process, line);
+  };
   const out = new Output(process, {
     clock: host.clock,
     // A user who pages through the output knows why it waits, and would see the note
@@ -176,6 +182,7 @@ async function runCommand(
   const rows = allFlags(command.flags);
   const { flags, args } = parseArgs(argv, rows, command.args);
   let isIncomplete = false;
+  const lastNotes: string[] = [];
   const context: CommandContext = {
     host,
     process,
@@ -183,6 +190,7 @@ async function runCommand(
     out,
     interrupted,
     note,
+    noteAtEnd: (line) => void lastNotes.push(line),
     fail: (message) =>
       printError(process, `kq ${entry.name}: ${oneLine(message)}`),
     incomplete: (missing) => {
@@ -197,15 +205,19 @@ async function runCommand(
     allowsHidden: flags["allow-hidden"] === true ||
       process.env("KQ_ALLOW_HIDDEN") === "1" || entry.name.endsWith(".sh"),
     confirm: (question) => confirm(process, question),
+    onUndo,
   };
   try {
     const code = await command.run(context, { flags, args, argv }) ??
       ExitCode.DONE;
+    if (flags["dry-run"] && !hasNotedDryRun && !entry.name.endsWith(".sh")) {
+      note(`${DRY_RUN} nothing was changed`);
+    }
     return code === ExitCode.DONE && isIncomplete && !flags["allow-partial"]
       ? ExitCode.FAILED
       : code;
   } finally {
-    await out.finish();
+    await out.finish().finally(() => lastNotes.forEach(note));
   }
 }
 

@@ -14,7 +14,7 @@ import {
   type Process,
 } from "../../platform/host/host.ts";
 import { inputLines } from "../../platform/host/input_lines.ts";
-import type { CallEvent } from "../../broker/features/console/call.ts";
+import type { Call, CallEvent } from "../../broker/features/console/call.ts";
 import {
   type Job,
   type Order,
@@ -38,13 +38,14 @@ export async function runJobs(
     };
     const own = new JobProcess(tell, job.input);
     jobs.set(id, own);
-    tell({
-      exitCode: await run(job.words, {
-        host: hostOf(host, job),
-        process: own,
-        table,
-      }),
+    let undo: readonly Call[] | undefined;
+    const exitCode = await run(job.words, {
+      host: hostOf(host, job),
+      process: own,
+      table,
+      onUndo: (steps) => undo = steps,
     });
+    tell({ exitCode, undo });
     jobs.delete(id);
   };
   for await (const line of inputLines(process)) {

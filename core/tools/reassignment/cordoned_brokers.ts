@@ -3,10 +3,34 @@
 // themselves.
 
 import type { Admin } from "../../client/admin.ts";
-import { ConfigResourceType } from "../../client/admin/types.ts";
+import {
+  type ConfigChange,
+  type ConfigResource,
+  ConfigResourceType,
+} from "../../client/admin/types.ts";
 import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
 
 const KEY = "new.replicas.enable";
+
+export function cordonChange(isOpen: boolean): ConfigChange {
+  return isOpen
+    ? { name: KEY, operation: "delete", value: null }
+    : { name: KEY, operation: "set", value: "false" };
+}
+
+/** Those of these online brokers that have the setting. */
+export async function cordonableBrokers(
+  admin: Admin,
+  ids: readonly number[],
+): Promise<ConfigResource[]> {
+  const described = await admin.describeConfigs(
+    ids.map((id) => ({ type: ConfigResourceType.broker, name: `${id}` })),
+    { keys: [KEY] },
+  );
+  return described.filter(({ entries }) =>
+    entries.some(({ name, value }) => name === KEY && value !== null)
+  ).map(({ resource }) => resource);
+}
 
 /** Returns which of these kq brokers are cordoned. */
 export async function closedBrokers(
@@ -47,11 +71,7 @@ export async function openBrokers(
   );
   const results = await admin.incrementalAlterConfigs(live.map((id) => ({
     resource: { type: ConfigResourceType.broker, name: `${id}` },
-    changes: [
-      isOpen
-        ? { name: KEY, operation: "delete", value: null }
-        : { name: KEY, operation: "set", value: "false" },
-    ],
+    changes: [cordonChange(isOpen)],
   })));
   const errors = results.flatMap(({ error }) => error ?? []);
   const isUnknown = errors.some(({ errorName }) =>

@@ -3,7 +3,7 @@
 
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
-import type { OutputFormat } from "../cli/args/flags.ts";
+import { type FlagValues, type OutputFormat } from "../cli/args/flags.ts";
 import { printRows } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import type { Admin } from "../../client/admin.ts";
@@ -21,7 +21,9 @@ import { noteDryRun } from "../cli/dry_run.ts";
 import { requireAlterCluster } from "../admin/permissions.ts";
 import { follow } from "./follow.ts";
 import { failuresOf, type MoveStates } from "./plan_step.ts";
-import { clearingFailures, ThrottleConfigs } from "./throttle_configs.ts";
+import { clearingFailures } from "./throttle_configs.ts";
+import { undoFlags } from "../change/change.ts";
+import type { CallFlags } from "../../broker/features/console/call.ts";
 
 export const moveFlags = {
   ...throttleFlag(
@@ -36,9 +38,30 @@ export const moveFlags = {
     kind: "switch",
     doc: "Start the reassignment and exit without waiting",
   },
+  ...undoFlags,
 } as const;
 
-interface MoveRunOptions extends CheckOptions {
+/** The flags with which an undo moves replicas at the same pace as its change. */
+export function paceOf(
+  { throttle, concurrency }: {
+    readonly throttle?: string;
+    readonly concurrency?: number;
+  },
+): CallFlags {
+  return { throttle, concurrency: concurrency?.toString() };
+}
+
+/** @throws {UsageError} If `moveFlags` contradict each other. */
+export function checkMoveFlags(
+  { detach, concurrency }: FlagValues<typeof moveFlags>,
+): void {
+  if (!detach || concurrency === undefined) return;
+  throw new UsageError(
+    "--detach starts all partitions at once, so it cannot be used with --concurrency",
+  );
+}
+
+interface MoveRunOptions {
   readonly bytesPerSecond: number | null;
   /** The limit for moves between the log directories of a broker. */
   readonly directoryBytesPerSecond?: number | null;
@@ -51,25 +74,18 @@ interface MoveRunOptions extends CheckOptions {
 }
 
 /**
- * Executes a plan.
+ * Executes a plan from `checkedPlan`.
  *
  * @returns The exit code.
- * @throws {ExitError} If it is rejected as a whole, or interrupted.
+ * @throws {ExitError} If it is interrupted.
  */
 export async function runMoves(
   context: CommandContext,
   admin: Admin,
-  plan: readonly Reassignment[],
+  wanted: readonly WantedMove[],
   options: MoveRunOptions,
 ): Promise<number> {
-  if (options.isDetached && options.concurrency !== undefined) {
-    throw new UsageError(
-      "--detach starts all partitions at once, so it cannot be used with " +
-        "--concurrency",
-    );
-  }
-  if (plan.length === 0) context.note("the plan moves no partition");
-  const wanted = await checkedPlan(admin, plan, options);
+  if (wanted.length === 0) context.note("the plan moves no partition");
   const { bytesPerSecond, directoryBytesPerSecond = null } = options;
   const warnings = await throttleWarnings(
     admin,
@@ -88,12 +104,11 @@ export async function runMoves(
     }
     return ExitCode.DONE;
   }
-  const { errors, uncleared } = await applyPlan(
-    context,
-    admin,
-    wanted,
-    options,
-  );
+  const start = new ReassignmentStart(context, admin, bytesPerSecond);
+  const { errors, uncleared } = await applyPlan(context, admin, {
+    moves: wanted,
+    start,
+  }, options).finally(() => start.throttles.noteReplacedRates());
   const items = wanted.map((move) => ({
     move,
     name: partitionKey(move),
@@ -160,12 +175,14 @@ interface Outcome {
 async function applyPlan(
   context: CommandContext,
   admin: Admin,
-  moves: readonly WantedMove[],
+  { moves, start }: {
+    readonly moves: readonly WantedMove[];
+    readonly start: ReassignmentStart;
+  },
   options: MoveRunOptions,
 ): Promise<Outcome> {
-  const { bytesPerSecond, directoryBytesPerSecond, concurrency } = options;
-  const start = new ReassignmentStart(context, admin, bytesPerSecond);
-  const throttles = new ThrottleConfigs(context, admin);
+  const { directoryBytesPerSecond, concurrency } = options;
+  const { throttles } = start;
   const limited = directoryBytesPerSecond ? directoryBrokers(moves) : [];
   if (directoryBytesPerSecond) {
     await throttles.setDirectories(limited, directoryBytesPerSecond);
@@ -189,11 +206,11 @@ async function applyPlan(
     concurrency,
   }, start);
   if (!last?.isFinished) {
-    throw new ExitError(
-      ExitCode.INTERRUPTED,
-      interruptionText(moves, last?.states, options) +
-        (needsClearing() ? `; ${throttleStays(options)}` : ""),
-    );
+    for (const line of interruptionLines(moves, last?.states, options)) {
+      context.note(line);
+    }
+    if (needsClearing()) context.note(throttleStays(options));
+    throw new ExitError(ExitCode.INTERRUPTED);
   }
   const { elect, unthrottle } = last.actions;
   if (needsClearing() && unthrottle.length < moves.length) {
@@ -209,24 +226,26 @@ async function applyPlan(
   return { errors: failuresOf(last.states), uncleared };
 }
 
-function interruptionText(
+function interruptionLines(
   moves: readonly WantedMove[],
   states: MoveStates | undefined,
   options: MoveRunOptions,
-): string {
+): string[] {
   const waiting = moves.filter((move) =>
     states === undefined
       ? !move.isMoving
       : states.get(partitionKey(move))!.phase === "waiting"
   );
-  return waiting.length === 0
-    ? `the reassignment continues without this command: ${
-      statusCommand(moves, options)
-    } ` +
-      `shows the progress, ${options.again} waits for it again, kq ` +
-      "reassign cancel --all cancels it"
-    : `${waiting.length} of ${moves.length} partitions have not started, ` +
-      `and those in progress continue: ${options.again} starts the rest; give it the same flags`;
+  return [
+    waiting.length === 0
+      ? "interrupted: the reassignment continues without this command"
+      : `interrupted: ${waiting.length} of ${moves.length} partitions have not started, and those in progress continue`,
+    `to see the progress: ${statusCommand(moves, options)}`,
+    `to ${
+      waiting.length === 0 ? "wait again" : "start the rest"
+    }, with the same flags: ${options.again}`,
+    "to cancel all reassignments: kq reassign cancel --all",
+  ];
 }
 
 /** The first replica in a plan is the preferred leader; the leader stays if that replica is not in sync. */

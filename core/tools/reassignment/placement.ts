@@ -78,7 +78,9 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
 }
 
 /** A partition's size is that of its largest replica. */
-function sizesOf(brokers: readonly BrokerLogDirs[]): Map<string, number> {
+export function sizesOf(
+  brokers: readonly BrokerLogDirs[],
+): Map<string, number> {
   const sizes = new Map<string, number>();
   for (
     const { replicas } of brokers.flatMap(({ directories }) => directories)

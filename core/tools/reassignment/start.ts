@@ -34,7 +34,7 @@ export function throttledOf(
 }
 
 export class ReassignmentStart {
-  readonly #throttles: ThrottleConfigs;
+  readonly throttles: ThrottleConfigs;
   readonly #admin: Admin;
   readonly #bytesPerSecond: number | null;
   /** Throttles that only this command, or `kq reassign verify`, removes. */
@@ -47,7 +47,7 @@ export class ReassignmentStart {
     admin: Admin,
     bytesPerSecond: number | null,
   ) {
-    this.#throttles = new ThrottleConfigs(context, admin);
+    this.throttles = new ThrottleConfigs(context, admin);
     this.#admin = admin;
     this.#bytesPerSecond = bytesPerSecond;
   }
@@ -68,13 +68,13 @@ export class ReassignmentStart {
     const accepted = moves.filter((move) => !errors.has(partitionKey(move)));
     // An empty request would change the throttle of all reassignments in progress.
     if (accepted.length === 0) return errors;
-    for (const result of await this.#alter(accepted)) {
+    for (const result of await this.#alter(accepted, isDetached)) {
       if (result.error !== null) errors.set(partitionKey(result), result.error);
     }
     return errors;
   }
 
-  async #alter(moves: readonly WantedMove[]) {
+  async #alter(moves: readonly WantedMove[], isDetached: boolean) {
     const bytesPerSecond = this.#bytesPerSecond;
     if (bytesPerSecond !== null && !this.hasOwnThrottles) {
       try {
@@ -87,7 +87,11 @@ export class ReassignmentStart {
       }
     }
     if (bytesPerSecond !== null) {
-      await this.#throttles.set(moves.map(throttledOf), bytesPerSecond);
+      await this.throttles.set(
+        moves.map(throttledOf),
+        bytesPerSecond,
+        isDetached,
+      );
     }
     return await this.#admin.alterPartitionReassignments(moves);
   }

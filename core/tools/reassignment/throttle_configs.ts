@@ -23,12 +23,14 @@ import {
   entriesOf,
   inferNote,
   NO_THROTTLES,
+  type NotedRate,
   rateKey,
   replicasKey,
   setDirectoryRate,
   setThrottle,
   SIDES,
   throttledOf,
+  type ThrottledReplica,
   topicEntity,
 } from "../../replication/controller/reassignment/decide_throttle.ts";
 import {
@@ -36,11 +38,26 @@ import {
   configPath,
 } from "../../replication/metadata/znode_layout.ts";
 import type { ThrottledMove } from "./throttle.ts";
+import { assignedReplicas } from "./replica_directories.ts";
 
 const LIST_KEYS = SIDES.map(replicasKey);
 const RATE_KEYS = [...SIDES.map(rateKey), DIRECTORY_RATE_KEY];
 
+/** A broker's rate that this command has replaced. */
+interface ReplacedRate {
+  readonly brokerId: number;
+  readonly key: string;
+  readonly before: string | undefined;
+  readonly value: string;
+  /** Whether the broker had moves in progress, to which the earlier rate may have belonged. */
+  readonly wasMoving: boolean;
+}
+
 export class ThrottleConfigs {
+  /** Kafka stores no earlier rates, so only this command can restore them. By broker id and key. */
+  readonly #replaced = new Map<string, ReplacedRate>();
+  /** The brokers that had reassignments before this command started any. */
+  #movingBrokers: ReadonlySet<number> | undefined;
   readonly #context: CommandContext;
   readonly #admin: Admin;
 
@@ -49,10 +66,15 @@ export class ThrottleConfigs {
     this.#admin = admin;
   }
 
-  /** Throttles the replication of reassignments that are about to start. */
+  /**
+   * Throttles the replication of reassignments that are about to start.
+   *
+   * @param isDetached This command will not restore the rates, so it raises none that other partitions use.
+   */
   async set(
     moves: readonly ThrottledMove[],
     bytesPerSecond: number,
+    isDetached: boolean = false,
   ): Promise<void> {
     const replicas = moves.flatMap(({ topic, partition, sources, targets }) =>
       throttledOf(topic, {
@@ -70,11 +92,83 @@ export class ThrottleConfigs {
     );
     const before = await this.#read(entities);
     const value = String(Math.floor(bytesPerSecond));
-    await this.#write(
-      entities,
+    const { note, configs } = setThrottle(
+      NO_THROTTLES,
+      { replicas, value },
       before,
-      setThrottle(NO_THROTTLES, { replicas, value }, before).configs,
     );
+    const moving = this.#movingBrokers ??= new Set(
+      (await this.#admin.listPartitionReassignments()).flatMap(({ replicas }) =>
+        replicas
+      ),
+    );
+    const raised = note.rates.filter((rate) =>
+      isDetached && !moving.has(rate.brokerId) && rate.before !== null &&
+      Number(rate.before) < Number(value)
+    );
+    const kept = await this.#usedByOthers(raised, moves);
+    let after = configs;
+    for (
+      const rate of note.rates.filter(({ brokerId }) =>
+        online.includes(`${brokerId}`)
+      )
+    ) {
+      const { brokerId, side } = rate;
+      const replaced = {
+        brokerId,
+        key: rateKey(side),
+        before: rate.before ?? undefined,
+        value,
+        wasMoving: moving.has(brokerId),
+      };
+      if (!kept.includes(rate)) {
+        this.#remember(replaced);
+        continue;
+      }
+      after = withEarlierRate(before, after, replaced);
+      this.#context.note(
+        `warning: broker ${brokerId} keeps its ${replaced.key} of ${
+          formatBytes(Number(rate.before))
+        }/s, which other partitions use; ` +
+          `to raise it, run kq config set broker ${brokerId} ${replaced.key}=${value}`,
+      );
+    }
+    await this.#write(entities, before, after);
+  }
+
+  /** Prints how to restore the earlier rates that this command could not restore. */
+  noteReplacedRates(): void {
+    for (
+      const { brokerId, key, before, value, wasMoving } of this.#replaced
+        .values()
+    ) {
+      if (before === undefined || before === value || wasMoving) continue;
+      this.#context.note(
+        `to restore the earlier rate afterwards: kq config set broker ${brokerId} ${key}=${before}`,
+      );
+    }
+  }
+
+  /** Removes the throttles of completed reassignments from or to these brokers, whose plan is not known. */
+  async clearCompleted(brokerIds: readonly number[]): Promise<void> {
+    const listed = await this.#listedReplicas(brokerIds);
+    const assigned = await assignedReplicas(this.#admin, listed);
+    if (assigned.size === 0) return;
+    const moving = new Set(
+      (await this.#admin.listPartitionReassignments()).map(partitionKey),
+    );
+    // A throttle that the operator wants to keep does not list a replica that is gone.
+    const completed = [...Map.groupBy(listed, partitionKey)].filter((
+      [key, entries],
+    ) =>
+      !moving.has(key) && entries.some(({ brokerId }) =>
+        brokerIds.includes(brokerId)
+      ) &&
+      entries.some(({ brokerId }) =>
+        assigned.get(key)?.includes(brokerId) === false
+      )
+    );
+    await this.clear(completed.map(([, [entry]]) => entry), "if-listed");
   }
 
   /**
@@ -110,10 +204,17 @@ export class ThrottleConfigs {
     const lists = await this.#read(topics.map(topicEntity));
     const released = decide(lists);
     await this.#write(topics.map(topicEntity), lists, released);
-    if (rates === "if-listed" && released.size === 0) return [];
+    if (rates === "if-listed" && released.size + this.#replaced.size === 0) {
+      return [];
+    }
     const brokers = brokerIds.map(brokerEntity);
     const before = await this.#read(brokers);
-    const after = decide(new Map([...lists, ...before]));
+    const busy = new Set(moving.flatMap(({ replicas }) => replicas));
+    const after = this.#restore(
+      before,
+      decide(new Map([...lists, ...before])),
+      ({ brokerId, key }) => key !== DIRECTORY_RATE_KEY && !busy.has(brokerId),
+    );
     await this.#write(brokers, before, after);
     return brokerIds.filter((id) => {
       const path = configPath(brokerEntity(id));
@@ -121,7 +222,7 @@ export class ThrottleConfigs {
       if (config === undefined) return false;
       if (!SIDES.some((side) => config.has(rateKey(side)))) return true;
       this.#context.note(
-        `broker ${id} keeps its throttle rates, which other partitions use`,
+        `broker ${id} keeps its throttle rates, which were set earlier or which other partitions use`,
       );
       return false;
     });
@@ -134,10 +235,22 @@ export class ThrottleConfigs {
   ): Promise<void> {
     const brokers = brokerIds.map(brokerEntity);
     const before = await this.#read(brokers);
+    const value = String(Math.floor(bytesPerSecond));
+    const moving = await this.#movingDirectories(brokerIds, []);
+    for (const brokerId of brokerIds) {
+      const key = DIRECTORY_RATE_KEY;
+      this.#remember({
+        brokerId,
+        key,
+        value,
+        before: before.get(configPath(brokerEntity(brokerId)))?.get(key),
+        wasMoving: moving.includes(brokerId),
+      });
+    }
     await this.#write(
       brokers,
       before,
-      setDirectoryRate(brokerIds, String(Math.floor(bytesPerSecond)), before),
+      setDirectoryRate(brokerIds, value, before),
     );
   }
 
@@ -159,12 +272,7 @@ export class ThrottleConfigs {
       before.get(configPath(brokerEntity(id)))?.has(DIRECTORY_RATE_KEY)
     );
     if (limited.length === 0) return online;
-    const keys = new Set(ended.map(partitionKey));
-    const busy = (await this.#admin.describeLogDirs({ brokers: limited }))
-      .filter(({ error, directories }) =>
-        error !== null || directories.flatMap(({ replicas }) => replicas)
-          .some((each) => each.isFuture && !keys.has(partitionKey(each)))
-      ).map(({ brokerId }) => brokerId);
+    const busy = await this.#movingDirectories(limited, ended);
     for (const id of busy) {
       this.#context.note(
         `broker ${id} keeps ${DIRECTORY_RATE_KEY} for its other moves`,
@@ -174,9 +282,83 @@ export class ThrottleConfigs {
     await this.#write(
       idle.map(brokerEntity),
       before,
-      setDirectoryRate(idle, null, before),
+      this.#restore(
+        before,
+        setDirectoryRate(idle, null, before),
+        ({ brokerId, key }) =>
+          key === DIRECTORY_RATE_KEY && idle.includes(brokerId),
+      ),
     );
     return idle;
+  }
+
+  #remember(rate: ReplacedRate): void {
+    const id = `${rate.brokerId} ${rate.key}`;
+    if (!this.#replaced.has(id)) this.#replaced.set(id, rate);
+  }
+
+  /** Adds the earlier rates to the `changed` settings, unless a rate was changed again meanwhile. */
+  #restore(
+    current: Configs,
+    changed: Configs,
+    isDue: (rate: ReplacedRate) => boolean,
+  ): Configs {
+    for (const [id, rate] of this.#replaced) {
+      const path = configPath(brokerEntity(rate.brokerId));
+      if (!isDue(rate) || !current.has(path)) continue;
+      this.#replaced.delete(id);
+      if (current.get(path)!.get(rate.key) !== rate.value) continue;
+      const isUnused = changed.get(path)?.has(rate.key) === false;
+      if (!(rate.wasMoving && isUnused)) {
+        changed = withEarlierRate(current, changed, rate);
+      }
+    }
+    return changed;
+  }
+
+  /** The rates that throttle partitions other than `own`. */
+  async #usedByOthers(
+    rates: readonly NotedRate[],
+    own: readonly TopicPartition[],
+  ): Promise<NotedRate[]> {
+    if (rates.length === 0) return [];
+    const keys = new Set(own.map(partitionKey));
+    const others =
+      (await this.#listedReplicas(rates.map(({ brokerId }) => brokerId)))
+        .filter((each) => !keys.has(partitionKey(each)));
+    return rates.filter((rate) =>
+      others.some(({ brokerId, side }) =>
+        brokerId === rate.brokerId && side === rate.side
+      )
+    );
+  }
+
+  /** The throttled replicas of all topics. A wildcard stands for `brokerIds`. */
+  async #listedReplicas(
+    brokerIds: readonly number[],
+  ): Promise<readonly ThrottledReplica[]> {
+    const topics = (await this.#admin.listTopics({ includeInternal: true }))
+      .map(({ name }) => name);
+    return inferNote(
+      { topics, brokerIds, moving: [] },
+      await this.#read(topics.map(topicEntity)),
+    ).replicas;
+  }
+
+  /** The brokers that may be moving partitions other than `ended` between their log directories. */
+  async #movingDirectories(
+    brokers: readonly number[],
+    ended: readonly TopicPartition[],
+  ): Promise<number[]> {
+    if (brokers.length === 0) return [];
+    const keys = new Set(ended.map(partitionKey));
+    return (await this.#admin.describeLogDirs({ brokers }))
+      .filter(({ error, directories }) =>
+        error !== null ||
+        directories.flatMap(({ replicas }) => replicas).some((each) =>
+          each.isFuture && !keys.has(partitionKey(each))
+        )
+      ).map(({ brokerId }) => brokerId);
   }
 
   async #brokerIds(): Promise<number[]> {
@@ -232,7 +414,7 @@ export class ThrottleConfigs {
           return changeOf(name, old, value);
         });
         return { resource: resourceOf(entity), changes };
-      });
+      }).filter(({ changes }) => changes.length > 0);
     if (requests.length === 0) return;
     for (
       const { error } of await this.#admin.incrementalAlterConfigs(requests)
@@ -267,6 +449,18 @@ export async function throttledReplicas(
     resource.name,
     entries.flatMap(({ value }) => entriesOf(value ?? "")),
   ]));
+}
+
+function withEarlierRate(
+  current: Configs,
+  changed: Configs,
+  { brokerId, key, before }: ReplacedRate,
+): Configs {
+  const path = configPath(brokerEntity(brokerId));
+  const config = new Map(changed.get(path) ?? current.get(path));
+  if (before === undefined) config.delete(key);
+  else config.set(key, before);
+  return new Map(changed).set(path, config);
 }
 
 function resourceOf({ kind, name }: ConfigEntity) {

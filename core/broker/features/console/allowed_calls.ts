@@ -9,11 +9,13 @@ interface Allowed {
   readonly switches?: readonly string[];
   /** Flags with a value. */
   readonly values?: readonly string[];
+  /** A flag for a file, which may only be `-`. */
+  readonly inputBy?: string;
   /** The switch that makes the command a write. */
   readonly writesBy?: string;
   /** The switch that makes the command read-only. */
   readonly readsBy?: string;
-  /** The arguments of a command that always writes. `-` is matched literally, so that no file can be named. */
+  /** The arguments of a command that always writes. Those not in capitals are matched literally, so that no file can be named. */
   readonly changes?: readonly string[];
 }
 
@@ -28,6 +30,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
   Allowed
 >([
   ["cluster health", {}],
+  ["cluster info", {}],
   ["broker list", {}],
   ["topic list", {
     switches: ["usage", "internal", "deleted"],
@@ -39,13 +42,29 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     changes: ["TOPIC"],
   }],
   ["topic alter", {
+    switches: ["dry-run"],
     values: ["partitions", "config", "delete-config"],
     changes: ["TOPIC"],
   }],
   ["topic delete", { switches: ["yes"], changes: ["TOPIC"] }],
   ["topic undelete", { values: ["id", "as"], changes: ["TOPIC"] }],
+  ["topic purge", {
+    switches: ["all", "yes", "dry-run"],
+    values: ["before"],
+    inputBy: "offset-json-file",
+    readsBy: "dry-run",
+  }],
   ["produce", { values: ["input", "encode"], changes: ["TOPIC"] }],
   ["config get", { switches: ["all"] }],
+  ["config set", {
+    switches: ["dry-run"],
+    values: ["unset"],
+    changes: ["topic", "TOPIC", "SETTING"],
+  }],
+  ["config unset", {
+    switches: ["dry-run"],
+    changes: ["topic", "TOPIC", "KEY"],
+  }],
   ["consume", {
     switches: ["until-end"],
     values: [
@@ -59,6 +78,15 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     switches: ["all-topics", "to-earliest", "to-latest", "live", "execute"],
     values: ["topic", "to-offset", "to-datetime", "shift-by"],
     writesBy: "execute",
+  }],
+  ["offset import", {
+    switches: ["exact", "share", "live", "execute"],
+    changes: ["-", "GROUP"],
+  }],
+  ["offset delete", {
+    switches: ["if-exists", "yes"],
+    values: ["topic"],
+    changes: ["GROUP"],
   }],
   ["queue redrive", {
     switches: ["dry-run"],
@@ -96,7 +124,9 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
   if (
     changes &&
     (args.length !== changes.length ||
-      changes.some((name, index) => name === "-" && args[index] !== name))
+      changes.some((name, index) =>
+        !/^[A-Z]/.test(name) && args[index] !== name
+      ))
   ) {
     throw new HttpStatusError(
       403,
@@ -106,6 +136,7 @@ export function callOf(body: Uint8Array): Call & { readonly writes: boolean } {
   for (const [name, value] of Object.entries(flags)) {
     if (typeof value === "boolean" && switches.includes(name)) continue;
     if (typeof value === "string" && values.includes(name)) continue;
+    if (name === allowed.inputBy && value === "-") continue;
     const forms = [
       ...switches.map((each) => `"${each}": true`),
       ...values.map((each) => `"${each}": TEXT`),

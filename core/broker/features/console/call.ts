@@ -19,7 +19,11 @@ export interface Call {
 export type CallEvent =
   | { readonly out: string }
   | { readonly err: string }
-  | { readonly exitCode: number };
+  | {
+    readonly exitCode: number;
+    /** The calls that reverse a change. */
+    readonly undo?: readonly Call[];
+  };
 
 /** The response to `GET /api/session`. */
 export interface SessionInfo {
@@ -55,7 +59,7 @@ export function wordsOf({ args = [], flags = {} }: Call): string[] {
 /** A call as one line for a shell. */
 export function commandLine(call: Call): string {
   const pipe = call.input
-    ? ["printf", quoted("%s\\n"), quoted(call.input), "|"]
+    ? ["printf", quoted("%s\\n"), ...call.input.split("\n").map(quoted), "|"]
     : [];
   return [...pipe, "kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
 }

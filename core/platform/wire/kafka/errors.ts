@@ -78,7 +78,7 @@ export const errorTable = {
   COORDINATOR_NOT_AVAILABLE: retriable(15, "No coordinator is available."),
   NOT_COORDINATOR: retriable(
     16,
-    "This broker is not the coordinator asked for.",
+    "This broker is not the coordinator of the group or transaction; retry when the failover is complete.",
   ),
   INVALID_TOPIC_EXCEPTION: fatal(
     17,

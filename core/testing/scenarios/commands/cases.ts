@@ -143,6 +143,11 @@ export const CASES: readonly CommandCase[] = [
     effect: "offset list $G-new",
   },
   { line: "offset import offsets.csv $G --execute", effect: OFFSETS },
+  {
+    line: "offset import - $G --exact --execute",
+    stdin: "$T,0,2\n$T,2,9",
+    effect: OFFSETS,
+  },
   { line: "offset delete $G --topic $T --yes", effect: OFFSETS },
   { line: "offset delete $G --all-topics --yes", effect: OFFSETS },
   { line: "txn list -r pay.*" },

@@ -5,13 +5,16 @@ import { allFlags, type FlagRow } from "./flags.ts";
 
 /** The help of one command. */
 export function commandHelp(
-  { name, summary }: CommandEntry,
+  { name, summary, noUndo }: CommandEntry,
   command: AnyCommand,
   table: CommandTable = [],
 ): string {
   const { usage, args, flags } = helpParts(name, command);
   const sections = [summary, `Usage:\n  ${usage}`];
   if (command.details !== undefined) sections.push(command.details);
+  if (noUndo !== undefined) {
+    sections.push(`This command has no undo: ${noUndo}.`);
+  }
   if (args.length > 0) sections.push(`Arguments:\n${twoColumns(args)}`);
   sections.push(`Flags:\n${twoColumns(flags)}`);
   const title = command.examples.length === 1 ? "Example" : "Examples";

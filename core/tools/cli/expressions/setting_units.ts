@@ -37,6 +37,20 @@ export function withoutUnit(key: string, text: string): string {
     : text;
 }
 
+/** What to write in place of a number whose unit `withoutUnit` does not know; `null` for any other text. */
+export function unitAdvice(key: string, text: string): string | null {
+  const [, count, unit] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
+  if (unit === undefined) return null;
+  if (TIME_KEY.test(key)) {
+    return "write a time in ms, s, m (minutes), h, d or w, such as 7d";
+  }
+  if (!SIZE_KEY.test(key)) return null;
+  const prefix = /^[kmgt]/i.exec(unit)?.[0].toUpperCase();
+  return prefix === undefined
+    ? "write a size such as 5MB or 1GiB"
+    : `write ${count}${prefix}B or ${count}${prefix}iB`;
+}
+
 /** The value in the largest unit that is exact, so that it can be typed again. */
 export function withUnit(key: string, text: string): string {
   if (!/^[1-9]\d{0,14}$/.test(text)) return text;

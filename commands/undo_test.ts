@@ -1,0 +1,135 @@
+// Every changing command declares that it has no undo, or has an exact one.
+//
+// `KQ_SEED=N` selects other changes, and `KQ_ROUNDS=N` makes more of them.
+
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { readWhole } from "../core/log/replace_file.ts";
+import { decodeUtf8 } from "../core/platform/base/bytes.ts";
+import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
+import { withBrokers } from "../core/testing/fixtures/broker_world.ts";
+import { runCommand } from "../core/testing/fixtures/command_world.ts";
+import { loadLazyModules } from "../core/testing/lazy_modules.ts";
+import { UNDO_CASES } from "../core/testing/scenarios/commands/undo_cases.ts";
+import {
+  callsOfScript,
+  UndoTrial,
+} from "../core/testing/scenarios/commands/undo_trial.ts";
+import { CommandCluster } from "../core/testing/scenarios/commands/world.ts";
+import { commands } from "./mod.ts";
+
+await loadLazyModules();
+
+const SEED = Number(Deno.env.get("KQ_SEED") ?? 1);
+const ROUNDS = Number(Deno.env.get("KQ_ROUNDS") ?? 1);
+
+Deno.test("every changing command has noUndo, or --undo-file and a case", async () => {
+  for (const { name, noUndo, load } of commands) {
+    const { flags } = (await load()).default;
+    const hasUndo = "dry-run" in flags && noUndo === undefined;
+    deepEqual(
+      ["undo-file" in flags, name in UNDO_CASES],
+      [hasUndo, hasUndo],
+      `kq ${name} needs either noUndo in commands/mod.ts, or undoFlags and a row in UNDO_CASES`,
+    );
+  }
+});
+
+Deno.test("a change and its undo leave the cluster as it was", () =>
+  withBrokers(3, async ({ zk, bootstrap }) => {
+    using trial = new UndoTrial(zk.host, bootstrap, "/undo.sh");
+    await trial.fill(SEED);
+    let seed = SEED * 10_000;
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const command of Object.keys(UNDO_CASES)) {
+        await trial.check(command, seed++);
+      }
+    }
+  }, {
+    overridesOf: () => ({
+      "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+      "super.users": "User:ANONYMOUS",
+      "offsets.topic.num.partitions": 1,
+      "offsets.topic.replication.factor": 2,
+      "share.coordinator.state.topic.num.partitions": 1,
+      "share.coordinator.state.topic.replication.factor": 2,
+    }),
+  }));
+
+Deno.test("an undo file checks the cluster, holds no secret, and is never replaced", () =>
+  CommandCluster.run(async (cluster) => {
+    const { disk } = cluster.terminal.host;
+    const change =
+      "config set topic t segment.ms=1d -X sasl.password=pw --undo-file";
+    await cluster.fill("t");
+    await cluster.kq(`${change} /undo.sh --dry-run`);
+    equal(disk.stat("/undo.sh"), null);
+    equal((await cluster.attempt(`${change} /missing/undo.sh`)).exitCode, 2);
+    await cluster.kq(`${change} /undo.sh`);
+    equal((await cluster.attempt(`${change} /undo.sh`)).exitCode, 3);
+    const script = decodeUtf8(readWhole(disk, "/undo.sh")!);
+    doesNotMatch(script, /password/);
+    match(
+      script,
+      /set -e\n[^]*--expect-id[^]*config unset "\$@" 'topic' 't' 'segment.ms'/,
+    );
+    equal(
+      (await cluster.attempt("cluster info --expect-id other")).exitCode,
+      3,
+    );
+
+    const purged = await cluster.attempt(
+      "topic delete t --purge --yes --undo-file /purge.sh",
+    );
+    match(purged.stderr, /the undo cannot restore t, because --purge/);
+    match(decodeUtf8(readWhole(disk, "/purge.sh")!), /exit 1\n$/);
+  }));
+
+Deno.test("a terminal gets the undo as a line, and a script gets none", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    doesNotMatch(
+      (await cluster.attempt("offset seek g t:0,1 1 --execute")).stderr,
+      /undo/,
+    );
+    const process = new FakeProcess();
+    process.stderrIsTerminal = true;
+    const { stderr } = await cluster.attempt(
+      "offset reset g --topic t --to-latest --execute",
+      { process },
+    );
+    for (
+      const { words, stdin } of callsOfScript(
+        /^to undo: (.*)\n$/.exec(stderr)![1],
+      )
+    ) {
+      await runCommand(words, { host: cluster.terminal.host, stdin });
+    }
+    equal(await cluster.kq("offset export g"), "t,0,1\nt,1,1\n");
+  }));
+
+Deno.test("a reset changes all offsets of a group or none, and ignores no flag", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    await cluster.kq("offset seek g t:0 2 --execute");
+    match(
+      (await cluster.attempt("offset reset g --all-topics --to-latest")).stderr,
+      /g: --all-topics skips the partitions of t/,
+    );
+    const start = "t,0,0\nt,1,0\nt,2,0\n";
+    equal(
+      await cluster.kq(
+        "offset reset g --topic t --to-earliest --execute --export",
+      ),
+      start,
+    );
+    await cluster.kill([3, 5]);
+    const shift = "offset reset g --topic t --shift-by 1";
+    for (const flag of ["--dry-run", "--execute"]) {
+      const { exitCode, stderr } = await cluster.attempt(`${shift} ${flag}`);
+      equal(exitCode, 1);
+      match(stderr, /g: no offset of the group was changed/);
+    }
+    equal(await cluster.kq("offset export g"), start);
+    await cluster.attempt(`${shift} --execute --allow-partial`);
+    equal(await cluster.kq("offset export g"), "t,0,1\nt,1,1\nt,2,0\n");
+  }));

@@ -1,0 +1,249 @@
+// Random changes for each command that has --undo-file. The cluster has brokers 1 to 3.
+
+import type { SimRandom } from "../../sim/random.ts";
+
+/** Each has two partitions with two replicas, and the offsets 0 to 4. */
+export const TOPICS = ["orders", "pay.v1"];
+/** Names that a shell, a CSV reader or the flag parser could take for something else. */
+export const NAMES = [
+  "billing",
+  'it\'s $(x) `y` "z", \\',
+  "--yes",
+  "two\nEND\nlines ü",
+];
+
+/** A command's flags, arguments and standard input. */
+export interface CommandInput {
+  readonly flags?: readonly string[];
+  readonly args?: readonly string[];
+  readonly stdin?: string;
+}
+
+export interface UndoCase extends CommandInput {
+  /** Commands that run before the state is recorded, and after it is compared. */
+  readonly setup?: readonly (readonly [command: string, input: CommandInput])[];
+  readonly cleanup?: UndoCase["setup"];
+}
+
+const SETTINGS:
+  readonly (readonly [entity: readonly string[], items: readonly string[]])[] =
+    [
+      [["topic", "orders"], [
+        "retention.ms=30d",
+        "retention.ms=-1",
+        "max.message.bytes=5MB",
+        "max.message.bytes=70001",
+        "leader.replication.throttled.replicas=7:1,8:2",
+        "leader.replication.throttled.replicas=",
+      ]],
+      [["broker", "default"], [
+        "log.retention.ms=9d",
+        "log.retention.ms=10d",
+        "log.cleaner.backoff.ms=20s",
+      ]],
+      [["broker", "2"], ["log.retention.ms=11d", "log.cleaner.backoff.ms=21s"]],
+      [["group", NAMES[1]], [
+        "share.auto.offset.reset=earliest",
+        "share.auto.offset.reset=latest",
+        "consumer.session.timeout.ms=50s",
+      ]],
+    ];
+
+const keyOf = (item: string): string => item.split("=")[0];
+
+/** One or two items with different keys. */
+function someItems(random: SimRandom, items: readonly string[]): string[] {
+  return [
+    ...new Map(
+      [random.pick(items), random.pick(items)].map((
+        item,
+      ) => [keyOf(item), item]),
+    ).values(),
+  ];
+}
+
+const group = (random: SimRandom): string => random.pick([...NAMES, "new"]);
+const place = (random: SimRandom): string =>
+  random.pick(TOPICS) + random.pick(["", ":0", ":1"]);
+
+function aclFlags(random: SimRandom): string[] {
+  return [
+    ...random.pick([["--cluster"], ["--topic=ord", "--prefix"], ["--topic=*"], [
+      `--group=${NAMES[1]}`,
+      "--transactional-id=t",
+    ]]),
+    ...random.pick([[], ["--deny"]]),
+  ];
+}
+
+function quotaFlags(random: SimRandom): string[] {
+  return random.pick([[`--user=${random.pick(NAMES)}`], [
+    "--user=alice",
+    "--client-defaults",
+  ], [`--client=${random.pick(NAMES)}`]]);
+}
+
+function planOf(topic: string, ...replicas: readonly number[][]): string {
+  return JSON.stringify({
+    partitions: replicas.map((replicas, partition) => ({
+      topic,
+      partition,
+      replicas,
+    })),
+  });
+}
+
+export const UNDO_CASES: Readonly<
+  Record<string, (random: SimRandom) => UndoCase>
+> = {
+  "offset reset": (random) => ({
+    args: [group(random), group(random)],
+    flags: [
+      `--topic=${place(random)}`,
+      random.pick(["--to-earliest", "--to-latest"]),
+      "--execute",
+    ],
+  }),
+  "offset seek": (random) => ({
+    args: [random.pick([group(random), "queue"]), place(random), "3"],
+    flags: ["--execute"],
+  }),
+  "offset copy": (random) => ({
+    flags: [
+      `--from=${random.pick(NAMES)}`,
+      `--to=${group(random)}`,
+      "--execute",
+    ],
+  }),
+  "offset import": (random) => ({
+    args: ["-", group(random)],
+    flags: ["--execute"],
+    stdin: "orders,1,2\npay.v1,0,4",
+  }),
+  "offset delete": (random) => ({
+    args: [random.pick([...NAMES, "queue"])],
+    flags: [random.pick(["--all-topics", "--topic=orders"]), "--yes"],
+  }),
+  "group delete": (random) => ({
+    args: [random.pick(NAMES), random.pick([...NAMES, "queue"])],
+    flags: ["--yes"],
+  }),
+  "config set": (random) => {
+    const [entity, items] = random.pick(SETTINGS);
+    return {
+      setup: [["config set", { args: [...entity, random.pick(items)] }]],
+      args: [...entity, ...someItems(random, items)],
+    };
+  },
+  "config unset": (random) => {
+    const [entity, items] = random.pick(SETTINGS);
+    const keys = [...entity, ...new Set(items.map(keyOf))];
+    return {
+      setup: [["config set", {
+        args: [...entity, ...someItems(random, items)],
+      }]],
+      args: keys,
+      cleanup: [["config unset", { args: keys }]],
+    };
+  },
+  "topic alter": (random) => ({
+    setup: [["config set", { args: ["topic", "orders", "segment.ms=2d"] }]],
+    args: TOPICS,
+    flags: [
+      "--config=segment.bytes=20MB",
+      "--delete-config=segment.ms",
+      `--replication-factor=${1 + random.below(3)}`,
+    ],
+  }),
+  "topic delete": (random) => ({
+    args: [random.pick(TOPICS)],
+    flags: ["--yes"],
+  }),
+  "acl add": (random) => {
+    const [user, flags] = [random.pick(NAMES), aclFlags(random)];
+    return {
+      setup: [["acl add", { args: [user, "describe"], flags }]],
+      args: [user, "describe", "all"],
+      flags: [...flags, random.pick(["--host=*", "--host=127.0.0.2"])],
+    };
+  },
+  "acl remove": (random) => {
+    const [user, flags] = [random.pick(NAMES), aclFlags(random)];
+    return {
+      setup: [["acl add", { args: [user, "describe"], flags }], ["acl add", {
+        args: [user, "all"],
+        flags: [...flags, "--host=127.0.0.2"],
+      }]],
+      args: [user],
+      flags: [...flags, "--yes"],
+    };
+  },
+  "quota set": (random) => {
+    const flags = quotaFlags(random);
+    return {
+      setup: [["quota set", { args: ["requests=12.5"], flags }]],
+      args: ["requests=70", "produce=2MB/s"],
+      flags,
+    };
+  },
+  "quota unset": (random) => {
+    const flags = quotaFlags(random);
+    return {
+      setup: [["quota set", {
+        args: ["requests=12.5", "consume=3MiB"],
+        flags,
+      }]],
+      args: random.pick([[], ["consume", "produce"]]),
+      flags,
+    };
+  },
+  "reassign execute": (random) => ({
+    args: ["-"],
+    flags: random.pick([[], ["--throttle=5MB/s"], ["--detach"]]),
+    stdin: planOf(random.pick(TOPICS), random.pick([[3], [2, 1], [3, 2, 1]]), [
+      1,
+      3,
+    ]),
+  }),
+  "reassign cancel": () => ({
+    // A standing throttle keeps the reassignment in progress.
+    setup: [
+      ["topic create", {
+        args: ["slow"],
+        flags: [
+          "--replica-assignment=1",
+          "--config=follower.replication.throttled.replicas=*",
+        ],
+      }],
+      ["produce", {
+        args: ["slow"],
+        stdin: `${"x".repeat(600_000)}\n`.repeat(6),
+      }],
+      ["config set", {
+        args: ["broker", "3", "follower.replication.throttled.rate=1024"],
+      }],
+      ["reassign execute", {
+        args: ["-"],
+        flags: ["--detach"],
+        stdin: planOf("slow", [3]),
+      }],
+    ],
+    flags: ["--all"],
+    cleanup: [
+      ["reassign cancel", { flags: ["--all"] }],
+      ["topic delete", { args: ["slow"], flags: ["--yes", "--purge"] }],
+      ["config unset", {
+        args: ["broker", "3", "follower.replication.throttled.rate"],
+      }],
+    ],
+  }),
+  "broker drain": (random) => ({
+    args: [random.pick(["1", "2"])],
+    flags: random.pick([[], ["--throttle=5MB/s"]]),
+  }),
+  "broker add": () => ({
+    setup: [["broker drain", { args: ["3"] }]],
+    args: ["3"],
+    cleanup: [["broker add", { args: ["3"] }]],
+  }),
+};

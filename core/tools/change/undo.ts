@@ -1,0 +1,101 @@
+// The undo of a change: kq commands that restore the earlier state, as one line or as a script.
+
+import {
+  type Call,
+  type CallFlags,
+  commandLine,
+  wordsOf,
+} from "../../broker/features/console/call.ts";
+import { printable } from "../cli/formats/rows.ts";
+
+export interface Undo {
+  /** Commands in the order in which they run. They must be harmless if the change has failed. */
+  readonly steps: readonly Call[];
+  /** What the steps do not restore. Each text completes "the undo cannot restore …". */
+  readonly losses: readonly string[];
+}
+
+export function undoBy(...steps: Call[]): Undo {
+  // A command line cannot hold these, and a shell would drop the NUL and so name another item.
+  const isValid = ({ args = [] }: Call): boolean =>
+    args.every((arg) => arg !== "" && !arg.includes("\0"));
+  return {
+    steps: steps.filter(isValid),
+    losses: steps.every(isValid)
+      ? []
+      : ["an item whose name is empty or contains a NUL character"],
+  };
+}
+
+export function cannotRestore(loss: string): Undo {
+  return { steps: [], losses: [loss] };
+}
+
+export function joinUndos(parts: readonly Undo[]): Undo {
+  return {
+    steps: parts.flatMap(({ steps }) => steps),
+    losses: [...new Set(parts.flatMap(({ losses }) => losses))],
+  };
+}
+
+export function lossWarning(loss: string): string {
+  return `warning: the undo cannot restore ${printable(loss)}`;
+}
+
+/** The steps as one line to paste into a shell. */
+export function undoLine({ steps }: Undo, connection: CallFlags): string {
+  return steps.map((step) =>
+    commandLine({ ...step, flags: { ...step.flags, ...connection } })
+  ).join(" && ");
+}
+
+/** Where and when a change was made. */
+export interface UndoOrigin {
+  readonly clusterId: string;
+  readonly timeMs: number;
+  /** Connection flags that hold no secret. */
+  readonly connection: CallFlags;
+  /** The value of `KQ_BOOTSTRAP_SERVER`. */
+  readonly servers: string | undefined;
+}
+
+/** A POSIX shell script that stops on another cluster, and at the first step that fails. */
+export function undoScript(
+  { steps, losses }: Undo,
+  { clusterId, timeMs, connection, servers }: UndoOrigin,
+): string {
+  const saved = quotedWords({ command: "", flags: connection });
+  return [
+    "#!/bin/sh",
+    `# Undoes the change of ${new Date(timeMs).toISOString()}.`,
+    "# To connect in another way, pass all connection flags to this script.",
+    "set -e",
+    ...servers ? [`export KQ_BOOTSTRAP_SERVER=${quote(servers)}`] : [],
+    ...saved ? [`[ $# -gt 0 ] || set -- ${saved}`] : [],
+    `${
+      scriptLine({ command: "cluster info", flags: { "expect-id": clusterId } })
+    } >/dev/null`,
+    ...losses.map((loss) => `printf '%s\\n' ${quote(lossWarning(loss))} >&2`),
+    ...steps.map(scriptLine),
+    ...steps.length === 0 && losses.length > 0 ? ["exit 1"] : [],
+    "",
+  ].join("\n");
+}
+
+function scriptLine(step: Call): string {
+  const line = `kq ${step.command} "$@" ${quotedWords(step)}`;
+  if (step.input === undefined) return line;
+  let end = "END";
+  while (step.input.split("\n").includes(end)) end += "_";
+  return `${line} <<'${end}'\n${step.input}\n${end}`;
+}
+
+function quotedWords(step: Call): string {
+  return wordsOf(step).map((word) =>
+    /^-[a-z-]*$/.test(word) ? word : quote(word)
+  ).join(" ");
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}

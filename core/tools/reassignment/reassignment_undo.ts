@@ -1,0 +1,84 @@
+// The undo of a reassignment: a plan with the earlier replicas, in their order and log directories.
+
+import type { CallFlags } from "../../broker/features/console/call.ts";
+import type { Admin } from "../../client/admin.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { ifAvailable } from "../admin/replica_status.ts";
+import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
+
+/** A partition's replicas before and after a change. */
+interface ReplicaChange extends TopicPartition {
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+}
+
+/** @param flags For `kq reassign execute`, such as the throttle of the change. */
+export async function reassignmentUndo(
+  admin: Admin,
+  moves: readonly ReplicaChange[],
+  flags: CallFlags = {},
+): Promise<Undo> {
+  if (moves.length === 0) return undoBy();
+  const [{ nodes }, paths] = await Promise.all([
+    admin.describeCluster(),
+    currentDirectories(admin, moves),
+  ]);
+  const lines = moves.map(({ topic, partition, from }) => {
+    const directories = from.map((id) =>
+      paths.get(`${id} ${partitionKey({ topic, partition })}`) ?? "any"
+    );
+    return JSON.stringify({
+      topic,
+      partition,
+      replicas: from,
+      log_dirs: directories.some((path) => path !== "any")
+        ? directories
+        : undefined,
+    });
+  });
+  const offline = moves.flatMap(({ from, to }) =>
+    from.filter((id) =>
+      !to.includes(id) && !nodes.some((node) => node.id === id)
+    )
+  );
+  return joinUndos([
+    undoBy({
+      command: "reassign execute",
+      args: ["-"],
+      flags: {
+        ...flags,
+        // The change may still be in progress, or may have added replicas to reach min.insync.replicas.
+        additional: true,
+        force: moves.some(({ from, to }) => from.length < to.length),
+      },
+      input: `{"partitions":[\n${lines.join(",\n")}]}`,
+    }),
+    ...offline.map((id) =>
+      cannotRestore(`the replicas while broker ${id} is offline`)
+    ),
+  ]);
+}
+
+/** The log directory of each replica whose broker has several, by broker id and `partitionKey`. */
+async function currentDirectories(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+): Promise<Map<string, string>> {
+  const paths = new Map<string, string>();
+  for (
+    const { brokerId, directories } of await ifAvailable(
+      admin.describeLogDirs({ partitions }),
+    )
+  ) {
+    for (
+      const { path, replicas } of directories.length > 1 ? directories : []
+    ) {
+      for (const each of replicas) {
+        if (!each.isFuture) {
+          paths.set(`${brokerId} ${partitionKey(each)}`, path);
+        }
+      }
+    }
+  }
+  return paths;
+}
