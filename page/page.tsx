@@ -16,6 +16,7 @@ import { Overview } from "./screens/overview.tsx";
 import { Schemas } from "./screens/schemas.tsx";
 import { Topics } from "./screens/topics.tsx";
 import { VisitContext } from "./visit.ts";
+import { useCall } from "./use_call.ts";
 
 const SCREENS = Object.entries({
   Overview,
@@ -74,6 +75,8 @@ function Who({ visit, logins }: SessionInfo) {
   const { brokerId, mayWrite, user } = visit;
   return (
     <div class="who">
+      <ClusterName key={user} />
+      <span>times in {Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
       <Badge tone={mayWrite ? "warn" : "plain"}>
         {mayWrite ? "can change things" : "read-only"}
       </Badge>
@@ -85,6 +88,18 @@ function Who({ visit, logins }: SessionInfo) {
         <a class="button" href={link("login")}>Log in</a>
       )}
     </div>
+  );
+}
+
+function ClusterName() {
+  const [info] = useCall<
+    { clusterId: string | null; brokers: { host: string; port: number }[] }
+  >({ command: "cluster info" }, "once").rows;
+  if (info === undefined) return null;
+  const [first] = info.brokers.map(({ host, port }) => `${host}:${port}`)
+    .sort();
+  return (
+    <strong>{visible(`cluster ${info.clusterId ?? ""} (${first})`)}</strong>
   );
 }
 

@@ -12,6 +12,8 @@ export interface Output<T> {
   readonly notes: readonly string[];
   /** `null` while it runs for the first time. */
   readonly exitCode: number | null;
+  /** The calls that reverse a change. */
+  readonly undo?: readonly Call[];
 }
 
 export interface Called<T> extends Output<T> {
@@ -68,6 +70,10 @@ export function useCall<T>(
   };
 }
 
+export function runToEnd(call: Call): Promise<Output<unknown>> {
+  return collect(call, new AbortController().signal, () => {}, false);
+}
+
 async function repeat<T>(
   call: Call,
   signal: AbortSignal,
@@ -97,6 +103,7 @@ async function collect<T>(
 ): Promise<Output<T>> {
   const rows: T[] = [], lines: string[] = [], notes: string[] = [];
   let exitCode: number | null = null;
+  let undo: readonly Call[] | undefined;
   let size = 0;
   let hasNews = false;
   const output = () => ({
@@ -104,6 +111,7 @@ async function collect<T>(
     lines: [...lines],
     notes: [...notes],
     exitCode,
+    undo,
   });
   const painting = setInterval(() => {
     if (hasNews) showPart(output());
@@ -125,7 +133,7 @@ async function collect<T>(
     for await (const event of run(call, signal)) {
       if ("out" in event) add(event.out);
       else if ("err" in event) notes.push(event.err.trim());
-      else exitCode = event.exitCode;
+      else ({ exitCode, undo } = event);
       hasNews = true;
     }
   } catch (error) {

@@ -7,6 +7,7 @@ import { useVisit } from "../visit.ts";
 import type { Parent } from "./basics.tsx";
 import { Card } from "./card.tsx";
 import { Form } from "./form.tsx";
+import { UndoButton } from "./undo.tsx";
 
 export interface Changes {
   readonly onChanged?: () => void;
@@ -17,6 +18,14 @@ interface ActionProps extends Parent, Changes {
   readonly button: string;
   /** `null` while the form is incomplete. */
   readonly call: Call | null;
+  /** With this, the form makes a dry run, and a second button applies it. */
+  readonly confirm?: {
+    readonly button: string;
+    /** The call for the dry run's rows, if it is not `call`. */
+    readonly callOf?: (rows: readonly unknown[]) => Call;
+  };
+  /** Whether the console may run the undo. Otherwise it only shows the commands. */
+  readonly canUndo?: boolean;
   /** The text after success, from the first argument and the rows that were printed. */
   readonly done: (name: string, rows: readonly unknown[]) => string;
 }
@@ -26,7 +35,7 @@ export function useAction(onChanged?: () => void) {
   const [call, setCall] = useState<Call | null>(null);
   const result = useCall(call, "once");
   useEffect(() => {
-    if (result.exitCode === 0) onChanged?.();
+    if (result.exitCode === 0 && !call?.flags?.["dry-run"]) onChanged?.();
   }, [result.exitCode]);
   const submit = (next: Call | null) => {
     setCall(next);
@@ -40,12 +49,19 @@ export function useAction(onChanged?: () => void) {
 }
 
 export function Action(
-  { title, button, call, done, onChanged, children }: ActionProps,
+  { title, button, call, confirm, canUndo, done, onChanged, children }:
+    ActionProps,
 ) {
   const { result, submit, isRunning } = useAction(onChanged);
   if (!useVisit().mayWrite) return null;
+  const first = call && confirm
+    ? { ...call, flags: { ...call.flags, "dry-run": true } }
+    : call;
+  const isPreview = result.call?.flags?.["dry-run"] === true;
+  // A preview does not confirm a form that was edited after it.
+  const isCurrent = JSON.stringify(result.call) === JSON.stringify(first);
   const form = (
-    <Form onSubmit={() => submit(call)}>
+    <Form onSubmit={() => submit(first)}>
       {children}
       <button
         type="submit"
@@ -58,8 +74,22 @@ export function Action(
   );
   return (
     <Card title={title} of={result} form={form}>
-      {result.exitCode === 0 && (
+      {result.exitCode === 0 && confirm && isCurrent && (
+        <p class="empty">
+          <button
+            type="button"
+            class="danger"
+            onClick={() => submit(confirm.callOf?.(result.rows) ?? call)}
+          >
+            {confirm.button}
+          </button>
+        </p>
+      )}
+      {result.exitCode === 0 && !isPreview && (
         <p class="empty">{done(result.call?.args?.[0] ?? "", result.rows)}</p>
+      )}
+      {canUndo && result.undo && (
+        <UndoButton steps={result.undo} onChanged={onChanged} />
       )}
     </Card>
   );

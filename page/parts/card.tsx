@@ -7,9 +7,9 @@ import {
   commandLine,
 } from "../../core/broker/features/console/call.ts";
 import { sentence, visible } from "../format.ts";
-import type { Called } from "../use_call.ts";
+import type { Called, Output } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
-import type { Parent } from "./basics.tsx";
+import { Badge, type Parent } from "./basics.tsx";
 
 interface CardProps extends Parent {
   readonly title: string;
@@ -41,6 +41,9 @@ export function Card(
       {[of.call, ...also].map((call, index) =>
         call && <CommandLine key={index} call={call} output={output} />
       )}
+      {of.undo?.map((call, index) => (
+        <CommandLine key={index} call={call} label="To undo" />
+      ))}
     </section>
   );
 }
@@ -69,9 +72,9 @@ const FIELD_WORDS = [
 
 const NOTES_MAX = 5;
 
-function Notes({ of: { notes, exitCode } }: { of: Called<unknown> }) {
+export function Notes({ of: { notes, exitCode } }: { of: Output<unknown> }) {
   const expected = EXPECTED.find(([pattern]) =>
-    notes.some((note) => pattern.test(note))
+    notes.some((note) => !note.startsWith("warning") && pattern.test(note))
   );
   if (expected) return <p class="empty">{expected[1]}</p>;
   if (notes.length === 0) return null;
@@ -97,7 +100,9 @@ function forPage(note: string): string {
   return /^(found|nothing|waiting) /.test(note) ? sentence(text) : text;
 }
 
-function CommandLine({ call, output }: { call: Call; output?: string }) {
+function CommandLine(
+  { call, output, label }: { call: Call; label?: string; output?: string },
+) {
   const line = commandLine({
     ...call,
     flags: { ...call.flags, o: output, ...useVisit().flags },
@@ -110,6 +115,7 @@ function CommandLine({ call, output }: { call: Call; output?: string }) {
     );
   return (
     <footer class="command">
+      {label && <Badge>{label}</Badge>}
       <code data-testid="command">{line}</code>
       <button type="button" onClick={copy} onBlur={() => setCopied("")}>
         {copied === line ? "Copied" : "Copy"}

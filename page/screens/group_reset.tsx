@@ -10,6 +10,7 @@ import { type Column, column, figure, Table } from "../parts/table.tsx";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import { TIME_EXAMPLE, withZone } from "./message_search.tsx";
+import { UndoButton } from "../parts/undo.tsx";
 
 interface Change {
   readonly topic: string;
@@ -28,7 +29,7 @@ interface ResetProps {
   readonly onChanged: () => void;
 }
 
-/** By their flags. */
+/** By their flags; `skip` is a shift by 1 in one partition. */
 const TARGETS: Readonly<
   Record<string, { name: string; asks?: string; example?: string }>
 > = {
@@ -41,6 +42,7 @@ const TARGETS: Readonly<
     asks: "Records",
     example: "-100",
   },
+  skip: { name: "past one record" },
 };
 
 const COLUMNS: Column<Change>[] = [
@@ -75,6 +77,7 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
   const [flags, setFlags] = useState<CallFlags | null>(null);
   const [fields, bind] = useFields({
     topic: "",
+    partition: "",
     target: "to-earliest",
     value: "",
     live: "",
@@ -87,12 +90,24 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
     if (flags?.execute && reset.exitCode !== null) onChanged();
   }, [reset.exitCode]);
   const { asks, example } = TARGETS[fields.target];
-  const preview = () => {
-    const { topic, target, value, live } = fields;
+  const isSkip = fields.target === "skip";
+  const topic = fields.topic || (isSkip ? topics[0] ?? "" : "");
+  const apply = () =>
     setFlags({
-      topic,
+      ...flags,
+      execute: true,
+      // If the group has moved on since the preview, a shift would skip another record.
+      ...isSkip &&
+        { "shift-by": undefined, "to-offset": `${reset.rows[0].new}` },
+    });
+  const preview = () => {
+    const { partition, target, value, live } = fields;
+    setFlags({
+      topic: topic && partition ? `${topic}:${partition}` : topic,
       "all-topics": topic === "",
-      [target]: asks ? withZone(value) : true,
+      ...isSkip
+        ? { "shift-by": "1" }
+        : { [target]: asks ? withZone(value) : true },
       live: live !== "",
     });
     reset.again();
@@ -102,11 +117,22 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
       <Choice
         label="Topic"
         of={[
-          ["", "all of the group's"],
+          ...isSkip ? [] : [["", "all of the group's"] as const],
           ...topics.map((name) => [name, name] as const),
         ]}
         {...bind("topic")}
+        value={topic}
       />
+      {topic && (
+        <Field
+          label="Partition"
+          size="narrow"
+          placeholder={isSkip ? "" : "all"}
+          pattern="[0-9]*"
+          required={isSkip}
+          {...bind("partition")}
+        />
+      )}
       <Choice
         label="Move"
         of={Object.entries(TARGETS).map(([flag, { name }]) => [flag, name])}
@@ -135,7 +161,7 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
               <button
                 type="button"
                 class="danger"
-                onClick={() => setFlags({ ...flags, execute: true })}
+                onClick={apply}
               >
                 Reset {counted(reset.rows.length, "offset")}
               </button>
@@ -143,6 +169,7 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
             : "This console only reads. Run the command below with --execute, or set http.console=write."}
         </p>
       )}
+      {reset.undo && <UndoButton steps={reset.undo} onChanged={onChanged} />}
     </Card>
   );
 }

@@ -160,6 +160,7 @@ function DeleteGroup({ name }: { name: string }) {
     <Action
       title="Delete the group"
       button="Delete"
+      canUndo
       call={typed === name
         ? { command: "group delete", args: [name], flags: { yes: true } }
         : null}

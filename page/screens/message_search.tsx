@@ -14,6 +14,7 @@ const USUAL = {
   from: "",
   last: "20",
   offset: "0",
+  before: "",
   since: "-1h",
   until: "",
   text: "",
@@ -82,7 +83,11 @@ function rangeOf(search: Search): CallFlags {
     case "end":
       return { "from-offset": `-${search.last}`, ...toEnd };
     case "offset":
-      return { "from-offset": search.offset, ...limited };
+      return {
+        "from-offset": search.offset,
+        "to-offset": search.before,
+        ...limited,
+      };
     case "time":
       return {
         "from-offset": `@${withZone(search.since)}`,
@@ -132,6 +137,15 @@ export function SearchForm(
       )}
       {start === "offset" && (
         <Field label="Offset" {...NUMBER} {...bind("offset")} />
+      )}
+      {start === "offset" && (
+        <Field
+          label="Before offset"
+          size="narrow"
+          pattern="[0-9]*"
+          placeholder="end"
+          {...bind("before")}
+        />
       )}
       {start === "time" && (
         <Field

@@ -9,6 +9,7 @@ import { type Column, column, figure, Table } from "../parts/table.tsx";
 import { link, type Params } from "../place.ts";
 import { TAIL_ROWS, useCall } from "../use_call.ts";
 import { callOf, SearchForm, searchOf, startOf } from "./message_search.tsx";
+import { Pages } from "./message_pages.tsx";
 
 interface Message {
   readonly partition: number;
@@ -122,6 +123,7 @@ export function Messages({ params }: { params: Params }) {
           detail={detailOf}
           empty="No record was found."
         />
+        {!isRunning && <Pages params={params} rows={found.rows} />}
       </Card>
       {found.call === null && (
         <p class="offers">

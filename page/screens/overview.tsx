@@ -24,6 +24,7 @@ import { useCall } from "../use_call.ts";
 import { byLag, GROUP_COLUMNS, type GroupRow } from "./group_list.tsx";
 
 interface Health {
+  readonly isPartial?: boolean;
   readonly problems: readonly string[];
   readonly brokers: readonly number[];
   readonly missingBrokers: readonly number[];
@@ -126,9 +127,13 @@ function Verdict(
   const [tone, verdict] =
     health.unavailable.length + health.underMinIsr.length > 0
       ? ["bad", "Some partitions are unavailable"]
-      : problems.length > 0
+      // One line only says that ACLs hide topics from this user.
+      : problems.length > (health.isPartial ? 1 : 0)
       ? ["warn", "Available, but needs attention"]
-      : ["good", "All is well"];
+      : [
+        "good",
+        health.isPartial ? "All that you may see is well" : "All is well",
+      ];
   const upCount = health.brokers.length;
   const size = [
     `${upCount} of ${

@@ -65,7 +65,9 @@ export function ConfigureTopic(
   return (
     <Action
       title="Configure"
-      button="Save"
+      button="Preview the change"
+      confirm={{ button: "Save" }}
+      canUndo
       call={call}
       done={() => "Saved."}
       onChanged={onChanged}

@@ -19,6 +19,7 @@ import {
   ProduceRecord,
 } from "./topic_actions.tsx";
 import { useState } from "preact/hooks";
+import { PurgeTopic } from "./topic_purge.tsx";
 
 interface TopicRow extends TopicUsage {
   readonly name: string;
@@ -160,6 +161,7 @@ function Topic({ name }: { name: string }) {
       <Configs key={revision} type="topic" name={name} />
       <ConfigureTopic name={name} onChanged={refresh} />
       <ProduceRecord name={name} onChanged={described.again} />
+      <PurgeTopic name={name} onChanged={described.again} />
       <DeleteTopic name={name} />
     </>
   );

@@ -15,6 +15,10 @@ async function overview(tab: Tab, shop: Shop) {
   await tab.page.goto(shop.url);
   await tab.sees("Health", "3 of 3 brokers up");
   await tab.sees("Highest lag", "billing");
+  const { clusterId } = JSON.parse(await shop.kq("cluster info -o json"));
+  await tab.page.getByRole("banner").filter({ hasText: clusterId }).getByText(
+    "times in Asia/Tokyo",
+  ).waitFor();
   await tab.picture("overview-well");
   await shop.stop(["broker 3"]);
   await tab.sees(
@@ -155,6 +159,75 @@ async function reset(tab: Tab, shop: Shop) {
   await tab.sees("Offsets and members", "Lag in records330");
 }
 
+async function skipOneRecord(tab: Tab, shop: Shop) {
+  const before = await shop.kq("offset export billing");
+  await tab.field("Move").selectOption("skip");
+  await tab.submit("Preview", { Partition: "1" });
+  await tab.sees("Reset offsets", "skips 1 record");
+  await tab.submit("Reset 1 offset");
+  await tab.sees("Reset offsets", "To undo");
+  equal(
+    await shop.kq("offset export billing"),
+    before.replace("orders,1,90", "orders,1,91"),
+  );
+  await tab.picture("skip");
+  await tab.submit("Undo");
+  await tab.sees("Reset offsets", "undone");
+  equal(await shop.kq("offset export billing"), before);
+}
+
+async function paging(tab: Tab, shop: Shop) {
+  await shop.kq("topic create events --replica-assignment 1,2");
+  await shop.kq("produce events -p 0", "other\n");
+  await shop.kq(
+    "produce events -p 1",
+    Array.from({ length: 50 }, (_, index) => `e${index}.\n`).join(""),
+  );
+  await tab.follow("Topics", "events", "Browse messages");
+  await tab.field("Page through").selectOption("1");
+  await tab.picture("pages");
+  await tab.follow("Older records");
+  await tab.sees("Records", /Found 20 .*e10\..*e29\./);
+  await tab.follow("Older records");
+  await tab.sees("Records", /Found 10 .*e0\..*e9\./);
+  await tab.follow("Newer records");
+  await tab.sees("Records", /Found 20 .*e10\..*e29\./);
+}
+
+async function retentionAndPurge(tab: Tab, shop: Shop) {
+  await shop.kq("offset seek audit events:1 45 --execute");
+  const settings = await shop.kq("config get topic events");
+  await tab.follow("Topics", "events");
+  await tab.submit("Preview the change", {
+    Setting: "retention.ms",
+    "New value": "7",
+  });
+  await tab.sees("Configure", "deletes about 51 records", "audit (6 records)");
+  await tab.field("Records to delete").selectOption("all");
+  await tab.submit("Preview the purge", { "In partition": "1" });
+  await tab.sees(
+    "Purge records",
+    "up to 50 records",
+    "audit has not read 5",
+    "for good",
+  );
+  await tab.picture("costs");
+  await tab.field("New value").fill("3d");
+  await tab.page.getByRole("button", { name: "Save" }).waitFor({
+    state: "detached",
+  });
+  await tab.submit("Preview the change");
+  await tab.submit("Save");
+  await tab.submit("Undo");
+  await tab.sees("Configure", "undone");
+  equal(await shop.kq("config get topic events"), settings);
+  await shop.kq("produce events -p 1", "late\n");
+  await tab.submit("Delete these records for good");
+  await tab.sees("Purge records", "Purged");
+  equal(await shop.kq("consume events:1 --until-end"), "late\n");
+  equal(await shop.kq("consume events:0 --until-end"), "other\n");
+}
+
 async function brokers(tab: Tab, shop: Shop) {
   await tab.follow("Brokers");
   await tab.sees("Load", "3away", "controller", "broker-2/data");
@@ -203,6 +276,9 @@ async function groupActions(tab: Tab, shop: Shop) {
   await tab.follow("Groups", "old");
   await tab.submit("Delete", { "Type the group's name": "old" });
   await tab.sees("Delete the group", "Deleted old");
+  await tab.submit("Undo");
+  await tab.sees("Delete the group", "undone");
+  equal(await shop.kq("offset export old"), "orders,0,0\n");
 }
 
 async function redrive(tab: Tab, shop: Shop) {
@@ -239,10 +315,11 @@ async function topicActions(tab: Tab, shop: Shop) {
   });
   await tab.sees("Create a topic", "Created drafts");
   await tab.follow("drafts");
-  await tab.submit("Save", {
+  await tab.submit("Preview the change", {
     Setting: "retention.ms",
     "New value": "86400000",
   });
+  await tab.submit("Save");
   await tab.sees(
     "Configure",
     "Saved",
@@ -334,6 +411,9 @@ export const STEPS = [
   live,
   groups,
   reset,
+  skipOneRecord,
+  paging,
+  retentionAndPurge,
   brokers,
   access,
   accessActions,

@@ -1,0 +1,55 @@
+// Runs the calls that reverse a change. It asks first if their dry run warns, for example of deleted records.
+
+import { useState } from "preact/hooks";
+import type { Call } from "../../core/broker/features/console/call.ts";
+import { type Output, runToEnd } from "../use_call.ts";
+import { Notes } from "./card.tsx";
+
+type Phase = "ready" | "running" | "warned" | "done";
+
+export function UndoButton(
+  { steps, onChanged }: { onChanged?: () => void; steps: readonly Call[] },
+) {
+  const [phase, setPhase] = useState<Phase>("ready");
+  const [output, setOutput] = useState<Output<unknown> | null>(null);
+  const stopAt = (next: Phase, shown: Output<unknown> | null): void => {
+    setPhase(next);
+    setOutput(shown);
+  };
+  const undo = async (): Promise<void> => {
+    stopAt("running", null);
+    const unchecked = steps.filter(({ command }) =>
+      phase !== "warned" && command.startsWith("config ")
+    );
+    for (const step of unchecked) {
+      const preview = await runToEnd({
+        ...step,
+        flags: { ...step.flags, "dry-run": true },
+      });
+      if (preview.exitCode !== 0) return stopAt("ready", preview);
+      if (preview.notes.some((note) => note.startsWith("warning"))) {
+        return stopAt("warned", preview);
+      }
+    }
+    for (const step of steps) {
+      const result = await runToEnd(step);
+      if (result.exitCode !== 0) return stopAt("ready", result);
+    }
+    stopAt("done", null);
+    onChanged?.();
+  };
+  return (
+    <>
+      {output && <Notes of={output} />}
+      <p class="empty">
+        {phase === "done"
+          ? "The change is undone."
+          : (
+            <button type="button" disabled={phase === "running"} onClick={undo}>
+              {phase === "warned" ? "Undo anyway" : "Undo"}
+            </button>
+          )}
+      </p>
+    </>
+  );
+}
