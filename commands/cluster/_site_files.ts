@@ -106,6 +106,8 @@ inter.broker.listener.name=CLIENTS
 default.replication.factor=3
 min.insync.replicas=2
 auto.create.topics.enable=false
+# A shorter retention deletes nothing for five minutes, so that a mistake can be undone.
+log.retention.change.delay.ms=300000
 
 # TLS on every port. Renewed files are loaded within a minute.
 listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL
