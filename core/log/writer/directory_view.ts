@@ -57,15 +57,15 @@ export class DirectoryView {
 
   list(directory: string): string[] {
     const { nameChanges } = this.#writer;
-    if (nameChanges.length === 0) return this.#disk.list(directory);
+    if (nameChanges.count === 0) return this.#disk.list(directory);
     const names = new Set(
       this.reach("list", directory, (path) => this.#disk.list(path)),
     );
-    const changed = new Set<string>();
-    for (const { call } of nameChanges) {
-      changed.add(nameOf(call.path));
-      if (call.kind === "rename") changed.add(nameOf(call.to));
-    }
+    const folders = [directory];
+    this.#locate(directory, (earlier) => folders.push(earlier));
+    const changed = new Set(
+      folders.flatMap((folder) => [...nameChanges.namesIn(folder)]),
+    );
     for (const name of changed) {
       if (this.#statOnDisk(`${directory}/${name}`) === null) names.delete(name);
       else names.add(name);
@@ -105,22 +105,27 @@ export class DirectoryView {
     return null;
   }
 
-  /** Undoes the queued changes of names, the newest first. */
-  #locate(path: string): Location {
-    const { nameChanges } = this.#writer;
-    for (let i = nameChanges.length - 1; i >= 0; i--) {
-      const { call, isSubmitted } = nameChanges[i];
-      if (call.kind === "rename" && isWithin(path, call.to)) {
-        const source = call.path + path.slice(call.to.length);
-        if (isSubmitted) return [source, path];
-        path = source;
-      } else if (isWithin(path, call.path)) {
+  /**
+   * Undoes the queued changes of a path, the newest first.
+   *
+   * @param onRenamed Called with each earlier path under which calls may be queued.
+   */
+  #locate(path: string, onRenamed?: (earlier: string) => void): Location {
+    for (let before = Infinity;;) {
+      const change = this.#writer.nameChanges.lastAffecting(path, before);
+      if (change === undefined) return [path];
+      const { call, isSubmitted } = change.queued;
+      if (call.kind !== "rename" || !isWithin(path, call.to)) {
         if (path !== call.path) return "missing";
         if (call.kind === "makeDirectory") return "newDirectory";
         return "fileId" in call ? "newFile" : "missing";
       }
+      const source = call.path + path.slice(call.to.length);
+      if (isSubmitted) return [source, path];
+      onRenamed?.(source);
+      path = source;
+      before = change.number;
     }
-    return [path];
   }
 }
 
@@ -193,8 +198,4 @@ export function isNotFound(error: unknown): boolean {
 export function isWithin(path: string, folder: string): boolean {
   return path.startsWith(folder) &&
     (path.length === folder.length || path[folder.length] === "/");
-}
-
-function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
 }

@@ -28,6 +28,7 @@ import { isTransient } from "../directories/log_directory_state.ts";
 import type { DirectWrites } from "./direct_writes.ts";
 import type { QueuedCall } from "./queued_call.ts";
 import { StallDetector, TICK_MS } from "./stall_detector.ts";
+import { NameChanges } from "./name_changes.ts";
 
 /** How long the main thread waits for a call other than an append. */
 const WAIT_MS = 10;
@@ -68,7 +69,7 @@ interface WriterOwner {
 export class DirectoryWriter {
   readonly path: string;
   /** The queued calls that change names. Only the first can be submitted. */
-  readonly nameChanges: QueuedCall[] = [];
+  readonly nameChanges: NameChanges = new NameChanges();
   /** `null` if every append goes to the thread. */
   directWrites: DirectWrites | null = null;
   readonly #clock: Clock;
@@ -262,7 +263,7 @@ export class DirectoryWriter {
     this.#calls.push(queued);
     this.#queuedBytes += sizeOf(queued);
     node?.retain();
-    if (changesNames) this.nameChanges.push(queued);
+    if (changesNames) this.nameChanges.add(queued);
     if (node !== null && changesNames) node.creation = queued;
     else node?.pending.push(queued);
     this.#submit();
@@ -274,7 +275,7 @@ export class DirectoryWriter {
   #submit(): void {
     while (this.#submittedCount < this.#calls.length && !this.#isBackingOff) {
       const next = this.#calls[this.#submittedCount];
-      if (next.changesNames && next !== this.nameChanges[0]) return;
+      if (next.changesNames && next !== this.nameChanges.oldest) return;
       if (!this.#thread!.submit(next.call)) return;
       next.isSubmitted = true;
       this.#submittedCount++;
@@ -332,7 +333,7 @@ export class DirectoryWriter {
   #end(queued: QueuedCall, error: HostError | null): void {
     const { node, changesNames } = queued;
     this.#queuedBytes -= sizeOf(queued);
-    if (changesNames) this.nameChanges.shift();
+    if (changesNames) this.nameChanges.removeOldest();
     if (node !== null && changesNames) node.creation = null;
     else node?.pending.shift();
     node?.release();

@@ -158,7 +158,7 @@ export class QueuedDirectory implements FileContext {
   /** Whether the range is not yet at its path on the disk. */
   isQueued({ path, position, sizeBytes }: FileRange): boolean {
     if (this.writer.isIdle) return false;
-    return this.writer.nameChanges.length > 0 ||
+    return this.writer.nameChanges.count > 0 ||
       changesBefore(this.#root.find(path)?.pending ?? [], position + sizeBytes);
   }
 
@@ -173,7 +173,7 @@ export class QueuedDirectory implements FileContext {
     try {
       await last;
       for (let present = node.path; present !== null; present = node.path) {
-        const running = this.writer.nameChanges[0]?.written.catch(() => {});
+        const running = this.writer.nameChanges.oldest?.written.catch(() => {});
         try {
           await this.view.reach("sync", present, (at) => this.#syncNow(at));
           return;
@@ -188,7 +188,7 @@ export class QueuedDirectory implements FileContext {
   }
 
   #lastNameChange(): Promise<void> | null {
-    return this.writer.nameChanges.at(-1)?.written.catch(() => {}) ?? null;
+    return this.writer.nameChanges.newest?.written.catch(() => {}) ?? null;
   }
 
   #isDirect(): boolean {
