@@ -14,6 +14,7 @@ import {
   decompressGzip,
   decompressZstd,
 } from "./zlib_codecs.ts";
+import { MIB } from "../base/units.ts";
 
 export { CompressError };
 
@@ -24,6 +25,8 @@ export interface CompressOptions {
   readonly level?: number;
   /** Writes lz4 as messages of magic 0 have it. */
   readonly legacyLz4?: boolean;
+  /** The result may be a view of this memory, which saves two allocations. */
+  readonly scratch?: Scratch;
 }
 
 /** One row of the table. */
@@ -62,14 +65,15 @@ export const compressions: readonly Compression[] = [
     id: 1,
     name: "gzip",
     levels: { min: 1, default: -1, max: 9 },
-    compress: (bytes, options) => compressGzip(bytes, options?.level),
+    compress: (bytes, options) =>
+      compressGzip(bytes, options?.level, options?.scratch),
     decompress: decompressGzip,
   },
   {
     id: 2,
     name: "snappy",
     levels: null,
-    compress: (bytes) => compressSnappy(bytes),
+    compress: (bytes, options) => compressSnappy(bytes, options?.scratch),
     decompress: decompressSnappy,
   },
   {
@@ -80,6 +84,7 @@ export const compressions: readonly Compression[] = [
       compressLz4(bytes, {
         level: options?.level,
         legacyHeader: options?.legacyLz4,
+        scratch: options?.scratch,
       }),
     decompress: decompressLz4,
   },
@@ -87,7 +92,8 @@ export const compressions: readonly Compression[] = [
     id: 4,
     name: "zstd",
     levels: { min: -131_072, default: 3, max: 22 },
-    compress: (bytes, options) => compressZstd(bytes, options?.level),
+    compress: (bytes, options) =>
+      compressZstd(bytes, options?.level, options?.scratch),
     decompress: decompressZstd,
   },
 ];
@@ -116,6 +122,17 @@ export function compress(
   options?: CompressOptions,
 ): Uint8Array {
   return compressionByName(name).compress(bytes, options);
+}
+
+let transientOptions: CompressOptions | undefined;
+
+/**
+ * Compresses at the default level, with a reused compressor and into memory that all calls
+ * share: the result is valid only until the next call.
+ */
+export function compressTransient(id: number, bytes: Uint8Array): Uint8Array {
+  transientOptions ??= { scratch: new Uint8Array(2 * MIB) };
+  return compressions[id].compress(bytes, transientOptions);
 }
 
 /**

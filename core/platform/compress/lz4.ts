@@ -19,7 +19,12 @@ import {
   decompressLz4Block,
   lz4BlockBound,
 } from "./lz4_block.ts";
-import { OutputBuffer, type Scratch } from "./output_buffer.ts";
+import {
+  OutputBuffer,
+  type Scratch,
+  targetOf,
+  viewOf,
+} from "./output_buffer.ts";
 
 const CODEC = "lz4";
 const MAGIC = 0x184d2204;
@@ -40,16 +45,22 @@ const STORED_AS_IS = 0x80000000;
  */
 export function compressLz4(
   bytes: Uint8Array,
-  options: { readonly level?: number; readonly legacyHeader?: boolean } = {},
+  options: {
+    readonly level?: number;
+    readonly legacyHeader?: boolean;
+    readonly scratch?: Scratch;
+  } = {},
 ): Uint8Array<ArrayBuffer> {
+  const { scratch } = options;
   const asked = options.level ?? LEVEL_FAST;
   const level = asked === LEVEL_FAST ? 1 : asked;
   const blockCount = Math.ceil(bytes.length / BLOCK_BYTES_WRITTEN);
-  const target = new Uint8Array(
+  const target = targetOf(
     HEADER_BYTES_WRITTEN + 4 +
       blockCount * (4 + lz4BlockBound(BLOCK_BYTES_WRITTEN)),
+    scratch,
   );
-  const view = new DataView(target.buffer);
+  const view = viewOf(target);
   view.setUint32(0, MAGIC, true);
   target[4] = FLAGS_WRITTEN;
   target[5] = BLOCK_DESCRIPTOR_WRITTEN;
@@ -70,7 +81,8 @@ export function compressLz4(
   }
   // A block stored as is may have left bytes of its failed compression here.
   view.setUint32(position, 0);
-  return target.slice(0, position + 4);
+  const output = target.subarray(0, position + 4);
+  return target === scratch ? output : output.slice();
 }
 
 /**

@@ -13,12 +13,19 @@ const START_BYTES = 256;
 export const LARGE_OUTPUT_BYTES = 8 * MIB;
 export const LARGE_BUFFER_BYTES_MAX = 128 * MIB;
 
-/** Memory that a decompressor may overwrite, and return a view of. */
+/** Memory that a codec may overwrite, and return a view of. */
 export type Scratch = Uint8Array<ArrayBuffer>;
 
 /** The part of `scratch` that an output of at most `maxBytes` may use. */
 export function within(scratch: Scratch, maxBytes: number): Scratch {
   return scratch.length <= maxBytes ? scratch : scratch.subarray(0, maxBytes);
+}
+
+/** Memory for a compressor's output: `scratch`, if that is large enough. */
+export function targetOf(sizeBytes: number, scratch?: Scratch): Scratch {
+  return scratch !== undefined && scratch.length >= sizeBytes
+    ? scratch
+    : new Uint8Array(sizeBytes);
 }
 
 export function viewOf(bytes: Uint8Array): DataView {

@@ -1,6 +1,6 @@
-// Decompresses gzip and zstd into the caller's memory, with one native decoder for each.
+// Compresses or decompresses gzip and zstd into the caller's memory, with one native context.
 //
-// The public functions of node:zlib create a stream, a decoder and output buffers for
+// The public functions of node:zlib create a stream, a context and output buffers for
 // every call, which is half of the CPU time for a batch of 128 kB. This uses the stream's
 // private handle instead. It accepts only complete input without errors; everything else,
 // and a runtime without that handle, is left to the public functions.
@@ -27,11 +27,11 @@ interface Internals {
   readonly _finishFlushFlag?: number;
 }
 
-export class ReusedDecoder {
+export class ReusedStream {
   readonly #stream: Internals;
   #hasFailed = false;
 
-  /** @param stream A new decompression stream of node:zlib. */
+  /** @param stream A new stream of node:zlib. */
   constructor(stream: object) {
     this.#stream = stream;
     const handle = this.#stream._handle;
@@ -39,7 +39,7 @@ export class ReusedDecoder {
   }
 
   /** @returns A view of `target`; `null` if the input is invalid or the output does not fit. */
-  decompress(source: Uint8Array, target: Uint8Array): Uint8Array | null {
+  process(source: Uint8Array, target: Uint8Array): Uint8Array | null {
     const { _handle: handle, _writeState: left, _finishFlushFlag: finish } =
       this.#stream;
     if (!handle || !left || finish === undefined) return null;

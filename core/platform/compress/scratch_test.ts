@@ -1,9 +1,9 @@
-// Decompression into reused memory must give the same result as into fresh memory.
+// A codec that writes into reused memory must give the same result as with fresh memory.
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { encodeUtf8 } from "../base/bytes.ts";
-import { CompressError, compressions } from "./codecs.ts";
+import { CompressError, compressions, compressTransient } from "./codecs.ts";
 import { LARGE_OUTPUT_BYTES } from "./output_buffer.ts";
 
 function seededRandom(seed: number): (bound: number) => number {
@@ -82,3 +82,16 @@ for (const codec of compressions.slice(1)) {
     }
   });
 }
+
+Deno.test("a reused compressor writes complete frames, also after an output that did not fit", () => {
+  const random = seededRandom(5);
+  const noise = Uint8Array.from({ length: 1000 }, () => random(256));
+  for (const { id, compress, decompress } of compressions) {
+    for (let count = 0; count < 20; count++) {
+      const content = sample(random);
+      deepEqual(decompress(compressTransient(id, content), 1e6), content);
+      const scratch = new Uint8Array(noise.length + 1);
+      deepEqual(decompress(compress(noise, { scratch }), 1e6), noise);
+    }
+  }
+});

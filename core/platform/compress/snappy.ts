@@ -8,7 +8,12 @@
 // Source: the xerial framing of snappy-java; observed: testdata/record/.
 
 import { corrupt } from "./compress_error.ts";
-import { OutputBuffer, type Scratch } from "./output_buffer.ts";
+import {
+  OutputBuffer,
+  type Scratch,
+  targetOf,
+  viewOf,
+} from "./output_buffer.ts";
 import {
   compressSnappyBlock,
   decompressSnappyBlock,
@@ -27,12 +32,16 @@ function isFramed(bytes: Uint8Array, position = 0): boolean {
 }
 
 /** Compresses into the xerial framing. */
-export function compressSnappy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+export function compressSnappy(
+  bytes: Uint8Array,
+  scratch?: Scratch,
+): Uint8Array<ArrayBuffer> {
   const blockCount = Math.ceil(bytes.length / BLOCK_BYTES);
-  const target = new Uint8Array(
+  const target = targetOf(
     HEADER_BYTES + blockCount * (4 + snappyBlockBound(BLOCK_BYTES)),
+    scratch,
   );
-  const view = new DataView(target.buffer);
+  const view = viewOf(target);
   target.set(MAGIC);
   view.setInt32(8, 1);
   view.setInt32(12, 1);
@@ -43,7 +52,8 @@ export function compressSnappy(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
     view.setInt32(position, end - position - 4);
     position = end;
   }
-  return target.slice(0, position);
+  const output = target.subarray(0, position);
+  return target === scratch ? output : output.slice();
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   type Scratch,
   within,
 } from "./output_buffer.ts";
-import { ReusedDecoder } from "./reused_zlib.ts";
+import { ReusedStream } from "./reused_zlib.ts";
 import { zstdFrameAt } from "./zstd_frame.ts";
 
 /** The largest window that the highest level writes and the reference decoder accepts. */
@@ -28,20 +28,26 @@ const ZSTD_MISSING =
   "Cannot use zstd: this runtime has none, Node has it from 22.15 on";
 
 let loaded: typeof import("node:zlib") | undefined;
-let gzipDecoder: ReusedDecoder | undefined;
-let zstdDecoder: FrameDecoder | undefined;
-let loadFasterZstd = (): FrameDecoder | null => null;
+let gzipDecoder: ReusedStream | undefined;
+let gzipEncoder: ReusedStream | undefined;
+let reusedZstd: FrameCodec | undefined;
+let loadFasterZstd = (): FrameCodec | null => null;
 
-/** Decompresses one whole frame. */
-export interface FrameDecoder {
-  /** @returns A view of `target`; `null` if the input is invalid or the output does not fit. */
+/** Processes one whole frame. Both return a view of `target`, or `null` if the input is invalid or the output does not fit. */
+export interface FrameCodec {
+  /** At the default level. */
+  compress(source: Uint8Array, target: Uint8Array): Uint8Array | null;
   decompress(source: Uint8Array, target: Uint8Array): Uint8Array | null;
 }
 
-/** Installs a faster decoder, which is loaded at its first use. What it rejects goes to the runtime's. */
-export function speedUpZstd(load: () => FrameDecoder | null): void {
+/** Installs a faster codec, which is loaded at its first use. What it rejects goes to the runtime's. */
+export function speedUpZstd(load: () => FrameCodec | null): void {
   loadFasterZstd = load;
-  zstdDecoder = undefined;
+  reusedZstd = undefined;
+}
+
+function zstd(): FrameCodec {
+  return reusedZstd ??= loadFasterZstd() ?? runtimeZstd();
 }
 
 function zlib(): typeof import("node:zlib") {
@@ -49,7 +55,16 @@ function zlib(): typeof import("node:zlib") {
 }
 
 /** @param level 1 to 9; -1 (zlib's default, 6) if omitted. */
-export function compressGzip(bytes: Uint8Array, level = -1): Uint8Array {
+export function compressGzip(
+  bytes: Uint8Array,
+  level = -1,
+  scratch?: Scratch,
+): Uint8Array {
+  if (scratch !== undefined && level === -1 && bytes.length < scratch.length) {
+    gzipEncoder ??= new ReusedStream(zlib().createGzip());
+    const output = gzipEncoder.process(bytes, scratch);
+    if (output !== null) return output;
+  }
   return asPlainBytes(zlib().gzipSync(bytes, { level }));
 }
 
@@ -60,8 +75,8 @@ export function decompressGzip(
   scratch?: Scratch,
 ): Uint8Array {
   if (scratch !== undefined) {
-    gzipDecoder ??= new ReusedDecoder(zlib().createGunzip());
-    const content = gzipDecoder.decompress(bytes, within(scratch, maxBytes));
+    gzipDecoder ??= new ReusedStream(zlib().createGunzip());
+    const content = gzipDecoder.process(bytes, within(scratch, maxBytes));
     if (content !== null) return content;
   }
   return inflate(
@@ -72,7 +87,15 @@ export function decompressGzip(
 }
 
 /** @param level -131072 (fastest) to 22 (smallest); 3 if omitted. */
-export function compressZstd(bytes: Uint8Array, level = 3): Uint8Array {
+export function compressZstd(
+  bytes: Uint8Array,
+  level = 3,
+  scratch?: Scratch,
+): Uint8Array {
+  if (scratch !== undefined && level === 3 && bytes.length < scratch.length) {
+    const output = zstd().compress(bytes, scratch);
+    if (output !== null) return output;
+  }
   assertHasZstd();
   const { zstdCompressSync, constants } = zlib();
   const options = {
@@ -120,9 +143,18 @@ function assertHasZstd(): void {
   if (zlib().zstdDecompressSync === undefined) throw new Error(ZSTD_MISSING);
 }
 
-function runtimeZstd(): FrameDecoder {
+function runtimeZstd(): FrameCodec {
   assertHasZstd();
-  return new ReusedDecoder(zlib().createZstdDecompress());
+  const decoder = new ReusedStream(zlib().createZstdDecompress());
+  let encoder: ReusedStream | undefined;
+  return {
+    compress: (source, target) =>
+      (encoder ??= new ReusedStream(zlib().createZstdCompress())).process(
+        source,
+        target,
+      ),
+    decompress: (source, target) => decoder.process(source, target),
+  };
 }
 
 /** `null` if a frame is invalid, unusual or too large for `target`. */
@@ -130,7 +162,6 @@ function decompressZstdInto(
   bytes: Uint8Array,
   target: Scratch,
 ): Uint8Array | null {
-  zstdDecoder ??= loadFasterZstd() ?? runtimeZstd();
   let sizeBytes = 0;
   for (let position = 0; position < bytes.length || position === 0;) {
     const { end, isSkippable, windowBytes, contentBytes } = zstdFrameAt(
@@ -142,7 +173,7 @@ function decompressZstdInto(
       isSkippable || windowBytes > REUSED_WINDOW_BYTES_MAX ||
       (contentBytes ?? 0) >= freeSpace.length
     ) return null;
-    const content = zstdDecoder.decompress(
+    const content = zstd().decompress(
       bytes.subarray(position, end),
       freeSpace,
     );

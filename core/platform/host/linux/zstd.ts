@@ -1,5 +1,5 @@
 // Zstd with the system's libzstd. Decompression takes two thirds of the time of the runtime's
-// build, which can only decode as a stream. Compression runs on another thread, while even the
+// build, which can only decode as a stream. Compression can run on another thread, while even the
 // asynchronous functions of Deno's node:zlib run on the calling thread.
 //
 // Source: zstd.h, "Simple API" and "Explicit context".
@@ -19,6 +19,11 @@ const CALLS = {
   ZSTD_compressCCtx: {
     parameters: ["pointer", "buffer", "usize", "buffer", "usize", "i32"],
     result: "i32",
+  },
+  compressOnThread: {
+    name: "ZSTD_compressCCtx",
+    parameters: ["pointer", "buffer", "usize", "buffer", "usize", "i32"],
+    result: "i32",
     nonblocking: true,
   },
 } as const;
@@ -26,7 +31,9 @@ const CALLS = {
 /** 1.5.0. */
 const VERSION_MIN = 10_500;
 
-interface Decoder {
+interface Codec {
+  /** At the default level. @returns A view of `target`; `null` if the frame does not fit. */
+  compress(source: Uint8Array, target: Uint8Array): Uint8Array | null;
   /** @returns A view of `target`; `null` if the frame is invalid or does not fit. */
   decompress(source: Uint8Array, target: Uint8Array): Uint8Array | null;
 }
@@ -47,11 +54,25 @@ function library(): Symbols | null {
 }
 
 /** @returns `null` if the system has no such library, or an old one. */
-export function systemZstd(): Decoder | null {
+export function systemZstd(): Codec | null {
   const symbols = library();
   if (symbols === null) return null;
   const context = symbols.ZSTD_createDCtx();
+  let compressor: Deno.PointerValue = null;
   return context === null ? null : {
+    compress(source, target) {
+      compressor ??= symbols.ZSTD_createCCtx();
+      if (compressor === null) return null;
+      const sizeBytes = symbols.ZSTD_compressCCtx(
+        compressor,
+        target as Uint8Array<ArrayBuffer>,
+        BigInt(target.length),
+        source as Uint8Array<ArrayBuffer>,
+        BigInt(source.length),
+        0,
+      );
+      return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
+    },
     decompress(source, target) {
       const sizeBytes = symbols.ZSTD_decompressDCtx(
         context,
@@ -90,7 +111,7 @@ export function compressZstdOnThread(
     const target = new Uint8Array(symbols.ZSTD_compressBound(sourceBytes));
     const context = spareContexts.pop() ?? symbols.ZSTD_createCCtx();
     if (context === null) return null;
-    const sizeBytes = await symbols.ZSTD_compressCCtx(
+    const sizeBytes = await symbols.compressOnThread(
       context,
       target,
       BigInt(target.length),
