@@ -5,8 +5,9 @@ import { simHost } from "../../testing/sim/host.ts";
 import { Accumulator } from "./accumulator.ts";
 import { splitBatch } from "./batch_split.ts";
 import { decideOutcome, type RejectedBatch } from "./produce_outcome.ts";
-import { ProducerBatch, sequenceAfter } from "./producer_batch.ts";
+import { ProducerBatch } from "./producer_batch.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 
 const FORMAT = { maxBytes: 200, compression: "none" } as const;
 

@@ -1,12 +1,9 @@
 // Splits a batch that a broker rejected as too large.
 
 import { decodeBatch } from "../../platform/record/record_batch.ts";
-import {
-  type BatchFormat,
-  ProducerBatch,
-  sequenceAfter,
-} from "./producer_batch.ts";
+import { type BatchFormat, ProducerBatch } from "./producer_batch.ts";
 import { recordSizeMax } from "./producer_record.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 
 /** The share of the size that the parts may have. */
 const PART_SHARE = 0.5;

@@ -18,16 +18,8 @@ import type { RecordInput } from "../../platform/record/record.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
 import type { Receipt, RecordMetadata } from "./producer_record.ts";
 
-/** Sequence numbers wrap to 0 after this one. */
-const SEQUENCE_MAX = 2 ** 31 - 1;
-
 /** A smaller batch is not worth the hand-over to another thread. */
 const BACKGROUND_BYTES_MIN = 32 * 1024;
-
-/** The sequence number that follows after `count` records. */
-export function sequenceAfter(sequence: number, count: number): number {
-  return (sequence + count) % (SEQUENCE_MAX + 1);
-}
 
 export interface BatchFormat {
   readonly maxBytes: number;

@@ -34,12 +34,12 @@ import {
   type BatchFormat,
   type PartitionQueue,
   type ProducerBatch,
-  sequenceAfter,
 } from "./producer_batch.ts";
 import type { Numbering } from "./producer_identity.ts";
 import type { TopicWatch } from "../topic_watch.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 import { RecordCounts } from "./record_counts.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 
 /** The approximate size of a request without its batches. */
 const REQUEST_OVERHEAD_BYTES = 256;

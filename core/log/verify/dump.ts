@@ -46,7 +46,7 @@ import {
   PARTITION_METADATA,
 } from "../partition_metadata.ts";
 import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
-import { sequenceAfter } from "../producers/producer_entry.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
 import { readWhole } from "../replace_file.ts";
 import {

@@ -4,7 +4,7 @@
 import type { Int64 } from "../../platform/base/int64.ts";
 import { readBatchHeader } from "../../platform/record/batch_header.ts";
 import type { BatchSummary } from "../segment/batch_summary.ts";
-import { sequenceAfter } from "../producers/producer_entry.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 import type { ProducerSnapshotEntry } from "../producers/producer_snapshot.ts";
 
 /** The fields of a batch that the auxiliary files refer to. */

@@ -21,10 +21,10 @@ import {
   sendParcels,
   stampBatch,
 } from "../../../client/batches/produce_batches.ts";
+import { sequenceAfter } from "../../../platform/record/sequence.ts";
 
 const TRANSACTION_TIMEOUT_MS = 60_000;
 const REQUESTS_AT_ONCE = 64;
-const SEQUENCE_COUNT = 2 ** 31;
 
 /** Error codes which guarantee that a batch is not in the log. */
 const REJECTIONS: ReadonlySet<number> = new Set([
@@ -180,7 +180,7 @@ export class BatchWriter {
           .entries()
       ) {
         stampBatch(batch, this.#producer, sequence);
-        sequence = sequenceAfter(batch);
+        sequence = nextSequence(batch);
         (requests[index] ??= []).push(new OutgoingBatch(delivery, batch));
       }
     }
@@ -195,7 +195,7 @@ export class BatchWriter {
       if (delivery.rejection !== null) throw delivery.rejection;
       this.#sequences.set(
         partitionKey(delivery),
-        sequenceAfter(delivery.batches[delivery.offsets.length]),
+        nextSequence(delivery.batches[delivery.offsets.length]),
       );
       delivery.offsets.push(value);
       return;
@@ -212,7 +212,9 @@ function check({ failure }: StepOutcome<unknown>): void {
   if (failure !== null) throw failure.error;
 }
 
-function sequenceAfter(batch: Uint8Array): number {
-  return (header.batchBaseSequence(batch) + header.batchRecordCount(batch)) %
-    SEQUENCE_COUNT;
+function nextSequence(batch: Uint8Array): number {
+  return sequenceAfter(
+    header.batchBaseSequence(batch),
+    header.batchRecordCount(batch),
+  );
 }
