@@ -28,6 +28,7 @@ import { checkHeaders } from "./check_headers.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
 import type { DeleteRetention } from "./manifest/delete_retentions.ts";
 import type { LogIntegrity } from "./manifest/log_integrity.ts";
+import type { ProducerState } from "./producers/producer_state.ts";
 
 /** One call reads no more than this, apart from its first batch. */
 const READ_BYTES_MAX = 512 * 1024;
@@ -92,7 +93,7 @@ interface ChecksummedLog {
   readonly lastStableOffset: number;
   readonly cleanedOffset: number | null;
   readonly config: { readonly "cleanup.policy": readonly string[] };
-  activeProducers(): readonly { readonly currentTxnStartOffset: number }[];
+  readonly producers: Pick<ProducerState, "openProducers">;
 }
 
 /**
@@ -170,9 +171,9 @@ export function readChecksums(
 }
 
 function decidedEndOf(log: ChecksummedLog): number {
-  return log.activeProducers().reduce(
+  return log.producers.openProducers().reduce(
     (end, { currentTxnStartOffset: start }) =>
-      start < 0 ? end : Math.min(end, Math.max(start, log.logStartOffset)),
+      Math.min(end, Math.max(start, log.logStartOffset)),
     log.writtenEndOffset,
   );
 }

@@ -13,6 +13,7 @@ import {
   parseNumber,
 } from "./checkpoint_file.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
+import { findFirstIndex } from "../platform/base/binary_search.ts";
 
 /** No epoch is known. */
 export const NO_EPOCH = -1;
@@ -94,10 +95,8 @@ export class LeaderEpochs {
 
   /** The epoch that an offset was written in; -1 if it is not known. */
   epochOf(offset: number): number {
-    for (let i = this.#entries.length - 1; i >= 0; i--) {
-      if (this.#entries[i].startOffset <= offset) return this.#entries[i].epoch;
-    }
-    return NO_EPOCH;
+    const next = this.#findFirst((entry) => entry.startOffset > offset);
+    return next === 0 ? NO_EPOCH : this.#entries[next - 1].epoch;
   }
 
   /**
@@ -109,8 +108,10 @@ export class LeaderEpochs {
   endOf(epoch: number, logEndOffset: number): EpochEnd {
     if (epoch === NO_EPOCH) return { epoch: NO_EPOCH, endOffset: NO_OFFSET };
     if (epoch === this.latestEpoch) return { epoch, endOffset: logEndOffset };
-    const next = this.#entries.findIndex((entry) => entry.epoch > epoch);
-    if (next === -1) return { epoch: NO_EPOCH, endOffset: NO_OFFSET };
+    const next = this.#findFirst((entry) => entry.epoch > epoch);
+    if (next === this.#entries.length) {
+      return { epoch: NO_EPOCH, endOffset: NO_OFFSET };
+    }
     const endOffset = this.#entries[next].startOffset;
     return next === 0
       ? { epoch, endOffset }
@@ -119,15 +120,16 @@ export class LeaderEpochs {
 
   /** Forgets epochs that start at or after `endOffset`: the log was truncated there. */
   truncateEnd(endOffset: number): void {
-    const kept = this.#entries.filter((entry) => entry.startOffset < endOffset);
-    this.#replace(kept);
+    const count = this.#findFirst((entry) => entry.startOffset >= endOffset);
+    if (count < this.#entries.length) {
+      this.#replace(this.#entries.slice(0, count));
+    }
   }
 
   /** Forgets epochs that end at or before `startOffset`: the log starts there now. */
   truncateStart(startOffset: number): void {
-    const first = this.#entries.findLastIndex((entry) =>
-      entry.startOffset <= startOffset
-    );
+    const first = this.#findFirst((entry) => entry.startOffset > startOffset) -
+      1;
     if (first === -1) return;
     if (first === 0 && this.#entries[0].startOffset === startOffset) return;
     const kept = this.#entries.slice(first);
@@ -137,6 +139,11 @@ export class LeaderEpochs {
 
   clear(): void {
     this.#replace([]);
+  }
+
+  #findFirst(matches: (entry: LeaderEpoch) => boolean): number {
+    const entries = this.#entries;
+    return findFirstIndex(entries.length, (index) => matches(entries[index]));
   }
 
   #replace(entries: LeaderEpoch[]): void {

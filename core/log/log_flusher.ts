@@ -155,10 +155,10 @@ export class LogFlusher {
     this.#hasRemovedNames = false;
     try {
       const hasNewFiles = await this.#log.syncMetadata();
-      const dirty = [...this.#log.leaving(), ...this.#log.segments.all()]
-        .filter((segment) => segment.isUnsynced || hasNewNames(segment));
+      const dirty = [...this.#log.leaving(), ...this.#log.segments.unsynced()]
+        .filter((segment) => segment.isUnsynced || segment.hasNewNames);
       for (const segment of dirty) await syncUnlessDeleted(segment);
-      const added = dirty.filter(hasNewNames);
+      const added = dirty.filter((segment) => segment.hasNewNames);
       if (added.length > 0 || hasNewFiles || hasRemovedNames) {
         // A file created meanwhile waits for the next flush.
         for (const { transactions } of added) transactions.isNew = false;
@@ -176,11 +176,6 @@ export class LogFlusher {
     this.#recoveryPoint = Math.max(this.#recoveryPoint, flushed);
     this.#lastFlushMs = clock.monotonicMs();
   }
-}
-
-/** Whether a crash may lose directory entries of its files; the transaction index is created late. */
-function hasNewNames({ isNew, transactions }: Segment): boolean {
-  return isNew || transactions.isNew;
 }
 
 async function syncUnlessDeleted(segment: Segment): Promise<void> {

@@ -15,6 +15,9 @@ import {
   readChecksums,
 } from "./batch_checksums.ts";
 import { isCorruption } from "./corrupt_file_error.ts";
+import type { Clock } from "../platform/host/host.ts";
+import { JobTurn } from "../platform/host/turns.ts";
+import type { Segment } from "./segment/segment.ts";
 
 /** For the index, for the batches, and once more if the segment has changed. */
 const COLD_READS_MAX = 3;
@@ -22,13 +25,16 @@ const COLD_READS_MAX = 3;
 type SearchedLog = Parameters<typeof readChecksums>[0] & {
   readonly segments: SegmentList;
   readonly logStartOffset: number;
+  readonly isOpen: boolean;
 };
 
 export class LogLookups {
   readonly #log: SearchedLog;
   readonly #guard: LogGuard;
+  readonly #clock: Clock;
 
-  constructor(log: SearchedLog, guard: LogGuard) {
+  constructor(log: SearchedLog, guard: LogGuard, clock: Clock) {
+    this.#clock = clock;
     this.#log = log;
     this.#guard = guard;
   }
@@ -63,11 +69,35 @@ export class LogLookups {
    */
   async prefetchSearch(timestampMs: Int64 | null): Promise<void> {
     const steps = prefetchSearch(this.#log.segments.all(), timestampMs);
+    const turn = new JobTurn(this.#clock);
     for (;;) {
       this.#guard.assertUsable();
       const { done, value: loaded } = this.#search(() => steps.next());
       if (done) return;
       if (loaded) await loaded;
+      else if (turn.isOver()) await turn.next();
+    }
+  }
+
+  /**
+   * Visits the closed segments from an offset on, in turns, ahead of a check that reads their
+   * timestamps. After a start, each segment costs several disk calls. It ends if the log closes.
+   *
+   * @param load Reads what the check needs, and returns whether it needs the next segment too.
+   * @throws {KafkaError} CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
+   */
+  async preload(
+    offset: number,
+    load: (segment: Segment) => boolean,
+  ): Promise<void> {
+    const { segments } = this.#log;
+    const turn = new JobTurn(this.#clock);
+    while (this.#log.isOpen) {
+      const index = Math.max(0, segments.floorIndex(offset));
+      const next = segments.at(index + 1);
+      if (!next || !this.#guard.onDisk(() => load(segments.at(index)!))) return;
+      offset = next.baseOffset;
+      if (turn.isOver()) await turn.next();
     }
   }
 

@@ -85,7 +85,8 @@ function readSegments(log: ReadLog, request: LogReadRequest): LogRead {
       isInOlderSegment: i < segments.count - 1 && limit >= segmentEnd,
       abortedTransactions: request.withAborted !== true
         ? null
-        : hasAbortedFrom(segments, i)
+        // Most logs have none, and then there is no need to look up where the read ends.
+        : segments.nextWithAborted(segment.baseOffset) !== undefined
         ? abortedIn(segments, i, {
           start: offset,
           end: Math.min(
@@ -127,14 +128,6 @@ function checkRead(
   return checked;
 }
 
-/** Most logs have none, and then there is no need to look up where a read ends. */
-function hasAbortedFrom(segments: SegmentList, firstIndex: number): boolean {
-  for (let i = firstIndex; i < segments.count; i++) {
-    if (segments.at(i)!.transactions.entries.length > 0) return true;
-  }
-  return false;
-}
-
 /** The aborted transactions that a reader of a range must know. */
 export function abortedIn(
   segments: SegmentList,
@@ -142,8 +135,9 @@ export function abortedIn(
   range: { readonly start: number; readonly end: number },
 ): AbortedTransaction[] {
   const found: AbortedTransaction[] = [];
-  for (let i = firstIndex; i < segments.count; i++) {
-    if (segments.at(i)!.transactions.collect(range, found)) break;
+  let segment = segments.nextWithAborted(segments.at(firstIndex)!.baseOffset);
+  while (segment !== undefined && !segment.transactions.collect(range, found)) {
+    segment = segments.nextWithAborted(segment.baseOffset + 1);
   }
   return found;
 }

@@ -6,7 +6,7 @@
 // offline.
 
 import type { TopicConfig } from "../platform/config/topic/topic_config.ts";
-import { HostError } from "../platform/host/host.ts";
+import { giveWay, HostError } from "../platform/host/host.ts";
 import type { BatchSummary } from "./segment/batch_summary.ts";
 import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
@@ -17,7 +17,7 @@ import { LogFlusher } from "./log_flusher.ts";
 import type { LogEnvironment, LogIdentity, LogParts } from "./log_parts.ts";
 import { PartitionStateFiles } from "./partition_state_files.ts";
 import type { ProducerSnapshots } from "./producers/producer_snapshots.ts";
-import type { ProducerSnapshotEntry } from "./producers/producer_snapshot.ts";
+import type { ProducerSnapshot } from "./producers/producer_snapshot.ts";
 import { ProducerState } from "./producers/producer_state.ts";
 import type { RecentStates } from "./producers/recent_states.ts";
 import {
@@ -34,6 +34,7 @@ import {
   UnwrittenAppends,
 } from "./writer/unwritten_appends.ts";
 import { assert } from "../platform/base/assert.ts";
+import { KafkaError } from "../platform/wire/kafka/errors.ts";
 
 /** The files of one log. */
 export class LogStorage {
@@ -81,6 +82,7 @@ export class LogStorage {
     this.#snapshots = parts.snapshots;
     this.#recentStates = parts.recentStates;
     this.#endOffset = parts.logEndOffset;
+    if (this.producers.count > 0) this.#recentStates.save(this.#endOffset);
     this.#cleanedOffset = parts.cleanedOffset ?? null;
     this.#wasWritten = parts.segments.all().some((segment) => segment.isDirty);
     this.unwritten = new UnwrittenAppends(
@@ -103,7 +105,8 @@ export class LogStorage {
         const hasNewFiles = await this.stateFiles.sync({
           withEpochs: this.#flushesEpochs,
         });
-        return await this.#snapshots.sync() || hasNewFiles;
+        return await this.#snapshots.sync(() => this.#pauseWriting()) ||
+          hasNewFiles;
       },
     }, {
       disk: host.disk,
@@ -117,10 +120,15 @@ export class LogStorage {
       clock: host.clock,
       directory,
       syncFolder: () => host.disk.syncDirectory(this.place.path),
-      saveStart: async () => await environment.checkpoint?.("logStart"),
-      onRenamed: () => {
+      saveStart: async () => {
+        // Without the segments, only a snapshot has their producers. A full disk cannot wait for it.
+        if (this.#snapshots.hasDeferred) await this.flush().catch(() => {});
+        await environment.checkpoint?.("logStart");
+      },
+      onRenamed: (endOffset) => {
         this.#mayHoldEarlier = false;
-        directory.guard(() => this.#keepSnapshotsOfSegments());
+        const end = Math.min(endOffset, this.segments.first.baseOffset);
+        directory.guard(() => this.#snapshots.removeBetween(0, end));
       },
       onUnlinked: () => {
         if (this.#snapshots.hasDeferred) this.flush().catch(() => {});
@@ -132,10 +140,13 @@ export class LogStorage {
       segments: this.segments,
       config: identity.config,
       beforeRoll: () => this.unwritten.pin(),
-      onRoll: (baseOffset, isExpired) =>
+      onRoll: (baseOffset, isExpired) => {
         this.#snapshots.write(baseOffset, this.producers.snapshot(), {
           mayDefer: isExpired,
-        }),
+          isServing: true,
+        });
+        this.#recentStates.save(baseOffset);
+      },
       afterRoll: () => {
         this.flush().catch(() => {});
       },
@@ -382,7 +393,7 @@ export class LogStorage {
    */
   restartAt(
     offset: number,
-    producers?: readonly ProducerSnapshotEntry[],
+    producers?: ProducerSnapshot,
   ): void {
     this.unwritten.pin();
     this.maintenance.abort();
@@ -404,8 +415,13 @@ export class LogStorage {
     });
   }
 
+  /** Frees the memory of producers that have just expired. */
+  releaseExpiredProducers(): void {
+    this.#recentStates.releaseExpired(this.#endOffset);
+  }
+
   /** The state of the producers before an offset. */
-  producersAt(offset: number): ProducerSnapshotEntry[] {
+  producersAt(offset: number): ProducerSnapshot {
     const producers = new ProducerState(this.place.path);
     replayProducers(producers, this.#snapshots, this.segments, {
       endOffset: offset,
@@ -416,9 +432,9 @@ export class LogStorage {
   /** Durably writes a producer snapshot beyond the log end offset, to restart there. */
   async saveProducers(
     offset: number,
-    producers: readonly ProducerSnapshotEntry[],
+    producers: ProducerSnapshot,
   ): Promise<void> {
-    this.#snapshots.write(offset, producers);
+    this.#snapshots.write(offset, producers, { isServing: true });
     await this.flush();
     const { disk } = this.#environment.host;
     await finalSync(() => disk.syncDirectory(this.place.path));
@@ -493,7 +509,7 @@ export class LogStorage {
    */
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void {
     const { directory } = this.#environment;
-    const index = this.segments.all().indexOf(replaced[0]);
+    const index = this.segments.floorIndex(cleaned.baseOffset);
     assert(
       replaced.every((segment, at) => this.segments.at(index + at) === segment),
       "A cleaned segment replaces adjacent segments of the log",
@@ -507,7 +523,10 @@ export class LogStorage {
       this.segments.replace(index, replaced.length, cleaned);
       this.#removals.add(replaced, this.config["file.delete.delay.ms"]);
       cleaned.changeSuffix(SWAP_SUFFIX, "");
-      this.#keepSnapshotsOfSegments();
+      this.#snapshots.removeBetween(
+        cleaned.baseOffset + 1,
+        this.segments.endOffset(index, this.#endOffset),
+      );
     });
     this.#wasWritten = true;
   }
@@ -585,6 +604,16 @@ export class LogStorage {
     this.#snapshots.keepOnly(
       new Set(this.segments.all().map((segment) => segment.baseOffset)),
     );
+  }
+
+  /** Lets requests go first during a long write. @throws {KafkaError} If the log is gone by then. */
+  async #pauseWriting(): Promise<void> {
+    const { host, writer, directory } = this.#environment;
+    await (writer?.isBacklogged ? writer.whenDone() : giveWay(host.clock));
+    directory.assertOnline();
+    if (this.#isAbandoned || this.#isDeleted) {
+      throw new KafkaError("NOT_LEADER_OR_FOLLOWER");
+    }
   }
 
   #flushInTime(): void {

@@ -100,7 +100,7 @@ export class PartitionLog {
     this.#environment = environment;
     this.#storage = new LogStorage(environment, identity, parts);
     this.#guard = new LogGuard(this.name, this.#storage, environment.directory);
-    this.lookups = new LogLookups(this, this.#guard);
+    this.lookups = new LogLookups(this, this.#guard, environment.host.clock);
     this.compaction = new LogCompaction(
       this,
       this.#storage,
@@ -232,9 +232,7 @@ export class PartitionLog {
 
   /** Size of all segments, in bytes. */
   get sizeBytes(): number {
-    let sizeBytes = 0;
-    for (const segment of this.segments.all()) sizeBytes += segment.sizeBytes;
-    return sizeBytes;
+    return this.segments.sizeBytes;
   }
 
   /** Whether startup may find earlier segments, and so needs the log start offset. */
@@ -461,6 +459,11 @@ export class PartitionLog {
   /** The log's producers and their open transactions. */
   get producers(): ProducerState {
     return this.#storage.producers;
+  }
+
+  /** Frees the memory of producers that have just expired. */
+  releaseExpiredProducers(): void {
+    this.#storage.releaseExpiredProducers();
   }
 
   activeProducers(): ActiveProducer[] {

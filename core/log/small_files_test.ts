@@ -90,7 +90,7 @@ Deno.test("a torn producer snapshot is rejected", () => {
     coordinatorEpoch: -1,
     currentTxnFirstOffset: -1,
   }]);
-  strictEqual(decodeProducerSnapshot("x", bytes)[0].producerId, 2 ** 40);
+  strictEqual([...decodeProducerSnapshot("x", bytes)][0].producerId, 2 ** 40);
   for (let size = 0; size < bytes.length; size++) {
     throws(
       () => decodeProducerSnapshot("x", bytes.subarray(0, size)),

@@ -61,5 +61,5 @@ Deno.test("a producer snapshot keeps the last digit of its timestamps", () => {
     currentTxnFirstOffset: -1,
   }));
   const bytes = encodeProducerSnapshot(entries);
-  deepEqual(decodeProducerSnapshot("a.snapshot", bytes), entries);
+  deepEqual([...decodeProducerSnapshot("a.snapshot", bytes)], entries);
 });

@@ -225,7 +225,6 @@ async function recoverLogs(
     onDirectoryFailure: (path, error) =>
       loseDirectory(instance, { cluster, logDirs: opened }, path, error),
     onStallChanged: () => followStalls(instance, cluster),
-    activity: () => instance.metrics.bytesReceived + instance.metrics.bytesSent,
   });
   instance.onUndo(() => opened.abandon());
   return opened;

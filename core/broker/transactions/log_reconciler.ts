@@ -162,10 +162,9 @@ export class LogReconciler {
     endOffset: number,
     isUndeleted = false,
   ): void {
-    if (log.producers.firstUnstableOffset === null) return;
-    for (const producer of log.activeProducers()) {
+    for (const producer of log.producers.openProducers()) {
       const first = producer.currentTxnStartOffset;
-      if (first < 0 || first >= endOffset) continue;
+      if (first >= endOffset) continue;
       if (log.producers.isHeld(producer.producerId)) continue;
       log.producers.hold(producer.producerId);
       const previousMarkerMs = findPreviousMarker(log, producer);

@@ -69,7 +69,7 @@ function transactionsIn(world: BrokerWorld, id: number, partition: number) {
   return {
     endOffset: log.logEndOffset,
     lastStableOffset: log.lastStableOffset,
-    producers: log.producers.snapshot(),
+    producers: [...log.producers.snapshot()],
     aborted: abortedTransactions,
   };
 }

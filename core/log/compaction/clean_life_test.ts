@@ -94,7 +94,7 @@ for (const [name, disturb] of Object.entries(DISTURBANCES)) {
         let count = 0;
         let whileDisturbed: string[] | null = null;
         const result = await cleanNow(sim.host, log, {
-          turnMs: 0,
+          chunkBytes: 0,
           pause: async () => {
             await sleep(sim.host.clock, 0.1);
             if (++count !== turn) return;
@@ -251,6 +251,22 @@ Deno.test("a corrupt batch stops the run and is left unchanged", () =>
     strictEqual(after.length, before.length);
     deepEqual(namesLike(sim, /\.(cleaned|swap)$/), []);
     strictEqual(log.cleanedOffset, null);
+  }));
+
+Deno.test("a batch of the clean part is not dropped because its key is corrupt", () =>
+  inWorld(async ({ sim, log, model }) => {
+    model.append(log, [{ key: "b", value: "1" }]);
+    log.roll();
+    await model.clean(log);
+    model.append(log, [{ key: "c", value: "2" }]);
+    log.roll();
+    const { path } = log.segments.first.log;
+    sim.disk.flipBit(
+      path,
+      sim.disk.readFile(path).lastIndexOf("b".charCodeAt(0)),
+      0,
+    );
+    await rejects(cleanNow(sim.host, log), /position 0: wrong checksum/);
   }));
 
 Deno.test("tombstones in old formats expire by the age of the last clean segment", () =>

@@ -6,34 +6,41 @@
 //      an older offset than the map's are dropped (filter_batch.ts)
 //   3. each group's new segment is synced and replaces the old ones
 //
-// It works in time slices of a few milliseconds and yields in between. The log is
-// served from its old segments throughout. Truncating, deleting or stopping the log
-// aborts the run and leaves the log as it is, which is correct after each completed
-// group.
+// The main thread moves chunks between the files and a cleaner thread, which does the work
+// on records (cleaner_jobs.ts), and swaps the segments. The log is served from its old
+// segments throughout. Truncating, deleting or stopping the log aborts the run and leaves
+// the log as it is, which is correct after each completed group.
 //
 // Source: Kafka documentation, "Log Compaction".
 
-import { MIB } from "../../platform/base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
+import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Clock, expiryTimeMs } from "../../platform/host/host.ts";
-import { abortedIn } from "../log_read.ts";
-import type { LogDirectoryState } from "../directories/log_directory_state.ts";
-import type { Segment } from "../segment/segment.ts";
-import { BatchReader, faultIn, type Steps } from "./batch_reader.ts";
 import {
-  type CleaningTarget,
-  fillCleaned,
-  type GroupTools,
-} from "./clean_group.ts";
-import { CleanedTransactions } from "./cleaned_transactions.ts";
-import { segmentsBetween } from "./dirty_range.ts";
-import { BatchFilter } from "./filter_batch.ts";
-import { groupSegments } from "./group_segments.ts";
-import type { MaintenanceRun } from "./maintenance.ts";
-import { mapKeys } from "./map_keys.ts";
-import { MAP_ENTRY_BYTES, OffsetMap } from "./offset_map.ts";
+  batchMagic,
+  batchProducerId,
+} from "../../platform/record/batch_header.ts";
+import type { LogDirectoryState } from "../directories/log_directory_state.ts";
+import type { AbortedTransaction } from "../index/transaction_index.ts";
+import { abortedIn } from "../log_read.ts";
+import type { ProducerState } from "../producers/producer_state.ts";
+import { summarize } from "../segment/batch_summary.ts";
+import type { Segment } from "../segment/segment.ts";
+import type { SegmentList } from "../segment/segment_list.ts";
+import { BatchReader, type Chunk, faultIn } from "./batch_reader.ts";
+import { ChunkReader, type SegmentChunk } from "./chunk_reader.ts";
+import { appendCleaned } from "./cleaned_segment.ts";
+import type { FilteredChunk } from "./cleaner_jobs.ts";
+import type { CleanerWorker } from "./cleaner_worker.ts";
+import { bytesOf, segmentsBetween } from "./dirty_range.ts";
+import { groupFrom } from "./group_segments.ts";
+import { HASH_KEY_BYTES } from "./key_hash.ts";
+import { type MaintenanceRun, RunAborted } from "./maintenance.ts";
 
 /** The options of a run. */
 export interface CleanOptions {
+  /** Used by one run at a time. */
+  readonly worker: CleanerWorker;
   readonly firstDirtyOffset: number;
   /** Exclusive; the base offset of a segment, the active one at most. */
   readonly firstUncleanableOffset: number;
@@ -41,23 +48,18 @@ export interface CleanOptions {
   readonly mapBytes: number;
   /** `log.cleaner.io.buffer.load.factor`. */
   readonly loadFactor: number;
-  /** Memory for reading and writing: `log.cleaner.io.buffer.size`, divided by `log.cleaner.threads`. */
-  readonly ioBytes: number;
-  /** The approximate length of the next time slice; 4 if omitted. */
-  readonly turnMs?: number;
+  /** Bytes read at once. A larger batch is read whole. */
+  readonly chunkBytes: number;
   /** Bytes written between two syncs, so that the final sync has little left to do; 32 MiB if omitted. */
   readonly syncBytes?: number;
-  /**
-   * Called after each time slice, including the last; the run continues when it resolves,
-   * which must not be immediately.
-   */
+  /** Called after each chunk; the run continues when it resolves. */
   readonly pause: (progress: CleanProgress) => Promise<void>;
 }
 
 /** The progress of a run. */
 export interface CleanProgress {
   readonly phase: "map" | "clean" | "sync";
-  /** Bytes read and written in this time slice, for a throttle. */
+  /** Bytes read and written since the previous pause, for a throttle. */
   readonly turnBytes: number;
   readonly readBytes: number;
   readonly writtenBytes: number;
@@ -90,7 +92,10 @@ export interface CleanResult {
 }
 
 /** The log of a run, with the operations that the run needs. */
-export interface CleanableLog extends CleaningTarget {
+export interface CleanableLog {
+  readonly config: TopicConfig;
+  readonly segments: SegmentList;
+  readonly producers: Pick<ProducerState, "count" | "isLastBatch">;
   readonly logEndOffset: number;
   readonly name: string;
   readonly directory: LogDirectoryState;
@@ -98,6 +103,11 @@ export interface CleanableLog extends CleaningTarget {
   /** How long tombstones and markers are kept beyond `delete.retention.ms`. */
   readonly holdMs: number;
   randomBytes(count: number): Uint8Array;
+  modifiedMs(segment: Segment): number;
+  /** Preserves the modification time, which old message formats depend on. */
+  setModified(segment: Segment, modifiedMs: number): void;
+  /** Creates the segment that will replace a group. */
+  createCleaned(first: Segment): Segment;
   /** Makes the log's content durable, and records that it is. */
   settle(): Promise<void>;
   /** Replaces segments with a synced one, in one step. */
@@ -113,28 +123,29 @@ export interface CleanableLog extends CleaningTarget {
  *
  * @param run Aborted from outside if the log must not be changed.
  * @throws {CorruptFileError} If a batch is corrupt: the log cannot be cleaned.
- * @throws {KafkaError} CORRUPT_MESSAGE likewise; KAFKA_STORAGE_ERROR if the disk failed,
- * or is full.
+ * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed, or is full.
  */
-export function cleanLog(
+export async function cleanLog(
   log: CleanableLog,
   run: MaintenanceRun,
   options: CleanOptions,
 ): Promise<CleanResult> {
-  return new Cleaning(log, run, options).clean();
+  options.worker.startRun();
+  try {
+    return await new Cleaning(log, run, options).clean();
+  } finally {
+    options.worker.endRun();
+  }
 }
-
-/** Thrown inside of a run that was aborted. */
-class Aborted extends Error {}
 
 class Cleaning {
   readonly #log: CleanableLog;
   readonly #run: MaintenanceRun;
   readonly #options: CleanOptions;
-  readonly #nowMs: number;
   readonly #startMs: number;
-  readonly #reader: BatchReader;
+  readonly #reader: ChunkReader;
   #phase: CleanProgress["phase"] = "map";
+  #readBytes = 0;
   #writtenBytes = 0;
   /** A sync of what was written so far, in progress. */
   #earlySync: Promise<void> | null = null;
@@ -145,6 +156,9 @@ class Cleaning {
   #result = {
     bytesBefore: 0,
     bytesAfter: 0,
+    recordsBefore: 0,
+    recordsAfter: 0,
+    invalidRecords: 0,
     segmentsBefore: 0,
     segmentsAfter: 0,
     mapBytes: 0,
@@ -156,118 +170,143 @@ class Cleaning {
     this.#log = log;
     this.#run = run;
     this.#options = options;
-    this.#nowMs = log.clock.wallMs();
     this.#startMs = log.clock.monotonicMs();
-    this.#reader = new BatchReader(options.ioBytes / 2);
+    const maxBytes = options.worker.isOnMainThread
+      ? MAIN_THREAD_CHUNK_BYTES_MAX
+      : CHUNK_BYTES_MAX;
+    this.#reader = new ChunkReader(Math.min(options.chunkBytes, maxBytes));
   }
 
   async clean(): Promise<CleanResult> {
     const { firstDirtyOffset } = this.#options;
-    const retainedIn: { cleaned: Segment | null } = { cleaned: null };
-    const transactions = new CleanedTransactions((transaction) =>
-      retainedIn.cleaned!.transactions.append(transaction)
-    );
-    const map = this.#newMap();
-    const filter = new BatchFilter({
-      map,
-      mappedFrom: firstDirtyOffset,
-      transactions,
-      nowMs: this.#nowMs,
-      expiredMs: expiryTimeMs(this.#log.clock) - this.#log.holdMs,
-      deleteRetentionMs: this.#log.config["delete.retention.ms"],
-      lastOffset: this.#log.logEndOffset - 1,
-    });
-    let isDone = false;
+    let endOffset: number | null = null;
     try {
-      await this.#log.settle();
-      this.#assertWanted();
-      await this.#buildMap(map);
-      const tools: GroupTools = {
-        reader: this.#reader,
-        filter,
-        transactions,
-        writeBuffer: new Uint8Array(Math.max(4096, this.#options.ioBytes / 2)),
-        oldHorizonMs: this.#oldHorizonMs(),
-        onWritten: (sizeBytes) => this.#writtenBytes += sizeBytes,
-      };
-      this.#phase = "clean";
-      for (const group of this.#groups(map)) {
-        const cleaned = this.#log.directory.guard(() =>
-          this.#log.createCleaned(group[0])
-        );
-        retainedIn.cleaned = cleaned;
-        await this.#cleanGroup(group, cleaned, tools);
-      }
-      await this.#log.settle();
-      this.#assertWanted();
-      await this.#log.noteCleaned(map.latestOffset + 1);
-      isDone = true;
+      endOffset = await this.#cleanAll();
     } catch (error) {
-      if (!(error instanceof Aborted)) throw error;
+      if (!(error instanceof RunAborted)) throw error;
     }
     return {
       ...this.#result,
-      isDone,
+      isDone: endOffset !== null,
       firstDirtyOffset,
-      endOffset: isDone ? map.latestOffset + 1 : firstDirtyOffset,
-      recordsBefore: filter.counts.recordsRead,
-      recordsAfter: filter.counts.recordsKept,
-      invalidRecords: filter.counts.recordsInvalid,
+      endOffset: endOffset ?? firstDirtyOffset,
       elapsedMs: this.#log.clock.monotonicMs() - this.#startMs,
     };
   }
 
-  #newMap(): OffsetMap {
-    const { firstDirtyOffset, firstUncleanableOffset, mapBytes, loadFactor } =
-      this.#options;
-    const map = new OffsetMap({
-      memoryBytes: mapBytes,
-      loadFactor,
-      firstOffset: firstDirtyOffset,
-      endOffset: firstUncleanableOffset,
-      randomBytes: (count) => this.#log.randomBytes(count),
-    });
-    if (map.capacity < 1) {
-      throw new RangeError(
-        `A map of ${mapBytes} bytes cannot hold a single key ` +
-          `(${MAP_ENTRY_BYTES} bytes each); raise ` +
-          "log.cleaner.dedupe.buffer.size",
+  /** @returns The offset below which the log is clean. */
+  async #cleanAll(): Promise<number> {
+    const log = this.#log;
+    const { firstUncleanableOffset } = this.#options;
+    const started = this.#startJobs();
+    await log.settle();
+    await started;
+    this.#assertWanted();
+    const endOffset = await this.#buildMap();
+    const oldHorizonMs = this.#onDisk(() => this.#oldHorizonMs());
+    this.#phase = "clean";
+    const segments = segmentsBetween(log.segments, 0, endOffset);
+    for (let first = 0; first < segments.length;) {
+      const group = this.#onDisk(() =>
+        groupFrom(segments, first, log.config, firstUncleanableOffset)
       );
+      await this.#cleanGroup(group, oldHorizonMs);
+      await this.#pause();
+      first += group.length;
     }
-    // Even if nothing is dirty, old tombstones may still be removed from the clean part.
-    map.latestOffset = Math.min(firstDirtyOffset, firstUncleanableOffset) - 1;
-    return map;
+    await log.settle();
+    this.#assertWanted();
+    await log.noteCleaned(endOffset);
+    return endOffset;
   }
 
-  async #buildMap(map: OffsetMap): Promise<void> {
-    const { firstDirtyOffset, firstUncleanableOffset } = this.#options;
-    const { segments } = this.#log;
-    const range = { start: firstDirtyOffset, end: firstUncleanableOffset };
-    const dirty = segmentsBetween(segments, range.start, range.end);
-    const toClean = segmentsBetween(segments, 0, range.end);
-    this.#totalBytes = [...dirty, ...toClean].reduce(
-      (sum, segment) => sum + segment.sizeBytes,
-      0,
+  #startJobs(): Promise<void> {
+    const log = this.#log;
+    const options = this.#options;
+    return options.worker.run("start", {
+      map: {
+        memoryBytes: options.mapBytes,
+        loadFactor: options.loadFactor,
+        firstOffset: options.firstDirtyOffset,
+        endOffset: options.firstUncleanableOffset,
+        hashKey: log.randomBytes(HASH_KEY_BYTES),
+      },
+      rules: {
+        mappedFrom: options.firstDirtyOffset,
+        nowMs: log.clock.wallMs(),
+        expiredMs: expiryTimeMs(log.clock) - log.holdMs,
+        deleteRetentionMs: log.config["delete.retention.ms"],
+        lastOffset: log.logEndOffset - 1,
+      },
+    });
+  }
+
+  /** @returns The offset at which the map ends. */
+  async #buildMap(): Promise<number> {
+    const { firstDirtyOffset, firstUncleanableOffset, worker } = this.#options;
+    const { segments, clock } = this.#log;
+    const dirty = segmentsBetween(
+      segments,
+      firstDirtyOffset,
+      firstUncleanableOffset,
     );
+    const toClean = segmentsBetween(segments, 0, firstUncleanableOffset);
+    this.#totalBytes = bytesOf([...dirty, ...toClean]);
     this.#rejectCorrupt(toClean);
-    const transactions = new CleanedTransactions();
-    if (dirty.length > 0) {
-      const first = segments.floorIndex(dirty[0].baseOffset);
-      transactions.add(
-        this.#log.directory.guard(() => abortedIn(segments, first, range)),
-      );
+    const results = this.#process(
+      dirty,
+      firstDirtyOffset,
+      (read) =>
+        worker.run("map", {
+          chunk: read.chunk,
+          aborted: this.#abortedIn(read),
+          segmentOffset: read.segment.baseOffset,
+        }, [read.chunk.bytes.buffer]),
+    );
+    for await (const { bytes, isFull } of results) {
+      this.#reader.recycle(bytes);
+      await this.#pause();
+      if (isFull) break;
     }
-    await this.#inTurns(mapKeys({
-      segments: dirty,
-      firstOffset: range.start,
-      endOffset: range.end,
-      reader: this.#reader,
-      transactions,
-      map,
-    }));
-    this.#result.mapBytes = this.#reader.readBytes;
+    const map = await worker.run("endMap", undefined);
+    this.#result.mapBytes = this.#readBytes;
     this.#result.mapUtilization = map.utilization;
-    this.#result.mapElapsedMs = this.#log.clock.monotonicMs() - this.#startMs;
+    this.#result.mapElapsedMs = clock.monotonicMs() - this.#startMs;
+    return map.endOffset;
+  }
+
+  /** Sends each chunk of the segments to the worker, a few ahead, and yields the results in order. */
+  async *#process<Result>(
+    segments: readonly Segment[],
+    firstOffset: number,
+    send: (read: SegmentChunk) => Promise<Result>,
+  ): AsyncGenerator<Result> {
+    const inFlightMax = this.#options.worker.isOnMainThread ? 1 : IN_FLIGHT_MAX;
+    const inFlight: Promise<Result>[] = [];
+    for (const segment of segments) {
+      let position = segment.baseOffset >= firstOffset
+        ? 0
+        : this.#onDisk(() => segment.find(firstOffset))?.position ??
+          segment.sizeBytes;
+      while (position < segment.sizeBytes) {
+        await this.#onDisk(() => this.#reader.prefetch(segment, position));
+        const read = this.#onDisk(() => this.#reader.read(segment, position));
+        position += read.chunk.bytes.length;
+        this.#readBytes += read.chunk.bytes.length;
+        inFlight.push(this.#onDisk(() => send(read)));
+        if (inFlight.length === inFlightMax) yield inFlight.shift()!;
+      }
+    }
+    for (const result of inFlight) yield result;
+  }
+
+  #abortedIn({ segment, offsets }: SegmentChunk): AbortedTransaction[] {
+    const { segments } = this.#log;
+    return abortedIn(
+      segments,
+      segments.floorIndex(segment.baseOffset),
+      offsets,
+    );
   }
 
   /** Readers skip corrupt ranges; a new segment would hide them. */
@@ -275,20 +314,9 @@ class Cleaning {
     for (const segment of segments) {
       const [range] = segment.corruptRanges;
       if (range !== undefined) {
-        throw faultIn(segment, range.start, "it is corrupt");
+        throw faultIn(segment.log.path, range.start, "it is corrupt");
       }
     }
-  }
-
-  #groups(map: OffsetMap): Segment[][] {
-    const log = this.#log;
-    return log.directory.guard(() =>
-      groupSegments(
-        segmentsBetween(log.segments, 0, map.latestOffset + 1),
-        log.config,
-        this.#options.firstUncleanableOffset,
-      )
-    );
   }
 
   /** Old formats keep tombstones for a while after the last segment that was clean before. */
@@ -301,30 +329,55 @@ class Cleaning {
       : log.modifiedMs(last) - log.config["delete.retention.ms"] - log.holdMs;
   }
 
+  /** Writes a group's retained records to `.cleaned` files, which then replace the group. */
   async #cleanGroup(
     group: readonly Segment[],
-    cleaned: Segment,
-    tools: GroupTools,
+    oldHorizonMs: number,
   ): Promise<void> {
     const log = this.#log;
+    const cleaned = this.#onDisk(() => log.createCleaned(group[0]));
     try {
-      await this.#inTurns(
-        fillCleaned(log, group, cleaned, tools),
-        () => this.#syncEarly(cleaned),
+      const results = this.#process(
+        group,
+        0,
+        (read) =>
+          this.#options.worker.run("filter", {
+            chunk: read.chunk,
+            aborted: this.#abortedIn(read),
+            lastOfProducers: findLastOfProducers(read.chunk, log.producers),
+            keepsOldTombstones: read.hasOldFormat &&
+              log.modifiedMs(read.segment) > oldHorizonMs,
+          }, [read.chunk.bytes.buffer]),
       );
+      for await (const filtered of results) {
+        this.#append(cleaned, filtered);
+        await this.#pause();
+        await this.#syncEarly(cleaned);
+      }
+      this.#onDisk(() => cleaned.finish());
       await this.#sync(cleaned);
       const last = group[group.length - 1];
-      log.directory.guard(() => log.setModified(cleaned, log.modifiedMs(last)));
+      this.#onDisk(() => log.setModified(cleaned, log.modifiedMs(last)));
     } catch (error) {
       log.discard(cleaned);
       throw error;
     }
-    const bytesBefore = group.reduce((sum, each) => sum + each.sizeBytes, 0);
+    const bytesBefore = bytesOf(group);
     log.replaceSegments(cleaned, group);
     this.#result.bytesBefore += bytesBefore;
     this.#result.bytesAfter += cleaned.sizeBytes;
     this.#result.segmentsBefore += group.length;
     this.#result.segmentsAfter++;
+  }
+
+  #append(cleaned: Segment, filtered: FilteredChunk): void {
+    const { bytes, counts } = filtered;
+    this.#onDisk(() => appendCleaned(cleaned, filtered, this.#log.config));
+    this.#writtenBytes += bytes.length;
+    this.#reader.recycle(bytes);
+    this.#result.recordsBefore = counts.recordsRead;
+    this.#result.recordsAfter = counts.recordsKept;
+    this.#result.invalidRecords = counts.recordsInvalid;
   }
 
   /**
@@ -363,33 +416,8 @@ class Cleaning {
     this.#assertWanted();
   }
 
-  /** Runs steps to their end, a few milliseconds at a time. */
-  async #inTurns(
-    steps: Steps,
-    afterTurn: () => Promise<void> = () => Promise.resolve(),
-  ): Promise<void> {
-    const { clock, directory } = this.#log;
-    for (;;) {
-      const turnMs = this.#options.turnMs ?? TURN_MS;
-      const { done, value: loaded } = directory.guard(() => {
-        const endMs = clock.monotonicMs() + turnMs;
-        for (;;) {
-          const step = steps.next();
-          if (step.done || step.value || clock.monotonicMs() >= endMs) {
-            return step;
-          }
-        }
-      });
-      if (loaded) await loaded;
-      await this.#pause();
-      if (done) return;
-      await afterTurn();
-      this.#assertWanted();
-    }
-  }
-
   async #pause(): Promise<void> {
-    const readBytes = this.#reader.readBytes;
+    const readBytes = this.#readBytes;
     const movedBytes = readBytes + this.#writtenBytes;
     const turnBytes = movedBytes - this.#reportedBytes;
     this.#reportedBytes = movedBytes;
@@ -403,12 +431,36 @@ class Cleaning {
     this.#assertWanted();
   }
 
+  #onDisk<T>(use: () => T): T {
+    this.#assertWanted();
+    return this.#log.directory.guard(use);
+  }
+
   /** Follows every wait: the files of a log that was deleted meanwhile may be gone. */
   #assertWanted(): void {
-    if (this.#run.isAborted) throw new Aborted();
+    if (this.#run.isAborted) throw new RunAborted();
   }
 }
 
-/** The length of a time slice. */
-const TURN_MS = 4;
+function findLastOfProducers(
+  chunk: Chunk,
+  producers: CleanableLog["producers"],
+): Int32Array {
+  const positions: number[] = [];
+  const reader = new BatchReader(chunk);
+  while (producers.count > 0 && reader.next()) {
+    const { bytes, start } = reader;
+    if (
+      batchMagic(bytes, start) === 2 && batchProducerId(bytes, start) >= 0 &&
+      producers.isLastBatch(summarize(bytes, start, 0, false))
+    ) positions.push(start);
+  }
+  return new Int32Array(positions);
+}
+
+/** Enough chunks to keep the thread busy while the main thread serves requests. */
+const IN_FLIGHT_MAX = 8;
+/** With these limits, a chunk holds the event loop for a few milliseconds at most. */
+const CHUNK_BYTES_MAX = MIB;
+const MAIN_THREAD_CHUNK_BYTES_MAX = 32 * KIB;
 const SYNC_BYTES = 32 * MIB;

@@ -85,6 +85,7 @@ const step = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant("clean" as const),
       keysMax: fc.constantFrom(1000, 1000, 2, 4),
+      chunkBytes: fc.constantFrom(0, 200, 4096),
     }),
   },
   {
@@ -130,7 +131,7 @@ Deno.test("of old-format messages without keys at a log's end, the last one is r
         magic: 0,
       },
       { kind: "roll" },
-      { kind: "clean", keysMax: 1000 },
+      { kind: "clean", keysMax: 1000, chunkBytes: 4096 },
     ])
   );
 });
@@ -202,6 +203,7 @@ class Life {
       const result = await model.clean(log, {
         mapBytes: 24 * each.keysMax,
         loadFactor: 1,
+        chunkBytes: each.chunkBytes,
       });
       ok(result?.isDone);
       model.check(log);

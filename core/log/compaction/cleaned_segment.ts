@@ -1,97 +1,39 @@
-// The segment that a cleaner run writes. Batches collect in one reused buffer and are
-// written to `.log.cleaned` together.
+// Appends a cleaner thread's output to the `.cleaned` segment that will replace a group.
 
-import { writeBatchHeader } from "../../platform/record/batch_header.ts";
-import type { BatchHeaderFields } from "../../platform/record/batch_header.ts";
-import { type BatchSummary, summarize } from "../segment/batch_summary.ts";
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
+import { type BatchSummary, summarize } from "../segment/batch_summary.ts";
 import type { Segment, SegmentConfig } from "../segment/segment.ts";
+import type { FilteredChunk } from "./cleaner_jobs.ts";
 
-/** Appends to a segment that is being built. */
-export class CleanedSegment {
-  readonly segment: Segment;
-  readonly #config: SegmentConfig;
-  #buffer: Uint8Array;
-  #usedBytes = 0;
-  #batches: BatchSummary[] = [];
-  #writtenBytes = 0;
-
-  /** @param buffer Used until `flush`. */
-  constructor(segment: Segment, config: SegmentConfig, buffer: Uint8Array) {
-    this.segment = segment;
-    // Its index files are not preallocated: they are complete when it joins the log.
-    this.#config = {
-      "index.interval.bytes": config["index.interval.bytes"],
-      "segment.index.bytes": 0,
-    };
-    this.#buffer = buffer;
-  }
-
-  /** Bytes written to the file so far. */
-  get writtenBytes(): number {
-    return this.#writtenBytes;
-  }
-
-  /** Adds a whole batch, as it is. */
-  add(bytes: Uint8Array, start: number, end: number): void {
-    const at = this.#reserve(end - start);
-    this.#buffer.set(bytes.subarray(start, end), at);
-    this.#note(at);
-  }
-
-  /** Adds a magic 2 batch; `fill` writes what follows the header. */
-  build(
-    sizeBytes: number,
-    fields: BatchHeaderFields,
-    fill: (target: Uint8Array) => void,
-  ): void {
-    const at = this.#reserve(sizeBytes);
-    const batch = this.#buffer.subarray(at, at + sizeBytes);
-    fill(batch);
-    writeBatchHeader(batch, fields);
-    this.#note(at);
-  }
-
-  /** Writes the buffered batches. */
-  flush(): void {
-    if (this.#usedBytes === 0) return;
-    this.segment.append(
-      this.#buffer.subarray(0, this.#usedBytes),
-      this.#batches,
-      this.#config,
+/** @throws {RangeError} If the segment's indexes cannot address the batches. */
+export function appendCleaned(
+  segment: Segment,
+  { bytes, aborted }: FilteredChunk,
+  config: SegmentConfig,
+): void {
+  if (bytes.length === 0) return;
+  // Tombstones grow a little when they get a delete horizon.
+  if (segment.sizeBytes + bytes.length > RELATIVE_OFFSET_MAX) {
+    throw new RangeError(
+      `"${segment.log.path}" would be longer than ${RELATIVE_OFFSET_MAX} bytes; lower "segment.bytes" of the topic`,
     );
-    this.#writtenBytes += this.#usedBytes;
-    this.#usedBytes = 0;
-    this.#batches = [];
   }
-
-  #note(at: number): void {
-    const batch = summarize(this.#buffer, at, at, false);
-    if (!this.segment.fits(batch.lastOffset)) {
+  const batches: BatchSummary[] = [];
+  for (let at = 0; at < bytes.length;) {
+    const batch = summarize(bytes, at, at, false);
+    if (!segment.fits(batch.lastOffset)) {
       throw new RangeError(
-        `Offset ${batch.lastOffset} does not fit the segment "${this.segment.log.path}"`,
+        `Offset ${batch.lastOffset} does not fit the segment "${segment.log.path}"`,
       );
     }
-    this.#batches.push(batch);
+    batches.push(batch);
+    at += batch.sizeBytes;
   }
-
-  /** Reserves space for a batch in the buffer. @returns Its position. */
-  #reserve(sizeBytes: number): number {
-    if (this.#usedBytes + sizeBytes > this.#buffer.length) {
-      this.flush();
-      if (sizeBytes > this.#buffer.length) {
-        this.#buffer = new Uint8Array(sizeBytes);
-      }
-    }
-    const at = this.#usedBytes;
-    const end = this.segment.sizeBytes + at + sizeBytes;
-    // Tombstones grow a little when they get a delete horizon.
-    if (end > RELATIVE_OFFSET_MAX) {
-      throw new RangeError(
-        `"${this.segment.log.path}" would be longer than ${RELATIVE_OFFSET_MAX} bytes; lower "segment.bytes" of the topic`,
-      );
-    }
-    this.#usedBytes += sizeBytes;
-    return at;
-  }
+  // Its index files are not preallocated: they are complete when it joins the log.
+  segment.append(bytes, batches, {
+    "index.interval.bytes": config["index.interval.bytes"],
+    "segment.index.bytes": 0,
+  });
+  for (const transaction of aborted) segment.transactions.append(transaction);
+  segment.transactions.flush();
 }

@@ -53,6 +53,8 @@ export async function lookForDirt(
     // It would drop tombstones too early.
     if (log.isClockAhead(clock.wallMs())) continue;
     try {
+      await preloadTimestamps(log, clock.wallMs());
+      if (!log.isOpen) continue;
       const range = log.compaction.dirtyRange(clock.wallMs());
       maxDirtyRatio = Math.max(maxDirtyRatio, range.dirtyRatio);
       if (range.isDue) due.push({ log, range });
@@ -62,6 +64,27 @@ export async function lookForDirt(
     if (turn.isOver()) await turn.next();
   }
   return { due: due.sort(byUrgency), maxDirtyRatio };
+}
+
+/** Reads in turns what `dirtyRange` needs for the compaction lags. */
+async function preloadTimestamps(
+  log: PartitionLog,
+  nowMs: number,
+): Promise<void> {
+  const { config, lookups } = log;
+  const offset = log.cleanedOffset ?? 0;
+  const minLagMs = config["min.compaction.lag.ms"];
+  if (minLagMs > 0) {
+    await lookups.preload(
+      offset,
+      (segment) => segment.largestTimestamp.timestampMs <= nowMs - minLagMs,
+    );
+  }
+  if (config["max.compaction.lag.ms"] >= nowMs) return;
+  await lookups.preload(offset, (segment) => {
+    void segment.firstTimestampMs;
+    return true;
+  });
 }
 
 /** Whether a disk failed or is full, or the log was deleted: its content is not at fault. */

@@ -42,7 +42,7 @@ Deno.test("the cleaner reads a buffer only after it was loaded into the page cac
       }
       return readAt(target, position);
     };
-    await cleanNow(host, log, { ioBytes: 2 * BUFFER_BYTES });
+    await cleanNow(host, log, { chunkBytes: BUFFER_BYTES });
     ok(bufferCount >= 12, `${bufferCount} buffers`);
     deepStrictEqual(readAll(log).map(({ offset }) => offset), [49]);
     await dirs.close({ brokerEpoch: 1 });

@@ -71,7 +71,7 @@ export function dirtyRange(log: CompactedLog, nowMs: number): DirtyRange {
     firstUncleanableOffset,
   );
   const cleanBytes = bytesOf(
-    log.segments.all().filter((each) => each.baseOffset < firstDirtyOffset),
+    segmentsBetween(log.segments, 0, firstDirtyOffset),
   );
   const dirtyBytes = bytesOf(dirty);
   const totalBytes = cleanBytes + dirtyBytes;
@@ -104,7 +104,7 @@ export function segmentsBetween(
 ): Segment[] {
   if (from >= to) return [];
   const first = Math.max(0, segments.floorIndex(from));
-  return segments.all().slice(first).filter((each) => each.baseOffset < to);
+  return segments.all().slice(first, segments.floorIndex(to - 1) + 1);
 }
 
 function nonActiveFrom(segments: SegmentList, from: number): Segment[] {
@@ -158,6 +158,8 @@ function overdue(
   nowMs: number,
 ): number {
   const limitMs = nowMs - Math.max(0, log.config["max.compaction.lag.ms"]);
+  // The default lag never passes, so no file has to be read.
+  if (limitMs <= 0) return 0;
   let earliestMs = Infinity;
   for (const segment of nonActiveFrom(log.segments, firstDirtyOffset)) {
     const firstMs = Number(segment.firstTimestampMs ?? 0);
@@ -166,6 +168,6 @@ function overdue(
   return earliestMs < limitMs ? limitMs - earliestMs : 0;
 }
 
-function bytesOf(segments: readonly Segment[]): number {
+export function bytesOf(segments: readonly Segment[]): number {
   return segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
 }

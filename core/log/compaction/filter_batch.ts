@@ -17,23 +17,27 @@
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-534.
 
-import { addInt64, subtractInt64 } from "../../platform/base/int64.ts";
-import { compressions } from "../../platform/compress/codecs.ts";
+import { NO_BYTES } from "../../platform/base/bytes.ts";
 import {
-  BATCH_HEADER_BYTES,
+  addInt64,
+  type Int64,
+  subtractInt64,
+} from "../../platform/base/int64.ts";
+import {
+  compressions,
+  compressTransient,
+} from "../../platform/compress/codecs.ts";
+import {
   type BatchHeader,
+  type BatchHeaderFields,
+  batchMagic,
   batchWideTimes,
   COMPRESSION_MASK,
   DELETE_HORIZON_FLAG,
   LOG_APPEND_TIME_FLAG,
   NO_TIMESTAMP,
   readBatchHeader,
-  type WideTimes,
 } from "../../platform/record/batch_header.ts";
-import {
-  DECOMPRESSED_BYTES_MAX,
-  decompressRecords,
-} from "../../platform/record/decompress.ts";
 import {
   encodeMessageSet,
   type Message,
@@ -42,20 +46,18 @@ import {
 } from "../../platform/record/message_set.ts";
 import { type Record, timeOf } from "../../platform/record/record.ts";
 import { checksumIsValid, summarize } from "../segment/batch_summary.ts";
-import type { LastRecord } from "../producers/producer_state.ts";
+import type { AbortedTransaction } from "../index/transaction_index.ts";
 import type { BatchReader } from "./batch_reader.ts";
-import type { CleanedSegment } from "./cleaned_segment.ts";
-import type { CleanedTransactions } from "./cleaned_transactions.ts";
+import { CleanedBatches } from "./cleaned_batches.ts";
+import { CleanedTransactions } from "./cleaned_transactions.ts";
 import { KeptRecords } from "./kept_records.ts";
 import { controlTypeOf } from "./map_keys.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
-/** The inputs of a filter. */
-interface BatchFilterOptions {
-  readonly map: OffsetMap;
+/** What holds for a whole run. */
+export interface FilterRules {
   /** The offsets that the map was built from: their checksums were just verified. */
   readonly mappedFrom: number;
-  readonly transactions: CleanedTransactions;
   /** When the run began, milliseconds since 1970 UTC. */
   readonly nowMs: number;
   /** Tombstones and markers whose delete horizon is not after this time are dropped. */
@@ -66,13 +68,16 @@ interface BatchFilterOptions {
   readonly lastOffset: number;
 }
 
-/** A header whose timestamps are to be rewritten. */
-type WideHeader =
-  & Omit<BatchHeader, "baseTimestampMs" | "maxTimestampMs">
-  & WideTimes;
+/** What only the main thread knows about a chunk. */
+export interface ChunkFacts {
+  /** Where the batches start that are the last of their producer, ascending. */
+  readonly lastOfProducers: Int32Array;
+  /** Whether tombstones in old formats are retained. */
+  readonly keepsOldTombstones: boolean;
+}
 
 /** What a filter has read and kept. */
-interface FilterCounts {
+export interface FilterCounts {
   recordsRead: number;
   recordsKept: number;
   /** Records without a key: dropped. */
@@ -86,196 +91,175 @@ export class BatchFilter {
     recordsKept: 0,
     recordsInvalid: 0,
   };
-  /** The last record of each producer, which must be preserved. */
-  lastRecords: ReadonlyMap<number, LastRecord> = new Map();
-  /** Whether tombstones in old formats are retained in the current segment. */
-  keepsOldTombstones = true;
-  readonly #options: BatchFilterOptions;
+  readonly output: CleanedBatches = new CleanedBatches();
+  /** The aborted transactions whose marker is in the output. */
+  readonly retainedAborted: AbortedTransaction[] = [];
+  readonly transactions: CleanedTransactions = new CleanedTransactions(
+    (transaction) => this.retainedAborted.push(transaction),
+  );
+  readonly #map: OffsetMap;
+  readonly #rules: FilterRules;
   readonly #kept = new KeptRecords();
 
-  constructor(options: BatchFilterOptions) {
-    this.#options = options;
+  constructor(map: OffsetMap, rules: FilterRules) {
+    this.#map = map;
+    this.#rules = rules;
   }
 
   /**
-   * Writes the retained part of the reader's batch.
+   * Adds the retained part of a chunk to the output. It may overwrite the chunk.
    *
-   * @throws {CorruptFileError} If it is corrupt.
+   * @throws {CorruptFileError} If a batch is corrupt.
    * @throws {KafkaError} If its compressed records are corrupt.
    */
-  filter(reader: BatchReader, target: CleanedSegment): void {
-    const { bytes, start } = reader;
-    if (bytes[start + 16] < 2) this.#filterMessage(reader, target);
-    else this.#filterBatch(reader, readBatchHeader(bytes, start), target);
+  filter(reader: BatchReader, facts: ChunkFacts): void {
+    const { lastOfProducers, keepsOldTombstones } = facts;
+    for (let next = 0; reader.next();) {
+      const { bytes, start } = reader;
+      const isLastOfProducer = next < lastOfProducers.length &&
+        lastOfProducers[next] === start;
+      if (isLastOfProducer) next++;
+      if (batchMagic(bytes, start) < 2) {
+        this.#filterMessage(reader, keepsOldTombstones);
+        continue;
+      }
+      const header = readBatchHeader(bytes, start);
+      if (!this.#retain(reader, header)) {
+        this.#drop(reader, header, isLastOfProducer);
+      }
+    }
   }
 
-  #filterBatch(
-    reader: BatchReader,
-    header: BatchHeader,
-    target: CleanedSegment,
-  ): void {
+  /** Writes the retained records of a batch. @returns False if there are none. */
+  #retain(reader: BatchReader, header: BatchHeader): boolean {
     const { bytes, start, end } = reader;
-    const { expiredMs, transactions } = this.#options;
-    this.counts.recordsRead += header.recordCount;
-    const mayGo = header.isControl
-      ? transactions.hasOutlived(header, controlTypeOf(bytes, start))
-      : transactions.meetsAborted(header);
-    const { deleteHorizonMs } = header;
-    const isPast = deleteHorizonMs !== null && deleteHorizonMs <= expiredMs;
-    const isDropped = mayGo && (!header.isControl || isPast);
-    if (isDropped || header.recordCount === 0) {
-      this.#drop(reader, header, target);
-      return;
-    }
-    this.#find(reader, header, isPast);
+    const { deleteHorizonMs, recordCount, baseOffset, isControl } = header;
+    this.counts.recordsRead += recordCount;
+    const mayGo = isControl
+      ? this.transactions.hasOutlived(header, controlTypeOf(bytes, start))
+      : this.transactions.meetsAborted(header);
+    const isPast = deleteHorizonMs !== null &&
+      deleteHorizonMs <= this.#rules.expiredMs;
+    if (recordCount === 0 || (mayGo && (!isControl || isPast))) return false;
+    if (this.#map.supersedesAll(baseOffset, header.lastOffset)) return false;
     const kept = this.#kept;
-    if (kept.count === 0) {
-      this.#drop(reader, header, target);
-      return;
-    }
+    const isValid = kept.find({
+      cursor: reader.records(),
+      recordCount,
+      baseOffset,
+      map: isControl ? null : this.#map,
+      keepsTombstones: !isPast,
+    });
+    if (!isValid) throw reader.fault("its records are corrupt");
+    this.counts.recordsInvalid += kept.invalidCount;
+    if (kept.count === 0) return false;
     this.counts.recordsKept += kept.count;
     const getsHorizon = deleteHorizonMs === null &&
-      (kept.hasTombstones || (header.isControl && mayGo));
-    if (kept.count === header.recordCount && !getsHorizon) {
-      target.add(bytes, start, end);
-      return;
-    }
-    this.#verify(reader, header);
-    const times = batchWideTimes(bytes, start);
-    this.#rewrite({ ...header, ...times }, target, getsHorizon);
+      (kept.hasTombstones || (isControl && mayGo));
+    if (kept.count === recordCount && !getsHorizon) {
+      this.output.add(bytes, start, end);
+    } else this.#rewrite(reader, header, getsHorizon);
+    return true;
   }
 
   /** Writes what must be preserved of a batch with no retained records. */
   #drop(
-    { bytes, start, end }: BatchReader,
-    header: BatchHeader,
-    target: CleanedSegment,
-  ): void {
-    if (header.lastOffset === this.#options.lastOffset) {
-      this.counts.recordsKept += header.recordCount;
-      target.add(bytes, start, end);
-    } else if (this.#isLastOfProducer(header)) {
-      addEmpty({ ...header, ...batchWideTimes(bytes, start) }, target);
-    }
-  }
-
-  /** Finds the records to retain. */
-  #find(
     reader: BatchReader,
     header: BatchHeader,
-    isPast: boolean,
+    isLastOfProducer: boolean,
   ): void {
-    const content = decompressRecords(
-      header.attributes,
-      reader.bytes.subarray(reader.start + BATCH_HEADER_BYTES, reader.end),
-      DECOMPRESSED_BYTES_MAX,
-    );
-    const isSound = this.#kept.find({
-      content,
-      recordCount: header.recordCount,
-      baseOffset: header.baseOffset,
-      map: header.isControl ? null : this.#options.map,
-      keepsTombstones: !isPast,
-    });
-    if (!isSound) throw reader.fault("its records are corrupt");
-    this.counts.recordsInvalid += this.#kept.invalidCount;
+    this.#verify(reader, header);
+    if (header.lastOffset === this.#rules.lastOffset) {
+      this.counts.recordsKept += header.recordCount;
+      this.output.add(reader.bytes, reader.start, reader.end);
+    } else if (isLastOfProducer) {
+      const fields = fieldsOf(header, 0);
+      fields.attributes &= ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
+      this.output.build(fields, NO_BYTES);
+    }
   }
 
   /** Writes a batch with the retained records. */
   #rewrite(
-    header: WideHeader,
-    target: CleanedSegment,
+    reader: BatchReader,
+    header: BatchHeader,
     getsHorizon: boolean,
   ): void {
+    this.#verify(reader, header);
     const kept = this.#kept;
-    const { baseTimestampMs } = header;
-    const horizonMs = this.#options.nowMs + this.#options.deleteRetentionMs;
+    const { baseTimestampMs } = batchWideTimes(reader.bytes, reader.start);
+    const horizonMs = this.#rules.nowMs + this.#rules.deleteRetentionMs;
     const isStamped = (header.attributes & LOG_APPEND_TIME_FLAG) !== 0;
-    const fields = {
-      ...header,
-      attributes: header.attributes | (getsHorizon ? DELETE_HORIZON_FLAG : 0),
-      baseTimestampMs: getsHorizon ? horizonMs : baseTimestampMs,
-      maxTimestampMs: isStamped
-        ? header.maxTimestampMs
-        : addInt64(baseTimestampMs, kept.maxTimestampDelta),
-      recordCount: kept.count,
-    };
-    if (!getsHorizon && header.compressionId === 0) {
-      target.build(BATCH_HEADER_BYTES + kept.sizeBytes, fields, (batch) => {
-        kept.copyInto(batch, BATCH_HEADER_BYTES);
-      });
-      return;
-    }
-    const plain = getsHorizon
-      ? kept.withTimestamps((delta) =>
-        subtractInt64(
-          isStamped ? header.maxTimestampMs : addInt64(baseTimestampMs, delta),
-          horizonMs,
-        )
-      )
-      : kept.copy();
-    const records = compressions[header.compressionId].compress(plain);
-    target.build(BATCH_HEADER_BYTES + records.length, fields, (batch) => {
-      batch.set(records, BATCH_HEADER_BYTES);
-    });
+    const timeAt = (delta: Int64): Int64 =>
+      isStamped ? header.maxTimestampMs : addInt64(baseTimestampMs, delta);
+    const fields = fieldsOf(header, kept.count);
+    if (getsHorizon) fields.attributes |= DELETE_HORIZON_FLAG;
+    fields.baseTimestampMs = getsHorizon ? horizonMs : baseTimestampMs;
+    fields.maxTimestampMs = timeAt(kept.maxTimestampDelta);
+    const records = getsHorizon
+      ? kept.withTimestamps((delta) => subtractInt64(timeAt(delta), horizonMs))
+      : kept.join();
+    this.output.build(fields, compressTransient(header.compressionId, records));
   }
 
-  #filterMessage(reader: BatchReader, target: CleanedSegment): void {
+  #filterMessage(reader: BatchReader, keepsTombstones: boolean): void {
     const { bytes, start, end } = reader;
-    this.#options.transactions.meetsAborted(summarize(bytes, start, 0, false));
+    this.transactions.meetsAborted(summarize(bytes, start, 0, false));
     const message = readMessage(bytes.subarray(0, end), start);
     const records = recordsOfMessage(message);
-    const staying = records.filter((record) => this.#keeps(record));
-    const isLast = records.at(-1)?.offset === this.#options.lastOffset;
+    const staying = records.filter((record) =>
+      this.#keeps(record, keepsTombstones)
+    );
+    const isLast = records.at(-1)?.offset === this.#rules.lastOffset;
     const kept = staying.length === 0 && isLast ? records : staying;
     this.counts.recordsRead += records.length;
     this.counts.recordsKept += kept.length;
-    if (kept.length === records.length) target.add(bytes, start, end);
+    if (kept.length === records.length) this.output.add(bytes, start, end);
     else if (kept.length > 0) {
       const set = encodeKept(message, kept);
-      target.add(set, 0, set.length);
+      this.output.add(set, 0, set.length);
     }
   }
 
-  #keeps({ key, value, offset }: Record): boolean {
-    const { map } = this.#options;
+  #keeps({ key, value, offset }: Record, keepsTombstones: boolean): boolean {
+    const map = this.#map;
     if (offset > map.latestOffset) return true;
     if (key === null) {
       this.counts.recordsInvalid++;
       return false;
     }
     return !map.supersedes(key, 0, key.length, offset) &&
-      (value !== null || this.keepsOldTombstones);
+      (value !== null || keepsTombstones);
   }
 
-  #isLastOfProducer(header: BatchHeader): boolean {
-    if (header.producerId < 0) return false;
-    const last = this.lastRecords.get(header.producerId);
-    if (last === undefined) return false;
-    return last.lastDataOffset >= 0
-      ? header.lastOffset === last.lastDataOffset
-      : header.isControl && header.producerEpoch === last.producerEpoch;
-  }
-
-  /** A new checksum must not hide that the bytes are corrupt. */
-  #verify(reader: BatchReader, { lastOffset }: BatchHeader): void {
-    const { mappedFrom, map } = this.#options;
-    if (lastOffset >= mappedFrom && lastOffset <= map.latestOffset) return;
+  /** Dropping a batch, or giving it a new checksum, must not hide that it is corrupt. */
+  #verify(reader: BatchReader, { baseOffset }: BatchHeader): void {
+    const { mappedFrom } = this.#rules;
+    if (baseOffset >= mappedFrom && baseOffset <= this.#map.latestOffset) {
+      return;
+    }
     if (checksumIsValid(reader.bytes, reader.start)) return;
     throw reader.fault("wrong checksum");
   }
 }
 
-/** Adds a header without records, which preserves the batch's metadata. */
-function addEmpty(header: WideHeader, target: CleanedSegment): void {
-  const attributes = header.attributes &
-    ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
-  target.build(BATCH_HEADER_BYTES, {
-    ...header,
-    attributes,
+/** The header of a batch's replacement, without a base timestamp. A spread is many times slower. */
+function fieldsOf(
+  header: BatchHeader,
+  recordCount: number,
+): { -readonly [Name in keyof BatchHeaderFields]: BatchHeaderFields[Name] } {
+  return {
+    baseOffset: header.baseOffset,
+    lastOffsetDelta: header.lastOffsetDelta,
+    partitionLeaderEpoch: header.partitionLeaderEpoch,
+    attributes: header.attributes,
     baseTimestampMs: NO_TIMESTAMP,
-    recordCount: 0,
-  }, () => {});
+    maxTimestampMs: header.maxTimestampMs,
+    producerId: header.producerId,
+    producerEpoch: header.producerEpoch,
+    baseSequence: header.baseSequence,
+    recordCount,
+  };
 }
 
 /** The wrapper around the retained messages of a compressed set. */

@@ -1,12 +1,11 @@
 // Groups adjacent segments that together fit the limits of one segment. The cleaner
 // merges each group, so that segments do not keep getting smaller.
 
-import {
-  OFFSET_ENTRY_BYTES,
-  RELATIVE_OFFSET_MAX,
-} from "../index/offset_index.ts";
+import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import type { Segment } from "../segment/segment.ts";
-import { TIME_ENTRY_BYTES } from "../index/time_index.ts";
+
+/** A swap renames the files of its whole group in one step. The next run merges further. */
+export const GROUP_SEGMENTS_MAX = 32;
 
 /** The limits of one segment. */
 interface GroupLimits {
@@ -15,40 +14,35 @@ interface GroupLimits {
 }
 
 /**
- * Groups neighbouring segments.
+ * The group that starts with `segments[first]`.
  *
  * @param segments In order.
  * @param endOffset Exclusive end of the last one.
  */
-export function groupSegments(
+export function groupFrom(
   segments: readonly Segment[],
+  first: number,
   limits: GroupLimits,
   endOffset: number,
-): Segment[][] {
-  const groups: Segment[][] = [];
+): Segment[] {
   const indexMax = limits["segment.index.bytes"];
-  let group: Segment[] = [];
+  const endMax = Math.min(segments.length, first + GROUP_SEGMENTS_MAX);
   let sizeBytes = 0;
   let offsetIndexBytes = 0;
   let timeIndexBytes = 0;
-  segments.forEach((segment, i) => {
-    const lastOffset = (segments[i + 1]?.baseOffset ?? endOffset) - 1;
+  let end = first;
+  for (; end < endMax; end++) {
+    const segment = segments[end];
+    const lastOffset = (segments[end + 1]?.baseOffset ?? endOffset) - 1;
     sizeBytes += segment.sizeBytes;
-    offsetIndexBytes += segment.offsetIndex.count * OFFSET_ENTRY_BYTES;
-    timeIndexBytes += segment.timeIndex.count * TIME_ENTRY_BYTES;
-    const fits = group.length > 0 && sizeBytes <= limits["segment.bytes"] &&
+    offsetIndexBytes += segment.offsetFile.size();
+    timeIndexBytes += segment.timeFile.size();
+    const fits = sizeBytes <= limits["segment.bytes"] &&
       offsetIndexBytes <= indexMax && timeIndexBytes <= indexMax &&
       // An empty segment always fits the group.
       (segment.sizeBytes === 0 ||
-        lastOffset - group[0].baseOffset <= RELATIVE_OFFSET_MAX);
-    if (fits) {
-      group.push(segment);
-      return;
-    }
-    groups.push(group = [segment]);
-    sizeBytes = segment.sizeBytes;
-    offsetIndexBytes = segment.offsetIndex.count * OFFSET_ENTRY_BYTES;
-    timeIndexBytes = segment.timeIndex.count * TIME_ENTRY_BYTES;
-  });
-  return groups;
+        lastOffset - segments[first].baseOffset <= RELATIVE_OFFSET_MAX);
+    if (!fits && end > first) break;
+  }
+  return segments.slice(first, end);
 }

@@ -13,7 +13,7 @@ import type { OffsetMap } from "./offset_map.ts";
 /** The inputs of a scan. */
 interface KeptWalk {
   /** The records, decompressed. */
-  readonly content: Uint8Array;
+  readonly cursor: VarintCursor;
   readonly recordCount: number;
   readonly baseOffset: number;
   /** Keys' last offsets; `null` keeps all records. */
@@ -42,8 +42,8 @@ export class KeptRecords {
    * @returns False if they are corrupt.
    */
   find(walk: KeptWalk): boolean {
-    const { content, baseOffset, map } = walk;
-    this.#content = content;
+    const { cursor, baseOffset, map } = walk;
+    const content = this.#content = cursor.bytes;
     this.count =
       this.sizeBytes =
       this.invalidCount =
@@ -51,7 +51,6 @@ export class KeptRecords {
         0;
     this.hasTombstones = false;
     this.maxTimestampDelta = -Infinity;
-    const cursor = new VarintCursor(content);
     for (let i = walk.recordCount; i > 0; i--) {
       const start = cursor.position;
       const bodySize = cursor.varint();
@@ -84,21 +83,15 @@ export class KeptRecords {
     return cursor.position === cursor.end;
   }
 
-  /** A copy of the retained records. */
-  copy(): Uint8Array {
-    const target = new Uint8Array(this.sizeBytes);
-    this.copyInto(target, 0);
-    return target;
-  }
-
-  /** Copies the retained records to a position. */
-  copyInto(target: Uint8Array, position: number): void {
-    for (let i = 0; i < this.#runCount; i++) {
-      const start = this.#runs[2 * i];
-      const end = this.#runs[2 * i + 1];
-      target.set(this.#content.subarray(start, end), position);
-      position += end - start;
+  /** Moves the retained records together, over the others. @returns A view of them. */
+  join(): Uint8Array {
+    const runs = this.#runs;
+    let end = runs[1];
+    for (let i = 2; i < 2 * this.#runCount; i += 2) {
+      this.#content.copyWithin(end, runs[i], runs[i + 1]);
+      end += runs[i + 1] - runs[i];
     }
+    return this.#content.subarray(runs[0], end);
   }
 
   /**

@@ -26,7 +26,6 @@ export class KeyHash {
   /** The subkeys for the last block: one if it is full, one if it is padded. */
   readonly #wholeKey: Int32Array;
   readonly #paddedKey: Int32Array;
-  readonly #padded = new Uint8Array(BLOCK_BYTES);
 
   /**
    * @param key `HASH_KEY_BYTES` unpredictable bytes.
@@ -44,7 +43,7 @@ export class KeyHash {
   /** Hashes the bytes from `start` to `end` into `words`. */
   update(bytes: Uint8Array, start: number, end: number): void {
     const { words } = this;
-    words.set(this.#key);
+    for (let i = 0; i < 4; i++) words[i] = this.#key[i];
     let at = start;
     for (; end - at > BLOCK_BYTES; at += BLOCK_BYTES) {
       absorb(words, bytes, at);
@@ -54,12 +53,12 @@ export class KeyHash {
     if (end - at === BLOCK_BYTES) absorb(words, bytes, at);
     else {
       last = this.#paddedKey;
-      const block = this.#padded;
       let i = 0;
-      while (at < end) block[i++] = bytes[at++];
-      block[i++] = 1;
-      while (i < BLOCK_BYTES) block[i++] = 0;
-      absorb(words, block, 0);
+      for (; end - at >= 4; at += 4) words[i++] ^= wordAt(bytes, at);
+      // The padding is one byte of 1, then zeros.
+      let rest = 1;
+      while (end > at) rest = rest << 8 | bytes[--end];
+      words[i] ^= rest;
     }
     for (let i = 0; i < 4; i++) words[i] ^= last[i];
     permute(words, this.#rounds);

@@ -10,8 +10,8 @@
 // retried later, and a failed disk goes offline with its logs. Every run reads all keys
 // again. Memory is allocated per run and released afterwards.
 //
-// It runs on the event loop in time slices, so simulations and crash sweeps run the real
-// code. Unlike Kafka, it verifies each batch's checksum before it uses the keys.
+// Each task has a thread for the work on records (cleaner_worker.ts). Unlike Kafka, it
+// verifies each batch's checksum before it uses the keys.
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-226, KIP-346.
 
@@ -22,7 +22,7 @@ import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { CleanOptions, CleanResult } from "./clean_log.ts";
-import { CleanerPace } from "./cleaner_pace.ts";
+import { CleanerWorker } from "./cleaner_worker.ts";
 import { isStorageError, lookForDirt } from "./cleaner_schedule.ts";
 import {
   type CompactionState,
@@ -33,6 +33,8 @@ import type { DirtyRange } from "./dirty_range.ts";
 import { Rests } from "./rests.ts";
 import { Throttle, THROTTLE_STEP_MS } from "./throttle.ts";
 import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
+import { KIB } from "../../platform/base/units.ts";
+import { JobTurn } from "../../platform/host/turns.ts";
 
 interface LogCleanerOptions {
   readonly host: Host;
@@ -42,8 +44,6 @@ interface LogCleanerOptions {
   readonly logs: () => Iterable<PartitionLog>;
   /** Notified of logs that cannot be compacted, in one line each. */
   readonly report: Logger;
-  /** Any number that changes whenever the broker has served a request. */
-  readonly activity?: () => number;
 }
 
 /** Totals since the broker started. */
@@ -161,18 +161,25 @@ export class LogCleaner {
   #addTasks(): void {
     for (let number = 0; number < this.#taskCount(); number++) {
       if (this.#tasks.has(number)) continue;
-      const task = this.#work(number).finally(() => this.#tasks.delete(number));
+      const worker = new CleanerWorker(
+        this.#options.host,
+        this.#options.report,
+      );
+      const task = this.#work(number, worker).finally(() => {
+        worker.close();
+        this.#tasks.delete(number);
+      });
       this.#tasks.set(number, task);
     }
   }
 
-  async #work(number: number): Promise<void> {
+  async #work(number: number, worker: CleanerWorker): Promise<void> {
     // Do not compete with startup.
     await this.#rests.rest(Math.min(FIRST_LOOK_MS, this.#backoffMs()));
     while (!this.#isStopped && number < this.#taskCount()) {
       const requested = this.#takeRequest();
-      if (requested !== null) await this.#serveRequest(requested);
-      else if (!await this.#cleanMostUrgent()) {
+      if (requested !== null) await this.#serveRequest(requested, worker);
+      else if (!await this.#cleanMostUrgent(worker)) {
         if (this.#isStopped || this.#hasFreeRequest()) continue;
         await this.#rests.rest(
           this.#isEnabled() ? this.#backoffMs() : FOREVER_MS,
@@ -200,7 +207,7 @@ export class LogCleaner {
   }
 
   /** @returns False if nothing is to be done. */
-  async #cleanMostUrgent(): Promise<boolean> {
+  async #cleanMostUrgent(worker: CleanerWorker): Promise<boolean> {
     if (!this.#isEnabled()) return false;
     const { clock } = this.#options.host;
     const isFree = (log: PartitionLog) => {
@@ -222,7 +229,7 @@ export class LogCleaner {
     if (range.resetReason !== null) this.#options.report(range.resetReason);
     const state = this.#stateOf(log);
     try {
-      const result = await this.#run(log, range);
+      const result = await this.#run(log, range, worker);
       if (result === null) this.#letRest(state);
       else if (result.isDone) state.lastRun = runOf([result], clock.wallMs());
     } catch (error) {
@@ -231,13 +238,13 @@ export class LogCleaner {
     return true;
   }
 
-  async #serveRequest(log: PartitionLog): Promise<void> {
+  async #serveRequest(log: PartitionLog, worker: CleanerWorker): Promise<void> {
     const state = this.#stateOf(log);
     state.servedRequestId = state.queuedRequestId;
     state.queuedRequestId = 0;
     state.requestError = null;
     try {
-      await this.#compactWhole(log, state);
+      await this.#compactWhole(log, state, worker);
       state.uncleanableReason = null;
     } catch (error) {
       state.requestError = error as Error;
@@ -248,7 +255,11 @@ export class LogCleaner {
   }
 
   /** Runs until everything cleanable is clean: a map may be too small for one run. */
-  async #compactWhole(log: PartitionLog, state: LogCompaction): Promise<void> {
+  async #compactWhole(
+    log: PartitionLog,
+    state: LogCompaction,
+    worker: CleanerWorker,
+  ): Promise<void> {
     const { clock } = this.#options.host;
     const results: CleanResult[] = [];
     log.roll();
@@ -259,6 +270,7 @@ export class LogCleaner {
       const result = await this.#run(
         log,
         log.compaction.dirtyRange(clock.wallMs()),
+        worker,
       );
       if (result?.isDone) {
         results.push(result);
@@ -284,6 +296,7 @@ export class LogCleaner {
   async #run(
     log: PartitionLog,
     range: DirtyRange,
+    worker: CleanerWorker,
   ): Promise<CleanResult | null> {
     const state = this.#stateOf(log);
     state.isRunning = true;
@@ -291,7 +304,7 @@ export class LogCleaner {
     this.#running.add(log);
     try {
       const result = await log.compaction.run(
-        this.#runOptions(log, range, state),
+        this.#runOptions(log, range, state, worker),
       );
       if (result?.isDone) {
         const metrics = this.#metrics;
@@ -315,24 +328,26 @@ export class LogCleaner {
     log: PartitionLog,
     range: DirtyRange,
     state: LogCompaction,
+    worker: CleanerWorker,
   ): CleanOptions {
-    const { host, config, activity } = this.#options;
+    const { host, config } = this.#options;
     const now = config();
     const taskCount = this.#taskCount();
-    const pace = new CleanerPace(host.clock, activity ?? (() => 0));
+    const turn = new JobTurn(host.clock);
     return {
+      worker,
       firstDirtyOffset: range.firstDirtyOffset,
       firstUncleanableOffset: range.firstUncleanableOffset,
       mapBytes: Math.floor(now["log.cleaner.dedupe.buffer.size"] / taskCount),
       loadFactor: now["log.cleaner.io.buffer.load.factor"],
-      ioBytes: Math.floor(now["log.cleaner.io.buffer.size"] / taskCount),
-      get turnMs() {
-        return pace.turnMs;
-      },
+      chunkBytes: Math.max(
+        CHUNK_BYTES_MIN,
+        now["log.cleaner.io.buffer.size"] / taskCount / 2,
+      ),
       pause: async (progress) => {
         state.progress = progress;
         this.#throttle.add(progress.turnBytes);
-        await pace.rest();
+        if (turn.isOver()) await turn.next();
         for (;;) {
           const delayMs = log.writer?.isBacklogged
             ? THROTTLE_STEP_MS
@@ -392,6 +407,7 @@ class Interrupted extends KafkaError {
 }
 
 const UNTOUCHED: CompactionState = new LogCompaction();
+const CHUNK_BYTES_MIN = 4 * KIB;
 const FIRST_LOOK_MS = 1000;
 const FOREVER_MS = 2 ** 31 - 1;
 /** How often a run is restarted if the log is changed meanwhile. */

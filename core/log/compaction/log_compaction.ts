@@ -133,7 +133,7 @@ function cleanableLog(
     clock: host.clock,
     holdMs,
     randomBytes: (count) => host.randomBytes(count),
-    lastRecords: () => storage.producers.lastRecords(),
+    producers: storage.producers,
     modifiedMs: (segment) => storage.modifiedMs(segment),
     setModified: (segment, modifiedMs) =>
       host.disk.setModified(segment.log.path, modifiedMs),

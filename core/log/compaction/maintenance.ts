@@ -4,6 +4,9 @@
 // An immediate change to the log (a truncation, a deletion, a stop) aborts the run in
 // progress, which then makes no more changes and ends soon.
 
+/** Thrown inside of a run that cannot continue. */
+export class RunAborted extends Error {}
+
 /** A maintenance operation in progress; it checks after each time slice whether it may continue. */
 export class MaintenanceRun {
   #isAborted = false;

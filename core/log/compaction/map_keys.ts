@@ -4,17 +4,8 @@
 // The checksum of each batch is verified here, before its keys cause any record to be
 // dropped.
 
-import { VarintCursor } from "../../platform/base/varint.ts";
-import {
-  BATCH_HEADER_BYTES,
-  batchAttributes,
-  batchRecordCount,
-} from "../../platform/record/batch_header.ts";
+import { batchRecordCount } from "../../platform/record/batch_header.ts";
 import { readControlRecordType } from "../../platform/record/control_record.ts";
-import {
-  DECOMPRESSED_BYTES_MAX,
-  decompressRecords,
-} from "../../platform/record/decompress.ts";
 import {
   readMessage,
   recordsOfMessage,
@@ -25,61 +16,39 @@ import {
   checksumIsValid,
   summarize,
 } from "../segment/batch_summary.ts";
-import type { Segment } from "../segment/segment.ts";
-import type { BatchReader, Steps } from "./batch_reader.ts";
+import type { BatchReader } from "./batch_reader.ts";
 import type { CleanedTransactions } from "./cleaned_transactions.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
-/** The range to read, and the tools to read it with. */
-interface KeyMapping {
-  /** The segments that hold the range, in order. */
-  readonly segments: readonly Segment[];
+/** The state of the first phase. */
+export interface KeyMapping {
+  /** The first dirty offset. */
   readonly firstOffset: number;
-  /** Exclusive: the base offset of the segment after the last one. */
-  readonly endOffset: number;
-  readonly reader: BatchReader;
   readonly transactions: CleanedTransactions;
   readonly map: OffsetMap;
 }
 
 /**
- * Fills the map, up to its capacity or the end: `map.latestOffset` shows how far it got.
- * Yields after each batch.
+ * Adds the keys of a chunk to the map: `map.latestOffset` shows how far it got.
  *
+ * @returns False if not all of them fit.
  * @throws {CorruptFileError} If a batch is corrupt.
  * @throws {KafkaError} If compressed records are corrupt.
  */
-export function* mapKeys(mapping: KeyMapping): Steps {
-  const { segments, map } = mapping;
-  for (let i = 0; i < segments.length; i++) {
-    const isFull = yield* mapSegment(segments[i], mapping);
-    if (isFull) return;
-    // Offsets may be missing at a segment's end.
-    map.latestOffset = (segments[i + 1]?.baseOffset ?? mapping.endOffset) - 1;
-  }
-}
-
-/** @returns Whether the map is full. */
-function* mapSegment(
-  segment: Segment,
-  mapping: KeyMapping,
-): Steps<boolean> {
-  const { reader, transactions, map, firstOffset } = mapping;
-  reader.open(segment, segment.offsetIndex.floorPosition(firstOffset));
-  yield reader.prefetch();
+export function mapKeys(reader: BatchReader, mapping: KeyMapping): boolean {
+  const { transactions, map, firstOffset } = mapping;
   while (reader.next()) {
     const { bytes, start } = reader;
     const batch = summarize(bytes, start, 0, false);
     if (batch.lastOffset >= firstOffset) {
       if (!checksumIsValid(bytes, start)) throw reader.fault("wrong checksum");
-      if (!mapBatch(reader, batch, mapping)) return true;
+      if (!mapBatch(reader, batch, mapping)) return false;
       map.latestOffset = batch.lastOffset;
     } else if (batch.isControl) {
       transactions.hasOutlived(batch, controlTypeOf(bytes, start));
     } else transactions.meetsAborted(batch);
-    yield reader.prefetch();
   }
-  return false;
+  return true;
 }
 
 /** @returns False if not all of it fit into the map. */
@@ -104,20 +73,13 @@ function mapRecords(
   { baseOffset }: BatchSummary,
   { map, firstOffset }: KeyMapping,
 ): boolean {
-  const { bytes, start, end } = reader;
-  const attributes = batchAttributes(bytes, start);
-  const records = bytes.subarray(start + BATCH_HEADER_BYTES, end);
-  const content = decompressRecords(
-    attributes,
-    records,
-    DECOMPRESSED_BYTES_MAX,
-  );
-  const cursor = new VarintCursor(content);
+  const { bytes, start } = reader;
+  const cursor = reader.records();
   for (let i = batchRecordCount(bytes, start); i > 0; i--) {
     const bodySize = cursor.varint();
     const bodyEnd = cursor.position + bodySize;
     cursor.skip(1);
-    cursor.varlong();
+    cursor.wideVarlong();
     const offset = baseOffset + cursor.varint();
     const keySize = cursor.varint();
     const keyEnd = cursor.position + keySize;
@@ -127,7 +89,7 @@ function mapRecords(
     if (keySize >= 0 && offset >= firstOffset) {
       if (keyEnd > bodyEnd) throw reader.fault("its records are corrupt");
       if (map.isFull) return false;
-      map.put(content, cursor.position, keyEnd, offset);
+      map.put(cursor.bytes, cursor.position, keyEnd, offset);
     }
     cursor.position = bodyEnd;
   }

@@ -10,13 +10,14 @@
 // same key is seen. So the second phase looks up only the keys of the previously clean
 // part, and the map, which fits in no CPU cache, is traversed once instead of twice.
 
-import { HASH_KEY_BYTES, KeyHash } from "./key_hash.ts";
+import { freeBuffer } from "../../platform/base/free_buffer.ts";
+import { KeyHash } from "./key_hash.ts";
 
 /** Memory of one entry. */
-export const MAP_ENTRY_BYTES = 24;
+const MAP_ENTRY_BYTES = 24;
 
 /** How large a map may get. */
-interface OffsetMapOptions {
+export interface OffsetMapOptions {
   /** `log.cleaner.dedupe.buffer.size`, divided by `log.cleaner.threads`. */
   readonly memoryBytes: number;
   /** `log.cleaner.io.buffer.load.factor`: the fraction of the slots that may be used. */
@@ -25,8 +26,8 @@ interface OffsetMapOptions {
   readonly firstOffset: number;
   /** Exclusive. There are no more keys than offsets up to here, which saves memory for small logs. */
   readonly endOffset: number;
-  /** Generates the hash's secret key. */
-  readonly randomBytes: (count: number) => Uint8Array;
+  /** The secret key of `KeyHash`. */
+  readonly hashKey: Uint8Array;
 }
 
 /** A map from key hashes to offsets. */
@@ -48,17 +49,24 @@ export class OffsetMap {
   #size = 0;
   #latestOffset = -1;
 
+  /** @throws {RangeError} If the memory is too small for one key. */
   constructor(options: OffsetMapOptions) {
     const slots = Math.floor(
       Math.min(options.memoryBytes, MEMORY_BYTES_MAX) / MAP_ENTRY_BYTES,
     );
     this.capacity = Math.floor(slots * options.loadFactor);
+    if (this.capacity < 1) {
+      throw new RangeError(
+        `A map of ${options.memoryBytes} bytes cannot hold a single key ` +
+          `(${MAP_ENTRY_BYTES} bytes each); raise log.cleaner.dedupe.buffer.size`,
+      );
+    }
     const { firstOffset, endOffset } = options;
     const keyCountMax = Math.max(0, endOffset - firstOffset);
     const needed = Math.ceil((keyCountMax + 1) / options.loadFactor);
     this.#slotCount = primeFrom(Math.min(slots, needed));
     this.#entries = new Int32Array(this.#slotCount * ENTRY_WORDS);
-    this.#hash = new KeyHash(options.randomBytes(HASH_KEY_BYTES));
+    this.#hash = new KeyHash(options.hashKey);
     this.#firstOffset = firstOffset;
     const bitBytes = Math.ceil(keyCountMax / 8);
     const isSmall = bitBytes <= options.memoryBytes / BITS_PART;
@@ -110,8 +118,9 @@ export class OffsetMap {
   get(bytes: Uint8Array, start: number, end: number): number {
     this.#putWaiting();
     this.#hash.update(bytes, start, end);
-    const [a, b, c, d] = this.#hash.words;
-    return offsetAt(this.#entries, this.#find(a, b, c, d));
+    const { words } = this.#hash;
+    const at = this.#find(words[0], words[1], words[2], words[3]);
+    return offsetAt(this.#entries, at);
   }
 
   /** Whether the key in `bytes` was seen at a later offset than this one. */
@@ -126,6 +135,30 @@ export class OffsetMap {
     if (bit < 0 || bit >= this.#superseded.length * 8) {
       return offset < this.get(bytes, start, end);
     }
+    return this.#isSet(bit);
+  }
+
+  /** Whether all offsets of a range are known to be superseded, without their keys. */
+  supersedesAll(firstOffset: number, lastOffset: number): boolean {
+    this.#putWaiting();
+    const first = firstOffset - this.#firstOffset;
+    const last = lastOffset - this.#firstOffset;
+    if (first < 0 || last < first || last >= this.#superseded.length * 8) {
+      return false;
+    }
+    for (let bit = first; bit <= last; bit++) {
+      if (!this.#isSet(bit)) return false;
+    }
+    return true;
+  }
+
+  /** Releases the memory at once: an idle thread collects no garbage. */
+  free(): void {
+    freeBuffer(new Uint8Array(this.#entries.buffer));
+    freeBuffer(this.#superseded);
+  }
+
+  #isSet(bit: number): boolean {
     return (this.#superseded[Math.floor(bit / 8)] & 1 << (bit & 7)) !== 0;
   }
 

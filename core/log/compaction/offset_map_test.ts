@@ -37,7 +37,7 @@ Deno.test("the hash depends on every byte and on the length", () => {
   strictEqual(seen.size, 50 * 51 / 2);
 });
 
-const randomBytes = (count: number) => new Uint8Array(count).fill(9);
+const hashKey = new Uint8Array(16).fill(9);
 
 Deno.test("the map holds the last offset of each key", () => {
   fc.assert(fc.property(fc.array(fc.string({ maxLength: 3 })), (keys) => {
@@ -46,7 +46,7 @@ Deno.test("the map holds the last offset of each key", () => {
       loadFactor: 0.9,
       firstOffset: 0,
       endOffset: keys.length,
-      randomBytes,
+      hashKey,
     });
     const expected = new Map<string, number>();
     keys.forEach((key, offset) => {
@@ -75,7 +75,7 @@ Deno.test("the map knows which offsets are superseded, with and without the bit 
         firstOffset,
         // The offsets span more than the bits can cover.
         endOffset: firstOffset + (hasBits ? 3 * keys.length : 1e9),
-        randomBytes,
+        hashKey,
       });
       const offsetOf = (i: number) => firstOffset + 3 * i;
       keys.forEach((key, i) => {
@@ -101,7 +101,7 @@ Deno.test("the map holds as many keys as its memory and load factor allow, and s
     loadFactor: 0.9,
     firstOffset: 0,
     endOffset: 1e9,
-    randomBytes,
+    hashKey,
   });
   strictEqual(map.capacity, 90);
   let count = 0;

@@ -6,11 +6,7 @@ import { ConfigError } from "../../platform/config/config_error.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
-import {
-  expiryTimeMs,
-  type Host,
-  HostError,
-} from "../../platform/host/host.ts";
+import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { LogCleaner } from "../compaction/log_cleaner.ts";
 import { FilePool } from "../segment/file_pool.ts";
@@ -28,8 +24,13 @@ import type { PartitionLog } from "../partition_log.ts";
 import { Retention } from "../retention/retention.ts";
 import { DirectWrites } from "../writer/direct_writes.ts";
 import { RetentionDelays } from "./retention_delays.ts";
+import {
+  expireProducers,
+  limitProducers,
+} from "../producers/producer_expiry.ts";
 
 const PRODUCER_CHECK_MS = 600_000;
+const PRODUCER_LIMIT_CHECK_MS = 10_000;
 const SPACE_CHECK_MS = 1000;
 const MANIFEST_INTERVAL_MS = 5000;
 
@@ -56,11 +57,6 @@ export interface LogDirsOptions {
   readonly onStallChanged?: () => void;
   /** Holds the segments' files open; a new pool if omitted. */
   readonly files?: FilePool;
-  /**
-   * Any number that changes whenever the broker has served a request: maintenance then
-   * holds back.
-   */
-  readonly activity?: () => number;
 }
 
 /** The message for a log that was set aside. */
@@ -106,7 +102,6 @@ export class LogDirs {
       logs: () =>
         this.#logs.values().filter((log) => !this.#delays.holdsCompaction(log)),
       report: options.report ?? (() => {}),
-      activity: options.activity,
     });
     this.retention = new Retention({
       clock: host.clock,
@@ -225,7 +220,7 @@ export class LogDirs {
 
   /** Acts on a changed broker configuration now, if its own timer would fire much later. */
   reconfigure(): void {
-    this.#expireProducers();
+    void this.#expireProducers();
     this.cleaner.reconfigure();
   }
 
@@ -506,10 +501,19 @@ export class LogDirs {
       }
       return Promise.resolve();
     });
-    this.#every("producers", PRODUCER_CHECK_MS, () => {
-      this.#expireProducers();
-      return Promise.resolve();
-    });
+    const { host: { clock }, report = () => {} } = this.#options;
+    this.#every("producers", PRODUCER_CHECK_MS, () => this.#expireProducers());
+    this.#every(
+      "producer limit",
+      PRODUCER_LIMIT_CHECK_MS,
+      () =>
+        limitProducers(
+          clock,
+          [...this.#logs.values()],
+          this.#now["producer.id.max.count"],
+          report,
+        ),
+    );
   }
 
   /** The broker's current configuration. */
@@ -518,15 +522,12 @@ export class LogDirs {
     return currentConfig?.() ?? config;
   }
 
-  #expireProducers(): void {
-    const nowMs = expiryTimeMs(this.#options.host.clock);
-    const afterMs = this.#now["producer.id.expiration.ms"];
-    for (const log of this.#logs.values()) {
-      log.producers.expire(
-        Math.min(nowMs, log.leaderClock?.() ?? nowMs),
-        afterMs,
-      );
-    }
+  #expireProducers(): Promise<void> {
+    return expireProducers(
+      this.#options.host.clock,
+      [...this.#logs.values()],
+      this.#now["producer.id.expiration.ms"],
+    );
   }
 
   #every(

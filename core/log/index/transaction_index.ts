@@ -13,6 +13,13 @@
 import { concatBytes } from "../../platform/base/bytes.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { PooledFile } from "../segment/file_pool.ts";
+import { findFirstIndex } from "../../platform/base/binary_search.ts";
+import {
+  readInt64,
+  writeInt16,
+  writeInt64,
+} from "../../platform/base/big_endian.ts";
+import { crc32c } from "../../platform/base/crc32c.ts";
 
 /** Size of one entry, in bytes. */
 const TRANSACTION_ENTRY_BYTES = 34;
@@ -36,6 +43,8 @@ interface OffsetRange {
 export class TransactionIndex {
   readonly file: PooledFile;
   #entries: AbortedTransaction[] | null = null;
+  /** For each entry, the CRC-32C of the file up to its end. */
+  #crcs: number[] = [];
   /** Entries that are in the file; those after them wait for `flush`. */
   #writtenCount = 0;
   #isUnsynced = false;
@@ -78,9 +87,15 @@ export class TransactionIndex {
     return this.#entries ??= this.#read();
   }
 
+  /** The CRC-32C of all entries; 0 for none. @throws {CorruptFileError} As `entries`. */
+  get crc(): number {
+    return this.entries.length === 0 ? 0 : this.#crcs.at(-1)!;
+  }
+
   /** Adds an entry; `flush` writes it. */
   append(entry: AbortedTransaction): void {
     (this.#entries ??= this.#read()).push(entry);
+    this.#crcs.push(crc32c(encodeAbortedTransaction(entry), this.#crcs.at(-1)));
   }
 
   /** Writes the entries that were added. */
@@ -108,10 +123,10 @@ export class TransactionIndex {
    * @returns True if later segments have no more of them.
    */
   collect(range: OffsetRange, found: AbortedTransaction[]): boolean {
-    for (const entry of this.entries) {
-      if (entry.lastOffset >= range.start && entry.firstOffset < range.end) {
-        found.push(entry);
-      }
+    const { entries } = this;
+    for (let i = this.#countBefore(range.start); i < entries.length; i++) {
+      const entry = entries[i];
+      if (entry.firstOffset < range.end) found.push(entry);
       if (entry.lastStableOffset >= range.end) return true;
     }
     return false;
@@ -119,17 +134,16 @@ export class TransactionIndex {
 
   /** Drops the transactions that ended at or after an offset. */
   truncate(offset: number): void {
-    const entries = this.entries;
-    const kept = entries.filter((entry) => entry.lastOffset < offset);
-    if (kept.length === entries.length) return;
-    const writtenCount = Math.min(kept.length, this.#writtenCount);
+    const keptCount = this.#countBefore(offset);
+    if (keptCount === this.entries.length) return;
+    const writtenCount = Math.min(keptCount, this.#writtenCount);
     if (writtenCount < this.#writtenCount || this.#isTorn) {
       this.#isUnsynced = true;
       this.file.truncate(writtenCount * TRANSACTION_ENTRY_BYTES);
       this.#writtenCount = writtenCount;
       this.#isTorn = false;
     }
-    this.#entries = kept;
+    this.#entries!.length = this.#crcs.length = keptCount;
   }
 
   /** Empties the index, whatever was in it. */
@@ -137,6 +151,7 @@ export class TransactionIndex {
     const isEmpty = this.#entries?.length === 0 && this.#writtenCount === 0;
     if (!isEmpty) this.file.remove();
     this.#entries = [];
+    this.#crcs = [];
     this.#writtenCount = 0;
     this.#isTorn = false;
     this.#isUnsynced = false;
@@ -152,6 +167,15 @@ export class TransactionIndex {
       this.#isUnsynced = true;
       throw error;
     }
+  }
+
+  /** How many transactions ended before an offset. */
+  #countBefore(offset: number): number {
+    const { entries } = this;
+    return findFirstIndex(
+      entries.length,
+      (i) => entries[i].lastOffset >= offset,
+    );
   }
 
   #read(): AbortedTransaction[] {
@@ -171,6 +195,11 @@ export class TransactionIndex {
       bytes.subarray(0, count),
     );
     this.#writtenCount = entries.length;
+    for (let at = 0; at < count; at += TRANSACTION_ENTRY_BYTES) {
+      this.#crcs.push(
+        crc32c(bytes, this.#crcs.at(-1), at, at + TRANSACTION_ENTRY_BYTES),
+      );
+    }
     return entries;
   }
 }
@@ -179,12 +208,11 @@ function encodeAbortedTransaction(
   entry: AbortedTransaction,
 ): Uint8Array {
   const bytes = new Uint8Array(TRANSACTION_ENTRY_BYTES);
-  const view = new DataView(bytes.buffer);
-  view.setInt16(0, VERSION);
-  view.setBigInt64(2, BigInt(entry.producerId));
-  view.setBigInt64(10, BigInt(entry.firstOffset));
-  view.setBigInt64(18, BigInt(entry.lastOffset));
-  view.setBigInt64(26, BigInt(entry.lastStableOffset));
+  writeInt16(bytes, 0, VERSION);
+  writeInt64(bytes, 2, entry.producerId);
+  writeInt64(bytes, 10, entry.firstOffset);
+  writeInt64(bytes, 18, entry.lastOffset);
+  writeInt64(bytes, 26, entry.lastStableOffset);
   return bytes;
 }
 
@@ -204,10 +232,10 @@ export function decodeTransactionIndex(
   let lastOffset = -1;
   for (let at = 0; at < bytes.length; at += TRANSACTION_ENTRY_BYTES) {
     const entry = {
-      producerId: Number(view.getBigInt64(at + 2)),
-      firstOffset: Number(view.getBigInt64(at + 10)),
-      lastOffset: Number(view.getBigInt64(at + 18)),
-      lastStableOffset: Number(view.getBigInt64(at + 26)),
+      producerId: readInt64(bytes, at + 2),
+      firstOffset: readInt64(bytes, at + 10),
+      lastOffset: readInt64(bytes, at + 18),
+      lastStableOffset: readInt64(bytes, at + 26),
     };
     const isPossible = view.getInt16(at) === VERSION &&
       entry.lastOffset > lastOffset && entry.firstOffset <= entry.lastOffset;

@@ -151,7 +151,7 @@ class LogLoader {
   readonly #recentStates: RecentStates;
   readonly #topicId: string | null;
   /** The folder's content after the sweep. */
-  readonly #names: readonly string[];
+  readonly #names: ReadonlySet<string>;
   readonly #snapshots: ProducerSnapshots;
   #epochs = new LeaderEpochs();
   /** The content of the leader epoch checkpoint; `null` if the epochs must be rebuilt from the log. */
@@ -173,8 +173,8 @@ class LogLoader {
       : options;
     this.#producers = new ProducerState(nameOf(options));
     this.#recentStates = new RecentStates(this.#producers);
-    this.#names = sweepFolder(disk, options.place.path);
-    this.#topicId = this.#names.includes(PARTITION_METADATA)
+    this.#names = new Set(sweepFolder(disk, options.place.path));
+    this.#topicId = this.#names.has(PARTITION_METADATA)
       ? readTopicId(disk, this.#options)
       : null;
     const listedId = options.expected?.topicId ?? this.#topicId;
@@ -185,7 +185,9 @@ class LogLoader {
       this.#options.recoveryPoint,
       syncedEndOffset(this.#options.expected),
     );
-    this.#snapshots = new ProducerSnapshots(disk, options.place, this.#names);
+    this.#snapshots = new ProducerSnapshots(disk, options.place, [
+      ...this.#names,
+    ]);
   }
 
   load(): PartitionLog {
@@ -304,7 +306,7 @@ class LogLoader {
 
   /** Reads `remote-log-checkpoint`, and completes the local deletion that it commits. */
   #readRemote(): RemoteHistory | null {
-    if (!this.#names.includes(REMOTE_CHECKPOINT)) return null;
+    if (!this.#names.has(REMOTE_CHECKPOINT)) return null;
     const { options, disk } = this.#view();
     const history = readRemoteHistory(disk, options.place.path, {
       epochs: this.#epochs.entries,
@@ -410,7 +412,7 @@ class LogLoader {
     }
     const name = offsetName(active.baseOffset);
     const isWhole = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX].every((suffix) =>
-      this.#names.includes(name + suffix)
+      this.#names.has(name + suffix)
     );
     if (!isWhole) active.isDirty = true; // The next shutdown creates the files.
     return { offset, fault: scan.fault };
@@ -577,13 +579,13 @@ class LogLoader {
     const transactions = offsetName(baseOffset) + TRANSACTION_INDEX_SUFFIX;
     return {
       ...newSegmentOptions(host, pool, { ...this.#options, baseOffset }),
-      hasNoTransactions: !this.#names.includes(transactions),
+      hasNoTransactions: !this.#names.has(transactions),
     };
   }
 
   #readEpochs(): void {
     const { options, disk } = this.#view();
-    if (!this.#names.includes(LEADER_EPOCH_CHECKPOINT)) return;
+    if (!this.#names.has(LEADER_EPOCH_CHECKPOINT)) return;
     this.#epochCheckpoint = readEpochCheckpoint(disk, options);
     this.#savedEpochs = this.#epochCheckpoint.entries;
     this.#epochs = new LeaderEpochs(this.#savedEpochs ?? []);

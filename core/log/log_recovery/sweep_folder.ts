@@ -133,11 +133,7 @@ function endOffsetOf(disk: Disk, path: string, base: number): number {
       to: file.size(),
       chunkBytes: HEADER_CHUNK_BYTES,
     });
-    let end = base + 1;
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      end = batch.lastOffset + 1;
-    }
-    return end;
+    return scan.endOffset() ?? base + 1;
   } finally {
     file.close();
   }

@@ -1,19 +1,11 @@
 // Checks checkpoints, leader epochs and transaction indexes against the manifest. Kafka's
 // formats give these files no checksum, and a leader passes their values on to its followers.
 
-import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
-import type { AbortedTransaction } from "../index/transaction_index.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { FileChecks, ManifestEntry } from "./manifest_file.ts";
-
-/** A list of aborted transactions only grows; a truncation replaces it. */
-const knownCrcs = new WeakMap<
-  readonly AbortedTransaction[],
-  { count: number; crc: number }
->();
 
 export function epochsCrc(epochs: readonly LeaderEpoch[]): number {
   return crc32c(new LeaderEpochs(epochs).format());
@@ -33,20 +25,7 @@ export function matchesEpochs(
 /** 0 for a segment without aborted transactions; -1 if its index is malformed. */
 export function transactionsCrc({ transactions }: Segment): number {
   try {
-    const { entries } = transactions;
-    const known = knownCrcs.get(entries) ?? { count: 0, crc: 0 };
-    for (; known.count < entries.length; known.count++) {
-      const { producerId, firstOffset, lastOffset, lastStableOffset } =
-        entries[known.count];
-      known.crc = crc32c(
-        encodeUtf8(
-          `${producerId} ${firstOffset} ${lastOffset} ${lastStableOffset};`,
-        ),
-        known.crc,
-      );
-    }
-    if (known.count > 0) knownCrcs.set(entries, known);
-    return known.crc;
+    return transactions.crc;
   } catch (error) {
     if (!(error instanceof CorruptFileError)) throw error;
     return -1;

@@ -6,8 +6,9 @@
 // producer whose broker has lost its disk, and clients take a duplicate for stored.
 
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { type ProducerEntry, sequenceAfter } from "./producer_entry.ts";
+import type { ProducerEntry } from "./producer_entry.ts";
 import type { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 
 /** How a producer's transaction is to end, as its coordinator decided. */
 export interface TransactionEnd {

@@ -13,7 +13,14 @@
 // Only the last batch of a producer is kept here (a running log knows five).
 // Big endian. Source: observed in testdata/log/kafka-data.tar.gz, tx-0.
 
-import { type Int64, toInt64 } from "../../platform/base/int64.ts";
+import {
+  readInt64,
+  readWideInt64,
+  writeInt16,
+  writeInt32,
+  writeInt64,
+} from "../../platform/base/big_endian.ts";
+import type { Int64 } from "../../platform/base/int64.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
@@ -22,6 +29,8 @@ const HEADER_BYTES = 10;
 const ENTRY_BYTES = 46;
 const CRC_POSITION = 2;
 const CRC_START = 6;
+/** How many entries are encoded at once, in about a millisecond. */
+export const PIECE_ENTRIES = 4096;
 
 /** One producer, as a snapshot keeps it. */
 export interface ProducerSnapshotEntry {
@@ -40,27 +49,56 @@ export interface ProducerSnapshotEntry {
   readonly currentTxnFirstOffset: number;
 }
 
-export function encodeProducerSnapshot(
-  entries: readonly ProducerSnapshotEntry[],
-): Uint8Array {
-  const bytes = new Uint8Array(HEADER_BYTES + entries.length * ENTRY_BYTES);
-  const view = new DataView(bytes.buffer);
-  view.setInt16(0, VERSION);
-  view.setInt32(CRC_START, entries.length);
-  let at = HEADER_BYTES;
-  for (const entry of entries) {
-    view.setBigInt64(at, BigInt(entry.producerId));
-    view.setInt16(at + 8, entry.producerEpoch);
-    view.setInt32(at + 10, entry.lastSequence);
-    view.setBigInt64(at + 14, BigInt(entry.lastOffset));
-    view.setInt32(at + 22, entry.offsetDelta);
-    view.setBigInt64(at + 26, BigInt(entry.timestampMs));
-    view.setInt32(at + 34, entry.coordinatorEpoch);
-    view.setBigInt64(at + 38, BigInt(entry.currentTxnFirstOffset));
-    at += ENTRY_BYTES;
+/** The producers at one offset: an array, or entries that are built as they are read. */
+export interface ProducerSnapshot extends Iterable<ProducerSnapshotEntry> {
+  readonly length: number;
+}
+
+export function encodeProducerSnapshot(entries: ProducerSnapshot): Uint8Array {
+  const whole = new Uint8Array(HEADER_BYTES + entries.length * ENTRY_BYTES);
+  for (const { bytes, position } of encodeInPieces(entries)) {
+    whole.set(bytes, position);
   }
-  view.setUint32(CRC_POSITION, crc32c(bytes, 0, CRC_START));
-  return bytes;
+  return whole;
+}
+
+/** The pieces of a snapshot's file, the header last. Each is valid until the next. */
+export function* encodeInPieces(
+  entries: ProducerSnapshot,
+): Generator<{ readonly bytes: Uint8Array; readonly position: number }> {
+  const header = new Uint8Array(HEADER_BYTES);
+  writeInt16(header, 0, VERSION);
+  writeInt32(header, CRC_START, entries.length);
+  let crc = crc32c(header, 0, CRC_START);
+  const buffer = new Uint8Array(
+    Math.min(entries.length, PIECE_ENTRIES) * ENTRY_BYTES,
+  );
+  const iterator = entries[Symbol.iterator]();
+  for (let index = 0; index < entries.length; index += PIECE_ENTRIES) {
+    const bytes = buffer.subarray(0, (entries.length - index) * ENTRY_BYTES);
+    for (let at = 0; at < bytes.length; at += ENTRY_BYTES) {
+      writeEntry(bytes, at, iterator.next().value);
+    }
+    crc = crc32c(bytes, crc);
+    yield { bytes, position: HEADER_BYTES + index * ENTRY_BYTES };
+  }
+  writeInt32(header, CRC_POSITION, crc);
+  yield { bytes: header, position: 0 };
+}
+
+function writeEntry(
+  bytes: Uint8Array,
+  at: number,
+  entry: ProducerSnapshotEntry,
+): void {
+  writeInt64(bytes, at, entry.producerId);
+  writeInt16(bytes, at + 8, entry.producerEpoch);
+  writeInt32(bytes, at + 10, entry.lastSequence);
+  writeInt64(bytes, at + 14, entry.lastOffset);
+  writeInt32(bytes, at + 22, entry.offsetDelta);
+  writeInt64(bytes, at + 26, entry.timestampMs);
+  writeInt32(bytes, at + 34, entry.coordinatorEpoch);
+  writeInt64(bytes, at + 38, entry.currentTxnFirstOffset);
 }
 
 /**
@@ -72,7 +110,7 @@ export function encodeProducerSnapshot(
 export function decodeProducerSnapshot(
   path: string,
   bytes: Uint8Array,
-): ProducerSnapshotEntry[] {
+): ProducerSnapshot {
   if (bytes.length < HEADER_BYTES) {
     throw new CorruptFileError(path, `has ${bytes.length} bytes, need 10`);
   }
@@ -91,18 +129,21 @@ export function decodeProducerSnapshot(
   if (view.getUint32(CRC_POSITION) !== crc32c(bytes, 0, CRC_START)) {
     throw new CorruptFileError(path, "checksum does not match");
   }
-  const entries: ProducerSnapshotEntry[] = [];
-  for (let at = HEADER_BYTES; at < bytes.length; at += ENTRY_BYTES) {
-    entries.push({
-      producerId: Number(view.getBigInt64(at)),
-      producerEpoch: view.getInt16(at + 8),
-      lastSequence: view.getInt32(at + 10),
-      lastOffset: Number(view.getBigInt64(at + 14)),
-      offsetDelta: view.getInt32(at + 22),
-      timestampMs: toInt64(view.getBigInt64(at + 26)),
-      coordinatorEpoch: view.getInt32(at + 34),
-      currentTxnFirstOffset: Number(view.getBigInt64(at + 38)),
-    });
-  }
-  return entries;
+  return {
+    length: count,
+    *[Symbol.iterator]() {
+      for (let at = HEADER_BYTES; at < bytes.length; at += ENTRY_BYTES) {
+        yield {
+          producerId: readInt64(bytes, at),
+          producerEpoch: view.getInt16(at + 8),
+          lastSequence: view.getInt32(at + 10),
+          lastOffset: readInt64(bytes, at + 14),
+          offsetDelta: view.getInt32(at + 22),
+          timestampMs: readWideInt64(bytes, at + 26),
+          coordinatorEpoch: view.getInt32(at + 34),
+          currentTxnFirstOffset: readInt64(bytes, at + 38),
+        };
+      }
+    },
+  };
 }

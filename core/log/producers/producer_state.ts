@@ -18,16 +18,22 @@ import {
   needsMarker,
   type TransactionEnd,
 } from "./check_producer.ts";
-import { type AppendedSequence, ProducerEntry } from "./producer_entry.ts";
-import type { ProducerSnapshotEntry } from "./producer_snapshot.ts";
+import type {
+  AppendedSequence,
+  ProducerEntry,
+  ProducerRow,
+} from "./producer_entry.ts";
+import type { ProducerSnapshot } from "./producer_snapshot.ts";
 import {
   type FirstBatch,
   type VerificationGuard,
   Verifications,
 } from "./verifications.ts";
 import { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
+import { ProducerTable } from "./producer_table.ts";
 
-const NONE = -1;
+/** How many producers `offsetOfNewest` looks at. */
+const SAMPLE_COUNT = 2000;
 
 /** The origin of an append: only a client's sequence numbers are checked. */
 export type AppendOrigin = "client" | "coordinator" | "replica";
@@ -54,19 +60,18 @@ export interface ActiveProducer {
   readonly currentTxnStartOffset: number;
 }
 
-/** A producer's last write, on which its sequence numbers depend. */
-export interface LastRecord {
-  /** Last offset of its last batch; -1 if only a marker is known. */
-  readonly lastDataOffset: number;
-  readonly producerEpoch: number;
+/** The state at one moment. It never changes. */
+export interface SavedProducers {
+  readonly entries: ProducerTable;
+  readonly openTransactions: ReadonlyMap<number, number>;
 }
 
 /** The state of all producers of a partition. */
 export class ProducerState {
   readonly #name: string;
-  readonly #entries = new Map<number, ProducerEntry>();
+  #entries = new ProducerTable();
   /** Producer id → first offset; insertion order is offset order. */
-  readonly #openTransactions = new Map<number, number>();
+  #openTransactions = new Map<number, number>();
   /** Ended, but their marker is not yet below the high watermark. */
   #unreplicated: { firstOffset: number; lastOffset: number }[] = [];
   /** A replay finds transactions that ended below it. */
@@ -81,11 +86,11 @@ export class ProducerState {
   }
 
   get count(): number {
-    return this.#entries.size;
+    return this.#entries.count;
   }
 
   has(producerId: number): boolean {
-    return this.#entries.has(producerId);
+    return this.#entries.get(producerId) !== undefined;
   }
 
   /** A producer's entry, if a snapshot may have omitted some of its batches. */
@@ -94,58 +99,74 @@ export class ProducerState {
     return entry?.isPartlyKnown === true ? entry : null;
   }
 
+  /** Completes an entry of `findPartlyKnown` with earlier batches from the log, oldest first. */
+  recall(producerId: number, earlier: readonly AppendedSequence[]): void {
+    this.#entries.edit(producerId, earlier.length).recall(earlier);
+  }
+
   /** The last reported high watermark. */
   get highWatermark(): number {
     return this.#highWatermark;
   }
 
   /** Resets the state from a snapshot. @param offset As for `restore`. */
-  load(entries: readonly ProducerSnapshotEntry[], offset = 0): void {
-    this.restore(entries.map(ProducerEntry.fromSnapshot), offset);
+  load(snapshot: ProducerSnapshot, offset = 0): void {
+    const entries = new ProducerTable();
+    const open: [producerId: number, firstOffset: number][] = [];
+    let index = 0;
+    for (const entry of snapshot) {
+      const { producerId, currentTxnFirstOffset } = entry;
+      entries.edit(producerId, 1).load(
+        entry,
+        offset - snapshot.length + index++,
+      );
+      if (currentTxnFirstOffset >= 0) {
+        open.push([producerId, currentTxnFirstOffset]);
+      }
+    }
+    const openTransactions = new Map(open.sort((a, b) => a[1] - b[1]));
+    this.restore({ entries, openTransactions }, offset);
   }
 
-  copyEntries(): ProducerEntry[] {
-    return [...this.#entries.values()].map((entry) => entry.copy());
+  /** Copies no rows, so it is cheap with any number of producers. */
+  save(): SavedProducers {
+    return {
+      entries: this.#entries.copy(),
+      openTransactions: new Map(this.#openTransactions),
+    };
   }
 
   /**
-   * Resets the state to these entries, which it will modify.
+   * Resets the state to a saved one.
    *
-   * @param offset Where they were taken, if the log below is unchanged. Entries do not
-   *   record which ended transactions are unreplicated, so those below it are kept.
+   * @param offset Where it was saved, if the log below is unchanged. It does not record
+   *   which ended transactions are unreplicated, so those below the offset are kept.
    */
-  restore(entries: readonly ProducerEntry[], offset: number): void {
-    this.#entries.clear();
-    this.#openTransactions.clear();
+  restore(saved: SavedProducers, offset: number): void {
+    this.#entries = saved.entries.copy();
+    this.#openTransactions = new Map(saved.openTransactions);
     this.#unreplicated = this.#unreplicated.filter(({ lastOffset }) =>
       lastOffset < offset
     );
     this.#verifications.clear();
-    for (const entry of entries) this.#entries.set(entry.producerId, entry);
-    entries.filter((entry) => entry.currentTxnFirstOffset >= 0)
-      .sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)
-      .forEach((entry) =>
-        this.#openTransactions.set(
-          entry.producerId,
-          entry.currentTxnFirstOffset,
-        )
-      );
   }
 
   /** Resets the state to all of another state, of which a snapshot keeps only a part. */
   takeOver(other: ProducerState): void {
-    this.#entries.clear();
-    this.#openTransactions.clear();
-    for (const [id, entry] of other.#entries) this.#entries.set(id, entry);
-    for (const [id, offset] of other.#openTransactions) {
-      this.#openTransactions.set(id, offset);
-    }
+    this.restore(other.save(), 0);
     this.#unreplicated = [...other.#unreplicated];
     this.#verifications.takeOver(other.#verifications);
   }
 
-  snapshot(): ProducerSnapshotEntry[] {
-    return [...this.#entries.values()].map((entry) => entry.toSnapshot());
+  /** The current state, which later appends do not change. Its entries are built as they are read. */
+  snapshot(): ProducerSnapshot {
+    const table = this.#entries.copy();
+    return {
+      length: table.count,
+      *[Symbol.iterator]() {
+        for (const entry of table.entries()) yield entry.toSnapshot();
+      },
+    };
   }
 
   /**
@@ -166,8 +187,8 @@ export class ProducerState {
     origin: AppendOrigin,
     verification?: VerificationGuard | null,
   ): AppendedSequence | null {
-    const entry = this.#entries.get(batch.producerId);
     if (origin === "replica") return null;
+    const entry = this.#entries.get(batch.producerId);
     this.#checkNotHeld(batch.producerId);
     if (entry === undefined) {
       if (batch.isTransactional && verification !== undefined) {
@@ -207,18 +228,13 @@ export class ProducerState {
    * @returns The transaction that it ended, if any.
    */
   apply(batch: ProducerBatch): CompletedTransaction | null {
-    let entry = this.#entries.get(batch.producerId);
-    if (entry === undefined) {
-      entry = new ProducerEntry(batch.producerId);
-      this.#entries.set(batch.producerId, entry);
-    }
-    this.#verifications.end(batch.producerId);
-    entry.setEpoch(batch.producerEpoch);
-    if (batch.marker !== null) return this.#end(entry, batch, batch.marker);
-    entry.addBatch(batch.baseSequence, batch);
-    if (batch.isTransactional && entry.currentTxnFirstOffset < 0) {
-      entry.currentTxnFirstOffset = batch.baseOffset;
-      this.#openTransactions.set(batch.producerId, batch.baseOffset);
+    const { producerId, marker } = batch;
+    const entry = this.#entries.edit(producerId, marker === null ? 1 : 0);
+    this.#verifications.end(producerId);
+    if (marker !== null) return this.#end(entry, batch, marker);
+    entry.addBatch(batch);
+    if (batch.isTransactional) {
+      this.#openTransactions.set(producerId, entry.currentTxnFirstOffset);
     }
     return null;
   }
@@ -301,13 +317,43 @@ export class ProducerState {
     );
   }
 
-  /** Expires producers that have been inactive for long and have no open transaction. */
-  expire(nowMs: number, expirationMs: number): void {
-    this.#verifications.expire(nowMs, expirationMs);
-    for (const [id, entry] of this.#entries) {
-      const isIdle = nowMs - Number(entry.lastTimestampMs) >= expirationMs;
-      if (isIdle && entry.currentTxnFirstOffset < 0) this.#entries.delete(id);
-    }
+  /**
+   * Expires producers that have been inactive for long and have no open transaction. One
+   * call visits a few thousand of them.
+   *
+   * @returns The `fromId` of the next call; `null` if all were visited.
+   */
+  expire(
+    nowMs: number,
+    expirationMs: number,
+    fromId: number = 0,
+  ): number | null {
+    if (fromId === 0) this.#verifications.expire(nowMs, expirationMs);
+    return this.#entries.removeSome(
+      fromId,
+      (entry) =>
+        nowMs - Number(entry.lastTimestampMs) >= expirationMs &&
+        entry.currentTxnFirstOffset < 0,
+    );
+  }
+
+  /** As `expire`, for the producers that have written nothing from an offset on. */
+  expireBefore(offset: number, fromId: number): number | null {
+    return this.#entries.removeSome(
+      fromId,
+      (entry) =>
+        entry.lastWriteOffset < offset && entry.currentTxnFirstOffset < 0,
+    );
+  }
+
+  /** The offset from which about `count` producers have written. There are more than that. */
+  offsetOfNewest(count: number): number {
+    const step = Math.ceil(this.count / SAMPLE_COUNT);
+    const offsets = Float64Array.from(
+      this.#entries.entries(step),
+      (entry) => entry.lastWriteOffset,
+    );
+    return offsets.sort().at(-Math.ceil(count / step))!;
   }
 
   /** Rejects a producer's batches and markers with a retriable error, until `release`. */
@@ -331,25 +377,26 @@ export class ProducerState {
     );
   }
 
+  /** Ascending by id. There may be millions: prefer `openProducers`. */
   activeProducers(): ActiveProducer[] {
-    return [...this.#entries.values()].map((entry) => ({
-      producerId: entry.producerId,
-      producerEpoch: entry.producerEpoch,
-      lastSequence: entry.lastSequence,
-      lastTimestampMs: entry.lastTimestampMs,
-      coordinatorEpoch: entry.coordinatorEpoch,
-      currentTxnStartOffset: entry.currentTxnFirstOffset,
-    }));
+    return Array.from(this.#entries.entries(), describe);
   }
 
-  /** What compaction must preserve of each producer, by its id. */
-  lastRecords(): Map<number, LastRecord> {
-    const records = new Map<number, LastRecord>();
-    for (const [id, { batches, producerEpoch }] of this.#entries) {
-      const lastDataOffset = batches.at(-1)?.lastOffset ?? NONE;
-      records.set(id, { lastDataOffset, producerEpoch });
-    }
-    return records;
+  /** The producers with an open transaction, in the order of its first offset. */
+  openProducers(): ActiveProducer[] {
+    return Array.from(
+      this.#openTransactions.keys(),
+      (id) => describe(this.#entries.get(id)!),
+    );
+  }
+
+  /** Whether a producer's sequence numbers or epoch depend on a batch, so that compaction must keep its header. */
+  isLastBatch(batch: ProducerBatch & { readonly isControl: boolean }): boolean {
+    const entry = this.#entries.get(batch.producerId);
+    if (entry === undefined) return false;
+    return entry.lastDataOffset >= 0
+      ? batch.lastOffset === entry.lastDataOffset
+      : batch.isControl && batch.producerEpoch === entry.producerEpoch;
   }
 
   /** Every transactional batch of a client belongs to a transaction that its coordinator knows of. */
@@ -368,14 +415,12 @@ export class ProducerState {
   }
 
   #end(
-    entry: ProducerEntry,
+    entry: ProducerRow,
     batch: ProducerBatch,
     marker: TransactionMarker,
   ): CompletedTransaction | null {
     const firstOffset = entry.currentTxnFirstOffset;
-    entry.coordinatorEpoch = marker.coordinatorEpoch;
-    entry.lastTimestampMs = batch.maxTimestampMs;
-    entry.currentTxnFirstOffset = NONE;
+    entry.addMarker(batch, marker);
     this.#openTransactions.delete(batch.producerId);
     // A marker without records before it holds nothing back.
     if (firstOffset < 0) return null;
@@ -396,6 +441,17 @@ export class ProducerState {
       lastStableOffset,
     };
   }
+}
+
+function describe(entry: ProducerEntry): ActiveProducer {
+  return {
+    producerId: entry.producerId,
+    producerEpoch: entry.producerEpoch,
+    lastSequence: entry.lastSequence,
+    lastTimestampMs: entry.lastTimestampMs,
+    coordinatorEpoch: entry.coordinatorEpoch,
+    currentTxnStartOffset: entry.currentTxnFirstOffset,
+  };
 }
 
 function isOpenAt(entry: ProducerEntry, producerEpoch: number): boolean {

@@ -1,6 +1,6 @@
 import { deepEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { sequenceAfter } from "./producer_entry.ts";
+import { sequenceAfter } from "../../platform/record/sequence.ts";
 import { ProducerState } from "./producer_state.ts";
 import { type ProducerBatch } from "./producer_batch.ts";
 

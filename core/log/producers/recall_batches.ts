@@ -10,7 +10,7 @@ import { WHOLE_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import {
   type AppendedSequence,
   BATCHES_KEPT,
-  sequenceAfter,
+  sequenceOf,
 } from "./producer_entry.ts";
 import type { ProducerState } from "./producer_state.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
@@ -29,13 +29,13 @@ export function recallBatches(
 ): boolean {
   const entry = producers.findPartlyKnown(producerId);
   if (entry === null) return false;
-  const [{ lastOffset, offsetDelta }] = entry.batches;
+  const { lastOffset, offsetDelta } = entry.batch(entry.batchCount - 1);
   const range = {
     producerId,
     producerEpoch: entry.producerEpoch,
     endOffset: lastOffset - offsetDelta,
   };
-  const wantedCount = BATCHES_KEPT - entry.batches.length;
+  const wantedCount = BATCHES_KEPT - entry.batchCount;
   let earlier: readonly AppendedSequence[] = [];
   for (let count = OFFSETS_FIRST, growth = 1; growth > 0;) {
     const startOffset = range.endOffset - count;
@@ -50,7 +50,7 @@ export function recallBatches(
     growth = capacity < 2 ? 0 : Math.min(GROWTH_MAX, capacity);
     count *= growth;
   }
-  entry.recall(earlier);
+  producers.recall(producerId, earlier);
   return earlier.length > 0;
 }
 
@@ -84,15 +84,7 @@ function batchesIn(
       scannedBytes += batch.sizeBytes;
       const isWanted = batch.producerId === producerId && !batch.isControl &&
         batch.producerEpoch === producerEpoch;
-      if (!isWanted) continue;
-      const offsetDelta = batch.lastOffset - batch.baseOffset;
-      batches.push({
-        firstSequence: batch.baseSequence,
-        lastSequence: sequenceAfter(batch.baseSequence, offsetDelta),
-        lastOffset: batch.lastOffset,
-        offsetDelta,
-        timestampMs: batch.maxTimestampMs,
-      });
+      if (isWanted) batches.push(sequenceOf(batch));
     }
   }
   return { batches, scannedBytes };

@@ -1,31 +1,31 @@
-// Copies of the producer state at two recent offsets, in memory. A truncation replays the
+// Copies of the producer state at recent offsets, in memory. A truncation replays the
 // log from one of them, and not from the snapshot file at the start of the segment, which
 // would hold the event loop for up to a gigabyte of reads.
 //
-// Logs are almost always truncated at or above the high watermark, so the older copy is
-// replaced only by one that the high watermark has reached.
+// Logs are almost always truncated at or above the high watermark, so a copy is dropped
+// only for a newer one that the high watermark has reached.
 
-import { KIB, MIB } from "../../platform/base/units.ts";
-import type { ProducerEntry } from "./producer_entry.ts";
-import type { ProducerState } from "./producer_state.ts";
+import { MIB } from "../../platform/base/units.ts";
+import type { ProducerState, SavedProducers } from "./producer_state.ts";
 
 /** Appended bytes between two copies. */
 const INTERVAL_BYTES = MIB;
-/** What each producer adds to that, so that copying stays a small share of the appends' time. */
-const INTERVAL_BYTES_PER_PRODUCER = 8 * KIB;
-/** A copy of more would itself take over a few milliseconds. */
-const PRODUCERS_MAX = 5000;
+/** What each producer adds to that: the appends after a copy duplicate the pages that they change. */
+const INTERVAL_BYTES_PER_PRODUCER = 256;
+const INTERVAL_BYTES_MAX = 4 * MIB;
+/** The memory of this many expired producers is not worth a copy's loss. */
+const EXPIRED_COUNT_MAX = 100;
 
 /** The producers before the record at an offset. */
 export interface RecentState {
   readonly offset: number;
-  readonly entries: readonly ProducerEntry[];
+  readonly producers: SavedProducers;
 }
 
 export class RecentStates {
   readonly #producers: ProducerState;
-  #older: RecentState | null = null;
-  #newer: RecentState | null = null;
+  /** Ascending; at most three. */
+  #states: RecentState[] = [];
   #appendedBytes = 0;
 
   constructor(producers: ProducerState) {
@@ -43,31 +43,42 @@ export class RecentStates {
     segmentBytes: number,
     highWatermark: number = this.#producers.highWatermark,
   ): void {
-    const producers = this.#producers;
     this.#appendedBytes += sizeBytes;
-    const maxBytes = segmentBytes / 4;
-    if (this.#appendedBytes < Math.min(INTERVAL_BYTES, maxBytes)) return;
     const intervalBytes = Math.min(
-      INTERVAL_BYTES + INTERVAL_BYTES_PER_PRODUCER * producers.count,
-      maxBytes,
+      INTERVAL_BYTES + INTERVAL_BYTES_PER_PRODUCER * this.#producers.count,
+      INTERVAL_BYTES_MAX,
+      segmentBytes / 4,
     );
     if (
-      this.#appendedBytes < intervalBytes || producers.count > PRODUCERS_MAX ||
-      (this.#newer !== null && this.#newer.offset > highWatermark)
+      this.#appendedBytes < intervalBytes ||
+      (this.#states.at(-1)?.offset ?? 0) > highWatermark
     ) return;
+    this.#states = this.#states.slice(-1);
+    this.save(endOffset);
+  }
+
+  /** Copies the state now, so that a truncation need not read the snapshot at this offset. */
+  save(endOffset: number): void {
     this.#appendedBytes = 0;
-    this.#older = this.#newer ?? this.#older;
-    this.#newer = { offset: endOffset, entries: producers.copyEntries() };
+    this.#states.splice(2, 1, {
+      offset: endOffset,
+      producers: this.#producers.save(),
+    });
+  }
+
+  /** Replaces the copies if most of their producers have expired, which frees their memory. */
+  releaseExpired(endOffset: number): void {
+    const countMax = 2 * this.#producers.count + EXPIRED_COUNT_MAX;
+    if (
+      this.#states.every(({ producers }) => producers.entries.count <= countMax)
+    ) return;
+    this.#states = [];
+    this.save(endOffset);
   }
 
   /** Drops the copies above the new log end offset. @returns The newest one that is left. */
   truncate(endOffset: number): RecentState | null {
-    if (this.#newer !== null && this.#newer.offset > endOffset) {
-      this.#newer = null;
-    }
-    if (this.#older !== null && this.#older.offset > endOffset) {
-      this.#older = null;
-    }
-    return this.#newer ?? this.#older;
+    this.#states = this.#states.filter(({ offset }) => offset <= endOffset);
+    return this.#states.at(-1) ?? null;
   }
 }

@@ -21,13 +21,13 @@ export function replayProducers(
 ): void {
   // Below the first segment, the records after a snapshot are unknown.
   let nextOffset = segments.at(0)?.baseOffset ?? 0;
-  const snapshot = snapshots.load(endOffset);
-  if (
-    recent !== null &&
-    recent.offset >= Math.max(nextOffset, snapshot?.offset ?? 0)
-  ) {
+  // Compaction may have changed the batches before the last snapshot.
+  const isRecent = recent !== null &&
+    recent.offset >= Math.max(nextOffset, snapshots.floorOffset(endOffset));
+  const snapshot = isRecent ? null : snapshots.load(endOffset);
+  if (isRecent) {
     nextOffset = recent.offset;
-    producers.restore(recent.entries.map((entry) => entry.copy()), nextOffset);
+    producers.restore(recent.producers, nextOffset);
   } else if (snapshot !== null && snapshot.offset >= nextOffset) {
     nextOffset = snapshot.offset;
     producers.load(snapshot.entries, nextOffset);

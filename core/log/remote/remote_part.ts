@@ -12,7 +12,7 @@ import type { LogEnvironment } from "../log_parts.ts";
 import type { LogStorage } from "../log_storage.ts";
 import type { LeaderEpochs } from "../leader_epochs.ts";
 import type { Place } from "../segment/file_pool.ts";
-import type { ProducerSnapshotEntry } from "../producers/producer_snapshot.ts";
+import type { ProducerSnapshot } from "../producers/producer_snapshot.ts";
 import { replaceFile } from "../replace_file.ts";
 import {
   countDeletable,
@@ -27,7 +27,7 @@ import {
 
 /** All that a replica needs to start its local log at `localStartOffset`. */
 export interface ReplicaSeed extends RemoteHistory {
-  readonly producers: readonly ProducerSnapshotEntry[];
+  readonly producers: ProducerSnapshot;
 }
 
 /** The members of `PartitionLog` that its remote part uses. */

@@ -24,7 +24,7 @@ export interface DeletedSegments {
   readonly firstOffset: number;
   /** Exclusive. */
   readonly endOffset: number;
-  /** The timestamp of their newest record, milliseconds since 1970 UTC. */
+  /** The timestamp of their newest record, milliseconds since 1970 UTC; -1 unless the rule is `time`. */
   readonly newestMs: number;
 }
 
@@ -97,7 +97,7 @@ function describe(
     sizeBytes: gone.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
     firstOffset: gone[0].baseOffset,
     endOffset: segments.at(count)!.baseOffset,
-    newestMs: gone.reduce(
+    newestMs: rule !== "time" ? -1 : gone.reduce(
       (latest, segment) => Math.max(latest, newestMs(segment, modifiedMs)),
       -1,
     ),

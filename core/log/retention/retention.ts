@@ -17,6 +17,7 @@ import type { DeletedSegments } from "./expired_segments.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { INFO, type Logger } from "../../platform/base/logger.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
+import { rulesOf } from "./retention_rules.ts";
 
 /** The logs to check, and where to report. */
 interface RetentionOptions {
@@ -76,7 +77,7 @@ export class Retention {
     for (const log of logs) {
       if (this.#isStopped) return;
       const countBefore = this.deletedSegments;
-      this.#checkLog(log);
+      await this.#checkLog(log);
       // Also yield to the follow-up work of a deletion (flushes, renames).
       if (turn.isOver() || this.deletedSegments > countBefore) {
         await turn.next();
@@ -84,11 +85,19 @@ export class Retention {
     }
   }
 
-  #checkLog(log: PartitionLog): void {
-    // It may have been deleted meanwhile, or its directory have failed.
-    if (log.isDeleted || !log.isOnline) return;
+  async #checkLog(log: PartitionLog): Promise<void> {
     const { clock, report } = this.#options;
     try {
+      const retentionMs = log.config["retention.ms"];
+      if (retentionMs >= 0 && rulesOf(log.config).includes("time")) {
+        const expiredMs = expiryTimeMs(clock) - retentionMs;
+        await log.lookups.preload(
+          0,
+          (segment) => segment.largestTimestamp.timestampMs < expiredMs,
+        );
+      }
+      // It may have been deleted meanwhile, or its directory have failed.
+      if (!log.isOpen || this.#isStopped) return;
       for (const deleted of log.deleteOldSegments(expiryTimeMs(clock))) {
         this.deletedSegments += deleted.count;
         this.deletedBytes += deleted.sizeBytes;

@@ -143,6 +143,15 @@ export class BatchScan {
     return summarize(this.#window, at, position, true);
   }
 
+  /** Walks to the end, or to a fault. @returns The offset after the last batch; `null` if there is none. */
+  endOffset(): number | null {
+    let endOffset: number | null = null;
+    for (let batch = this.next(); batch !== null; batch = this.next()) {
+      endOffset = batch.lastOffset + 1;
+    }
+    return endOffset;
+  }
+
   /**
    * All bytes of the batch that `next` returned last, as a view until the next call;
    * `null` if the file ends inside it.

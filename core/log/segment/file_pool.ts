@@ -34,6 +34,8 @@ export class FilePool {
   /** Lowered when the system fails to open more. */
   #most = Infinity;
   readonly #open: PooledFile[] = [];
+  /** The index of each file in `#open`. */
+  readonly #indexes = new Map<PooledFile, number>();
   #hand = 0;
 
   /**
@@ -56,7 +58,7 @@ export class FilePool {
     for (;;) {
       try {
         const file = this.disk.open(owner.path, mode);
-        this.#open.push(owner);
+        this.#indexes.set(owner, this.#open.push(owner) - 1);
         return file;
       } catch (error) {
         const mayRetry = error instanceof HostError &&
@@ -69,10 +71,13 @@ export class FilePool {
   }
 
   forget(owner: PooledFile): void {
-    const index = this.#open.indexOf(owner);
-    if (index === -1) return;
+    const index = this.#indexes.get(owner);
+    if (index === undefined) return;
+    this.#indexes.delete(owner);
     const last = this.#open.pop()!;
-    if (last !== owner) this.#open[index] = last;
+    if (last === owner) return;
+    this.#open[index] = last;
+    this.#indexes.set(last, index);
   }
 
   #closeIdle(): boolean {

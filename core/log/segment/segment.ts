@@ -94,6 +94,8 @@ export class Segment {
   hasUnsyncedIndexes = false;
   /** Ranges below the recovery point that fail their checksum: every scan skips them. */
   corruptRanges: readonly CorruptRange[] = [];
+  /** For its list: a closed segment needs another sync if its indexes are rebuilt. */
+  onFinished: ((segment: Segment) => void) | null = null;
   #offsetIndex: OffsetIndex | null = null;
   #timeIndex: TimeIndex | null = null;
   #sizeBytes: number | null = null;
@@ -226,6 +228,11 @@ export class Segment {
   get isUnsynced(): boolean {
     return this.isDirty || this.hasUnsyncedIndexes ||
       this.#mustSyncTransactions;
+  }
+
+  /** Whether a crash may lose directory entries of its files; the transaction index is created late. */
+  get hasNewNames(): boolean {
+    return this.isNew || this.transactions.isNew;
   }
 
   /** Opens the log file, so that a write does not have to. */
@@ -384,21 +391,14 @@ export class Segment {
   findEnd(): { readonly offset: number; readonly fault: ScanFault | null } {
     const last = this.offsetIndex.last;
     const scan = this.scan(last?.position ?? 0);
-    let offset = last === null ? this.baseOffset : last.offset + 1;
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      offset = batch.lastOffset + 1;
-    }
+    const offset = scan.endOffset() ??
+      (last === null ? this.baseOffset : last.offset + 1);
     return { offset, fault: scan.fault };
   }
 
   /** The offset after the last whole batch. Unlike {@link findEnd}, it does not rely on the indexes. */
   scanEndOffset(): number {
-    let endOffset = this.baseOffset;
-    const scan = this.scan(0);
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      endOffset = batch.lastOffset + 1;
-    }
-    return endOffset;
+    return this.scan(0).endOffset() ?? this.baseOffset;
   }
 
   /**
@@ -451,6 +451,7 @@ export class Segment {
     this.timeIndex.trim();
     this.hasUnsyncedIndexes = true;
     this.#isFinished = true;
+    this.onFinished?.(this);
   }
 
   /** Makes what was written survive a crash; indexes only once it is finished. */

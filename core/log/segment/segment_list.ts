@@ -1,13 +1,21 @@
-// The segments of a log, in order of their base offsets.
+// The segments of a log, in order of their base offsets. What requests need of all closed
+// segments is computed once after each change of the list.
 
 import { assert } from "../../platform/base/assert.ts";
 import type { Segment } from "./segment.ts";
+import { findFirstIndex } from "../../platform/base/binary_search.ts";
 
 /** Segments in ascending order; the last one is active. */
 export class SegmentList {
   readonly #segments: Segment[] = [];
   #active: Segment | undefined;
   #revision = 0;
+  #closedBytes: number | null = null;
+  #closedWithAborted: readonly Segment[] | null = null;
+  /** The segments that may have changed since `unsynced` found them synced. */
+  readonly #changed = new Set<Segment>();
+  readonly #noteChange = (segment: Segment): void =>
+    void this.#changed.add(segment);
 
   /** Changes whenever the list does. */
   get revision(): number {
@@ -33,6 +41,40 @@ export class SegmentList {
 
   all(): readonly Segment[] {
     return this.#segments;
+  }
+
+  /** The size of all `.log` files. */
+  get sizeBytes(): number {
+    this.#closedBytes ??= this.#segments.slice(0, -1).reduce(
+      (sum, { sizeBytes }) => sum + sizeBytes,
+      0,
+    );
+    return this.#closedBytes + this.active.sizeBytes;
+  }
+
+  /** The first segment that has aborted transactions and starts at or after an offset. */
+  nextWithAborted(offset: number): Segment | undefined {
+    const { active } = this;
+    if (offset > active.baseOffset) return undefined;
+    const closed = this.#closedWithAborted ??= this.#segments.filter((each) =>
+      each !== active && !each.transactions.isEmpty
+    );
+    const index = findFirstIndex(
+      closed.length,
+      (at) => closed[at].baseOffset >= offset,
+    );
+    return closed.at(index) ??
+      (active.transactions.isEmpty ? undefined : active);
+  }
+
+  /** The segments whose content or names a crash may lose, in order. */
+  unsynced(): Segment[] {
+    const found: Segment[] = [];
+    for (const segment of this.#changed) {
+      if (segment.isUnsynced || segment.hasNewNames) found.push(segment);
+      else if (segment !== this.#active) this.#changed.delete(segment);
+    }
+    return found.sort((a, b) => a.baseOffset - b.baseOffset);
   }
 
   /** The index of the last segment that starts at or before an offset; -1 if all start after it. */
@@ -87,6 +129,16 @@ export class SegmentList {
     const removed = this.#segments.splice(index, count, ...added);
     this.#active = this.#segments.at(-1);
     this.#revision++;
+    this.#closedBytes = this.#closedWithAborted = null;
+    for (const segment of removed) {
+      segment.onFinished = null;
+      this.#changed.delete(segment);
+    }
+    for (const segment of added) {
+      segment.onFinished = this.#noteChange;
+      this.#changed.add(segment);
+    }
+    if (this.#active !== undefined) this.#changed.add(this.#active);
     return removed;
   }
 }

@@ -21,6 +21,9 @@ import type { Segment } from "./segment.ts";
 import { runInTurn } from "../../platform/host/turns.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
+/** The files of this many segments are renamed in one step. */
+const STEP_SEGMENTS = 8;
+
 /** What a removal needs of its log. */
 interface RemovalsOptions {
   readonly clock: Clock;
@@ -33,8 +36,8 @@ interface RemovalsOptions {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   readonly saveStart: () => Promise<void>;
-  /** Called when segments that were removed from the front have been renamed. */
-  readonly onRenamed: () => void;
+  /** Called when segments that were removed from the front have been renamed, in steps up to an offset. */
+  readonly onRenamed: (endOffset: number) => void;
   /** Called when files have been unlinked after their delay. */
   readonly onUnlinked: () => void;
 }
@@ -113,17 +116,35 @@ export class SegmentRemovals {
     const isStartSaved = await this.#isStartSaved();
     const groups = isStartSaved ? [segments] : segments.map((each) => [each]);
     for (const group of groups) {
-      // Many logs may wait for the same checkpoint.
-      await runInTurn(this.#options.clock, () => {
-        if (this.#goesOn) this.#rename(group);
-      });
+      await this.#inSteps(group, (some) => this.#rename(some));
       if (!this.#goesOn) return;
       await finalSync(this.#options.syncFolder);
     }
     if (!this.#goesOn) return;
-    this.#leaving = this.#leaving.filter((each) => !segments.includes(each));
-    this.#options.onRenamed();
-    this.#unlinkLater(segments, delayMs);
+    const renamed = new Set(segments);
+    this.#leaving = this.#leaving.filter((each) => !renamed.has(each));
+    await this.#inSteps(
+      segments,
+      (_, next) => this.#options.onRenamed(next?.baseOffset ?? Infinity),
+    );
+    if (this.#goesOn) this.#unlinkLater(segments, delayMs);
+  }
+
+  /** Even the first step takes its turn: many logs may have waited for the same checkpoint. */
+  async #inSteps(
+    segments: readonly Segment[],
+    step: (some: readonly Segment[], next: Segment | undefined) => void,
+  ): Promise<void> {
+    for (
+      let at = 0;
+      at < segments.length && this.#goesOn;
+      at += STEP_SEGMENTS
+    ) {
+      const end = at + STEP_SEGMENTS;
+      await runInTurn(this.#options.clock, () => {
+        if (this.#goesOn) step(segments.slice(at, end), segments[end]);
+      });
+    }
   }
 
   async #isStartSaved(): Promise<boolean> {

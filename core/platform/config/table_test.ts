@@ -95,6 +95,7 @@ const NOT_SHOWN_THERE = [
   "mirror.source",
   "mirror.state",
   "new.replicas.enable",
+  "producer.id.max.count",
   ...Object.keys(brokerRowsRepair),
   "brokers.per.machine",
   "replica.alter.log.dirs.io.max.bytes.per.second",

@@ -29,6 +29,7 @@ import {
   recordsOfBatch,
 } from "../../platform/record/record_stream.ts";
 import { bytesOf } from "../fixtures/log_fixture.ts";
+import { CleanerWorker } from "../../log/compaction/cleaner_worker.ts";
 
 /** A record to be appended. */
 interface ModelInput {
@@ -72,15 +73,17 @@ export function cleanNow(
   options: Partial<CleanOptions> = {},
 ): Promise<CleanResult | null> {
   const range = log.compaction.dirtyRange(host.clock.wallMs());
+  const worker = new CleanerWorker(host, () => {});
   return log.compaction.run({
+    worker,
     firstDirtyOffset: range.firstDirtyOffset,
     firstUncleanableOffset: range.firstUncleanableOffset,
     mapBytes: 24 * 1000,
     loadFactor: 0.9,
-    ioBytes: 8192,
+    chunkBytes: 4096,
     pause: () => sleep(host.clock, 0.1),
     ...options,
-  });
+  }).finally(() => worker.close());
 }
 
 /** The expected content of a compacted log. */

@@ -200,7 +200,7 @@ async function clean(
   written: Written,
 ): Promise<void> {
   const result = await cleanNow(host, log, {
-    turnMs: 0,
+    chunkBytes: 300,
     pause: () => {
       // No record is dropped in favor of one that is not durable.
       written.durableEnd = log.recoveryPoint;

@@ -129,7 +129,7 @@ export async function serveMirror(
   const ends = {
     startOffset: log.earliestOffset,
     endOffset: log.logEndOffset,
-    openTransactions: openTransactions(log).length,
+    openTransactions: log.producers.openProducers().length,
   };
   await replicated(work);
   return ends;
@@ -172,13 +172,6 @@ function replicated(
     purgatory: broker.purgatory,
     timeoutMs,
   });
-}
-
-function openTransactions(log: PartitionLog) {
-  if (log.producers.firstUnstableOffset === null) return [];
-  return log.activeProducers().filter((each) =>
-    each.currentTxnStartOffset >= 0
-  );
 }
 
 async function append(work: Work): Promise<void> {
@@ -236,7 +229,9 @@ function stamp(
 ): void {
   // A transaction that began here before a failover comes back under the producer id that
   // it had on the other cluster.
-  const open = new Set(openTransactions(log).map((each) => each.producerId));
+  const open = new Set(
+    log.producers.openProducers().map((each) => each.producerId),
+  );
   for (const { position, producerId, marker } of batches) {
     setPartitionLeaderEpoch(bytes, position, partition.leadership.leaderEpoch);
     if (producerId < 0) continue;
@@ -308,7 +303,7 @@ async function cut(
 }
 
 function abort({ broker, partition, log }: Work): void {
-  for (const open of openTransactions(log)) {
+  for (const open of log.producers.openProducers()) {
     const { producerId, producerEpoch } = open;
     if (producerId < FOREIGN_ID_MIN) continue;
     const coordinatorEpoch = Math.max(0, open.coordinatorEpoch);

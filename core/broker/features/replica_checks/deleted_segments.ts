@@ -4,13 +4,14 @@
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import type { PooledFile } from "../../../log/segment/file_pool.ts";
 import type { Segment } from "../../../log/segment/segment.ts";
-import { type Disk, HostError } from "../../../platform/host/host.ts";
+import { HostError } from "../../../platform/host/host.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { BrokerView } from "../../api/broker.ts";
+import { JobTurn } from "../../../platform/host/turns.ts";
 
 const INTERVAL_MS = 10_000;
-/** Each costs one listing of a folder, on the event loop. */
-const LOGS_PER_TURN = 100;
+/** Each costs one look-up per segment, on the event loop. */
+const LOGS_PER_CHECK = 100;
 /** A batch is served without a check of its header for one to two such periods after its append. */
 const RECENT_MS = 300_000;
 /** Older segments are left to the checks of reads. */
@@ -24,7 +25,7 @@ export interface DeletedFile {
 
 /** Calls `onDeleted` once for each affected log. Returns a function that stops the checks. */
 export function watchForDeletedSegments(
-  { host: { clock, disk }, partitions }: BrokerView<"partitions">,
+  { host: { clock }, partitions }: BrokerView<"partitions">,
   onDeleted: (
     log: PartitionLog,
     deleted: DeletedFile,
@@ -33,8 +34,9 @@ export function watchForDeletedSegments(
   const reported = new WeakSet<PartitionLog>();
   let due: Partition[] = [];
   let agedMs = clock.monotonicMs();
-  const checkNext = (): void => {
-    cancel = clock.after(INTERVAL_MS, checkNext);
+  let isStopped = false;
+  const checkNext = async (): Promise<void> => {
+    const turn = new JobTurn(clock);
     if (clock.monotonicMs() - agedMs >= RECENT_MS) {
       agedMs = clock.monotonicMs();
       for (const { log } of partitions) log?.integrity.age();
@@ -42,10 +44,12 @@ export function watchForDeletedSegments(
     if (due.length === 0) {
       due = [...partitions].filter(({ log }) => log !== null);
     }
-    for (const partition of due.splice(0, LOGS_PER_TURN)) {
+    for (const partition of due.splice(0, LOGS_PER_CHECK)) {
       const { log } = partition;
       if (!log?.isOpen || log.writer?.isBehind || reported.has(log)) continue;
-      const deleted = findDeletedFile(disk, log);
+      const deleted = await findDeletedFile(log, turn);
+      if (isStopped) return;
+      if (!log.isOpen || deleted?.segment.isDeleted) continue;
       const lost = deleted !== undefined && deleted.file === deleted.segment.log
         ? deleted.segment
         : findTruncated(log);
@@ -54,9 +58,13 @@ export function watchForDeletedSegments(
       reported.add(log);
       onDeleted(log, deleted);
     }
+    if (!isStopped) cancel = clock.after(INTERVAL_MS, checkNext);
   };
   let cancel = clock.after(INTERVAL_MS, checkNext);
-  return () => cancel();
+  return () => {
+    isStopped = true;
+    cancel();
+  };
 }
 
 function findTruncated({ segments }: PartitionLog): Segment | undefined {
@@ -70,26 +78,24 @@ function findTruncated({ segments }: PartitionLog): Segment | undefined {
   }
 }
 
-function findDeletedFile(
-  disk: Disk,
-  { place, segments }: PartitionLog,
-): DeletedFile | undefined {
+/** The first deleted `.log`, or else the last deleted `.txnindex`. */
+async function findDeletedFile(
+  log: PartitionLog,
+  turn: JobTurn,
+): Promise<DeletedFile | undefined> {
+  let found: DeletedFile | undefined;
   try {
-    const names = new Set(disk.list(place.path));
-    // A listing can miss a file that the writer thread is renaming.
-    const isDeleted = (file: PooledFile): boolean =>
-      !names.has(file.name) && !file.isLinked();
-    const lost = segments.all().find(({ log }) => isDeleted(log));
-    if (lost !== undefined) return { segment: lost, file: lost.log };
-    const segment = segments.all().findLast(({ transactions }) =>
-      transactions.isWritten && isDeleted(transactions.file)
-    );
-    return segment && { segment, file: segment.transactions.file };
+    for (const segment of [...log.segments.all()]) {
+      if (turn.isOver()) await turn.next();
+      if (!log.isOpen || log.writer?.isBehind) return undefined;
+      if (segment.isDeleted) continue;
+      if (!segment.log.isLinked()) return { segment, file: segment.log };
+      const { isWritten, file } = segment.transactions;
+      if (isWritten && !file.isLinked()) found = { segment, file };
+    }
   } catch (error) {
-    if (!(error instanceof HostError)) throw error;
     // Reads and writes report a failing disk.
-    return error.kind === "notFound"
-      ? { segment: segments.first, file: segments.first.log }
-      : undefined;
+    if (!(error instanceof HostError)) throw error;
   }
+  return found;
 }

@@ -7,7 +7,6 @@
 import { bytesEqual } from "../../../platform/base/bytes.ts";
 import { WARN } from "../../../platform/base/logger.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
-import { ProducerEntry } from "../../../log/producers/producer_entry.ts";
 import type { ProducerSnapshotEntry } from "../../../log/producers/producer_snapshot.ts";
 import { ObjectStoreError } from "../../../platform/objects/object_store.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
@@ -90,10 +89,16 @@ export async function resumeLog(
 }
 
 function producerOf(transaction: UnmarkedTransaction): ProducerSnapshotEntry {
-  const entry = new ProducerEntry(transaction.producerId);
-  entry.producerEpoch = transaction.producerEpoch;
-  entry.currentTxnFirstOffset = transaction.firstOffset;
-  return entry.toSnapshot();
+  return {
+    producerId: transaction.producerId,
+    producerEpoch: transaction.producerEpoch,
+    lastSequence: -1,
+    lastOffset: -1,
+    offsetDelta: 0,
+    timestampMs: -1,
+    coordinatorEpoch: -1,
+    currentTxnFirstOffset: transaction.firstOffset,
+  };
 }
 
 function appendMarkers(

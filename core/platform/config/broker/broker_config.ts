@@ -459,7 +459,7 @@ export const brokerRowsUsed = {
     min: 0,
     importance: "medium",
     dynamic: "cluster-wide",
-    doc: "Number of concurrent log cleaners.",
+    doc: "Number of log cleaner threads; each compacts one log at a time.",
   },
   "log.cleanup.policy": {
     type: "list",
@@ -924,6 +924,16 @@ export const brokerRowsUsed = {
     importance: "low",
     dynamic: "cluster-wide",
     doc: "How long the state of an inactive producer id is kept.",
+  },
+  "producer.id.max.count": {
+    type: "int",
+    default: 10_000_000,
+    min: 1,
+    importance: "low",
+    dynamic: "cluster-wide",
+    doc: "How many producer ids a broker keeps, summed over its partitions. " +
+      "Beyond that, the oldest idle ids of the partitions with the most ids " +
+      "expire early. Specific to kq.",
   },
   "queued.max.request.bytes": {
     type: "long",
