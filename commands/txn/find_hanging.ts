@@ -81,7 +81,9 @@ export default command({
       if (topic === undefined) {
         await incompleteIfHidden(context, admin, "topics");
       }
-      const results = await producersOf(admin, partitions, broker);
+      const results = await producersOf(admin, partitions, broker, {
+        openOnly: true,
+      });
       const nowMs = context.host.clock.wallMs();
       const candidates = openTransactions(results).filter(({ producer }) =>
         nowMs - producer.lastTimestampMs > maxMs

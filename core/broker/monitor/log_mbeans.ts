@@ -40,7 +40,29 @@ export function logRows(broker: Broker): MbeanRow[] {
       .timers({ LogFlushRateAndTimeMs: () => metrics.fsyncs }),
     ...directoryRows(broker, directories),
     ...cleanerRows(broker, directories),
+    ...producerRows(broker),
   ];
+}
+
+function producerRows(broker: Broker): Iterable<MbeanRow> {
+  const largestTopic = (): { name: string; count: number } => {
+    const counts = new Map<string, number>();
+    let largest = { name: "", count: 0 };
+    for (const { topic, producers } of broker.logDirs.logs()) {
+      const count = (counts.get(topic) ?? 0) + producers.count;
+      counts.set(topic, count);
+      if (count > largest.count) largest = { name: topic, count };
+    }
+    return largest;
+  };
+  return new Rows("kq:type=ProducerIds", only(null)).plain({
+    string: { LargestTopic: () => largestTopic().name },
+    long: {
+      Total: () => sumOf(broker.logDirs.logs(), (log) => log.producers.count),
+      Limit: () => broker.config["producer.id.max.count"],
+      InLargestTopic: () => largestTopic().count,
+    },
+  });
 }
 
 function directoryRows(

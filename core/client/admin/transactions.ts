@@ -265,11 +265,12 @@ function missingMessage(errorCode: number, id: string): string | null {
  * The producer state of partitions.
  *
  * @param options.brokerId Queries this replica instead of the leaders.
+ * @param options.openOnly Lets kq brokers leave out producers without an open transaction.
  */
 export async function describeProducers(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
-  options: Timed & { readonly brokerId?: number },
+  options: Timed & { readonly brokerId?: number; readonly openOnly?: boolean },
 ): Promise<PartitionResult<readonly ProducerDescription[]>[]> {
   const { brokerId, deadlineMs } = options;
   const ask = (nodeId: number, asked: readonly TopicPartition[]) =>
@@ -289,9 +290,10 @@ async function producersOn(
   cluster: Cluster,
   nodeId: number,
   partitions: readonly TopicPartition[],
-  options: Timed,
+  options: Timed & { readonly openOnly?: boolean },
 ): Promise<LeaderResult<readonly ProducerDescription[]>[]> {
   const response = await cluster.callNode(nodeId, DESCRIBE_PRODUCERS, {
+    openOnly: options.openOnly,
     topics: [...byTopic(partitions)].map(([name, list]) => ({
       name,
       partitionIndexes: list.map(({ partition }) => partition),

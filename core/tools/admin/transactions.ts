@@ -9,6 +9,7 @@ import type { PartitionResult } from "../../client/leader_calls.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { requireVisible } from "./visibility.ts";
+import { describeProducers } from "../../client/admin/transactions.ts";
 
 /** The states of a transaction that has started and not ended. */
 export const OPEN_STATES: ReadonlySet<string> = new Set([
@@ -26,16 +27,22 @@ export interface OpenTransaction extends TopicPartition {
 /** The number of partitions requested at once. */
 const BATCH_COUNT = 500;
 
-/** The producers of any number of partitions. */
+/**
+ * The producers of any number of partitions.
+ *
+ * @param options `openOnly`: those without an open transaction may be left out.
+ */
 export async function producersOf(
-  admin: Admin,
+  { cluster }: Admin,
   partitions: readonly TopicPartition[],
   brokerId: number | undefined,
+  { openOnly = false }: { readonly openOnly?: boolean } = {},
 ): Promise<PartitionResult<readonly ProducerDescription[]>[]> {
   const results: PartitionResult<readonly ProducerDescription[]>[] = [];
   for (let start = 0; start < partitions.length; start += BATCH_COUNT) {
     const batch = partitions.slice(start, start + BATCH_COUNT);
-    results.push(...await admin.describeProducers(batch, { brokerId }));
+    const options = { brokerId, openOnly, deadlineMs: cluster.deadline() };
+    results.push(...await describeProducers(cluster, batch, options));
   }
   return results;
 }

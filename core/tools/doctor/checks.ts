@@ -18,6 +18,7 @@ import { topicChecks } from "./topic_checks.ts";
 import { schemasCheck } from "./schemas_check.ts";
 import { aclChecks } from "./acl_check.ts";
 import { restoreCheck } from "./restore_check.ts";
+import { producerCheck } from "./producer_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -32,6 +33,7 @@ export const CHECKS: readonly Check[] = [
   diskCheck,
   tieredCheck,
   restoreCheck,
+  producerCheck,
   ...machineChecks,
   ...readerChecks,
   ...configChecks,

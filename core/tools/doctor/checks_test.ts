@@ -407,6 +407,16 @@ const BREAKAGES: Record<string, Breakage> = {
     );
     match(await found(), /restore of backup tiered-0123 is unfinished/);
   },
+  "producer-ids": async (scene, found) => {
+    await scene.broker(["producer.id.max.count=5"]);
+    await scene.kq("produce quiet", "a\n");
+    strictEqual(await found(), "");
+    for (let run = 0; run < 3; run++) await scene.kq("produce busy", "a\n");
+    match(
+      await found(),
+      /4 of at most 5 producer ids, 3 of them for topic busy/,
+    );
+  },
   clocks: async (scene, found) => {
     await scene.broker([], ahead(60_500));
     match(await found(), /broker \d+ is [56]\d\.\d s ahead of this machine/);

@@ -139,7 +139,9 @@ async function hangingTransactions(
   cluster: ExaminedCluster,
 ): Promise<Findings> {
   const { admin, brokers, partitions, host } = cluster;
-  const results = await producersOf(admin, partitions, undefined);
+  const results = await producersOf(admin, partitions, undefined, {
+    openOnly: true,
+  });
   const errors = results.flatMap(({ error }) => error ?? []);
   const open = openTransactions(results);
   if (open.length === 0) return errors;

@@ -25,7 +25,7 @@ export const describeProducers = serve(
     handle: (request, context: HandlerContext<"partitions">) =>
       eachPartition(
         request.topics,
-        (topic, index) => describeOne(topic, index, context),
+        (topic, index) => describeOne(topic, index, request.openOnly, context),
       ),
     failure: ({ errorCode, errorMessage }, request) =>
       request === null ? null : eachPartition(
@@ -43,16 +43,20 @@ export const describeProducers = serve(
 function describeOne(
   topic: string,
   partitionIndex: number,
+  openOnly: boolean,
   context: HandlerContext<"partitions">,
 ): PartitionResponse {
   const { broker } = context;
   try {
     const log = authorizedPartition(topic, partitionIndex, context, "Read")
       .replicaLog(-1);
+    const producers = openOnly
+      ? log.producers.openProducers()
+      : log.activeProducers();
     return {
       partitionIndex,
       errorCode: ErrorCode.NONE,
-      activeProducers: log.activeProducers().map((producer) => ({
+      activeProducers: producers.map((producer) => ({
         producerId: producer.producerId,
         producerEpoch: producer.producerEpoch,
         lastSequence: producer.lastSequence,

@@ -1,6 +1,7 @@
 // DescribeProducers (key 61): which producers are active on partitions.
 
 import { type Infer, message } from "../schema.ts";
+import { kqFlag } from "./share_extensions.ts";
 
 export const describeProducersRequest = message({
   key: 61,
@@ -14,6 +15,8 @@ export const describeProducersRequest = message({
         partitionIndexes: { array: "int32" },
       },
     },
+    /** Lets the broker leave out producers without an open transaction, which may be millions. */
+    openOnly: kqFlag,
   },
 });
 

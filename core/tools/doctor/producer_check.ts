@@ -1,0 +1,46 @@
+// kq doctor names the topics whose clients create very many producer ids.
+
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { type Check, type Findings, ofEach } from "./check.ts";
+import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
+
+/** A topic with this many ids on one broker is worth a note. */
+const NOTED_COUNT = 100_000;
+/** From this share of the limit on, it is a problem. Early expiry keeps a broker above it. */
+const LIMIT_SHARE = 0.8;
+
+export const producerCheck: Check = {
+  name: "producer-ids",
+  ofCluster: (cluster) =>
+    ofEach(cluster.brokers, ({ id }) => manyProducerIds(cluster, id)),
+};
+
+async function manyProducerIds(
+  cluster: ExaminedCluster,
+  id: number,
+): Promise<Findings> {
+  const beans = await cluster.beans(id, "kq:type=ProducerIds").catch(
+    (error) => {
+      const isDenied = error instanceof KafkaError &&
+        error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
+      throw isDenied ? new NotAvailableError(error.message) : error;
+    },
+  );
+  if (!beans?.length) {
+    throw new NotAvailableError("only kq brokers from 0.11 on report this");
+  }
+  const { Total, Limit, LargestTopic, InLargestTopic } = beans[0].attributes;
+  const what =
+    `broker ${id} keeps ${Total} of at most ${Limit} producer ids, ` +
+    `${InLargestTopic} of them for topic ${LargestTopic}`;
+  if (Number(Total) < LIMIT_SHARE * Number(Limit)) {
+    return Number(InLargestTopic) < NOTED_COUNT ? [] : [{ note: what }];
+  }
+  return [{
+    what,
+    why:
+      "at the limit, idle ids expire early, and their late retries can be written twice",
+    mend:
+      "reuse producers in that topic's clients, lower producer.id.expiration.ms, or raise producer.id.max.count",
+  }];
+}
