@@ -17,6 +17,7 @@ import type { ManagedProcess } from "../../harness/process.ts";
 import { writeProperties } from "../../harness/properties.ts";
 import { Shop, WAIT } from "./shop.ts";
 import { Site } from "./site.ts";
+import { runSteps } from "./steps.ts";
 
 const ODD_TOPICS = [
   "payments-internal",
@@ -54,8 +55,10 @@ async function mirror(line: string, expectedCode = 0): Promise<string> {
 async function namedItems(hasSameOffsets: boolean): Promise<string[]> {
   const items: Item[] = JSON.parse(await mirror("check --items -o json"));
   // The tools cannot compare translated offsets; the applications' results show that they are right.
-  return items.filter(({ kind, status }) =>
+  return items.filter(({ kind, name, status }) =>
     status !== "equal" &&
+    // Streams deletes a repartition topic's records as it goes.
+    !(kind === "records" && name.endsWith("-repartition")) &&
     (hasSameOffsets || status !== "behind" || !kind.endsWith("group"))
   ).map((
     { kind, name },
@@ -257,23 +260,10 @@ const steps: Record<string, () => Promise<void>> = {
   },
 };
 
-let [passed, failed] = [0, 0];
-for (const [name, step] of Object.entries(steps)) {
-  try {
-    await step();
-    console.log(`ok   ${name}`);
-    passed++;
-  } catch (error) {
-    console.log(`FAIL ${name} (logs in ${work}): ${error}`);
-    failed++;
-    break;
-  }
-}
-await shop.stop();
-await Promise.all([
-  tools.close(),
-  ...processes.map((each) => each.end("SIGKILL")),
-]);
-if (failed === 0) await Deno.remove(work, { recursive: true });
-console.log(`${passed} passed, ${failed} failed, 0 skipped`);
-Deno.exit(failed);
+await runSteps(work, steps, async () => {
+  await shop.stop();
+  await Promise.all([
+    tools.close(),
+    ...processes.map((each) => each.end("SIGKILL")),
+  ]);
+});
