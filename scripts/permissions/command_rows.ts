@@ -48,7 +48,7 @@ function mirrorRow(source: string[], target: string[]): CommandRow {
     needs: [...source, atTarget].join(", "),
     hasSpare: true,
     note:
-      "between kq clusters; [other flows](../operate/mirror.md#permissions) need more",
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
   };
 }
 
@@ -257,11 +257,11 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   "log verify": null,
   "mirror check": mirrorRow([
     on("Topic", "Read DescribeConfigs"),
-    on("Group", "Describe DescribeConfigs"),
+    "Describe Group",
   ], [
     "Read Topic @t",
     "DescribeConfigs Topic @t",
-    on("Group @g", "Describe DescribeConfigs"),
+    "Describe Group @g",
   ]),
   "mirror promote": mirrorRow([
     on("Topic", "Read DescribeConfigs"),
@@ -282,7 +282,7 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   "mirror start": mirrorRow(
     [
       on("Topic", "Read DescribeConfigs"),
-      on("Group", "Describe DescribeConfigs"),
+      "Describe Group",
     ],
     [
       on(
@@ -291,7 +291,7 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
       ),
       on("Topic @t", "Create Read Write Alter AlterConfigs"),
       on("Topic kq-mirror.*", "Create Read Write DescribeConfigs"),
-      on("Group @g", "Read AlterConfigs"),
+      "Read Group @g",
       "Read Group kq-mirror.*",
     ],
   ),
