@@ -80,6 +80,22 @@ Deno.test("promote changes no state if it cannot copy a record", () =>
     deepEqual(await states(world), ["promoted", "promoted"]);
   }));
 
+Deno.test("promote stops for a topic that is newer than the mirror, and completes an interrupted promotion", () =>
+  withSites({}, async (world) => {
+    const { a, b } = world;
+    await a.write("t", ["first"]);
+    await mirrorOnce(world);
+    await b.kq("config set topic t mirror.state=closed");
+    for (const topic of ["new", "t"]) await a.write(topic, ["second"]);
+    match(
+      (await world.mirror("promote --yes", 3)).stderr,
+      /nothing was promoted: new has no mirror topic/,
+    );
+    deepEqual(await states(world), ["waiting", "closed"]);
+    await world.mirror("promote --yes --topics t");
+    deepEqual(await b.read("t"), ["first", "second"]);
+  }));
+
 Deno.test("promote names the clients that have not stopped, and --strict promotes nothing", () =>
   withSites({}, async (world) => {
     const { a, b } = world;

@@ -42,6 +42,7 @@ import type { Item } from "../../core/tools/mirror/compare/item.ts";
 import { isPromoted } from "../../core/tools/mirror/topic_state.ts";
 import { promotionWarnings } from "../../core/tools/mirror/failover/warnings.ts";
 import { TopicStoppedError } from "../../core/tools/mirror/topic_errors.ts";
+import { selectionOf } from "../../core/tools/mirror/membership.ts";
 
 const promoteFlags = {
   ...askingFlags,
@@ -138,6 +139,7 @@ async function promote(
     await requireOnTopics(link.target, "Alter", names);
     return await requireOnTopics(link.target, "Write", names);
   }
+  if (!flags.force && promotion.sourceError === null) checkNewTopics(survey);
   await requireConfirmation(context, flags.yes, question);
   await catchUp(context, promotion, completed, flags.strict);
   let failures: CutoverFailure[] = [];
@@ -173,6 +175,23 @@ function notPromoted(why: string): ExitError {
   return new ExitError(
     ExitCode.REFUSED,
     printable(`nothing was promoted: ${why}`),
+  );
+}
+
+/** @throws {ExitError} If a mirror with the same selection has yet to create a mirror topic. */
+function checkNewTopics({ link: { flow }, topics }: Surveyed): void {
+  const selection = selectionOf(flow);
+  // A mirror with another selection may have left topics out on purpose.
+  if (!topics.some(({ ledger, topic }) => ledger.owner(topic) === selection)) {
+    return;
+  }
+  const pending = topics.find(({ state, copy, ledger, topic }) =>
+    state === "unmirrored" && copy === null &&
+    ledger.note(topic).stopped === undefined
+  );
+  if (pending === undefined) return;
+  throw notPromoted(
+    `${pending.topic} has no mirror topic on ${flow.target.alias} yet; run kq mirror start, or choose the other topics with --topics`,
   );
 }
 
