@@ -43,6 +43,7 @@ import {
   CorruptStoreError,
   rejoinAdvice,
 } from "./storage/corrupt_store_error.ts";
+import { UnknownFormError } from "./storage/read_file.ts";
 
 export interface CoordinatorOptions {
   readonly host: Host;
@@ -107,16 +108,28 @@ export async function startCoordinator(
     return await starting.run();
   } catch (error) {
     await starting.undo();
-    const { membership, config: { dataDir, dataLogDir } } = options;
-    const hasPeers = (membership?.members.voterCount ?? 0) > 1;
-    if (!(error instanceof CorruptStoreError) || !hasPeers) throw error;
-    const folders = [dataDir, dataLogDir ?? dataDir].map((each) =>
-      `${each}/version-2`
-    );
-    throw new HostError("io", `${error.problem} ${rejoinAdvice(folders)}`, {
-      cause: error,
-    });
+    throw error instanceof CorruptStoreError ||
+        error instanceof UnknownFormError
+      ? withRejoinAdvice(error, options)
+      : error;
   }
+}
+
+/** A server with peers needs no backup to replace its files. */
+function withRejoinAdvice(
+  error: HostError,
+  { membership, config: { dataDir, dataLogDir } }: CoordinatorOptions,
+): HostError {
+  if ((membership?.members.voterCount ?? 0) < 2) return error;
+  const folders = [dataDir, dataLogDir ?? dataDir].map((each) =>
+    `${each}/version-2`
+  );
+  const problem = error instanceof CorruptStoreError
+    ? error.problem
+    : `${error.message}. To replace the files,`;
+  return new HostError(error.kind, `${problem} ${rejoinAdvice(folders)}`, {
+    cause: error,
+  });
 }
 
 /** Tracks what has been opened so far, so that a failed start leaves nothing behind. */
@@ -192,7 +205,11 @@ class Starting {
       adminAddress: admin?.address ?? null,
       selfId: membership?.selfId ?? 0,
       view,
-      failed: this.#failed.promise,
+      failed: this.#failed.promise.then((error) =>
+        error instanceof HostError && error.kind === "notFound"
+          ? withRejoinAdvice(error, this.#options)
+          : error
+      ),
       shutdown: () => this.undo(),
     };
   }

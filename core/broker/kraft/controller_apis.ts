@@ -164,7 +164,7 @@ function checkChannelRequest(
   ) {
     throw new KafkaError(
       "INCONSISTENT_CLUSTER_ID",
-      `${name} belongs to cluster ${net.clusterId}, not to ${clusterId}`,
+      `${name} belongs to cluster ${net.clusterId}, not to ${clusterId} (check the controllers' addresses, and the cluster id in meta.properties)`,
     );
   }
   if (nodeId !== ANY_NODE && nodeId !== settings.nodeId) {

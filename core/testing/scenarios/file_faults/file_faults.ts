@@ -128,8 +128,11 @@ class FaultRun {
     await nodes.compact();
     await this.#readUntilRight();
     await nodes.until(() => this.#findDifference());
+    // After a kill, a raised high watermark looks exactly like a lost end of the log.
+    const mayReportLoss = /^replication-offset-checkpoint, .*higher, running/
+      .test(name);
     await nodes.until(async () => {
-      const problem = await this.#findHealthProblem();
+      const problem = await this.#findHealthProblem(mayReportLoss);
       if (problem !== null) await nodes.wait(3000);
       return problem;
     });
@@ -217,9 +220,9 @@ class FaultRun {
     const nodes = this.#nodes;
     const { world } = nodes;
     await nodes.until(() => {
-      // A voter that the leader rejects keeps running, and logs the step.
+      // A voter that the others reject keeps running, and logs the step.
       const advice = world.lines.filter((line) =>
-        /^1: .*if this repeats/.test(line)
+        /^1: .*(if this repeats|meta\.properties)/.test(line)
       );
       if (advice.length > 1) this.#takeNamedStep(advice[0]);
       if (!world.nodes.has(TARGET)) return "the node does not start";
@@ -304,11 +307,13 @@ class FaultRun {
     return null;
   }
 
-  async #findHealthProblem(): Promise<string | null> {
+  async #findHealthProblem(mayReportLoss: boolean): Promise<string | null> {
     const { problems, dataProblems } = await clusterHealth(this.#nodes.admin);
     const lines = [...problems, ...dataProblems];
-    if (this.#unreplicatedProblem === null) return lines[0] ?? null;
-    if (lines.length === 0) {
+    if (this.#unreplicatedProblem === null && !mayReportLoss) {
+      return lines[0] ?? null;
+    }
+    if (this.#unreplicatedProblem !== null && lines.length === 0) {
       return `health omits that ${UNREPLICATED} has ${this.#unreplicatedProblem}`;
     }
     return lines.find((line) => !line.includes(UNREPLICATED)) ?? null;
