@@ -61,7 +61,7 @@ import {
   readTopicId,
   rebuildEpochs,
 } from "./state_files.ts";
-import { checkUnlistedSegments } from "./unlisted_segments.ts";
+import { checkUnlistedSegments, moveToStray } from "./unlisted_segments.ts";
 
 /** What the log directory knows of a log. */
 interface LoadOptions extends LogIdentity, Expectation {
@@ -340,10 +340,21 @@ class LogLoader {
    * any of those may be left.
    */
   #dropDeleted(): void {
-    const { logStartOffset } = this.#options;
-    while ((this.#segments.at(1)?.baseOffset ?? Infinity) <= logStartOffset) {
-      for (const segment of this.#segments.removeFirst(1)) segment.remove();
+    const { logStartOffset, isClean, isStartSaved, expected, report } =
+      this.#options;
+    const count = this.#segments.floorIndex(logStartOffset);
+    if (count <= 0) return;
+    const deleted = this.#segments.removeFirst(count);
+    if (!isClean || isStartSaved || expected === undefined) {
+      return deleted.forEach((segment) => segment.remove());
     }
+    // A clean shutdown leaves none of these, so they were copied here, perhaps on purpose.
+    const folder = moveToStray(this.#environment.host, this.#options, deleted);
+    report(
+      `${
+        nameOf(this.#options)
+      } had segments below its log start offset ${logStartOffset}. They were moved to "${folder}"; read them with kq log dump`,
+    );
   }
 
   /**

@@ -47,21 +47,30 @@ export function checkUnlistedSegments(
   const reason = `the manifest does not list "${first.log.path}"`;
   if (!hidesRecords) return log.isCompacted ? { offset, reason } : undefined;
 
-  const folder = `${folderOf(log.place.path)}/${
-    strayName(log, host.randomBytes(16).toHex())
-  }`;
-  host.disk.makeDirectory(folder);
-  segments.removeFrom(0);
-  for (const segment of all) {
-    if (segment === all[0] || !isUnlisted(segment)) {
-      segments.push(segment);
-      continue;
-    }
-    host.disk.rename(segment.log.path, `${folder}/${segment.log.name}`);
-    segment.remove();
+  const moved = new Set(unlisted.filter((each) => each !== all[0]));
+  for (const segment of segments.removeFrom(0)) {
+    if (!moved.has(segment)) segments.push(segment);
   }
+  const folder = moveToStray(host, log, [...moved]);
   return {
     offset,
     reason: `${reason}; the unlisted segments were moved to "${folder}"`,
   };
+}
+
+/** Keeps the records of segments that have left a log. @returns The new folder. @throws {HostError} */
+export function moveToStray(
+  host: Host,
+  log: LogIdentity,
+  segments: readonly Segment[],
+): string {
+  const folder = `${folderOf(log.place.path)}/${
+    strayName(log, host.randomBytes(16).toHex())
+  }`;
+  host.disk.makeDirectory(folder);
+  for (const segment of segments) {
+    host.disk.rename(segment.log.path, `${folder}/${segment.log.name}`);
+    segment.remove();
+  }
+  return folder;
 }

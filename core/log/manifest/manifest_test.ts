@@ -287,3 +287,16 @@ onLog(
     await reopened.close();
   },
 );
+
+onLog(
+  "deleted segments that are copied back are kept aside, and not served",
+  async (sim, { dirs, log }) => {
+    const bytes = sim.disk.readFile(pathOf(0));
+    log.deleteRecordsBefore(4);
+    await dirs.close();
+    sim.disk.writeFile(pathOf(0), bytes);
+    equal(await restart(sim), "4..8");
+    const stray = sim.disk.paths().filter((path) => path.includes("-stray/"));
+    deepEqual(stray.map((path) => sim.disk.readFile(path)), [bytes]);
+  },
+);

@@ -565,10 +565,17 @@ export class Segment {
     }
   }
 
-  /** Returns false if they were rebuilt before. */
+  /** Returns false if they were rebuilt before, or if the log itself is corrupt. */
   #rebuildIndexesOnce(): boolean {
     if (this.#isIndexRebuilt) return false;
     this.#isIndexRebuilt = true;
+    // New indexes would end at the corrupt batch, and retention would take the segment for older than it is.
+    const scan = this.scan(0, WHOLE_CHUNK_BYTES, {
+      reusesMemory: true,
+      skipsBodies: true,
+    });
+    while (scan.next() !== null);
+    if (scan.fault !== null) return false;
     this.#rebuildIndexes();
     return true;
   }
