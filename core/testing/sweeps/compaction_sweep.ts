@@ -227,6 +227,7 @@ async function checkNextLife(host: Host, written: Written): Promise<void> {
   }
   if (log.topicId === null) log.assignTopicId(TOPIC_ID);
   deepEqual(log.integrity.gaps, []);
+  deepEqual(log.integrity.doubt, undefined);
   log.highWatermark = log.logEndOffset;
   written.check(log);
   const expected = written.latest(

@@ -86,6 +86,7 @@ class Story {
     deepEqual(valuesOf(records), this.values.slice(start, end));
     ok(!log.isCorrupt, "damage is reported");
     ok(log.integrity.gaps.length === 0, "a segment is reported as missing");
+    ok(log.integrity.doubt === undefined, log.integrity.doubt?.reason);
     if (end > start) {
       strictEqual(log.activeProducers()[0]?.lastSequence, end - 1);
     }
