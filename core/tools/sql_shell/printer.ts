@@ -56,7 +56,7 @@ export function rowPrinter(
 ): RowPrinter {
   switch (output) {
     case "ndjson": {
-      const write = objectWriter(columns);
+      const write = objectWriter(out, columns);
       return {
         print: (rows) =>
           out.text(rows.map((row) => `${write(row)}\n`).join("")),
@@ -78,24 +78,29 @@ export function rowPrinter(
 }
 
 /** Times are text; numbers keep all their digits. */
-function objectWriter(columns: readonly Field[]): (row: Row) => string {
+function objectWriter(
+  out: Paper,
+  columns: readonly Field[],
+): (row: Row) => string {
   const writers = columns.map(({ type }) =>
     jsonWriter(type, { timesAsText: true })
   );
   const names = columns.map(({ name }, index) =>
     `${index === 0 ? "{" : ","}${quoted(name)}:`
   );
+  const isTerminal = out.width < Infinity;
   return (row) => {
     let text = "";
     for (let index = 0; index < writers.length; index++) {
       text += names[index] + writers[index](row[index]);
     }
-    return `${text}}`;
+    // JSON itself leaves the control characters from DEL on unescaped.
+    return `${isTerminal ? printable(text) : text}}`;
   };
 }
 
 function jsonPrinter(out: Paper, columns: readonly Field[]): RowPrinter {
-  const write = objectWriter(columns);
+  const write = objectWriter(out, columns);
   let isFirst = true;
   return {
     print(rows) {
