@@ -63,7 +63,7 @@ export const streamsConfig = configTable({
     min: -1,
     importance: "medium",
     doc: "How long a task waits for an empty partition; -1 never waits, 0 " +
-      "waits only while the broker has records.",
+      "waits only while the broker has records. Watermarks wait at least 1 s; -1 turns them off.",
   },
   "max.warmup.replicas": {
     type: "int",

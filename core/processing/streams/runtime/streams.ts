@@ -313,7 +313,8 @@ export class Streams {
   }
 
   #warn(message: string): void {
-    this.#hooks.onWarning?.(message);
+    if (this.#hooks.onWarning) this.#hooks.onWarning(message);
+    else this.#host.warn?.(message);
   }
 
   #newWorker(

@@ -11,7 +11,11 @@ import {
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import type { Database, EntryChange } from "../../../platform/host/database.ts";
-import type { ByteTable, ByteTables } from "../stores/byte_table.ts";
+import {
+  AHEAD_SUFFIX,
+  type ByteTable,
+  type ByteTables,
+} from "../stores/byte_table.ts";
 
 /** How stale the state on disk may be: the rest is in the cluster. */
 export const STATE_COMMIT_MS = 5000;
@@ -36,9 +40,13 @@ export interface Progress {
   readonly topicId: string;
 }
 
+/**
+ * `OFFSET TOPIC_ID`, or `0 TOPIC_ID OFFSET` while there are tables ahead of the watermark. Releases
+ * up to 0.10 do not read those tables, and the 0 makes them restore from the changelogs instead.
+ */
 function progressOf(bytes: Uint8Array): Progress {
-  const [offset, topicId] = decodeUtf8(bytes).split(" ");
-  return { offset: Number(offset), topicId };
+  const [first, topicId, offset] = decodeUtf8(bytes).split(" ");
+  return { offset: Number(offset ?? first), topicId };
 }
 
 /** The states that share one limit on buffered changes. */
@@ -64,6 +72,18 @@ export class TaskState implements ByteTables {
     this.#database = database;
     this.#pendingWrites = pendingWrites;
     pendingWrites.states.add(this);
+    // An earlier release has committed since, and left these tables outdated.
+    for (const name of this.#aheadTables()) {
+      if (
+        this.#offsets().every(([, value]) =>
+          decodeUtf8(value).split(" ").length === 2
+        ) && this.offsetSum() > 0
+      ) this.drop(name);
+    }
+  }
+
+  #aheadTables(): string[] {
+    return this.names("").filter((name) => name.endsWith(AHEAD_SUFFIX));
   }
 
   /**
@@ -119,12 +139,19 @@ export class TaskState implements ByteTables {
 
   /** The sum of the offsets of all changelogs. */
   offsetSum(): number {
+    return this.#offsets().reduce(
+      (sum, [, value]) => sum + progressOf(value).offset,
+      0,
+    );
+  }
+
+  #offsets(): [Uint8Array, Uint8Array][] {
     return this.#database.range(OFFSETS, {
       from: null,
       to: null,
       isDescending: false,
       countMax: Number.MAX_SAFE_INTEGER,
-    }).reduce((sum, [, value]) => sum + progressOf(value).offset, 0);
+    });
   }
 
   /** Whether more has changed since the last commit than can be quickly restored. */
@@ -147,11 +174,14 @@ export class TaskState implements ByteTables {
   commit(changelogs: ReadonlyMap<string, Progress>): void {
     this.write();
     if (changelogs.size > 0) {
+      const isAhead = this.#aheadTables().length > 0;
       this.#database.write(
         OFFSETS,
         [...changelogs].map(([changelog, { offset, topicId }]) => [
           encodeUtf8(changelog),
-          encodeUtf8(`${offset} ${topicId}`),
+          encodeUtf8(
+            isAhead ? `0 ${topicId} ${offset}` : `${offset} ${topicId}`,
+          ),
         ]),
       );
     }

@@ -1,5 +1,6 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
+import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";
 import type { Databases } from "../../../platform/host/database.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import { nodeDatabases } from "../../../platform/host/node/databases.ts";
@@ -151,4 +152,17 @@ Deno.test("a file that is not a database is rejected, and the error names it", (
     },
   );
   Deno.removeSync(path);
+});
+
+Deno.test("an earlier release restores a state that has a table ahead of the watermark", () => {
+  const database = new MemoryDatabases().open("a.db"), key = encodeUtf8("log");
+  const state = new TaskState(database),
+    progress = { offset: 7, topicId: "id" };
+  state.open("counts/ahead").put(key, key);
+  state.commit(new Map([["log", progress]]));
+  strictEqual(decodeUtf8(database.get("offsets", key)!), "0 id 7");
+  deepStrictEqual(new TaskState(database).names(""), ["counts/ahead"]);
+  deepStrictEqual(state.progress("log"), progress);
+  database.write("offsets", [[key, encodeUtf8("9 id")]]);
+  deepStrictEqual(new TaskState(database).names(""), []);
 });

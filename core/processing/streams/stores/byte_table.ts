@@ -3,6 +3,9 @@
 // All stores are built on these: a store on the disk and one in memory differ in
 // nothing else.
 
+/** Ends the name of a table of entries that are ahead of the watermark. See segmented_table.ts. */
+export const AHEAD_SUFFIX = "/ahead";
+
 /** A sorted table. What goes in and comes out is not copied, and never changed. */
 export interface ByteTable {
   get(key: Uint8Array): Uint8Array | null;

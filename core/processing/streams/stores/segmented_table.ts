@@ -8,7 +8,7 @@
 //
 // Source: Kafka Streams developer guide, "State stores: window stores".
 
-import type { ByteTable, ByteTables } from "./byte_table.ts";
+import { AHEAD_SUFFIX, type ByteTable, type ByteTables } from "./byte_table.ts";
 import type { StoreContext } from "./store_context.ts";
 
 const SEGMENT_MS_MIN = 60_000;
@@ -188,7 +188,7 @@ export class SegmentedTable {
   }
 
   get #aheadName(): string {
-    return `${this.#name}/ahead`;
+    return this.#name + AHEAD_SUFFIX;
   }
 
   #openAhead(firstId: number): Ahead {

@@ -12,7 +12,8 @@ export const MetadataKey = {
   streamTime: "kq:time",
   watermark: "kq:watermark",
   hold: "kq:hold",
-  lateCount: "kq:late",
+  /** With the task's id: the late records that it has ever dropped. */
+  lateCount: "kq:late:",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */
   waiting: "kq:waiting:",
 } as const;

@@ -276,8 +276,8 @@ class TaskRun implements Task, NodeHost {
     this.#onDrop?.(reason);
     this.#noteDrop(reason, node, this.record);
     if (reason !== "late") return;
-    const { lateCount } = MetadataKey;
-    this.#emitted.set(lateCount, (this.#emitted.get(lateCount) ?? 0) + 1);
+    const key = MetadataKey.lateCount + this.id;
+    this.#emitted.set(key, (this.#emitted.get(key) ?? 0) + 1);
   }
 
   #noteDrop(

@@ -46,7 +46,8 @@ interface Pending {
   readonly barriers: Barrier[];
   /** The task's highest timestamp when it reached the end offsets of a snapshot. */
   readonly highestMs: WeakMap<Snapshot, number>;
-  advancedAtMs: number;
+  /** A timestamp that the watermark has yet to reach, and since when. */
+  awaited: { readonly timeMs: number; readonly sinceMs: number };
 }
 
 export class Watermarks {
@@ -267,18 +268,21 @@ export class Watermarks {
         : highestMs.get(since) ?? -1;
       watermarkMs = Math.max(watermarkMs, Math.min(timeMs, limitMs));
     }
-    const advances = watermarkMs > engine.watermarkMs;
-    if (advances) {
+    if (watermarkMs > engine.watermarkMs) {
       engine.advanceWatermark(watermarkMs);
       task.hasChanged = true;
     }
-    if (advances || !isWaiting(task)) pending.advancedAtMs = nowMs;
-    const sinceMs = Math.max(pending.advancedAtMs, this.#warnedAtMs);
+    if (engine.watermarkMs >= pending.awaited.timeMs) {
+      pending.awaited = { timeMs: engine.highestMs, sinceMs: nowMs };
+    }
+    const sinceMs = Math.max(pending.awaited.sinceMs, this.#warnedAtMs);
     const { commitIntervalMs } = this.#parts.settings;
-    if (nowMs - sinceMs < WARNING_MS + this.#idleMs + commitIntervalMs) return;
+    if (nowMs - sinceMs < WARNING_MS + this.#idleMs + 3 * commitIntervalMs) {
+      return;
+    }
     this.#warnedAtMs = nowMs;
     onWarning(
-      `Task ${task.name} cannot close its windows, because ${this.#obstacle}: ` +
+      `Task ${task.name} keeps its windows open, because ${this.#obstacle}: ` +
         "check the application's lag with `kq streams status`",
     );
   }
@@ -292,12 +296,12 @@ export class Watermarks {
   #pendingOf(task: LocalTask): Pending {
     let pending = this.#pending.get(task);
     if (pending === undefined) {
-      const advancedAtMs = this.#parts.clock.monotonicMs();
+      const awaited = { timeMs: -1, sinceMs: 0 };
       pending = {
         snapshots: [],
         barriers: [],
         highestMs: new WeakMap(),
-        advancedAtMs,
+        awaited,
       };
       this.#pending.set(task, pending);
     }

@@ -1,7 +1,11 @@
 // When windows close on a cluster. sql/server/replay_test.ts compares whole histories.
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import type { ProducerRecord } from "../../../../client/producer.ts";
+import { createAdmin } from "../../../../client/admin.ts";
+import {
+  createProducer,
+  type ProducerRecord,
+} from "../../../../client/producer.ts";
 import { sleep } from "../../../../platform/host/host.ts";
 import {
   metricOf,
@@ -9,6 +13,7 @@ import {
   withWords,
 } from "../../../../testing/fixtures/streams_fixture.ts";
 import type { KStream } from "../../api.ts";
+import { testDriver } from "../../driver/test_driver.ts";
 import { serdes, streamsBuilder } from "../../mod.ts";
 import { MetadataKey } from "../../task/event_times.ts";
 import { encodeOffsetMetadata } from "../offset_metadata.ts";
@@ -72,6 +77,51 @@ Deno.test("an idle partition delays a window only briefly, and late records caus
     match(instance.warnings[1], /^Dropped 2 records, the last at .*offset 8/);
   }));
 
+Deno.test("a partition with only expired or aborted records is idle", () =>
+  withWords(async (scene, world) => {
+    const { host } = world.zk,
+      config = { "bootstrap.servers": world.bootstrap };
+    const admin = createAdmin(host, config);
+    const producer = createProducer(host, {
+      ...config,
+      "transactional.id": "t",
+    });
+    await scene.send(...lines(1, 1));
+    await admin.deleteRecords([{
+      topic: "lines",
+      partition: 1,
+      beforeOffset: 1,
+    }]);
+    const streams = await new StreamsInstance(world, "app1", 1).run(counting());
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.send(lines(2, 1)[0]);
+    await producer.abortTransaction();
+    await scene.send(...lines(0, 1, 150));
+    const sentMs = host.clock.monotonicMs();
+    deepEqual(await scene.output(1), ["0 0=1"]);
+    ok(host.clock.monotonicMs() - sentMs < 3000);
+    admin.close();
+    await Promise.all([producer.close(), streams.close()]);
+  }));
+
+Deno.test("a warning names the partition whose old timestamps keep windows open", () =>
+  withWords(async (scene, world) => {
+    const instance = new StreamsInstance(world, "app1", 1);
+    const streams = await instance.run(counting(), {
+      ...AT_LEAST_ONCE,
+      "commit.interval.ms": "500",
+    });
+    await scene.send(...lines(0, 1e9));
+    for (let ms = 0; ms < 80; ms++) {
+      await scene.send(...lines(1, ms));
+      await sleep(world.zk.host.clock, 850);
+    }
+    equal(instance.warnings.length, 1);
+    match(instance.warnings[0], /keeps its windows open, because lines-1 has/);
+    await streams.close();
+  }));
+
 Deno.test("a stop emits the windows that only waited for the watermark", () =>
   withWords(async (scene, world) => {
     await scene.send(...lines(0, 1, 150), ...lines(1, 2));
@@ -126,6 +176,48 @@ Deno.test("a replay does not delay a join's unmatched records until they are lat
       "0 200=1",
       "0 300=1",
     ]);
+    await streams.close();
+  }));
+
+Deno.test("sliding windows and a versioned join replay as they run on ordered input", () =>
+  withWords(async (scene, world) => {
+    const builder = streamsBuilder(TEXT), out = { ...TEXT, partition: () => 0 };
+    const all = builder.stream("lines").selectKey(() => "k");
+    const prices = builder.table("prices", {
+      store: "prices",
+      kind: "versioned",
+      retentionMs: 50_000,
+    });
+    all.join(prices, (line, price) => `${line} costs ${price}`, {
+      graceMs: 1000,
+    }).to("counts", out);
+    all.groupByKey().windowedBy({ differenceMs: 70_000, graceMs: 0 }, {
+      emit: "close",
+    }).count().toStream()
+      .map((
+        count,
+        { startMs },
+      ): [string, string] => ["", `${startMs}=${count}`]).to("counts", out);
+    const topology = builder.build(), driver = testDriver(topology);
+    await world.createTopic("prices", [1, 1, 1]);
+    await scene.send(...Array.from({ length: 90 }, (_, n): ProducerRecord => {
+      const topic = n % 4 === 0 ? "prices" : "lines",
+        timestampMs = 1e6 + n * 30_000;
+      driver.input(topic, TEXT).send("k", String(n), timestampMs);
+      return {
+        topic,
+        partition: topic === "lines" ? n % 3 : undefined,
+        key: "k",
+        value: String(n),
+        timestampMs,
+      };
+    }));
+    const wanted = driver.output("counts", TEXT).read().map(({ value }) =>
+      `0 ${value}`
+    ).sort();
+    ok(wanted.length > 150);
+    const streams = await new StreamsInstance(world, "app1", 1).run(topology);
+    deepEqual(await scene.output(wanted.length), wanted);
     await streams.close();
   }));
 
