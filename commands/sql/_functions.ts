@@ -1,5 +1,7 @@
 // The --functions flag of the SQL commands.
 
+import { encodeHex } from "../../core/platform/base/bytes.ts";
+import { hash } from "../../core/platform/base/hash.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { SqlContext } from "../../core/processing/sql/engine/apply.ts";
@@ -13,6 +15,15 @@ export const functionFlags = {
     doc: "Load user-defined functions from a TypeScript module",
   },
 } as const;
+
+/** Changes when the text of a module does. */
+export function hashFunctions(
+  { host }: CommandContext,
+  paths: readonly string[],
+): string {
+  return paths.map((path) => encodeHex(hash("SHA-256", host.readFile(path))))
+    .join();
+}
 
 /** Imports the modules, and returns a function that adds what they define. */
 export async function loadFunctions(

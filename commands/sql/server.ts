@@ -35,7 +35,7 @@ import {
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
-import { functionFlags, loadFunctions } from "./_functions.ts";
+import { functionFlags, hashFunctions, loadFunctions } from "./_functions.ts";
 import { WARN } from "../../core/platform/base/logger.ts";
 import { withLog } from "../shared/server_monitoring.ts";
 
@@ -143,9 +143,10 @@ export default command({
         () => topics.admin.describeCluster(),
       );
       const lock = lockState(host.disk, world.directory);
+      const addFunctions = await loadFunctions(context, flags.functions);
       const engine = new Engine(
-        world,
-        (await loadFunctions(context, flags.functions))(newSqlContext({
+        { ...world, functionsHash: hashFunctions(context, flags.functions) },
+        addFunctions(newSqlContext({
           nowMs: () => host.clock.wallMs(),
           random: () => host.random(),
         })),

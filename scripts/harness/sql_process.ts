@@ -17,6 +17,10 @@ export class SqlProcess {
     readonly flags: readonly string[] = [],
   ) {}
 
+  get pid(): number {
+    return this.#process!.pid;
+  }
+
   async start(): Promise<void> {
     const log = `${this.directory}.log`;
     const started = this.#process = new ManagedProcess([

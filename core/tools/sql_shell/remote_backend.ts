@@ -111,6 +111,7 @@ export class RemoteBackend implements Backend {
       columnNames?: string[];
       columnTypes: string[];
       warning?: string;
+      dropped?: string;
     } | null;
     if (head?.columnNames === undefined) throw this.#foreign();
     let warning = head.warning && printable(head.warning);
@@ -163,6 +164,7 @@ export class RemoteBackend implements Backend {
       head.columnNames.map((name, index) => ({ name, type: types[index] })),
       rows(),
     );
+    if (head.dropped) this.#context.note(printable(head.dropped));
     checkComplete();
     if (warning && hasEnd) this.#context.note(warning);
   }

@@ -111,34 +111,44 @@ export function inputOf(
   };
 }
 
+/** How far a topic has been read. */
+export interface TailPosition {
+  readonly topicId: string | null;
+  /** The next offset, by partition. */
+  readonly next: readonly number[];
+}
+
 /** Reads the records that a topic has received since the previous read. */
 export class TopicTail {
-  #next: number[] = [];
+  #next: number[];
   /** The topic that the offsets belong to; `null` before the first read. */
-  #topicId: string | null = null;
+  #topicId: string | null;
 
   /** @param onRecreated Discards what was built from the earlier topic, or throws. The new one is read from its start. */
   constructor(
     readonly cluster: SqlCluster,
     readonly topic: string,
     private readonly onRecreated: () => void,
-  ) {}
-
-  /** Whether the topic existed at some read. */
-  get hasSeenTopic(): boolean {
-    return this.#topicId !== null;
+    start: TailPosition | null = null,
+  ) {
+    this.#next = [...start?.next ?? []];
+    this.#topicId = start?.topicId ?? null;
   }
 
-  /** Starts over, as after a recreation of the topic. */
-  restart(): void {
-    this.onRecreated();
-    this.#next = [];
+  get position(): TailPosition {
+    return {
+      topicId: this.#topicId,
+      next: Array.from(this.#next, (offset) => offset ?? 0),
+    };
   }
 
   /** @param offline See `ReadOptions`. A later call reads what was skipped. */
   async *news(offline?: Set<string>): AsyncGenerator<readonly TopicRecord[]> {
     const topicId = await this.cluster.topicId(this.topic) ?? this.#topicId;
-    if (this.#topicId !== null && topicId !== this.#topicId) this.restart();
+    if (this.#topicId !== null && topicId !== this.#topicId) {
+      this.onRecreated();
+      this.#next = [];
+    }
     this.#topicId = topicId;
     const input = await this.cluster.read(this.topic, {
       from: this.#next,

@@ -96,7 +96,9 @@ export class Groups {
     const keys: Row = [];
     for (const by of this.#by) {
       const key = by(row);
-      if (key === null) return countDrop(this.#scope, "NULL in a GROUP BY key");
+      if (key === null) {
+        return countDrop(this.#scope, DROP_REASONS.nullGroupKey);
+      }
       keys.push(key);
     }
     const key = this.#keyOf(keys);

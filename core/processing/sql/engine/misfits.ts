@@ -85,8 +85,12 @@ export function faultLines(
       "expression failed and is NULL",
       "expressions failed and are NULL",
     ),
-    ...[...drops ?? []].map(([reason, count]) =>
-      `${count} ${count === 1 ? "row was" : "rows were"} dropped: ${reason}`
-    ),
+    ...dropLines(drops),
   ];
+}
+
+export function dropLines(drops: Counts["drops"]): string[] {
+  return [...drops ?? []].map(([reason, count]) =>
+    `${count} ${count === 1 ? "row was" : "rows were"} dropped: ${reason}`
+  );
 }

@@ -31,9 +31,10 @@ export interface Faults {
 /** Numbers of dropped rows, by reason. */
 export type Drops = Map<string, number>;
 
-/** The reasons for which the streams library drops rows. A late row counts for each window. */
+/** The reasons for which queries drop rows. A late row counts for each window. */
 export const DROP_REASONS = {
   nullKey: "NULL in a join key or a table's key",
+  nullGroupKey: "NULL in a GROUP BY key",
   nullValue: "tombstone",
   late: "late, after the grace period of a window",
 } as const;

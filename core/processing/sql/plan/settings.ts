@@ -52,6 +52,7 @@ const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
     /^(at_least_once|exactly_once|exactly_once_v2)$/i,
     "at_least_once",
   ],
+  "producer.transaction.timeout.ms": [WHOLE, "10000"],
   "replication.factor": [WHOLE, "-1"],
 };
 
@@ -128,6 +129,8 @@ export function applicationConfig(texts: SettingTexts): Map<string, string> {
     "max.task.idle.ms",
     "num.standby.replicas",
     "replication.factor",
+    // Its default must not override the client settings.
+    ...["producer.transaction.timeout.ms"].filter((name) => texts.has(name)),
   ];
   return new Map([
     ...same.map((name) => [name, text(name)] as const),

@@ -2,13 +2,23 @@
 // increasing backoff.
 
 import { nextBackoffMs } from "../../../platform/base/backoff.ts";
+import { sum } from "../../../platform/base/sum.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import { decodeOffsetMetadata } from "../../streams/runtime/offset_metadata.ts";
+import { MetadataKey } from "../../streams/task/event_times.ts";
 import type { Admin } from "../../../client/admin.ts";
 import {
   createStreams,
   type StreamsHost,
 } from "../../streams/runtime/streams.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
-import { expireWindows, provideRowsTopic } from "./state_topics.ts";
+import type { QueryState } from "./query_state.ts";
+import { RecentValues } from "./recent_values.ts";
+import {
+  expireWindows,
+  outputRetentionMs,
+  provideRowsTopic,
+} from "./state_topics.ts";
 import { applicationConfig } from "../plan/settings.ts";
 import { buildTopology } from "../topology/build.ts";
 import {
@@ -46,9 +56,13 @@ export class Applications implements Runner {
   readonly hasStateTopics = true;
   readonly #options: ApplicationOptions;
   readonly #lives = new Map<string, Life>();
+  readonly #retentions: RecentValues;
+  readonly #lateCounts: RecentValues;
 
   constructor(options: ApplicationOptions) {
     this.#options = options;
+    this.#retentions = new RecentValues(options.host.clock, Infinity);
+    this.#lateCounts = new RecentValues(options.host.clock, 0);
   }
 
   start(job: Job): Promise<void> {
@@ -131,16 +145,24 @@ export class Applications implements Runner {
   #keepExpiring({ id, state }: Job): () => void {
     if (state === null || state.retentionMs === null) return () => {};
     const { admin, cluster, host: { clock }, note } = this.#options;
-    let isStopped = false;
+    let isStopped = false, wasDenied = false;
     const expire = (): void => {
       cancel = clock.after(EXPIRY_INTERVAL_MS, expire);
-      expireWindows(admin, cluster, state).catch(({ message }) => {
-        if (!isStopped) {
+      this.#readRetentionMs(state)
+        .then((retentionMs) =>
+          expireWindows(admin, cluster, state, retentionMs)
+        )
+        .catch(({ message, errorName }) => {
+          const isDenied = errorName === "TOPIC_AUTHORIZATION_FAILED";
+          if (isStopped || isDenied && wasDenied) return;
+          wasDenied = isDenied;
           note(
-            `${id}: cannot delete expired windows from ${state.topic}: ${message}`,
+            `${id}: cannot delete expired windows from ${state.topic}: ` +
+              (isDenied
+                ? "results are unaffected; to free their space, grant the server Delete on that topic"
+                : message),
           );
-        }
-      });
+        });
     };
     let cancel = clock.after(0, expire);
     return () => {
@@ -168,14 +190,48 @@ export class Applications implements Runner {
     }
   }
 
-  async committed(id: string, topic: string): Promise<number[]> {
+  retentionMs(state: QueryState): Promise<number> {
+    return this.#retentions.get(
+      state.query.id,
+      () => this.#readRetentionMs(state),
+    );
+  }
+
+  async #readRetentionMs(state: QueryState): Promise<number> {
+    const { admin, cluster } = this.#options;
+    const { retentionMs, inheritsRetention } = state;
+    if (retentionMs === null) return Infinity;
+    return inheritsRetention
+      ? Math.max(retentionMs, await outputRetentionMs(admin, cluster, state))
+      : retentionMs;
+  }
+
+  lateCount(id: string): Promise<number> {
+    return this.#lateCounts.get(id, async () => {
+      // A task commits its count with each of its inputs.
+      const byTask = new Map<string, number>();
+      for (const { metadata } of await this.#offsetsOf(id)) {
+        for (const [key, count] of decodeOffsetMetadata(metadata).emitted) {
+          if (!key.startsWith(MetadataKey.lateCount)) continue;
+          byTask.set(key, Math.max(count, byTask.get(key) ?? 0));
+        }
+      }
+      return sum([...byTask.values()]);
+    });
+  }
+
+  async #offsetsOf(id: string): Promise<CommittedOffset[]> {
     const [{ value, error }] = await this.#options.admin.listGroupOffsets([{
       group: this.#groupOf(id),
       partitions: null,
     }]);
     if (error !== null) throw error;
+    return value!;
+  }
+
+  async committed(id: string, topic: string): Promise<number[]> {
     const offsets: number[] = [];
-    for (const own of value!) {
+    for (const own of await this.#offsetsOf(id)) {
       if (own.topic === topic && own.offset >= 0) {
         offsets[own.partition] = own.offset;
       }
@@ -190,6 +246,8 @@ export class Applications implements Runner {
     life.interrupt();
     await life.ended;
     this.#lives.delete(id);
+    this.#retentions.delete(id);
+    this.#lateCounts.delete(id);
   }
 
   async clean(id: string): Promise<void> {

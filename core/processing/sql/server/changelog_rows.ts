@@ -61,7 +61,10 @@ export function changelogReader(
   };
   return ({ key, value, timestampMs, partition, offset }, database) => {
     const window = windowOf(key!);
-    if (isSession && value !== null) {
+    if (
+      isSession && value !== null &&
+      database.get(SESSION_KEYS, window!.key) === null
+    ) {
       database.write(SESSION_KEYS, [[window!.key, value]]);
     }
     // Only sessions are ever deleted, when they merge.

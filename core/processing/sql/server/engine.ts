@@ -98,7 +98,7 @@ export class Engine {
   close(): Promise<void> {
     return this.#turns.run(async () => {
       await this.queries.close();
-      await this.tables.keep([]);
+      await this.tables.close();
     });
   }
 
@@ -181,7 +181,12 @@ export class Engine {
     }
     if (this.outcomes.length > count) this.world.keepScript(this.#script);
     await this.queries.follow(this.#catalog.queries);
-    await this.tables.keep([...this.#catalog.sources.values()]);
+    this.queries.logDrops();
+    if (this.outcomes.length === count) return;
+    await this.tables.keep([...this.#catalog.sources.values()].map((table) => ({
+      table,
+      state: this.queries.storedStateOf(table, this.#catalog),
+    })));
   }
 
   #carryOut(record: TopicRecord): Outcome {
@@ -217,6 +222,7 @@ export class Engine {
     for (const [name, source] of catalog.sources) {
       if (source !== this.#catalog.sources.get(name)) {
         this.#sources.set(name, command);
+        this.tables.declare(source, offset, commandScript(command));
       }
     }
     if (effect.kind === "query") {

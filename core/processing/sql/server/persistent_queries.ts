@@ -3,13 +3,13 @@
 import { storedKeyId } from "../cluster/stored_keys.ts";
 import { scopeOf, type SqlContext } from "../engine/apply.ts";
 import type { Catalog, PersistentQuery } from "../engine/catalog.ts";
-import { faultLines } from "../engine/misfits.ts";
-import type { Scope } from "../plan/scope.ts";
+import { dropLines, faultLines } from "../engine/misfits.ts";
+import { DROP_REASONS, type Drops, type Scope } from "../plan/scope.ts";
 import type { SettingTexts } from "../plan/settings.ts";
 import { QuerySchemas } from "../registry/query_schemas.ts";
 import type { Schemas } from "../registry/schemas.ts";
 import type { Command } from "./command_records.ts";
-import { ProcessingLog } from "./processing_log.ts";
+import { NOTE_MS, ProcessingLog } from "./processing_log.ts";
 import { sourcesOf } from "../plan/query_plan.ts";
 import type { Source } from "../plan/source.ts";
 import { type QueryState, queryState } from "./query_state.ts";
@@ -31,6 +31,7 @@ export class PersistentQueries {
     string,
     { readonly query: PersistentQuery; readonly scope: Scope }
   >();
+  readonly #logged = new WeakMap<Scope, { count: number; atMs: number }>();
 
   constructor(engine: Keeper) {
     this.#engine = engine;
@@ -47,6 +48,19 @@ export class PersistentQueries {
     }
     for (const query of wanted.values()) {
       if (!this.#known.has(query.id)) await this.#start(query);
+    }
+  }
+
+  /** Logs the rows that queries drop before the streams library sees them, at most once a minute. */
+  logDrops(): void {
+    const { clock, note } = this.#engine.world;
+    const nowMs = clock.monotonicMs(), reason = DROP_REASONS.nullGroupKey;
+    for (const [id, { scope }] of this.#known) {
+      const count = scope.drops?.get(reason) ?? 0;
+      const last = this.#logged.get(scope) ?? { count: 0, atMs: -Infinity };
+      if (count === last.count || nowMs - last.atMs < NOTE_MS) continue;
+      this.#logged.set(scope, { count, atMs: nowMs });
+      note(`${id}: ${dropLines(new Map([[reason, count - last.count]]))}`);
     }
   }
 
@@ -127,6 +141,39 @@ export class PersistentQueries {
     return reasons.length === 0
       ? null
       : `the result may be out of date: ${reasons.join(", and ")}`;
+  }
+
+  /** What the queries that feed some sources have dropped or skipped; `undefined` for nothing. */
+  async dropsBefore(
+    sources: readonly Source[],
+    catalog: Catalog,
+  ): Promise<string | undefined> {
+    const queries = new Set(
+      sources.flatMap((source) => writersOf(source, catalog)),
+    );
+    const lines: string[] = [];
+    for (const { id, plan } of queries) {
+      for (const source of sourcesOf(plan)) {
+        for (const query of writersOf(source, catalog)) queries.add(query);
+      }
+      const drops = new Map(this.dropsOf(id));
+      if (plan.group?.window || plan.joins.some(({ within }) => within)) {
+        const count = await this.#engine.world.runner.lateCount(id);
+        if (count > (drops.get(DROP_REASONS.late) ?? 0)) {
+          drops.set(DROP_REASONS.late, count);
+        }
+      }
+      // Only counts: the reader of a table may not be allowed to see its input.
+      const skippedCount = this.#known.get(id)?.scope.misfits.count ?? 0;
+      if (skippedCount > 0) drops.set("not fitting the columns", skippedCount);
+      lines.push(...dropLines(drops).map((line) => `${id}: ${line}`));
+    }
+    return lines.join("; ") || undefined;
+  }
+
+  /** What a query has dropped since it was started on this server. */
+  dropsOf(id: string): Drops {
+    return this.#known.get(id)?.scope.drops ?? new Map();
   }
 
   /** What a query has skipped since it was started on this server. */

@@ -9,7 +9,7 @@ import type { ServerWorld } from "./world.ts";
 
 /** The maximum number of queued entries; further ones are only counted. */
 const WAITING_MAX = 100;
-const NOTE_MS = 60_000;
+export const NOTE_MS = 60_000;
 
 export class ProcessingLog {
   readonly #world: ServerWorld;

@@ -247,7 +247,16 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
     offline.size > 0 ? incompleteResult(offline) : null,
     queries.stalenessOf(sourcesOf(plan), catalog),
   ].filter((text) => text !== null).join("; ") || undefined;
-  const head = { queryId, isPull, keys: isStored ? keys : [], warning };
+  const dropped = isPull
+    ? await queries.dropsBefore(sourcesOf(plan), catalog)
+    : undefined;
+  const head = {
+    queryId,
+    isPull,
+    keys: isStored ? keys : [],
+    warning,
+    dropped,
+  };
   const writer = rowWriter(form, plan.columns, head);
   // These forms have no final message: in ksqlDB's protocol, an object after the header is an error.
   const hasOnlyRows = form === "lines" || form === "array";

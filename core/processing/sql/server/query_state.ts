@@ -11,7 +11,7 @@ import type { QueryPlan } from "../plan/query_plan.ts";
 import { everyExpression } from "../text/walk.ts";
 import { GROUPS_STORE } from "../topology/groups.ts";
 
-/** Without a RETENTION clause: as long as a topic keeps its records by default. */
+/** The minimum if a statement sets no retention: as long as a topic keeps its records by default. */
 const WINDOW_RETENTION_MS = 7 * 86_400_000;
 
 export interface QueryState {
@@ -20,6 +20,8 @@ export interface QueryState {
   readonly topic: string;
   /** How far behind the newest window of its partition a window expires; `null` without windows. */
   readonly retentionMs: number | null;
+  /** Whether the statement sets no retention, so that a longer one of the output topic applies. */
+  readonly inheritsRetention: boolean;
 }
 
 /**
@@ -57,6 +59,9 @@ export function queryState(
       isAggregate ? `${GROUPS_STORE}-changelog` : "Rows",
     ),
     retentionMs: sink.window === null ? null : windowRetentionMs(query),
+    inheritsRetention:
+      (plan.group?.window?.retentionMs ?? sink.newTopic.retentionMs ?? null) ===
+        null,
   };
 }
 

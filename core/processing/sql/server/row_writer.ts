@@ -43,6 +43,8 @@ interface Head {
   readonly keys: readonly string[];
   /** Why the rows are incomplete, if they are. */
   readonly warning?: string;
+  /** The input that persistent queries have dropped. Unlike `warning`, it does not fail `kq sql`. */
+  readonly dropped?: string;
 }
 
 const text = JSON.stringify;
@@ -50,7 +52,7 @@ const text = JSON.stringify;
 export function rowWriter(
   form: RowForm,
   columns: readonly Field[],
-  { queryId, isPull, keys, warning }: Head,
+  { queryId, isPull, keys, warning, dropped }: Head,
 ): RowWriter {
   const writers = columns.map(({ type }) =>
     jsonWriter(type, { timesAsText: true })
@@ -65,6 +67,7 @@ export function rowWriter(
     queryId,
     schema: schemaText(columns, ({ name }) => keys.includes(name)),
     ...warning !== undefined && { warning },
+    ...dropped !== undefined && { dropped },
   };
   const head = text({
     // Clients close a query that has an id.
@@ -72,6 +75,7 @@ export function rowWriter(
     columnNames: columns.map(({ name }) => name),
     columnTypes: columns.map(({ type }) => typeText(type)),
     warning,
+    dropped,
   });
   switch (form) {
     case "objects":

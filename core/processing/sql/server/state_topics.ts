@@ -3,7 +3,7 @@
 // A broker compares timestamps with its clock, so it would delete the windows of last month's
 // events at once. These topics therefore have no retention time, and expire by event time here.
 
-import type { Admin } from "../../../client/admin.ts";
+import { type Admin, ConfigResourceType } from "../../../client/admin.ts";
 import { valuesOf } from "../../../client/results.ts";
 import type { SqlCluster } from "../cluster/cluster.ts";
 import { lastRecords } from "../cluster/stored_keys.ts";
@@ -35,16 +35,50 @@ export async function provideRowsTopic(
   });
 }
 
+/** How long a table's output topic keeps its windows; `Infinity` for no limit. */
+export async function outputRetentionMs(
+  admin: Admin,
+  cluster: SqlCluster,
+  { query: { sink: { topic, window } } }: QueryState,
+): Promise<number> {
+  const [{ entries, error }] = await admin.describeConfigs([{
+    type: ConfigResourceType.topic,
+    name: topic,
+  }]);
+  if (error === null) {
+    const configs = new Map(entries.map(({ name, value }) => [name, value]));
+    const retentionMs = Number(configs.get("retention.ms") ?? -1);
+    return retentionMs < 0 || configs.get("cleanup.policy") === "compact"
+      ? Infinity
+      : retentionMs;
+  }
+  if (error.errorName !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+  // A server needs no DescribeConfigs permission: the topic's first records show what it keeps.
+  const firsts = valuesOf(
+    await admin.listOffsets(
+      (await cluster.offsets(topic, "earliest")).map((_, partition) => ({
+        topic,
+        partition,
+        timestampMs: 0,
+      })),
+    ),
+  ).filter(({ offset }) => offset >= 0).map(({ timestampMs }) => timestampMs);
+  return admin.cluster.host.clock.wallMs() - Math.min(...firsts) +
+    (window!.sizeMs ?? 0);
+}
+
 /** Deletes the records before the first one whose window may still be read. */
 export async function expireWindows(
   admin: Admin,
   cluster: SqlCluster,
-  { query: { sink }, kind, topic, retentionMs }: QueryState,
+  { query: { sink }, kind, topic }: QueryState,
+  retentionMs: number,
 ): Promise<void> {
+  if (retentionMs === Infinity) return;
   // The time in a TIMESTAMP column says nothing about the row's window.
   if (kind === "rows" && sink.time !== null) return;
   const nowMs = admin.cluster.host.clock.wallMs();
-  const keptMs = retentionMs! + (sink.window!.sizeMs ?? 0) + MARGIN_MS;
+  const keptMs = retentionMs + (sink.window!.sizeMs ?? 0) + MARGIN_MS;
   const last = new Map(
     (await lastRecords(cluster, topic)).map((
       record,

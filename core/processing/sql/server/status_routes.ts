@@ -6,6 +6,7 @@ import {
   sendMetrics,
   type Series,
 } from "../../../platform/monitor/prometheus.ts";
+import { DROP_REASONS } from "../plan/scope.ts";
 import { changeSetting } from "../plan/settings.ts";
 import type { Entity } from "./entities.ts";
 import { type Call, RequestError, type Route, sendJson } from "./requests.ts";
@@ -92,6 +93,18 @@ async function metrics({ engine, exchange, facts }: Call): Promise<void> {
     subjects: only(null),
     read: () => queries.log.skippedCount,
   });
+  for (const { id } of engine.catalogFor().queries.values()) {
+    for (const [reason, text] of Object.entries(DROP_REASONS)) {
+      series.push({
+        name: "kq_sql_dropped_rows_total",
+        kind: "counter",
+        labels: { query: id, reason },
+        help: "Rows that the persistent query has dropped on this server",
+        subjects: only(null),
+        read: () => queries.dropsOf(id).get(text) ?? 0,
+      });
+    }
+  }
   series.push(...facts.series ?? []);
   await sendMetrics(exchange, series, new JobTurn(world.clock));
 }

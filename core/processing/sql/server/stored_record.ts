@@ -1,4 +1,4 @@
-// A record in the store of a pull query. A server rebuilds these stores when it starts, so the
+// A record in the store of a pull query. A server rebuilds these stores after an upgrade, so the
 // format may change: timestamp, offset, key size, value size (-1 for null), key, value, headers.
 
 import {

@@ -41,6 +41,10 @@ export interface Runner {
   clean(id: string): Promise<void>;
   /** Why it is not running; `null` if it is. */
   failureOf(id: string): QueryFailure | null;
+  /** How far behind the newest window a window expires; `Infinity` for never. */
+  retentionMs(state: QueryState): Promise<number>;
+  /** The late rows that all servers have dropped since it was created, as far as that is known. */
+  lateCount(id: string): Promise<number>;
   /** Its committed offsets in a topic, by partition. */
   committed(id: string, topic: string): Promise<readonly number[]>;
 }
@@ -56,6 +60,8 @@ export interface ServerWorld {
   readonly databases: Databases;
   /** Used only by this service. */
   readonly directory: string;
+  /** Identifies the code of the user-defined functions. */
+  readonly functionsHash?: string;
   note(line: string): void;
   /** Saves all statements so far outside the cluster. */
   keepScript(text: string): void;

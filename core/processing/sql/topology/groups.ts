@@ -11,7 +11,7 @@ import {
   graceOf,
   type GroupPlan,
 } from "../plan/group_plan.ts";
-import { countDrop, type Scope } from "../plan/scope.ts";
+import { countDrop, DROP_REASONS, type Scope } from "../plan/scope.ts";
 import type { SideFormat } from "../plan/source.ts";
 import type { Row } from "../../values/sql_type.ts";
 import type { Stage } from "./joins.ts";
@@ -76,7 +76,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const keyOf = (row: Row): Key | null => {
     const columns = by.map((f) => f(row));
     if (!columns.includes(null)) return keys.encode(columns);
-    countDrop(scope, "NULL in a GROUP BY key");
+    countDrop(scope, DROP_REASONS.nullGroupKey);
     return null;
   };
   const serdes = {
@@ -99,7 +99,7 @@ export function addGroups(stage: Stage, options: GroupOptions): Grouped {
   const present = stage.rows.filter((row) => {
     if (row === null) return false;
     const hasKey = by.every((f) => f(row) !== null);
-    if (!hasKey) countDrop(scope, "NULL in a GROUP BY key");
+    if (!hasKey) countDrop(scope, DROP_REASONS.nullGroupKey);
     return hasKey;
   }) as KStream<Key, Row>;
   const grouped = options.isKeyed
