@@ -60,7 +60,7 @@ const wrongResults: readonly WrongResult[] = [
   {
     releases: ["v0.9.9"],
     wrongResult: "a rejected purge printed the offsets that it did not purge",
-    calls: /^kq topic purge prices/,
+    calls: /^kq topic purge prices --all --yes$/,
   },
   {
     releases: ["v0.9.9"],
@@ -113,14 +113,95 @@ const wrongResults: readonly WrongResult[] = [
   {
     releases: ["v0.10.0"],
     wrongResult: "ROUND and TRUNC printed integers as 20.0 or 1.7E9",
-    calls: /round\(sum|cast\(round|from_unixtime\(round/,
+    calls:
+      /round\(sum|cast\(round|from_unixtime\(round|^bounded (ROUND|TRUNC)\((-?[\d.]+e0\)$|GEO)/,
   },
   {
     releases: ["v0.10.0"],
     wrongResult: "a windowed table dropped windows that its topic still had",
     calls: /select ago from daily/,
   },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "a broker with security.strict and valid OAuth settings did not start",
+    calls: /^strict OAuth without an issuer: broker/,
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult: "a reload rejected a new CA that all brokers had",
+    calls: /^new CA: (cp new\/\* node-2|kq topic create)/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult:
+      "a reload with a new CA on only one broker cut that broker off",
+    calls: /^new CA: cp new\/\* node-1/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult:
+      "the type of a rounded DECIMAL could be too small for its value, as DECIMAL(1, 0) for -10",
+    calls: /^bounded (ROUND|TRUNC)\(-?\d\.\d+\)$/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult:
+      "a blank line stopped a keyed load, and the later records were not sent",
+    calls: /^printf 'a:1\\n\\nb:2/,
+  },
+  // No recorded call shows the following results.
+  ...inReleases(["v0.9.9"], [
+    "replicas of a compacted topic diverged after an outage",
+    "health passed after a deleted segment, and forgot lost records at a restart",
+    "health passed with an offline ensemble server, or with a wrong clock that expired records early",
+    "a broker that was unreachable at its advertised address joined the ISR and became leader",
+    "sasl.oauthbearer.allow.unverified.issuer=false was ignored",
+    "certificates were accepted against their key usage and their CA's constraints",
+    "a reload accepted a chain without its intermediate CA, which locked out clients",
+    "Metadata listed only some partitions of a new topic, so keys went to the wrong ones",
+    "lag left out the partitions in which a group had never committed",
+    "a look with an application's client file committed, so the application skipped records",
+    "schema.registry.url in a client file was ignored, so schema ids came from another registry",
+    "a listing of all that the user may see exited with 1",
+    "a pattern such as .* deleted internal topics",
+    "kafka-reassign-partitions.sh said that it cleared throttle rates, and left them",
+    "broker drain called a node ready while its other brokers held replicas",
+    "a restore added ACLs that locked out the brokers",
+    "a mirror of all topics and groups left some out, and its check passed",
+    "a mirror topic expired records that its source still had, and the check called it equal",
+    "flush returned, or a transaction committed, before all parts of a split batch were written",
+    "the library ignored ssl: true and fromBeginning",
+    "serdes.json() stored NaN and Infinity as null",
+    "a failed stream application exited with 0, or ran on without processing",
+    "a pull query returned rows that its table's query had never computed",
+  ]),
+  ...inReleases(["v0.10.0"], [
+    "automatic batches timed out on a slow link, and exceeded the request limit of Event Hubs",
+    "--throttle replaced a standing rate of Apache Kafka for good",
+    "a wrong clock stopped a rolling restart of brokers that all served",
+  ]),
+  ...inReleases(["v0.9.9", "v0.10.0"], [
+    "offset reset --execute --export printed new offsets and changed nothing",
+    "an offset change that exited with 1 had moved the group's other partitions",
+    "restore --overwrite into Apache Kafka mixed in the records of a running producer",
+    "a restore that could not fit filled the disks and left partial topics",
+    "mirror promote gave up records and new topics that a reachable source had",
+    "mirror check called different records equal, and equal ones different after retention",
+    "mirror status showed copying for a topic that no process selected",
+    "a mirror refilled a promoted topic that its users had recreated",
+    "READ AGAIN AT MOST was 0 for a group whose offsets could not be set",
+    "windows behind a repartition topic dropped records that were in order at their source",
+    "a Protobuf serde returned undefined for a renamed field",
+  ]),
 ];
+
+function inReleases(
+  releases: readonly string[],
+  results: readonly string[],
+): WrongResult[] {
+  return results.map((wrongResult) => ({ releases, wrongResult }));
+}
 
 /** Whether the result that a release gave for this call is known to be wrong. */
 export function isCorrected(release: string, call: string): boolean {

@@ -1,10 +1,12 @@
 // Runs users' programs, and returns the values that they get: exit codes and standard output.
 //
-// Each file in programs/ is one bash session with a command per line, which may use the functions
-// of programs/files/functions.sh. Each `localhost:PORT` stands for a free port. Of a line that ends
-// with `# varies`, only the exit code and the JSON field names count. A recorded line must not change.
+// Each file in programs/ has one bash command per line, which may use the functions of
+// programs/files/functions.sh. Each `localhost:PORT` stands for a free port. A recorded line must not change.
+//
+//   ## TITLE            starts a new session, in a new folder
+//   # Since v1.2.3.     earlier releases cannot run this program
+//   COMMAND # varies    only the exit code and the names and types of JSON fields count
 
-import { ok } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { Shell } from "../docs/examples/shell.ts";
@@ -12,6 +14,7 @@ import type { Offers } from "./offers.ts";
 import { fieldsOf, valuesOf } from "./outcomes.ts";
 import { freeAddress } from "./servers.ts";
 import { BROKER_FLAGS } from "./session.ts";
+import { sqlFunctionResults } from "./sql_functions.ts";
 
 const FOLDER = `${import.meta.dirname}/programs`;
 
@@ -19,10 +22,13 @@ const FOLDER = `${import.meta.dirname}/programs`;
 const OUTPUT_MAX_BYTES = 6000;
 
 /** A report may gain JSON fields. Records and query results must keep their bytes. */
-const PRINTS_JSON_REPORT = /^kq (?!consume|sql).* -o json( # .*)?$/;
+const PRINTS_JSON_REPORT =
+  /^kq (?!consume|sql).* -o json( # .*)?$|^cat \w+\.json$/;
 
 export interface Program {
   readonly name: string;
+  /** The first release that can run it. */
+  readonly since?: string;
   /** Whether it uses a release's own files, and so runs once for each release. */
   readonly usesRelease: boolean;
   /**
@@ -32,26 +38,40 @@ export interface Program {
   run(root: string, release: string): Promise<Offers>;
 }
 
-export const programs: readonly Program[] = readdirSync(FOLDER)
-  .filter((file) => file.endsWith(".sh")).sort().map(shellProgram);
+export const programs: readonly Program[] = [
+  ...readdirSync(FOLDER)
+    .filter((file) => file.endsWith(".sh")).sort().map(shellProgram),
+  { name: "functions", usesRelease: false, run: sqlFunctionResults },
+];
 
 function shellProgram(file: string): Program {
   const text = Deno.readTextFileSync(`${FOLDER}/${file}`);
   return {
     name: file.replace(/\.sh$/, ""),
     usesRelease: text.includes("$RELEASE"),
-    run: (root, release) => runLines(text, root, release),
+    since: /^# Since (v.*)\.$/m.exec(text)?.[1],
+    async run(root, release) {
+      const offers: Offers = {};
+      for (const session of text.split(/^(?=## )/m)) {
+        Object.assign(offers, await runSession(session, root, release));
+      }
+      return offers;
+    },
   };
 }
 
-async function runLines(
+async function runSession(
   text: string,
   root: string,
   release: string,
 ): Promise<Offers> {
   await using shell = new Shell(root);
   cpSync(`${FOLDER}/files`, shell.work, { recursive: true });
-  const names = ["localhost:9092", ...text.match(/localhost:\d{4}/g) ?? []];
+  const names = [
+    "localhost:9092",
+    "localhost:2181",
+    ...text.match(/localhost:\d{4}/g) ?? [],
+  ];
   for (const name of new Set(names)) shell.addresses.set(name, freeAddress());
   Object.assign(shell.env, {
     ROOT: root,
@@ -60,11 +80,12 @@ async function runLines(
     DENO_DIR: Deno.env.get("DENO_DIR") ?? "",
     BROKER_FLAGS: BROKER_FLAGS.join(" "),
     KQ_BOOTSTRAP_SERVER: shell.addresses.get("localhost:9092"),
+    KQ_ZOOKEEPER: shell.addresses.get("localhost:2181"),
     TZ: "UTC",
   });
   const offers: { [line: string]: string[] } = {};
-  for (const line of text.match(/^[^#\n].*/gm)!) {
-    ok(!(line in offers), `add a comment to tell this line apart: ${line}`);
+  const title = /^## (.*)/.exec(text)?.[1];
+  for (const line of text.match(/^[^#\n].*/gm) ?? []) {
     const { exitCode, output: stderr } = await shell.execute(
       `. ./functions.sh; { ${line}\n} >.stdout`,
     );
@@ -76,7 +97,9 @@ async function runLines(
       const start = stdout.slice(0, OUTPUT_MAX_BYTES);
       console.log(`$ ${line}\n${start}${stderr}[exit code ${exitCode}]`);
     }
-    offers[line] = [`exit code ${exitCode}`, ...factsOf(line, stdout)];
+    let call = title === undefined ? line : `${title}: ${line}`;
+    while (call in offers) call += " (again)";
+    offers[call] = [`exit code ${exitCode}`, ...factsOf(line, stdout)];
   }
   return offers;
 }

@@ -2,12 +2,17 @@
 // record.ts records the values, and corrections.ts lists the exceptions.
 // KQ_TRACE=1 prints each command with its output.
 
-import { ok } from "node:assert/strict";
+import { deepStrictEqual, ok } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
+import { aggregateRows } from "../../core/processing/sql/functions/aggregates/all.ts";
+import { functionGroups } from "../../core/processing/sql/functions/all.ts";
+import { standardAggregates } from "../../core/processing/sql/functions/standard/aggregates.ts";
+import { nameOf } from "../../core/processing/sql/functions/table.ts";
 import { isCorrected } from "./corrections.ts";
 import type { Offers } from "./offers.ts";
 import { programs } from "./programs.ts";
 import { THIS_TREE } from "./source_tree.ts";
+import { SQL_CALLS } from "./sql_functions.ts";
 
 const RELEASES = `${THIS_TREE}testdata/released/`;
 
@@ -44,3 +49,13 @@ for (const { name, usesRelease, run } of programs) {
     ok(breaks.length === 0, `results changed:\n${breaks.join("\n")}`);
   });
 }
+
+Deno.test("programs/functions.txt calls every SQL function", () => {
+  const called = new Set(SQL_CALLS.join().match(/\w+(?=\()/g));
+  const rows = [
+    ...Object.values(functionGroups).flat(),
+    ...aggregateRows,
+    ...standardAggregates,
+  ];
+  deepStrictEqual(rows.map(nameOf).filter((name) => !called.has(name)), []);
+});

@@ -94,9 +94,13 @@ async function recordInterfacesAndData(): Promise<void> {
 
 async function recordPrograms(root: string): Promise<void> {
   await keep("examples", `${root}examples`);
-  for (const { name, run } of programs) {
-    if (selected.length > 0 && !selected.includes(name)) continue;
-    await writeOffers(`programs/${name}`, await twice(() => run(root, target)));
+  for (const { name: program, since = "", run } of programs) {
+    if (selected.length > 0 && !selected.includes(program)) continue;
+    if (name.localeCompare(since, "en", { numeric: true }) < 0) continue;
+    await writeOffers(
+      `programs/${program}`,
+      await twice(() => run(root, target)),
+    );
   }
 }
 

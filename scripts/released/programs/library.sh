@@ -7,6 +7,8 @@ grep '^bytes as text' returned
 grep '^subscribe' returned
 grep '^long decimal' returned
 grep '^long integer' returned
+grep -E '^(serde|group|transaction)' returned
+cat admin.json
 # A stream application is deployed without the development package that its tsconfig.json extends.
 mkdir app; echo '{ "type": "module" }' >app/package.json; echo '{ "extends": "@tsconfig/node22/tsconfig.json" }' >app/tsconfig.json
 echo 'export const input: string = "lines";' >app/names.ts
