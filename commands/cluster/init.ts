@@ -1,6 +1,5 @@
 // kq cluster init: writes the files of a secured cluster. It connects to no machine.
 
-import { resolve } from "node:path";
 import {
   addressBits,
   isLoopback,
@@ -147,6 +146,7 @@ export default command({
     const former = flags.from === undefined
       ? undefined
       : new SiteFolder(context, flags.from);
+    const { resolve } = await import("node:path");
     if (
       former &&
       resolve(absolute(context, out)).startsWith(
