@@ -1,17 +1,21 @@
 // How long large admin requests and background jobs hold the event loop of one broker with its embedded coordinator.
+// The broker has aged: it has a million producer ids and two logs of 2,000 segments, which KQ_BENCH_SCALE multiplies.
 //
 // A light client sends ApiVersions every millisecond during each job. For its slowest request, the table has the elapsed
 // time, and the CPU time that the broker's main thread used meanwhile, which a busy machine changes far less. Linux only.
 //
-// short: scripts/bench stalls
+// short: KQ_BENCH_SCALE=0.02 scripts/bench stalls
 
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { freePorts } from "../../core/testing/free_ports.ts";
 import { startKq, stopCleanly } from "../harness/brokers/single_broker.ts";
-import { cpuSeconds } from "../harness/probe.ts";
+import { cpuSeconds, timed } from "../harness/probe.ts";
 import { AdminLoad } from "./loads/admin_load.ts";
 import { connectTo, longestWait } from "./loads/stall_probe.ts";
+import { placeSegments, SHAPES, writeSegments } from "./loads/aged_logs.ts";
+import { produceSteadily } from "./loads/steady_load.ts";
+import { waitUntil } from "../../core/testing/wait_until.ts";
 
 const PARTITIONS = 1000;
 const GROUPS = 2000;
@@ -37,11 +41,12 @@ const SETTINGS = {
 };
 
 const { clock } = denoHost();
+const command = Deno.args[0] ?? "dist/kq";
 const port = freePorts();
 const directory = await Deno.makeTempDir({ prefix: "kq-bench-" });
 const start = (settings = {}) =>
   startKq({
-    command: Deno.args[0] ?? "dist/kq",
+    command,
     port,
     work: directory,
     settings: { ...SETTINGS, ...settings },
@@ -50,7 +55,7 @@ const connect = () => connectTo(port);
 
 async function measure(
   title: string,
-  job: () => Promise<void>,
+  job: () => Promise<unknown>,
 ): Promise<void> {
   const { pid } = broker.process;
   const beganCpuSeconds = cpuSeconds(pid);
@@ -65,8 +70,67 @@ async function measure(
 
 const count = (value: number) => value.toLocaleString("en-US");
 
+const kq = (line: string): Promise<unknown> =>
+  timed(command, [...line.split(" "), "-b", `127.0.0.1:${port}`]);
+/** A broker that has been written to queues its disk calls. */
+const produce = (topic: string): Promise<unknown> =>
+  produceSteadily(port, topic, sleep(clock, 300));
+
+/** Restarts the broker on old logs, of which it has read nothing yet. */
+async function age(): Promise<void> {
+  const logs = {
+    producers: SHAPES.producers,
+    compacted: SHAPES.segments,
+    expired: SHAPES.segments,
+  };
+  await kq(`topic create used ${Object.keys(logs).join(" ")}`);
+  await stopCleanly(broker);
+  for (const [topic, shape] of Object.entries(logs)) {
+    writeSegments(`${directory}/${topic}`, shape);
+    placeSegments(`${directory}/${topic}`, broker.dataDirectory, topic);
+  }
+  await stopCleanly(broker = await start());
+  broker = await start();
+  await produce("used");
+}
+
+async function measureOldLogs(): Promise<void> {
+  const ids = `${count(SHAPES.producers.recordCount)} producer ids`;
+  const segments = `${count(SHAPES.segments.segmentCount)} segments`;
+  const compact = async (topic: string): Promise<void> => {
+    await kq(
+      `config set topic ${topic} cleanup.policy=compact min.cleanable.dirty.ratio=1`,
+    );
+    await kq(`compact ${topic} --timeout 1h`);
+  };
+  await produce("producers");
+  await measure(
+    `periodic checks of ${ids} and twice ${segments}`,
+    () => sleep(clock, 10_000),
+  );
+  await measure(
+    `find hanging transactions among ${ids}`,
+    () => kq("txn find-hanging"),
+  );
+  await measure(
+    `roll and compact a log with ${ids}`,
+    () => compact("producers"),
+  );
+  await measure(`compact ${segments}`, () => compact("compacted"));
+  await measure(`delete ${segments} by retention`, async () => {
+    await kq("config set topic expired retention.ms=1");
+    const folder = `${broker.dataDirectory}/expired-0`;
+    await waitUntil(
+      () =>
+        Iterator.from(Deno.readDirSync(folder)).drop(10).next().done === true,
+      "the deletion",
+    );
+  });
+}
+
 let broker = await start();
 try {
+  await age();
   console.log("| job | longest wait, ms | in CPU ms | broker CPU s |");
   console.log("| --- | ---: | ---: | ---: |");
   let load = new AdminLoad(await connect(), clock);
@@ -116,6 +180,7 @@ try {
     await load.createTopics(["b"], PARTITIONS);
   });
   load.client.io.close();
+  await measureOldLogs();
 } finally {
   await broker.process.end("SIGKILL");
   await Deno.remove(directory, { recursive: true });

@@ -6,7 +6,7 @@ import { ask, checkResponse, encodeProduce } from "./fsync_load.ts";
 /** Each producer has one request in flight. */
 const PRODUCERS = 4;
 const PERIOD_MS = 10;
-const RECORD_BYTES = 10_000;
+const RECORD_BYTES = 100;
 const BUFFER_BYTES = 1024;
 
 export interface SteadyFigures {
@@ -16,7 +16,7 @@ export interface SteadyFigures {
 }
 
 /**
- * Sends 400 records of 10 kB per second to partition 0 of a topic.
+ * Sends 400 records of 100 bytes per second to partition 0 of a topic.
  *
  * @param until Ends the load.
  */
