@@ -508,7 +508,7 @@ export class LogStorage {
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void {
-    const { directory } = this.#environment;
+    const { directory, writer } = this.#environment;
     const index = this.segments.floorIndex(cleaned.baseOffset);
     assert(
       replaced.every((segment, at) => this.segments.at(index + at) === segment),
@@ -518,15 +518,19 @@ export class LogStorage {
       !replaced.includes(this.segments.active),
       "The active segment is never cleaned",
     );
-    directory.guardWhole(() => {
-      cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
-      this.segments.replace(index, replaced.length, cleaned);
+    const removeReplaced = (): void => {
       this.#removals.add(replaced, this.config["file.delete.delay.ms"]);
-      cleaned.changeSuffix(SWAP_SUFFIX, "");
       this.#snapshots.removeBetween(
         cleaned.baseOffset + 1,
         this.segments.endOffset(index, this.#endOffset),
       );
+    };
+    directory.guardWhole(() => {
+      cleaned.changeSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
+      this.segments.replace(index, replaced.length, cleaned);
+      if (writer) writer.withoutWaiting(removeReplaced);
+      else removeReplaced();
+      cleaned.changeSuffix(SWAP_SUFFIX, "");
     });
     this.#wasWritten = true;
   }

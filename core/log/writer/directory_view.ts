@@ -1,7 +1,7 @@
 // What a log directory will look like once its queued calls are done.
 //
 // The writer thread changes the disk while the main thread reads it. At most one change
-// of a name is running at a time, so a file is in one of two places. Queued writes are
+// of each name is running at a time, so a file is in one of two places. Queued writes are
 // laid over what is read, which gives the same result whether they have run or not.
 
 import {

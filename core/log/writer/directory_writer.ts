@@ -68,7 +68,7 @@ interface WriterOwner {
 
 export class DirectoryWriter {
   readonly path: string;
-  /** The queued calls that change names. Only the first can be submitted. */
+  /** The queued calls that change names. Only the first, and independent ones, can be submitted. */
   readonly nameChanges: NameChanges = new NameChanges();
   /** `null` if every append goes to the thread. */
   directWrites: DirectWrites | null = null;
@@ -91,6 +91,7 @@ export class DirectoryWriter {
   /** Whether nothing is submitted until the next tick. */
   #isBackingOff = false;
   #waitsFromMs = -Infinity;
+  #skipsWaits = false;
   #isWakeDue = false;
   #unannouncedBytes = 0;
   readonly #stalls = new StallDetector();
@@ -193,6 +194,7 @@ export class DirectoryWriter {
    * @throws {HostError} If it failed meanwhile.
    */
   run(queued: QueuedCall): void {
+    if (this.#skipsWaits) return this.queue(queued);
     this.#add(queued);
     this.#awaited = queued;
     if (this.#queuedBytes >= BLOCKING_BYTES) this.drain(Infinity);
@@ -206,6 +208,16 @@ export class DirectoryWriter {
     this.#awaited = null;
     if (!this.isIdle) this.#thread!.wake();
     if (queued.error !== null) throw queued.error;
+  }
+
+  /** Treats the calls of `change` as on a slow disk, which saves a round trip to the thread for each. */
+  withoutWaiting(change: () => void): void {
+    this.#skipsWaits = true;
+    try {
+      change();
+    } finally {
+      this.#skipsWaits = false;
+    }
   }
 
   /** Blocks until the queue is empty or the time is up. @returns Whether it is empty. */
@@ -275,7 +287,10 @@ export class DirectoryWriter {
   #submit(): void {
     while (this.#submittedCount < this.#calls.length && !this.#isBackingOff) {
       const next = this.#calls[this.#submittedCount];
-      if (next.changesNames && next !== this.nameChanges.oldest) return;
+      if (
+        next.changesNames && !next.isIndependent &&
+        next !== this.nameChanges.oldest
+      ) return;
       if (!this.#thread!.submit(next.call)) return;
       next.isSubmitted = true;
       this.#submittedCount++;

@@ -56,6 +56,13 @@ export class NameChanges {
     return this.#byFolder.get(folder)?.keys() ?? [];
   }
 
+  /** Whether a change affects a path of a call that is yet to be added. */
+  affects(queued: QueuedCall): boolean {
+    return pathsOf(queued).some((path) =>
+      this.lastAffecting(path, Infinity) !== undefined
+    );
+  }
+
   /** The newest change of a path, or of a folder above it, that is older than change `before`. */
   lastAffecting(path: string, before: number): NameChange | undefined {
     if (this.count === 0) return undefined;

@@ -21,6 +21,8 @@ export class QueuedCall {
   error: HostError | null = null;
   /** Whether the thread may be running it now. */
   isSubmitted = false;
+  /** For a file's rename or removal: whether no earlier queued call changes its paths. */
+  isIndependent = false;
   /** For an append: whether its log can no longer roll it back. */
   isPinned = false;
   /** When it was queued, in ticks of the writer. */

@@ -95,10 +95,12 @@ export class QueuedDirectory implements FileContext {
   rename(from: string, to: string): void {
     if (this.#isDirect()) this.disk.rename(from, to);
     else {
-      this.#need("rename", from);
-      this.#need("rename to", folderOf(to), to);
+      const { isDirectory } = this.#need("rename", from);
+      if (folderOf(to) !== folderOf(from)) {
+        this.#need("rename to", folderOf(to), to);
+      }
       if (from === to) return;
-      this.#changeNames({ kind: "rename", path: from, to });
+      this.#changeNames({ kind: "rename", path: from, to }, !isDirectory);
     }
     this.#root.renamed(from, to);
   }
@@ -107,11 +109,12 @@ export class QueuedDirectory implements FileContext {
   remove(path: string): void {
     if (this.writer.thread === null) this.disk.remove(path);
     else {
-      if (this.#need("remove", path).isDirectory && this.list(path).length) {
+      const { isDirectory } = this.#need("remove", path);
+      if (isDirectory && this.list(path).length) {
         const message = `Cannot remove "${path}": directory not empty`;
         throw new HostError("other", message);
       }
-      this.#changeNames({ kind: "remove", path });
+      this.#changeNames({ kind: "remove", path }, !isDirectory);
     }
     this.#root.removed(path);
   }
@@ -203,7 +206,9 @@ export class QueuedDirectory implements FileContext {
     return info;
   }
 
-  #changeNames(call: DiskCall): void {
-    this.writer.run(new QueuedCall(call, null, true));
+  #changeNames(call: DiskCall, isOfFile: boolean = false): void {
+    const queued = new QueuedCall(call, null, true);
+    queued.isIndependent = isOfFile && !this.writer.nameChanges.affects(queued);
+    this.writer.run(queued);
   }
 }
