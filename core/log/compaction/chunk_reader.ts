@@ -28,12 +28,12 @@ export interface SegmentChunk {
 }
 
 export class ChunkReader {
-  readonly #chunkBytes: number;
+  readonly chunkBytes: number;
   readonly #spare: ArrayBuffer[] = [];
 
   /** @param chunkBytes A larger batch is a chunk of its own. */
   constructor(chunkBytes: number) {
-    this.#chunkBytes = Math.max(Math.floor(chunkBytes), BATCH_PREFIX_BYTES);
+    this.chunkBytes = Math.max(Math.floor(chunkBytes), BATCH_PREFIX_BYTES);
   }
 
   /** Loads a chunk into the page cache. @returns `null` if it can be read without waiting. */
@@ -41,7 +41,7 @@ export class ChunkReader {
     { log, sizeBytes }: Segment,
     position: number,
   ): Promise<void> | null {
-    const chunkBytes = Math.min(this.#chunkBytes, sizeBytes - position);
+    const chunkBytes = Math.min(this.chunkBytes, sizeBytes - position);
     const aheadBytes = Math.min(AHEAD_BYTES, sizeBytes - position - chunkBytes);
     return log.prefetch(position, chunkBytes, aheadBytes);
   }
@@ -57,7 +57,7 @@ export class ChunkReader {
     let bytes = this.#load(
       segment,
       position,
-      Math.min(this.#chunkBytes, leftBytes),
+      Math.min(this.chunkBytes, leftBytes),
     );
     const fault = leftBytes < BATCH_PREFIX_BYTES
       ? `${leftBytes} bytes are no batch`

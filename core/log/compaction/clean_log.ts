@@ -16,15 +16,10 @@
 import { KIB, MIB } from "../../platform/base/units.ts";
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import { type Clock, expiryTimeMs } from "../../platform/host/host.ts";
-import {
-  batchMagic,
-  batchProducerId,
-} from "../../platform/record/batch_header.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 import { abortedIn } from "../log_read.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
-import { summarize } from "../segment/batch_summary.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 import { BatchReader, type Chunk, faultIn } from "./batch_reader.ts";
@@ -253,16 +248,14 @@ class Cleaning {
     const toClean = segmentsBetween(segments, 0, firstUncleanableOffset);
     this.#totalBytes = bytesOf([...dirty, ...toClean]);
     this.#rejectCorrupt(toClean);
-    const results = this.#process(
-      dirty,
-      firstDirtyOffset,
-      (read) =>
-        worker.run("map", {
-          chunk: read.chunk,
-          aborted: this.#abortedIn(read),
-          segmentOffset: read.segment.baseOffset,
-        }, [read.chunk.bytes.buffer]),
-    );
+    const results = this.#process(dirty, firstDirtyOffset, (reads) => {
+      const inputs = reads.map((read) => ({
+        chunk: read.chunk,
+        aborted: this.#abortedIn(read),
+        segmentOffset: read.segment.baseOffset,
+      }));
+      return worker.run("map", inputs, buffersOf(reads));
+    });
     for await (const { bytes, isFull } of results) {
       this.#reader.recycle(bytes);
       await this.#pause();
@@ -279,10 +272,12 @@ class Cleaning {
   async *#process<Result>(
     segments: readonly Segment[],
     firstOffset: number,
-    send: (read: SegmentChunk) => Promise<Result>,
+    send: (reads: readonly SegmentChunk[]) => Promise<Result>,
   ): AsyncGenerator<Result> {
     const inFlightMax = this.#options.worker.isOnMainThread ? 1 : IN_FLIGHT_MAX;
     const inFlight: Promise<Result>[] = [];
+    const reads: SegmentChunk[] = [];
+    let sentBytes = this.#readBytes;
     for (const segment of segments) {
       let position = segment.baseOffset >= firstOffset
         ? 0
@@ -293,10 +288,16 @@ class Cleaning {
         const read = this.#onDisk(() => this.#reader.read(segment, position));
         position += read.chunk.bytes.length;
         this.#readBytes += read.chunk.bytes.length;
-        inFlight.push(this.#onDisk(() => send(read)));
+        reads.push(read);
+        const isSmall =
+          this.#readBytes - sentBytes < this.#reader.chunkBytes / 2;
+        if (isSmall && reads.length < JOB_CHUNKS_MAX) continue;
+        sentBytes = this.#readBytes;
+        inFlight.push(this.#onDisk(() => send(reads.splice(0))));
         if (inFlight.length === inFlightMax) yield inFlight.shift()!;
       }
     }
+    if (reads.length > 0) inFlight.push(this.#onDisk(() => send(reads)));
     for (const result of inFlight) yield result;
   }
 
@@ -337,18 +338,16 @@ class Cleaning {
     const log = this.#log;
     const cleaned = this.#onDisk(() => log.createCleaned(group[0]));
     try {
-      const results = this.#process(
-        group,
-        0,
-        (read) =>
-          this.#options.worker.run("filter", {
-            chunk: read.chunk,
-            aborted: this.#abortedIn(read),
-            lastOfProducers: findLastOfProducers(read.chunk, log.producers),
-            keepsOldTombstones: read.hasOldFormat &&
-              log.modifiedMs(read.segment) > oldHorizonMs,
-          }, [read.chunk.bytes.buffer]),
-      );
+      const results = this.#process(group, 0, (reads) => {
+        const inputs = reads.map((read) => ({
+          chunk: read.chunk,
+          aborted: this.#abortedIn(read),
+          lastOfProducers: findLastOfProducers(read.chunk, log.producers),
+          keepsOldTombstones: read.hasOldFormat &&
+            log.modifiedMs(read.segment) > oldHorizonMs,
+        }));
+        return this.#options.worker.run("filter", inputs, buffersOf(reads));
+      });
       for await (const filtered of results) {
         this.#append(cleaned, filtered);
         await this.#pause();
@@ -442,6 +441,10 @@ class Cleaning {
   }
 }
 
+function buffersOf(reads: readonly SegmentChunk[]): ArrayBuffer[] {
+  return reads.map(({ chunk }) => chunk.bytes.buffer);
+}
+
 function findLastOfProducers(
   chunk: Chunk,
   producers: CleanableLog["producers"],
@@ -450,16 +453,15 @@ function findLastOfProducers(
   const reader = new BatchReader(chunk);
   while (producers.count > 0 && reader.next()) {
     const { bytes, start } = reader;
-    if (
-      batchMagic(bytes, start) === 2 && batchProducerId(bytes, start) >= 0 &&
-      producers.isLastBatch(summarize(bytes, start, 0, false))
-    ) positions.push(start);
+    if (producers.isLastBatch(bytes, start)) positions.push(start);
   }
   return new Int32Array(positions);
 }
 
-/** Enough chunks to keep the thread busy while the main thread serves requests. */
-const IN_FLIGHT_MAX = 8;
+/** Enough jobs to keep the thread busy while the main thread serves requests. */
+const IN_FLIGHT_MAX = 4;
+/** Small segments share a job, and with it a message and a write. */
+const JOB_CHUNKS_MAX = 16;
 /** With these limits, a chunk holds the event loop for a few milliseconds at most. */
 const CHUNK_BYTES_MAX = MIB;
 const MAIN_THREAD_CHUNK_BYTES_MAX = 32 * KIB;

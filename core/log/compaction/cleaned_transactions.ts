@@ -7,22 +7,25 @@
 //
 // Source: KIP-98; Kafka documentation, "Log Compaction".
 
-import type { ControlRecordType } from "../../platform/record/control_record.ts";
+import {
+  batchIsTransactional,
+  batchLastOffset,
+  batchProducerId,
+  batchRecordCount,
+} from "../../platform/record/batch_header.ts";
+import {
+  type ControlRecordType,
+  readControlRecordType,
+} from "../../platform/record/control_record.ts";
+import { decodeBatch } from "../../platform/record/record_batch.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
-
-/** The fields of a record batch that are needed here. */
-interface TransactionBatch {
-  readonly lastOffset: number;
-  readonly producerId: number;
-  readonly isTransactional: boolean;
-}
 
 interface OpenAborted {
   readonly transaction: AbortedTransaction;
   hasBatches: boolean;
 }
 
-/** The state of one pass, in ascending offset order. */
+/** The state of one pass, over the batches of magic 2 in ascending offset order. */
 export class CleanedTransactions {
   /** Ascending by first offset; those before `#next` are open or ended. */
   #waiting: AbortedTransaction[] = [];
@@ -48,12 +51,13 @@ export class CleanedTransactions {
   }
 
   /** Processes a record batch. @returns Whether its transaction was aborted. */
-  meetsAborted(batch: TransactionBatch): boolean {
-    this.#openUpTo(batch.lastOffset);
-    if (!batch.isTransactional) return false;
-    const aborted = this.#aborted.get(batch.producerId);
+  meetsAborted(bytes: Uint8Array, at: number): boolean {
+    this.#openUpTo(batchLastOffset(bytes, at));
+    if (!batchIsTransactional(bytes, at)) return false;
+    const producerId = batchProducerId(bytes, at);
+    const aborted = this.#aborted.get(producerId);
     if (aborted === undefined) {
-      this.#committed.add(batch.producerId);
+      this.#committed.add(producerId);
       return false;
     }
     aborted.hasBatches = true;
@@ -63,19 +67,20 @@ export class CleanedTransactions {
   /**
    * Processes a control batch.
    *
-   * @param type `null` for one that was emptied before.
    * @returns Whether nothing of its transaction is left.
    */
   hasOutlived(
-    batch: TransactionBatch,
-    type: ControlRecordType | null,
+    bytes: Uint8Array,
+    at: number,
   ): boolean {
-    this.#openUpTo(batch.lastOffset);
+    const type = controlTypeOf(bytes, at);
+    const producerId = batchProducerId(bytes, at);
+    this.#openUpTo(batchLastOffset(bytes, at));
     if (type === null) return true;
     if (type === "other") return false;
-    if (type === "commit") return !this.#committed.delete(batch.producerId);
-    const aborted = this.#aborted.get(batch.producerId);
-    this.#aborted.delete(batch.producerId);
+    if (type === "commit") return !this.#committed.delete(producerId);
+    const aborted = this.#aborted.get(producerId);
+    this.#aborted.delete(producerId);
     if (aborted?.hasBatches !== true) return true;
     this.#onRetained(aborted.transaction);
     return false;
@@ -92,4 +97,16 @@ export class CleanedTransactions {
       });
     }
   }
+}
+
+/** The type of a control batch; `null` for one that was emptied. */
+function controlTypeOf(
+  bytes: Uint8Array,
+  at: number,
+): ControlRecordType | null {
+  if (batchRecordCount(bytes, at) === 0) return null;
+  const [record] = decodeBatch(bytes, at, { checkCrc: false });
+  return record === undefined
+    ? null
+    : readControlRecordType(record.key) ?? "other";
 }

@@ -21,6 +21,7 @@ import {
 import { type KeyMapping, mapKeys } from "./map_keys.ts";
 import { OffsetMap, type OffsetMapOptions } from "./offset_map.ts";
 
+/** A job takes one chunk, or the chunks of several small segments. */
 interface ChunkInput {
   /** Its memory moves to the thread. The result's `bytes` brings memory back. */
   readonly chunk: Chunk;
@@ -67,9 +68,12 @@ export class CleanerJobs {
     };
   }
 
-  map(input: ChunkInput & { segmentOffset: number }): MappedChunk {
+  map(
+    inputs: readonly (ChunkInput & { segmentOffset: number })[],
+  ): MappedChunk {
     const run = this.#current();
-    if (!run.isFull) {
+    for (const input of inputs) {
+      if (run.isFull) break;
       // Offsets may be missing at the end of the previous segment.
       run.map.latestOffset = Math.max(
         run.map.latestOffset,
@@ -78,7 +82,7 @@ export class CleanerJobs {
       run.transactions.add(input.aborted);
       run.isFull = !readChunk(input.chunk, (reader) => mapKeys(reader, run));
     }
-    return { bytes: input.chunk.bytes, isFull: run.isFull };
+    return { bytes: inputs[0].chunk.bytes, isFull: run.isFull };
   }
 
   /** @returns The offset below which the run cleans, and the used fraction of the map. */
@@ -88,12 +92,14 @@ export class CleanerJobs {
     return { endOffset: map.latestOffset + 1, utilization: map.utilization };
   }
 
-  filter(input: ChunkInput & ChunkFacts): FilteredChunk {
+  filter(inputs: readonly (ChunkInput & ChunkFacts)[]): FilteredChunk {
     const { filter } = this.#current();
-    filter.transactions.add(input.aborted);
-    readChunk(input.chunk, (reader) => filter.filter(reader, input));
+    for (const input of inputs) {
+      filter.transactions.add(input.aborted);
+      readChunk(input.chunk, (reader) => filter.filter(reader, input));
+    }
     return {
-      bytes: filter.output.take(input.chunk.bytes.buffer),
+      bytes: filter.output.take(inputs[0].chunk.bytes.buffer),
       aborted: filter.retainedAborted.splice(0),
       counts: { ...filter.counts },
     };

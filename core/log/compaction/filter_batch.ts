@@ -17,6 +17,7 @@
 //
 // Source: Kafka documentation, "Log Compaction"; KIP-534.
 
+import { readInt64 } from "../../platform/base/big_endian.ts";
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import {
   addInt64,
@@ -28,9 +29,14 @@ import {
   compressTransient,
 } from "../../platform/compress/codecs.ts";
 import {
-  type BatchHeader,
+  BASE_TIMESTAMP_POSITION,
+  batchAttributes,
+  batchBaseOffset,
   type BatchHeaderFields,
+  batchIsControl,
+  batchLastOffset,
   batchMagic,
+  batchRecordCount,
   batchWideTimes,
   COMPRESSION_MASK,
   DELETE_HORIZON_FLAG,
@@ -45,13 +51,12 @@ import {
   recordsOfMessage,
 } from "../../platform/record/message_set.ts";
 import { type Record, timeOf } from "../../platform/record/record.ts";
-import { checksumIsValid, summarize } from "../segment/batch_summary.ts";
+import { checksumIsValid } from "../segment/batch_summary.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 import type { BatchReader } from "./batch_reader.ts";
 import { CleanedBatches } from "./cleaned_batches.ts";
 import { CleanedTransactions } from "./cleaned_transactions.ts";
 import { KeptRecords } from "./kept_records.ts";
-import { controlTypeOf } from "./map_keys.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
 /** What holds for a whole run. */
@@ -121,27 +126,30 @@ export class BatchFilter {
       if (isLastOfProducer) next++;
       if (batchMagic(bytes, start) < 2) {
         this.#filterMessage(reader, keepsOldTombstones);
-        continue;
-      }
-      const header = readBatchHeader(bytes, start);
-      if (!this.#retain(reader, header)) {
-        this.#drop(reader, header, isLastOfProducer);
-      }
+      } else if (!this.#retain(reader)) this.#drop(reader, isLastOfProducer);
     }
   }
 
   /** Writes the retained records of a batch. @returns False if there are none. */
-  #retain(reader: BatchReader, header: BatchHeader): boolean {
+  #retain(reader: BatchReader): boolean {
     const { bytes, start, end } = reader;
-    const { deleteHorizonMs, recordCount, baseOffset, isControl } = header;
+    // An object for the header would cost as much as all other work on a small batch.
+    const recordCount = batchRecordCount(bytes, start);
+    const baseOffset = batchBaseOffset(bytes, start);
+    const isControl = batchIsControl(bytes, start);
+    const hasHorizon =
+      (batchAttributes(bytes, start) & DELETE_HORIZON_FLAG) !== 0;
     this.counts.recordsRead += recordCount;
     const mayGo = isControl
-      ? this.transactions.hasOutlived(header, controlTypeOf(bytes, start))
-      : this.transactions.meetsAborted(header);
-    const isPast = deleteHorizonMs !== null &&
-      deleteHorizonMs <= this.#rules.expiredMs;
+      ? this.transactions.hasOutlived(bytes, start)
+      : this.transactions.meetsAborted(bytes, start);
+    const isPast = hasHorizon &&
+      readInt64(bytes, start + BASE_TIMESTAMP_POSITION) <=
+        this.#rules.expiredMs;
     if (recordCount === 0 || (mayGo && (!isControl || isPast))) return false;
-    if (this.#map.supersedesAll(baseOffset, header.lastOffset)) return false;
+    if (this.#map.supersedesAll(baseOffset, batchLastOffset(bytes, start))) {
+      return false;
+    }
     const kept = this.#kept;
     const isValid = kept.find({
       cursor: reader.records(),
@@ -154,26 +162,27 @@ export class BatchFilter {
     this.counts.recordsInvalid += kept.invalidCount;
     if (kept.count === 0) return false;
     this.counts.recordsKept += kept.count;
-    const getsHorizon = deleteHorizonMs === null &&
+    const getsHorizon = !hasHorizon &&
       (kept.hasTombstones || (isControl && mayGo));
     if (kept.count === recordCount && !getsHorizon) {
       this.output.add(bytes, start, end);
-    } else this.#rewrite(reader, header, getsHorizon);
+    } else this.#rewrite(reader, getsHorizon);
     return true;
   }
 
   /** Writes what must be preserved of a batch with no retained records. */
   #drop(
     reader: BatchReader,
-    header: BatchHeader,
     isLastOfProducer: boolean,
   ): void {
-    this.#verify(reader, header);
-    if (header.lastOffset === this.#rules.lastOffset) {
-      this.counts.recordsKept += header.recordCount;
-      this.output.add(reader.bytes, reader.start, reader.end);
+    this.#verify(reader);
+    const { bytes, start, end } = reader;
+    if (batchLastOffset(bytes, start) === this.#rules.lastOffset) {
+      this.counts.recordsKept += batchRecordCount(bytes, start);
+      this.output.add(bytes, start, end);
     } else if (isLastOfProducer) {
-      const fields = fieldsOf(header, 0);
+      const fields = fieldsOf(reader, 0);
+      fields.baseTimestampMs = NO_TIMESTAMP;
       fields.attributes &= ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
       this.output.build(fields, NO_BYTES);
     }
@@ -182,29 +191,30 @@ export class BatchFilter {
   /** Writes a batch with the retained records. */
   #rewrite(
     reader: BatchReader,
-    header: BatchHeader,
     getsHorizon: boolean,
   ): void {
-    this.#verify(reader, header);
+    this.#verify(reader);
     const kept = this.#kept;
-    const { baseTimestampMs } = batchWideTimes(reader.bytes, reader.start);
+    const fields = fieldsOf(reader, kept.count);
+    const { attributes, baseTimestampMs, maxTimestampMs } = fields;
     const horizonMs = this.#rules.nowMs + this.#rules.deleteRetentionMs;
-    const isStamped = (header.attributes & LOG_APPEND_TIME_FLAG) !== 0;
+    const isStamped = (attributes & LOG_APPEND_TIME_FLAG) !== 0;
     const timeAt = (delta: Int64): Int64 =>
-      isStamped ? header.maxTimestampMs : addInt64(baseTimestampMs, delta);
-    const fields = fieldsOf(header, kept.count);
+      isStamped ? maxTimestampMs : addInt64(baseTimestampMs, delta);
     if (getsHorizon) fields.attributes |= DELETE_HORIZON_FLAG;
     fields.baseTimestampMs = getsHorizon ? horizonMs : baseTimestampMs;
     fields.maxTimestampMs = timeAt(kept.maxTimestampDelta);
     const records = getsHorizon
       ? kept.withTimestamps((delta) => subtractInt64(timeAt(delta), horizonMs))
       : kept.join();
-    this.output.build(fields, compressTransient(header.compressionId, records));
+    this.output.build(
+      fields,
+      compressTransient(attributes & COMPRESSION_MASK, records),
+    );
   }
 
   #filterMessage(reader: BatchReader, keepsTombstones: boolean): void {
     const { bytes, start, end } = reader;
-    this.transactions.meetsAborted(summarize(bytes, start, 0, false));
     const message = readMessage(bytes.subarray(0, end), start);
     const records = recordsOfMessage(message);
     const staying = records.filter((record) =>
@@ -233,7 +243,8 @@ export class BatchFilter {
   }
 
   /** Dropping a batch, or giving it a new checksum, must not hide that it is corrupt. */
-  #verify(reader: BatchReader, { baseOffset }: BatchHeader): void {
+  #verify(reader: BatchReader): void {
+    const baseOffset = batchBaseOffset(reader.bytes, reader.start);
     const { mappedFrom } = this.#rules;
     if (baseOffset >= mappedFrom && baseOffset <= this.#map.latestOffset) {
       return;
@@ -243,17 +254,18 @@ export class BatchFilter {
   }
 }
 
-/** The header of a batch's replacement, without a base timestamp. A spread is many times slower. */
+/** The header of a batch's replacement. A spread is many times slower. */
 function fieldsOf(
-  header: BatchHeader,
+  { bytes, start }: BatchReader,
   recordCount: number,
 ): { -readonly [Name in keyof BatchHeaderFields]: BatchHeaderFields[Name] } {
+  const header = readBatchHeader(bytes, start);
   return {
     baseOffset: header.baseOffset,
     lastOffsetDelta: header.lastOffsetDelta,
     partitionLeaderEpoch: header.partitionLeaderEpoch,
     attributes: header.attributes,
-    baseTimestampMs: NO_TIMESTAMP,
+    baseTimestampMs: batchWideTimes(bytes, start).baseTimestampMs,
     maxTimestampMs: header.maxTimestampMs,
     producerId: header.producerId,
     producerEpoch: header.producerEpoch,

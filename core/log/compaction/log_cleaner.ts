@@ -342,7 +342,7 @@ export class LogCleaner {
       loadFactor: now["log.cleaner.io.buffer.load.factor"],
       chunkBytes: Math.max(
         CHUNK_BYTES_MIN,
-        now["log.cleaner.io.buffer.size"] / taskCount / 2,
+        now["log.cleaner.io.buffer.size"] / taskCount,
       ),
       pause: async (progress) => {
         state.progress = progress;

@@ -4,25 +4,25 @@
 // The checksum of each batch is verified here, before its keys cause any record to be
 // dropped.
 
-import { batchRecordCount } from "../../platform/record/batch_header.ts";
-import { readControlRecordType } from "../../platform/record/control_record.ts";
+import {
+  batchBaseOffset,
+  batchIsControl,
+  batchLastOffset,
+  batchMagic,
+  batchRecordCount,
+} from "../../platform/record/batch_header.ts";
 import {
   readMessage,
   recordsOfMessage,
 } from "../../platform/record/message_set.ts";
-import { decodeBatch } from "../../platform/record/record_batch.ts";
-import {
-  type BatchSummary,
-  checksumIsValid,
-  summarize,
-} from "../segment/batch_summary.ts";
+import { checksumIsValid } from "../segment/batch_summary.ts";
 import type { BatchReader } from "./batch_reader.ts";
 import type { CleanedTransactions } from "./cleaned_transactions.ts";
 import type { OffsetMap } from "./offset_map.ts";
 
 /** The state of the first phase. */
 export interface KeyMapping {
-  /** The first dirty offset. */
+  /** The first dirty offset. The first chunk starts with the batch that holds it. */
   readonly firstOffset: number;
   readonly transactions: CleanedTransactions;
   readonly map: OffsetMap;
@@ -36,44 +36,31 @@ export interface KeyMapping {
  * @throws {KafkaError} If compressed records are corrupt.
  */
 export function mapKeys(reader: BatchReader, mapping: KeyMapping): boolean {
-  const { transactions, map, firstOffset } = mapping;
+  const { transactions, map } = mapping;
   while (reader.next()) {
     const { bytes, start } = reader;
-    const batch = summarize(bytes, start, 0, false);
-    if (batch.lastOffset >= firstOffset) {
-      if (!checksumIsValid(bytes, start)) throw reader.fault("wrong checksum");
-      if (!mapBatch(reader, batch, mapping)) return false;
-      map.latestOffset = batch.lastOffset;
-    } else if (batch.isControl) {
-      transactions.hasOutlived(batch, controlTypeOf(bytes, start));
-    } else transactions.meetsAborted(batch);
+    if (!checksumIsValid(bytes, start)) throw reader.fault("wrong checksum");
+    if (batchMagic(bytes, start) < 2) {
+      if (!mapMessage(reader, mapping)) return false;
+      // A compressed message has the offset of its last record.
+      map.latestOffset = batchBaseOffset(bytes, start);
+      continue;
+    }
+    if (batchIsControl(bytes, start)) transactions.hasOutlived(bytes, start);
+    else if (
+      !transactions.meetsAborted(bytes, start) && !mapRecords(reader, mapping)
+    ) return false;
+    map.latestOffset = batchLastOffset(bytes, start);
   }
   return true;
 }
 
-/** @returns False if not all of it fit into the map. */
-function mapBatch(
-  reader: BatchReader,
-  batch: BatchSummary,
-  mapping: KeyMapping,
-): boolean {
-  const { bytes, start } = reader;
-  if (batch.isControl) {
-    mapping.transactions.hasOutlived(batch, controlTypeOf(bytes, start));
-    return true;
-  }
-  if (mapping.transactions.meetsAborted(batch)) return true;
-  return batch.magic === 2
-    ? mapRecords(reader, batch, mapping)
-    : mapMessage(reader, mapping);
-}
-
 function mapRecords(
   reader: BatchReader,
-  { baseOffset }: BatchSummary,
   { map, firstOffset }: KeyMapping,
 ): boolean {
   const { bytes, start } = reader;
+  const baseOffset = batchBaseOffset(bytes, start);
   const cursor = reader.records();
   for (let i = batchRecordCount(bytes, start); i > 0; i--) {
     const bodySize = cursor.varint();
@@ -110,13 +97,4 @@ function mapMessage(
     map.put(key, 0, key.length, offset);
   }
   return true;
-}
-
-/** The type of a control batch; `null` for one that was emptied. */
-export function controlTypeOf(bytes: Uint8Array, start: number) {
-  if (batchRecordCount(bytes, start) === 0) return null;
-  const [record] = decodeBatch(bytes, start, { checkCrc: false });
-  return record === undefined
-    ? null
-    : readControlRecordType(record.key) ?? "other";
 }

@@ -178,7 +178,7 @@ export class OffsetMap {
     const hashes = this.#waitingHashes;
     let fetched = 0;
     for (let i = 0; i < count; i++) {
-      const at = (hashes[4 * i] >>> 0) % this.#slotCount * ENTRY_WORDS;
+      const at = (hashes[4 * i] >>> 1) % this.#slotCount * ENTRY_WORDS;
       fetched ^= entries[at] ^ entries[at + 5];
     }
     this.#fetched = fetched;
@@ -203,8 +203,8 @@ export class OffsetMap {
   #find(a: number, b: number, c: number, d: number): number {
     const count = this.#slotCount;
     const entries = this.#entries;
-    let slot = (a >>> 0) % count;
-    const step = 1 + (b >>> 0) % (count - 1);
+    let slot = (a >>> 1) % count;
+    const step = 1 + (b >>> 1) % (count - 1);
     for (;;) {
       const at = slot * ENTRY_WORDS;
       const isSame = entries[at] === a && entries[at + 1] === b &&

@@ -31,6 +31,13 @@ import {
 } from "./verifications.ts";
 import { ProducerBatch, TransactionMarker } from "./producer_batch.ts";
 import { ProducerTable } from "./producer_table.ts";
+import {
+  batchIsControl,
+  batchLastOffset,
+  batchMagic,
+  batchProducerEpoch,
+  batchProducerId,
+} from "../../platform/record/batch_header.ts";
 
 /** How many producers `offsetOfNewest` looks at. */
 const SAMPLE_COUNT = 2000;
@@ -391,12 +398,15 @@ export class ProducerState {
   }
 
   /** Whether a producer's sequence numbers or epoch depend on a batch, so that compaction must keep its header. */
-  isLastBatch(batch: ProducerBatch & { readonly isControl: boolean }): boolean {
-    const entry = this.#entries.get(batch.producerId);
+  isLastBatch(bytes: Uint8Array, at: number): boolean {
+    if (batchMagic(bytes, at) < 2) return false;
+    const entry = this.#entries.get(batchProducerId(bytes, at));
     if (entry === undefined) return false;
-    return entry.lastDataOffset >= 0
-      ? batch.lastOffset === entry.lastDataOffset
-      : batch.isControl && batch.producerEpoch === entry.producerEpoch;
+    const { lastDataOffset } = entry;
+    return lastDataOffset >= 0
+      ? batchLastOffset(bytes, at) === lastDataOffset
+      : batchIsControl(bytes, at) &&
+        batchProducerEpoch(bytes, at) === entry.producerEpoch;
   }
 
   /** Every transactional batch of a client belongs to a transaction that its coordinator knows of. */
