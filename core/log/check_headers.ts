@@ -4,7 +4,7 @@
 
 import { CorruptFileError } from "./corrupt_file_error.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
-import { checksumIsValid } from "./segment/batch_summary.ts";
+import { type BatchSummary, checksumIsValid } from "./segment/batch_summary.ts";
 import type { FoundBatch, Segment } from "./segment/segment.ts";
 
 const CHUNK_BYTES = 32 * 1024;
@@ -45,15 +45,29 @@ export function checkHeaders(
   const scan = segment.scan(positionBefore(segment, offset), CHUNK_BYTES, SCAN);
   let endOffset = segment.baseOffset;
   let suspectOffset: number | undefined;
-  let magic = 2;
+  let previous: BatchSummary | null = null;
   const fileBytes = segment.log.size();
   /** Set if the last batch followed a hole: only its successor shows that its offset is right. */
   let unconfirmed: { position: number; offset: number } | null = null;
+  const isIntact = (batch: BatchSummary): boolean => {
+    const bytes = scan.bytes(batch);
+    return bytes !== null && checksumIsValid(bytes, 0);
+  };
   const endAt = (
     position: number,
     badOffset: number,
     reason: string,
   ): CheckedHeaders => {
+    // After a wrong length, it is the next header that looks corrupt.
+    if (
+      previous !== null && previous.position < position && !isIntact(previous)
+    ) {
+      [position, badOffset, reason] = [
+        previous.position,
+        previous.baseOffset,
+        "wrong checksum",
+      ];
+    }
     if (position <= start) {
       throw new CorruptFileError(
         segment.log.path,
@@ -90,11 +104,8 @@ export function checkHeaders(
         `offsets ${baseOffset} to ${lastOffset} are out of order`,
       );
     }
-    if (!isPassed && batch.magic < magic) {
-      const bytes = scan.bytes(batch);
-      if (bytes === null || !checksumIsValid(bytes, 0)) {
-        return endAt(position, endOffset, "wrong checksum");
-      }
+    if (!isPassed && batch.magic < (previous?.magic ?? 2) && !isIntact(batch)) {
+      return endAt(position, endOffset, "wrong checksum");
     }
     if (
       position >= start && partitionLeaderEpoch !== -1 &&
@@ -104,7 +115,7 @@ export function checkHeaders(
       ? { position, offset: endOffset }
       : null;
     endOffset = lastOffset + 1;
-    magic = batch.magic;
+    previous = batch;
   }
   return { sizeBytes, endOffset, suspectOffset };
 }

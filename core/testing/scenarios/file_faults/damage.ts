@@ -170,7 +170,7 @@ const FIELDS: Record<string, Edits> = {
   "coordinator/committedZxid": ANY_BYTE,
   "coordinator/zoo.cfg.dynamic": {
     "voter id": text(/(?<=server\.)2/, () => "6"),
-    "host": text(/(?<==)n(?=2)/),
+    "host": text(/n(?=2:)/),
     "port": text(/(?<=n2:)\d/),
     "role": text(/p(?=articipant)/),
   },

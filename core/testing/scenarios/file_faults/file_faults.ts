@@ -25,6 +25,14 @@ import { type Changes, changesOf, damagesOf, kindOf } from "./damage.ts";
 const PEERS = [2, 3];
 const META_PROPERTIES = "/data/meta.properties";
 
+/** Runs in which the unreplicated partition may report a loss that its readers do not see. */
+const UNSEEN_LOSSES = [
+  // The lost batch is a transaction marker.
+  /\.log, last entry missing/,
+  // After a kill, a raised high watermark looks exactly like a lost end of the log.
+  /^replication-offset-checkpoint, .*higher, running/,
+];
+
 export interface FileFault {
   readonly name: string;
   readonly kind: string;
@@ -128,9 +136,7 @@ class FaultRun {
     await nodes.compact();
     await this.#readUntilRight();
     await nodes.until(() => this.#findDifference());
-    // After a kill, a raised high watermark looks exactly like a lost end of the log.
-    const mayReportLoss = /^replication-offset-checkpoint, .*higher, running/
-      .test(name);
+    const mayReportLoss = UNSEEN_LOSSES.some((each) => each.test(name));
     await nodes.until(async () => {
       const problem = await this.#findHealthProblem(mayReportLoss);
       if (problem !== null) await nodes.wait(3000);
