@@ -30,6 +30,12 @@ import { noteImpact } from "../shared/deletion_impact.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import { offsetUndo } from "../shared/offset_undo.ts";
 import { throwFirst } from "../../core/client/results.ts";
+import {
+  cannotRestore,
+  joinUndos,
+  type Undo,
+} from "../../core/tools/change/undo.ts";
+import { hiddenByAcls } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details: "Deletes consumer groups and their offsets. A group with members " +
@@ -70,18 +76,8 @@ export default command({
           ? `: ${value.members.map(memberLabel).join(", ") || value.state}`
           : "",
       ]));
-      const idle = described.filter(({ value }) =>
-        value !== null && !isActive(value)
-      );
       const results = await runChange(context, admin, flags, {
-        undo: () => {
-          // A group that could not be described may still be deleted.
-          throwFirst(described.filter(({ error }) => !isMissing(error)));
-          return offsetUndo(
-            admin,
-            idle.map(({ group }) => ({ group, partitions: null })),
-          );
-        },
+        undo: () => deletionUndo(admin, described),
         confirm: async () => {
           if (names.length === 0) return;
           await noteImpact(
@@ -128,6 +124,32 @@ export default command({
       return reportItems(context, items);
     }),
 });
+
+async function deletionUndo(
+  admin: Admin,
+  described: Awaited<ReturnType<Admin["describeGroups"]>>,
+): Promise<Undo> {
+  // A group that could not be described may still be deleted.
+  throwFirst(described.filter(({ error }) => !isMissing(error)));
+  const { active = [], idle = [] } = Object.groupBy(
+    described.filter(({ value }) => value !== null),
+    ({ value }) => isActive(value!) ? "active" : "idle",
+  );
+  const isHidden = idle.length > 0 &&
+    await hiddenByAcls(admin, "topics") !== null;
+  return joinUndos([
+    await offsetUndo(
+      admin,
+      idle.map(({ group }) => ({ group, partitions: null })),
+    ),
+    ...active.map(({ group }) =>
+      cannotRestore(`group ${group} if its members leave before the deletion`)
+    ),
+    ...isHidden
+      ? [cannotRestore("any offsets in topics that this user may not describe")]
+      : [],
+  ]);
+}
 
 /** One text for each existing group, such as `group billing (offsets in orders; lag 3)`. */
 async function impactOf(

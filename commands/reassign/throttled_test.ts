@@ -162,7 +162,7 @@ Deno.test("a second cancellation does not undo one that waits for an offline rep
     await kq(0, `${EXECUTE} --detach`, planOf("large"));
     doesNotMatch(
       (await kq(0, "reassign cancel --all --dry-run")).stderr,
-      /warning/,
+      /warning: (?!the undo)/,
     );
     world.kill(1);
     await sleep(world.zk.host.clock, 30_000);

@@ -158,13 +158,18 @@ export default command({
           partitionCount: flags.partitions,
           factor,
         };
-        const resources = await acceptingTopics(admin, names, changes);
+        const { resources, rejected } = await validateConfigs(
+          admin,
+          names,
+          changes,
+        );
         const deletesRecords = await warnOfRetention(
           context,
           admin,
           resources.map((resource) => ({ resource, changes })),
         );
-        const items = await runChange(context, admin, flags, {
+        const sent = names.filter((name) => !rejected.has(name));
+        const errors = await runChange(context, admin, flags, {
           undo: () => alterationUndo(admin, resources, alteration),
           confirm: () =>
             confirmRetention(context, {
@@ -173,11 +178,15 @@ export default command({
               typed: flags.config,
             }),
           run: (isDryRun) =>
-            alter(context, admin, names, {
+            alter(context, admin, sent, {
               ...alteration,
               validateOnly: isDryRun,
             }),
         });
+        const items = names.map((name) => ({
+          name,
+          error: rejected.get(name) ?? errors.get(name) ?? null,
+        }));
         const isAltered = items.some(({ error }) => error === null);
         return { items, perBroker: isAltered ? perBroker : null };
       },
@@ -202,24 +211,34 @@ interface Alteration {
   readonly factor: number | undefined;
 }
 
-/** Omits the topics whose new settings the brokers reject. */
-async function acceptingTopics(
+/** The topics that accept the new settings, and the errors of those to leave unchanged. */
+async function validateConfigs(
   admin: Admin,
   names: readonly string[],
   changes: readonly ConfigChange[],
-): Promise<ConfigResource[]> {
+): Promise<{ resources: ConfigResource[]; rejected: Map<string, Error> }> {
   const resources = names.map((name) => ({
     type: ConfigResourceType.topic,
     name,
   }));
-  if (changes.length === 0) return resources;
+  if (changes.length === 0) return { resources, rejected: new Map() };
   const results = await admin.incrementalAlterConfigs(
     resources.map((resource) => ({ resource, changes })),
     { validateOnly: true },
   );
-  return results.filter(({ error }) => error === null).map(({ resource }) =>
-    resource
-  );
+  return {
+    resources: results.filter(({ error }) => error === null).map((
+      { resource },
+    ) => resource),
+    // A denied change is still sent, because the audit log omits validations.
+    rejected: new Map(
+      results.flatMap(({ resource, error }) =>
+        error === null || error.errorName === "TOPIC_AUTHORIZATION_FAILED"
+          ? []
+          : [[resource.name, error]]
+      ),
+    ),
+  };
 }
 
 async function alterationUndo(
@@ -247,6 +266,7 @@ async function alterationUndo(
   return joinUndos(parts);
 }
 
+/** @returns The errors, by topic. */
 async function alter(
   context: CommandContext,
   admin: Admin,
@@ -254,7 +274,7 @@ async function alter(
   { changes, partitionCount, factor, validateOnly }: Alteration & {
     readonly validateOnly: boolean;
   },
-): Promise<{ name: string; error: Error | null }[]> {
+): Promise<Map<string, Error>> {
   const errors = new Map<string, Error>();
   if (changes.length === 0 && partitionCount === undefined) {
     // A plan for a new replication factor has no entry for a missing topic.
@@ -293,7 +313,7 @@ async function alter(
     });
     for (const [name, error] of rejected) errors.set(name, error);
   }
-  return names.map((name) => ({ name, error: errors.get(name) ?? null }));
+  return errors;
 }
 
 /** Replicas per broker once these topics have the new partition count; `null` if there are none. */

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { GIB, MIB } from "../../core/platform/base/units.ts";
 import {
   runCommand,
@@ -155,7 +155,7 @@ Deno.test("topic create and topic alter warn of too many partitions per broker",
     const enough = await broker.kq(
       "topic create u -p 1980 --dry-run".split(" "),
     );
-    equal(enough.stderr, "");
+    doesNotMatch(enough.stderr, /per broker/);
   } finally {
     await broker.stop();
     await Deno.remove(directory, { recursive: true });

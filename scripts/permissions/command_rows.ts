@@ -317,7 +317,7 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   },
   "offset import": {
     needs: "Read Group, Read Topic",
-    args: "- --execute",
+    args: "- @g --execute",
     stdin: "@g,@t,0,0\n",
   },
   "offset list": {

@@ -23,6 +23,7 @@ import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { bestEffort } from "./best_effort.ts";
 import { lossWarning, type Undo, undoLine, undoScript } from "./undo.ts";
+import { formatAddress } from "../../platform/rpc/client.ts";
 
 /** The flag of every command that has an undo. */
 export const undoFlags = {
@@ -64,7 +65,7 @@ export async function runChange<T>(
   for (const loss of undo?.losses ?? []) context.note(lossWarning(loss));
   const line = undo === null
     ? ""
-    : undoLine(undo, connectionOf(context, flags));
+    : undoLine(undo, connectionOf(context, admin, flags));
   const isShort = line.length <= LINE_LENGTH_MAX;
   if (!isShort && path === undefined && context.process.stderrIsTerminal) {
     context.note(
@@ -171,8 +172,7 @@ async function writeUndo(
   const script = undoScript(undo, {
     clusterId,
     timeMs: clock.wallMs(),
-    connection: connectionOf(context, flags),
-    servers: context.process.env("KQ_BOOTSTRAP_SERVER"),
+    connection: connectionOf(context, admin, flags),
   });
   const file = disk.open(path, "create");
   try {
@@ -190,11 +190,15 @@ async function writeUndo(
 /** The connection flags that hold no secret, in a form that works in any directory. */
 function connectionOf(
   context: CommandContext,
+  admin: Admin,
   flags: ConnectionFlags,
 ): CallFlags {
   const file = flags["command-config"];
   return {
-    b: flags["bootstrap-server"],
+    // The environment may have been set for this one command.
+    b: flags["bootstrap-server"] ??
+      (context.process.env("KQ_BOOTSTRAP_SERVER") &&
+        admin.cluster.settings.bootstrap.map(formatAddress).join()),
     profile: flags.profile,
     "command-config": file === undefined || /^(\/|\w:)/.test(file)
       ? file

@@ -55,14 +55,12 @@ export interface UndoOrigin {
   readonly timeMs: number;
   /** Connection flags that hold no secret. */
   readonly connection: CallFlags;
-  /** The value of `KQ_BOOTSTRAP_SERVER`. */
-  readonly servers: string | undefined;
 }
 
 /** A POSIX shell script that stops on another cluster, and at the first step that fails. */
 export function undoScript(
   { steps, losses }: Undo,
-  { clusterId, timeMs, connection, servers }: UndoOrigin,
+  { clusterId, timeMs, connection }: UndoOrigin,
 ): string {
   const saved = quotedWords({ command: "", flags: connection });
   return [
@@ -70,7 +68,6 @@ export function undoScript(
     `# Undoes the change of ${new Date(timeMs).toISOString()}.`,
     "# To connect in another way, pass all connection flags to this script.",
     "set -e",
-    ...servers ? [`export KQ_BOOTSTRAP_SERVER=${quote(servers)}`] : [],
     ...saved ? [`[ $# -gt 0 ] || set -- ${saved}`] : [],
     `${
       scriptLine({ command: "cluster info", flags: { "expect-id": clusterId } })

@@ -306,8 +306,8 @@ export class ThrottleConfigs {
     for (const [id, rate] of this.#replaced) {
       const path = configPath(brokerEntity(rate.brokerId));
       if (!isDue(rate) || !current.has(path)) continue;
-      this.#replaced.delete(id);
       if (current.get(path)!.get(rate.key) !== rate.value) continue;
+      this.#replaced.delete(id);
       const isUnused = changed.get(path)?.has(rate.key) === false;
       if (!(rate.wasMoving && isUnused)) {
         changed = withEarlierRate(current, changed, rate);

@@ -563,7 +563,7 @@ export const SLIPS: readonly Slip[] = [
   {
     line: "offset seek billing orders 2 --dry-run",
     exitCode: 0,
-    stderr: /^nothing was changed\n$/,
+    stderr: /^dry run: nothing was changed\n$/,
   },
   // A dry run fails where the change would.
   ...[
