@@ -343,3 +343,24 @@ Deno.test("records that replace truncated ones are delivered", () =>
     await world.produce(3);
     equal(await (await world.member()).next(), "0@2 4-6@1");
   }));
+
+Deno.test("a fetch returns only the acquired part of a large batch", () =>
+  withShareWorld(async (world) => {
+    await world.produce(1000);
+    await world.produce(2);
+    const member = await world.member();
+    const sent = async (
+      maxRecords: number,
+      ...acks: ReturnType<typeof ack>[]
+    ) => {
+      const { partition } = await member.fetch(acks, {
+        maxRecords,
+        shareAcquireMode: 1,
+      });
+      return recordsIn(partition.records).map(({ offset }) => offset);
+    };
+    deepEqual(await sent(3), [0, 1, 2]);
+    deepEqual(await sent(2, ack(1, 1, RELEASE)), [1, 3]);
+    equal((await sent(995)).length, 1000, "most of the batch is acquired");
+    deepEqual(await sent(2), [999, 1000, 1001], "a small batch is sent whole");
+  }));

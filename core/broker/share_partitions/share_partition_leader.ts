@@ -18,6 +18,7 @@ import {
   acquireRecords,
 } from "../../coordinators/share/acquire_records.ts";
 import type { Acquisition } from "../../coordinators/share/acquisition.ts";
+import type { BatchTrimmer } from "../../coordinators/share/batch_trimmer.ts";
 import {
   type DeliveryRules,
   deliveryRulesOf,
@@ -38,6 +39,7 @@ import { StateWriter } from "./state_writer.ts";
 
 export interface LeaderOptions extends LoadOptions {
   readonly deadLetters: DeadLetterQueue;
+  readonly trimmer: BatchTrimmer;
   readonly metrics: ShareMetrics;
 }
 
@@ -116,6 +118,7 @@ export class SharePartitionLeader {
     try {
       const { records, isInterrupted } = acquireRecords(state, acquisition, {
         log: this.#options.tiered().leaderLog(this.partition),
+        trimmer: this.#options.trimmer,
         rules,
         maxBytes: limits.maxBytes,
         minOneBatch: limits.minOneBatch,

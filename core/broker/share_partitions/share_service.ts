@@ -30,6 +30,7 @@ import {
   InternalTopic,
   shareStateTopicPlan,
 } from "../common/internal_topic.ts";
+import { BatchTrimmer } from "../../coordinators/share/batch_trimmer.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import {
   type LeaderOptions,
@@ -111,6 +112,7 @@ export class ShareService {
       persister,
       groupConfig,
       deadLetters,
+      trimmer: new BatchTrimmer(),
     };
   }
 

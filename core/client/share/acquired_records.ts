@@ -1,4 +1,4 @@
-// Decodes one partition of a ShareFetch response. The broker sends whole batches, and
+// Decodes one partition of a ShareFetch response. The broker may send whole batches, and
 // lists which of their offsets this member has acquired.
 
 import type { TimestampType } from "../../platform/record/batch_header.ts";

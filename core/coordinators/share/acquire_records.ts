@@ -1,10 +1,12 @@
 // Drives a share partition over its log for one ShareFetch, and collects the batches
-// that hold the acquired records. Whole batches are sent, straight from the file.
+// that hold the acquired records. They are sent straight from the file, except for a large
+// batch of which only a small part was acquired.
 
-import type { ReadableLog } from "../../log/log_slice.ts";
+import { MemorySlice, type ReadableLog } from "../../log/log_slice.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { RecordSource } from "../../platform/wire/writer.ts";
 import type { Acquisition } from "./acquisition.ts";
+import type { BatchTrimmer } from "./batch_trimmer.ts";
 import type { DeliveryRules } from "./delivery_rules.ts";
 import { deliveryTimeOf } from "./delivery_time.ts";
 import { type LocatedBatch, LogCursor, recordsOf } from "./log_cursor.ts";
@@ -17,6 +19,7 @@ const RECHECK_MS = 60_000;
 
 interface AcquireOptions {
   readonly log: ReadableLog;
+  readonly trimmer: BatchTrimmer;
   readonly rules: DeliveryRules;
   readonly maxBytes: number;
   /** Takes the first batch even if it exceeds `maxBytes`. */
@@ -66,6 +69,13 @@ export function acquireRecords(
         sent.push(located);
         sizeBytes += located.sizeBytes;
       }
+    }
+    for (const [index, batch] of sent.entries()) {
+      const bytes = options.trimmer.trim(log.name, batch, acquisition.acquired);
+      if (bytes === null) continue;
+      const slice = new MemorySlice(bytes);
+      sent[index] = { ...batch, slice, position: 0, sizeBytes: bytes.length };
+      sizeBytes -= batch.sizeBytes - bytes.length;
     }
   } catch (error) {
     // The next fetch starts at the unreadable batch, and reports it.

@@ -165,16 +165,22 @@ export function visibleEndOf(
   return isReadCommitted ? log.lastStableOffset : log.highWatermark;
 }
 
+/** Reads a batch as it is stored. */
+export function bytesOf(
+  { slice, position, sizeBytes }: LocatedBatch,
+): Uint8Array {
+  const bytes = new Uint8Array(sizeBytes);
+  slice.part(position, sizeBytes).readInto(bytes);
+  return bytes;
+}
+
 /**
  * Reads and decodes the records of a batch.
  *
  * @throws {KafkaError} As `decodeBatch`.
  */
-export function recordsOf(
-  { slice, position, sizeBytes }: LocatedBatch,
-): Record[] {
-  const bytes = new Uint8Array(sizeBytes);
-  slice.part(position, sizeBytes).readInto(bytes);
+export function recordsOf(batch: LocatedBatch): Record[] {
+  const bytes = bytesOf(batch);
   return batchMagic(bytes) < 2
     ? recordsOfMessage(readMessage(bytes, 0))
     : decodeBatch(bytes);

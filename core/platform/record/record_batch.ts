@@ -15,8 +15,10 @@ import { KafkaError } from "../wire/kafka/errors.ts";
 import {
   BATCH_HEADER_BYTES,
   batchAttributes,
+  batchBaseOffset,
   batchCrcIsValid,
   type BatchHeaderFields,
+  batchSize,
   batchWideTimes,
   CONTROL_FLAG,
   DELETE_HORIZON_FLAG,
@@ -240,30 +242,37 @@ export function decodeBatch(
   return records;
 }
 
+/** Checks the size of a batch and, optionally, its checksum. @throws {KafkaError} CORRUPT_MESSAGE. */
+export function checkBatch(
+  bytes: Uint8Array,
+  position: number,
+  checkCrc: boolean,
+): void {
+  const baseOffset = batchBaseOffset(bytes, position);
+  const sizeBytes = batchSize(bytes, position);
+  const leftBytes = bytes.length - position;
+  if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > leftBytes) {
+    throw new KafkaError(
+      "CORRUPT_MESSAGE",
+      `The batch at offset ${baseOffset} has a size of ${sizeBytes} bytes, where ${leftBytes} are left.`,
+    );
+  }
+  if (checkCrc && !batchCrcIsValid(bytes, position)) {
+    throw new KafkaError(
+      "CORRUPT_MESSAGE",
+      `The batch at offset ${baseOffset} has a wrong checksum.`,
+    );
+  }
+}
+
 /** As `decodeBatch`, but returns a function that decodes the next record; `null` after the last one. */
 export function batchDecoder(
   bytes: Uint8Array,
   position: number,
   options: DecodeBatchOptions,
 ): () => Record | null {
+  checkBatch(bytes, position, options.checkCrc ?? true);
   const header = readBatchHeader(bytes, position);
-  if (
-    header.sizeBytes < BATCH_HEADER_BYTES ||
-    header.sizeBytes > bytes.length - position
-  ) {
-    throw new KafkaError(
-      "CORRUPT_MESSAGE",
-      `The batch at offset ${header.baseOffset} has a size of ${header.sizeBytes} bytes, where ${
-        bytes.length - position
-      } are left.`,
-    );
-  }
-  if ((options.checkCrc ?? true) && !batchCrcIsValid(bytes, position)) {
-    throw new KafkaError(
-      "CORRUPT_MESSAGE",
-      `The batch at offset ${header.baseOffset} has a wrong checksum.`,
-    );
-  }
   const content = decompressRecords(
     batchAttributes(bytes, position),
     bytes.subarray(
