@@ -9,6 +9,7 @@ import {
   Rows,
   sumOf,
 } from "../../platform/monitor/mbean.ts";
+import type { ShardState } from "../../coordinators/groups/shard_state.ts";
 import type { Broker } from "../api/broker.ts";
 
 /** The groups that this broker currently coordinates, each with its shard's offsets. */
@@ -21,20 +22,30 @@ export function* coordinatedGroups({ groups }: Broker) {
   }
 }
 
+/** Sums a count over the loaded shards of the group coordinator. */
+export function sumOfShards(
+  { groups }: Broker,
+  count: (state: ShardState) => number,
+): number {
+  return sumOf(
+    groups.shards(),
+    ({ isActive, state }) => isActive ? count(state) : 0,
+  );
+}
+
 export function groupRows(broker: Broker): MbeanRow[] {
-  const all = () => coordinatedGroups(broker);
-  const inState = (...names: string[]) => () =>
-    sumOf(all(), ({ group }) => names.includes(group.stateName));
+  const total = (count: (state: ShardState) => number) => () =>
+    sumOfShards(broker, count);
+  const inState = (...names: string[]) =>
+    total(({ activeGroups }) =>
+      sumOf(activeGroups.values(), ({ stateName }) => names.includes(stateName))
+    );
   return [
     ...new Rows("kafka.coordinator.group:type=GroupMetadataManager", only(null))
       .gauges({
         int: {
-          NumGroups: () => sumOf(all(), () => 1),
-          NumOffsets: () =>
-            sumOf(
-              all(),
-              ({ group, offsets }) => offsets.countOf(group.groupId),
-            ),
+          NumGroups: total(({ groups }) => groups.size),
+          NumOffsets: total(({ offsets }) => offsets.size),
           NumGroupsPreparingRebalance: inState(
             "PreparingRebalance",
             "Assigning",
@@ -44,7 +55,9 @@ export function groupRows(broker: Broker): MbeanRow[] {
             "Reconciling",
           ),
           NumGroupsStable: inState("Stable"),
-          NumGroupsEmpty: inState("Empty"),
+          NumGroupsEmpty: total(({ groups, activeGroups }) =>
+            groups.size - activeGroups.size
+          ),
           NumGroupsDead: inState("Dead"),
         },
       }),

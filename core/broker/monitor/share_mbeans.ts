@@ -11,7 +11,7 @@ import {
 } from "../../platform/monitor/mbean.ts";
 import { AcknowledgeType } from "../../coordinators/share/acknowledgements.ts";
 import type { Broker } from "../api/broker.ts";
-import { coordinatedGroups, loadRows } from "./group_mbeans.ts";
+import { loadRows, sumOfShards } from "./group_mbeans.ts";
 
 const GROUP_METRICS = "kafka.server:type=ShareGroupMetrics";
 const ACKNOWLEDGE_TYPES = Object.entries({
@@ -79,10 +79,13 @@ export function shareRows(broker: Broker): MbeanRow[] {
       .plain({
         double: {
           "share-group-count": (name) =>
-            sumOf(
-              coordinatedGroups(broker),
-              ({ group }) => group.type === "share" && group.stateName === name,
-            ),
+            sumOfShards(broker, ({ activeGroups, shareGroups }) => {
+              const stable = sumOf(
+                activeGroups.values(),
+                ({ type }) => type === "share",
+              );
+              return name === "Stable" ? stable : shareGroups.size - stable;
+            }),
         },
       }),
     ...loadRows("share", coordinator, {

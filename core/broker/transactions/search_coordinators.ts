@@ -1,6 +1,7 @@
 // The coordinators' side of `log_reconciler.ts`: looks up the outcomes of transactions,
 // aborts those that may have lost records, and finds committed offsets beyond a log's end.
 
+import { JobTurn } from "../../platform/host/turns.ts";
 import { loadShard } from "../../coordinators/shards/load_shard.ts";
 import {
   decideOutcome,
@@ -51,7 +52,7 @@ export async function searchCoordinators(
   for (const shard of [...broker.transactions.shards()]) {
     if (!shard.isActive) continue;
     try {
-      for (const state of [...shard.state.values()]) {
+      for (const state of [...shard.state.open.values()]) {
         const mayLackRecords = state.status === "Ongoing" &&
           listPartitions(state.partitions).some(({ topic, partition }) =>
             state.startTimeMs <
@@ -68,25 +69,27 @@ export async function searchCoordinators(
     }
   }
   const shards = [...broker.groups.shards()].filter(({ isActive }) => isActive);
-  const offsetsBeyondEnd = shards.flatMap(({ state: { offsets } }) =>
-    [...offsets.groupIds()].flatMap((groupId) =>
-      [...offsets.of(groupId)].flatMap(([topic, partitions]) =>
-        [...partitions].flatMap(
-          ([partition, { offset, commitTimestampMs }]) => {
-            const end = logEnds.get(`${partition} ${topic}`);
-            return end && offset > end.endOffset &&
-                commitTimestampMs < end.sinceMs
-              ? [{
-                logIndex: end.logIndex,
-                groupId,
-                offset: Math.min(Number(offset), Number.MAX_SAFE_INTEGER),
-              }]
-              : [];
-          },
-        )
-      )
-    )
-  );
+  const offsetsBeyondEnd: ReconcileLogsResponse["offsetsBeyondEnd"] = [];
+  const turn = new JobTurn(broker.host.clock);
+  for (const { state: { offsets } } of shards) {
+    for (const groupId of offsets.groupIds()) {
+      for (const [topic, partitions] of offsets.of(groupId)) {
+        for (const [partition, { offset, commitTimestampMs }] of partitions) {
+          const end = logEnds.get(`${partition} ${topic}`);
+          if (
+            end && offset > end.endOffset && commitTimestampMs < end.sinceMs
+          ) {
+            offsetsBeyondEnd.push({
+              logIndex: end.logIndex,
+              groupId,
+              offset: Math.min(Number(offset), Number.MAX_SAFE_INTEGER),
+            });
+          }
+        }
+      }
+      if (turn.isOver()) await turn.next();
+    }
+  }
   return {
     errorCode: ErrorCode.NONE,
     transactionPartitions,
@@ -105,11 +108,14 @@ async function findOutcomes(
   const { host, cluster, transactions } = broker;
   const outcomes = new Map<number, number>();
   const wanted = new Set(request.transactions.map((each) => each.producerId));
+  if (wanted.size === 0) return outcomes;
+  const turn = new JobTurn(host.clock);
   const owners = new Map<number, string>();
   for (const state of shard.state.values()) {
     for (const id of [state.producerId, state.previousProducerId]) {
       if (wanted.has(id)) owners.set(id, state.transactionalId);
     }
+    if (turn.isOver()) await turn.next();
   }
   if (owners.size === 0) return outcomes;
   const { log } = shard.log;

@@ -21,6 +21,7 @@ import {
   encodeRecords,
 } from "./coordinator_record.ts";
 import {
+  isOffsetCommit,
   offsetKeySize,
   offsetValueSize,
   writeOffsetKey,
@@ -47,8 +48,9 @@ export const groupRecords = {
   endTransaction: (state: ShardState, producerId: number, isCommit: boolean) =>
     state.endTransaction(producerId, isCommit),
   decode: decodeRecord,
-  abandon: ({ groups }: ShardState) => {
-    for (const group of groups.values()) {
+  isReplaceable: isOffsetCommit,
+  abandon: ({ activeGroups }: ShardState) => {
+    for (const group of activeGroups.values()) {
       if (group instanceof ClassicGroup) group.abandon();
     }
   },

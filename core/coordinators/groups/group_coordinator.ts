@@ -14,7 +14,7 @@ import {
   type CompressionName,
 } from "../../platform/compress/codecs.ts";
 import { expiryTimeMs, type Host } from "../../platform/host/host.ts";
-import { JobTurn } from "../../platform/host/turns.ts";
+import { JobTurn, stepsOf } from "../../platform/host/turns.ts";
 import type { ShardLog } from "../shards/shard_log.ts";
 import { Shards } from "../shards/shards.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -240,7 +240,7 @@ export class GroupCoordinator {
     this.#deletions.loaded(shard);
     const now = shard.now();
     const sizeMax = this.config["group.max.size"];
-    for (const group of [...shard.state.groups.values()]) {
+    for (const group of [...shard.state.activeGroups.values()]) {
       if (!(group instanceof ClassicGroup)) continue;
       group.beginSessions(now);
       if (group.members.size > sizeMax) rebalanceClassic(this, shard, group);
@@ -271,11 +271,9 @@ export class GroupCoordinator {
     const turn = new JobTurn(this.host.clock);
     for (const shard of [...this.#shards.all()]) {
       const { state } = shard;
-      const groupIds = [...state.groups.keys()];
       try {
-        while (groupIds.length > 0 && shard.isActive) {
-          const groups = groupIds.splice(0, GROUPS_PER_STEP)
-            .flatMap((groupId) => state.groups.get(groupId) ?? []);
+        for (const groups of stepsOf(state.groups.values(), GROUPS_PER_STEP)) {
+          if (!shard.isActive) break;
           appendInParts(
             shard,
             expireOffsets(

@@ -34,11 +34,19 @@ export class GroupOffsets {
   readonly #topics = new Map<string, Map<string, Map<number, KeptOffset>>>();
   /** An index of `#topics` by group. Entries of a detached topic are dropped lazily. */
   readonly #groups = new Map<string, TopicOffsets>();
-  readonly #commitCounts = new Map<string, number>();
+  readonly #commits = new Map<string, { count: number }>();
+  /** The number of offsets of each topic. */
+  readonly #topicSizes = new Map<string, number>();
+  #size = 0;
+
+  /** The number of offsets of all groups. */
+  get size(): number {
+    return this.#size;
+  }
 
   /** How often an offset of a group was set, since it last had none. */
   commitCountOf(groupId: string): number {
-    return this.#commitCounts.get(groupId) ?? 0;
+    return this.#commits.get(groupId)?.count ?? 0;
   }
 
   /** Offsets by topic and partition; empty for a group without offsets. */
@@ -76,12 +84,15 @@ export class GroupOffsets {
     partition: number,
     offset: CommittedOffset,
   ): void {
-    this.#commitCounts.set(groupId, this.commitCountOf(groupId) + 1);
+    const commits = this.#commits.get(groupId);
+    if (commits === undefined) this.#commits.set(groupId, { count: 1 });
+    else commits.count++;
     const partitions = this.#topics.get(topic)?.get(groupId) ??
       this.#addPartitions(groupId, topic);
     const kept = partitions.get(partition);
     if (kept === undefined) {
       partitions.set(partition, { ...offset });
+      this.#resize(topic, 1);
       return;
     }
     kept.offset = offset.offset;
@@ -94,7 +105,7 @@ export class GroupOffsets {
   delete(groupId: string, topic: string, partition: number): void {
     const groups = this.#topics.get(topic);
     const partitions = groups?.get(groupId);
-    partitions?.delete(partition);
+    if (partitions?.delete(partition)) this.#resize(topic, -1);
     if (partitions !== undefined && partitions.size > 0) return;
     groups?.delete(groupId);
     if (groups?.size === 0) this.#topics.delete(topic);
@@ -105,6 +116,7 @@ export class GroupOffsets {
   detach(topic: string): OffsetsByGroup {
     const groups = this.#topics.get(topic);
     this.#topics.delete(topic);
+    this.#resize(topic, -(this.#topicSizes.get(topic) ?? 0));
     return groups ?? new Map();
   }
 
@@ -120,6 +132,13 @@ export class GroupOffsets {
   /** Ids of the groups that have offsets. */
   groupIds(): Iterable<string> {
     return this.#groups.keys().filter((groupId) => this.of(groupId).size > 0);
+  }
+
+  #resize(topic: string, change: number): void {
+    const size = (this.#topicSizes.get(topic) ?? 0) + change;
+    if (size === 0) this.#topicSizes.delete(topic);
+    else this.#topicSizes.set(topic, size);
+    this.#size += change;
   }
 
   #addPartitions(groupId: string, topic: string): Map<number, KeptOffset> {
@@ -138,6 +157,6 @@ export class GroupOffsets {
     if (!topics?.delete(topic)) return;
     if (topics.size > 0) return;
     this.#groups.delete(groupId);
-    this.#commitCounts.delete(groupId);
+    this.#commits.delete(groupId);
   }
 }

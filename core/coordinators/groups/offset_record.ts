@@ -21,6 +21,7 @@ import type { Infer } from "../../platform/wire/kafka/schema.ts";
 
 const OFFSET_KEY_VERSION = 1;
 export const OFFSET_VALUE_VERSION = 3;
+const TAGGED_VALUE_VERSION = 4;
 
 /** The longest string whose length fits an int16. */
 const STRING_BYTES_MAX = 32_767;
@@ -29,6 +30,16 @@ const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 interface OffsetRecord {
   readonly key: Infer<typeof offsetCommitKey>;
   readonly value: Infer<typeof offsetCommitValue> | null;
+}
+
+/** Whether a record is an offset commit as kq or a current Apache Kafka writes it. */
+export function isOffsetCommit(
+  keyVersion: number,
+  valueVersion: number,
+): boolean {
+  return keyVersion === OFFSET_KEY_VERSION &&
+    (valueVersion === OFFSET_VALUE_VERSION ||
+      valueVersion === TAGGED_VALUE_VERSION);
 }
 
 /** Writes the key, version included. */

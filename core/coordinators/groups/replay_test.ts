@@ -48,6 +48,18 @@ const OUTSIDER: Committer = {
 
 /** The state that must survive a replay: offsets, and groups that are not rebalancing. */
 function snapshot(state: ShardState, groupIds: Iterable<string>) {
+  const groups = [...state.groups.values()];
+  deepStrictEqual(
+    new Set(state.activeGroups.values()),
+    new Set(groups.filter(({ isEmpty }) => !isEmpty)),
+  );
+  strictEqual(
+    state.offsets.size,
+    [...state.offsets.groupIds()].reduce(
+      (sum, id) => sum + state.offsets.countOf(id),
+      0,
+    ),
+  );
   return Object.fromEntries(
     [...groupIds].sort().map((groupId) => [groupId, {
       offsets: [...state.offsets.of(groupId)].map(([topic, partitions]) =>

@@ -12,7 +12,11 @@ import { type DeletedOffsets, parseMarker } from "./deleted_offsets.ts";
 import type { Group } from "./group.ts";
 import { GroupOffsets } from "./group_offsets.ts";
 import { PendingOffsets } from "./pending_offsets.ts";
-import { applyShareRecord, isShareRecord } from "./share/share_group.ts";
+import {
+  applyShareRecord,
+  isShareRecord,
+  ShareGroup,
+} from "./share/share_group.ts";
 
 type OffsetKey = RecordOf<"offsetCommit">["key"];
 type OffsetValue = NonNullable<RecordOf<"offsetCommit">["value"]>;
@@ -20,6 +24,9 @@ type OffsetValue = NonNullable<RecordOf<"offsetCommit">["value"]>;
 export class ShardState {
   /** By group id. */
   readonly groups = new Map<string, Group>();
+  /** The groups whose state is not `Empty`. Empty groups accumulate until they expire. */
+  readonly activeGroups = new Map<string, Group>();
+  readonly shareGroups = new Map<string, ShareGroup>();
   readonly offsets = new GroupOffsets();
   /** Offsets that open transactions have written. */
   readonly pending = new PendingOffsets();
@@ -27,10 +34,20 @@ export class ShardState {
   readonly deleted = new Map<string, DeletedOffsets>();
 
   apply(record: CoordinatorRecord): void {
-    if (record.kind === "offsetCommit") this.#applyOffset(record);
-    else if (record.kind === "groupMetadata") this.#applyGroup(record);
+    if (record.kind === "offsetCommit") return this.#applyOffset(record);
+    if (record.kind === "groupMetadata") this.#applyGroup(record);
     else if (isShareRecord(record)) applyShareRecord(this.groups, record);
     else applyConsumerRecord(this.groups, record);
+    this.reindex("group" in record.key ? record.key.group : record.key.groupId);
+  }
+
+  /** Updates `activeGroups` and `shareGroups`. Call it after changing a group without a record. */
+  reindex(groupId: string): void {
+    const group = this.groups.get(groupId);
+    if (group?.isEmpty === false) this.activeGroups.set(groupId, group);
+    else this.activeGroups.delete(groupId);
+    if (group instanceof ShareGroup) this.shareGroups.set(groupId, group);
+    else this.shareGroups.delete(groupId);
   }
 
   /** Applies a transactional record: an offset stays pending until the transaction ends. */

@@ -6,16 +6,20 @@
 
 import type { Clock } from "../../platform/host/host.ts";
 import { KIB } from "../../platform/base/units.ts";
-import { JobTurn } from "../../platform/host/turns.ts";
+import { JobTurn, stepsOf } from "../../platform/host/turns.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
   batchIsControl,
   batchIsTransactional,
+  batchLastOffset,
+  batchProducerEpoch,
+  batchProducerId,
+  batchRecordCount,
   batchSize,
-  decodeBatch,
-  readBatchHeader,
-} from "../../platform/record/record_batch.ts";
+} from "../../platform/record/batch_header.ts";
+import { BatchCursor } from "../../platform/record/batch_cursor.ts";
 import { DecodeError } from "../../platform/wire/reader.ts";
+import { LatestRecords, type StoredRecord } from "./latest_records.ts";
 import { LoadQueue } from "./load_queue.ts";
 import type { InTransaction, ShardContent } from "./shard_content.ts";
 import type { ShardLog } from "./shard_log.ts";
@@ -42,11 +46,13 @@ interface LoadResult {
 /** The parts of a shard's content type that a replay needs. */
 type ReplayedContent<S, R> = Pick<
   ShardContent<S, R>,
-  "decode" | "apply" | "endTransaction"
+  "decode" | "apply" | "endTransaction" | "isReplaceable"
 >;
 
 /** Keeps a read short, because a broker may load many shards at the same time. */
 const READ_BYTES_MAX = 128 * KIB;
+/** Reading the clock after each small batch would slow the load down. */
+const RECORDS_PER_STEP = 64;
 /** The bytes needed to know a batch's size, up to and including its length field. */
 const BATCH_START_BYTES = 12;
 /** Second field of a control record's key: 1 commits, 0 aborts. */
@@ -63,7 +69,29 @@ export async function loadShard<S, R>(
   state: S,
   options: LoadOptions,
 ): Promise<LoadResult> {
-  const report = (line: string) => options.report(`${name}: ${line}`);
+  const apply = (
+    { key, value, offset }: StoredRecord,
+    transaction: InTransaction | null,
+  ): void => {
+    if (key === null) return;
+    try {
+      const record = content.decode(key, value);
+      if (record !== null) content.apply(state, record, transaction);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      options.report(
+        `${name}: the record at offset ${offset} is skipped: ${error.message}`,
+      );
+    }
+  };
+  const latest = content.isReplaceable &&
+    new LatestRecords(content.isReplaceable);
+  const applyLatest = async (turn: JobTurn): Promise<void> => {
+    for (const records of stepsOf(latest!.drain(), RECORDS_PER_STEP)) {
+      for (const record of records) apply(record, null);
+      if (turn.isOver()) await turn.next();
+    }
+  };
   let recordCount = 0;
   let offset = options.fromOffset;
   let unpausedBytes = 0;
@@ -88,12 +116,19 @@ export async function loadShard<S, R>(
       }
       const bytes = new Uint8Array(source.sizeBytes);
       source.readInto(bytes);
+      let stepEnd = 0;
       for (let at = 0; bytes.length - at >= BATCH_START_BYTES;) {
         const sizeBytes = batchSize(bytes, at);
         if (sizeBytes > bytes.length - at) break;
-        recordCount += replayBatch(bytes, at, content, state, report);
-        offset = readBatchHeader(bytes, at).lastOffset + 1;
+        if (!latest?.add(bytes, at)) {
+          if (latest?.isEmpty === false) await applyLatest(turn);
+          replayBatch(bytes, at, content, state, apply);
+        }
+        recordCount += batchRecordCount(bytes, at);
+        offset = batchLastOffset(bytes, at) + 1;
         at += sizeBytes;
+        if (recordCount < stepEnd) continue;
+        stepEnd = recordCount + RECORDS_PER_STEP;
         if (turn.isOver()) await turn.next();
         if (!options.isWanted()) break;
       }
@@ -109,40 +144,32 @@ export async function loadShard<S, R>(
       await sleep(options.clock, 0);
     }
   }
+  if (latest?.isEmpty === false) await applyLatest(new JobTurn(options.clock));
   return { recordCount, endOffset: offset };
 }
 
-/** Applies the records of one batch; returns their number. */
+/** Applies the records of one batch. */
 function replayBatch<S, R>(
   bytes: Uint8Array,
   position: number,
   content: ReplayedContent<S, R>,
   state: S,
-  report: (line: string) => void,
-): number {
-  const records = decodeBatch(bytes, position);
-  const { producerId, producerEpoch } = readBatchHeader(bytes, position);
+  apply: (record: StoredRecord, transaction: InTransaction | null) => void,
+): void {
+  const cursor = new BatchCursor(bytes, position);
+  const producerId = batchProducerId(bytes, position);
   if (batchIsControl(bytes, position)) {
-    for (const { key } of records) {
+    while (cursor.next()) {
+      const { key } = cursor;
       if (key === null || key.length < 4) continue;
       const isCommit = key[3] === CONTROL_COMMIT;
       content.endTransaction?.(state, producerId, isCommit);
     }
-    return records.length;
+    return;
   }
   const transaction: InTransaction | null =
     batchIsTransactional(bytes, position)
-      ? { producerId, producerEpoch }
+      ? { producerId, producerEpoch: batchProducerEpoch(bytes, position) }
       : null;
-  for (const { key, value, offset } of records) {
-    if (key === null) continue;
-    try {
-      const record = content.decode(key, value);
-      if (record !== null) content.apply(state, record, transaction);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      report(`the record at offset ${offset} is skipped: ${error.message}`);
-    }
-  }
-  return records.length;
+  while (cursor.next()) apply(cursor, transaction);
 }

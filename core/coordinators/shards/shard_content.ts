@@ -31,6 +31,12 @@ export interface Decision<R, T> {
   readonly response: T;
 }
 
+/** Takes the int16 versions with which a record's key and value start. */
+export type IsReplaceable = (
+  keyVersion: number,
+  valueVersion: number,
+) => boolean;
+
 /** A state `S` that only records `R` change. */
 export interface ShardContent<S, R> {
   /** A plural noun for log messages: `groups`. */
@@ -60,6 +66,11 @@ export interface ShardContent<S, R> {
    * @throws {DecodeError}
    */
   decode(key: Uint8Array, value: Uint8Array | null): R | null;
+  /**
+   * Whether such a record only replaces the value of its key, and decodes without views
+   * of its bytes. From a run of these records, a load applies only the latest of each key.
+   */
+  readonly isReplaceable?: IsReplaceable;
   /** Discards the state: requests that wait for it fail. */
   abandon(state: S): void;
 }

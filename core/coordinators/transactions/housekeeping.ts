@@ -3,7 +3,7 @@
 
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import { type Clock, expiryTimeMs } from "../../platform/host/host.ts";
-import { JobTurn } from "../../platform/host/turns.ts";
+import { JobTurn, stepsOf } from "../../platform/host/turns.ts";
 import type { EndMarking } from "./end_marking.ts";
 import type { TransactionShard } from "./transaction_content.ts";
 import { recordOf, type TransactionRecord } from "./transaction_record.ts";
@@ -37,10 +37,13 @@ export class Housekeeping {
     this.#cancels = new Map();
     this.#repeat(
       "transaction.abort.timed.out.transaction.cleanup.interval.ms",
+      // A copy, because each new transaction would extend the iteration.
+      (states) => [...states.open.keys()],
       (shard, ids) => this.#abortTimedOut(shard, ids),
     );
     this.#repeat(
       "transaction.remove.expired.transaction.cleanup.interval.ms",
+      (states) => states.keys(),
       (shard, ids) => this.#forgetSilent(shard, ids),
     );
   }
@@ -55,22 +58,20 @@ export class Housekeeping {
     interval:
       | "transaction.abort.timed.out.transaction.cleanup.interval.ms"
       | "transaction.remove.expired.transaction.cleanup.interval.ms",
+    idsOf: (states: TransactionStates) => Iterable<string>,
     run: (shard: TransactionShard, transactionalIds: string[]) => void,
   ): void {
     const { clock, config } = this.#options;
     const cancel = clock.after(config()[interval], async () => {
       const turn = new JobTurn(clock);
       for (const shard of [...this.#options.shards()]) {
-        const ids = Array.from(
-          shard.state.values(),
-          (each) => each.transactionalId,
-        );
-        while (ids.length > 0 && shard.isActive && !this.#isStopped) {
-          run(shard, ids.splice(0, IDS_PER_STEP));
+        for (const ids of stepsOf(idsOf(shard.state), IDS_PER_STEP)) {
+          if (!shard.isActive || this.#isStopped) break;
+          run(shard, ids);
           if (turn.isOver()) await turn.next();
         }
       }
-      if (!this.#isStopped) this.#repeat(interval, run);
+      if (!this.#isStopped) this.#repeat(interval, idsOf, run);
     });
     this.#cancels?.set(interval, cancel);
   }

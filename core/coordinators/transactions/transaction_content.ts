@@ -11,9 +11,10 @@ import { Writer } from "../../platform/wire/writer.ts";
 import {
   decodeRecord,
   encodeRecord,
+  isStateRecord,
   type TransactionRecord,
 } from "./transaction_record.ts";
-import type { TransactionStates } from "./transaction_state.ts";
+import { TransactionStates } from "./transaction_state.ts";
 
 export type TransactionShard = Shard<TransactionStates, TransactionRecord>;
 
@@ -37,7 +38,7 @@ export const transactionContent: ShardContent<
   TransactionRecord
 > = {
   name: "transactional ids",
-  newState: () => new Map(),
+  newState: () => new TransactionStates(),
   count: (states) => states.size,
   apply(states, { transactionalId, state }) {
     if (state === null) states.delete(transactionalId);
@@ -46,6 +47,7 @@ export const transactionContent: ShardContent<
   encode: (records, timestampMs, transaction) =>
     batch.encode(records, timestampMs, transaction),
   decode: decodeRecord,
+  isReplaceable: isStateRecord,
   // Requests wait on the log, which notifies them itself.
   abandon() {},
 };

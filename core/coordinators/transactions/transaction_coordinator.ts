@@ -136,7 +136,7 @@ export class TransactionCoordinator {
 
   /** Completes prepared transactions, whichever broker prepared them. */
   #resume(shard: TransactionShard): void {
-    for (const state of [...shard.state.values()]) {
+    for (const state of [...shard.state.open.values()]) {
       if (isPrepared(state)) void this.#marking.begin(shard, state);
     }
   }

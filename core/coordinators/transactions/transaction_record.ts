@@ -113,6 +113,15 @@ export function decodeRecord(
   };
 }
 
+/** Whether a record with these versions holds a state that kq can read. */
+export function isStateRecord(
+  keyVersion: number,
+  valueVersion: number,
+): boolean {
+  return keyVersion === KEY_VERSION && valueVersion >= PLAIN_VALUE_VERSION &&
+    valueVersion <= TAGGED_VALUE_VERSION;
+}
+
 function decodeState(
   transactionalId: string,
   bytes: Uint8Array,

@@ -116,4 +116,18 @@ export function listPartitions(
 }
 
 /** The states of the ids of one partition, by transactional id. */
-export type TransactionStates = Map<string, TransactionState>;
+export class TransactionStates extends Map<string, TransactionState> {
+  /** The states that are not idle. Idle ids accumulate until they expire. */
+  readonly open = new Map<string, TransactionState>();
+
+  override set(transactionalId: string, state: TransactionState): this {
+    if (isIdle(state)) this.open.delete(transactionalId);
+    else this.open.set(transactionalId, state);
+    return super.set(transactionalId, state);
+  }
+
+  override delete(transactionalId: string): boolean {
+    this.open.delete(transactionalId);
+    return super.delete(transactionalId);
+  }
+}

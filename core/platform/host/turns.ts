@@ -155,6 +155,17 @@ export class JobTurn {
   }
 }
 
+/** Divides items into steps. Each step is taken only when it is due, so a map may change in between. */
+export function* stepsOf<T>(items: Iterable<T>, size: number): Generator<T[]> {
+  let step: T[] = [];
+  for (const item of items) {
+    if (step.push(item) < size) continue;
+    yield step;
+    step = [];
+  }
+  if (step.length > 0) yield step;
+}
+
 /** The work that waits for `runInTurn`. An event loop has an entry while its queue runs. */
 const queues = new WeakMap<Clock, (() => void)[]>();
 

@@ -56,6 +56,7 @@ export function takeStep(
   for (const { records, then } of step.writes) {
     then(stored(shard, records));
   }
+  shard.state.reindex(group.groupId);
   shard.timers.ensure(
     group.groupId,
     group.dueMs,

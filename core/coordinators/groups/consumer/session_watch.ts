@@ -27,7 +27,7 @@ export class SessionWatch {
 
   /** Starts the groups of a newly loaded shard: every member gets a full session timeout. */
   begin(shard: GroupShard): void {
-    for (const group of shard.state.groups.values()) {
+    for (const group of shard.state.activeGroups.values()) {
       if (group instanceof ConsumerGroup) this.beginGroup(shard, group);
     }
   }

@@ -8,6 +8,7 @@ import { MINUTE_MS } from "../../../platform/base/units.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import type { GroupConfig } from "../../../platform/config/group/group_config.ts";
 import type { Clock } from "../../../platform/host/host.ts";
+import { JobTurn } from "../../../platform/host/turns.ts";
 import { NO_START_OFFSET } from "../../share/state_batch.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type {
@@ -80,7 +81,8 @@ export class ShareGroups {
 
   /** Gives the members of a newly loaded shard one session timeout to reconnect. */
   begin(shard: GroupShard): void {
-    for (const group of shareGroupsOf(shard)) {
+    for (const group of shard.state.activeGroups.values()) {
+      if (!(group instanceof ShareGroup)) continue;
       for (const memberId of group.members.keys()) {
         this.#renewSession(shard, group, memberId);
       }
@@ -318,11 +320,12 @@ export class ShareGroups {
     shard.timers.ensure(
       "\0share topics",
       shard.now().monotonicMs + FORGET_TOPICS_MS,
-      () => {
+      async () => {
         this.#scheduleForgetting(shard);
-        const { topicsById } = this.#options.view();
+        const turn = new JobTurn(this.#options.clock);
         try {
-          for (const group of shareGroupsOf(shard)) {
+          for (const group of shard.state.shareGroups.values()) {
+            const { topicsById } = this.#options.view();
             const deleted = [...topicsWithState(group).keys()].filter((
               topicId,
             ) => !topicsById.has(topicId));
@@ -331,6 +334,7 @@ export class ShareGroups {
                 forgetTopics(group, new Set(deleted)),
               ]);
             }
+            if (turn.isOver()) await turn.next();
           }
         } catch (error) {
           this.#report(shard, "remove deleted topics from share groups", error);
@@ -346,12 +350,6 @@ export class ShareGroups {
       this.#options.logger(`Cannot ${action}: ${error.message}`);
     }
   }
-}
-
-function shareGroupsOf(shard: GroupShard): ShareGroup[] {
-  return [...shard.state.groups.values()].filter((group) =>
-    group instanceof ShareGroup
-  );
 }
 
 function groupOrNew(shard: GroupShard, groupId: string): ShareGroup {

@@ -9,6 +9,7 @@
 import { type Logger, WARN } from "../../../platform/base/logger.ts";
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import type { Host } from "../../../platform/host/host.ts";
+import { JobTurn } from "../../../platform/host/turns.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { Decision } from "../../shards/shard_content.ts";
 import type { ShardLog } from "../../shards/shard_log.ts";
@@ -187,17 +188,20 @@ export class ShareCoordinator {
   /** Deletes the states of deleted topics, and all records that snapshots replace. */
   async #prune(shard: StateShard): Promise<void> {
     const { log } = shard.log;
-    for (const state of [...shard.state.values()]) {
+    const turn = new JobTurn(this.#options.host.clock);
+    for (const state of shard.state.values()) {
       const { topicId, partition } = state.key;
       if (!this.#options.hasPartition(topicId, partition)) {
         shard.append(decideDelete(state).records);
       }
+      if (turn.isOver()) await turn.next();
     }
     const offset = log.logEndOffset;
     if (offset - log.logStartOffset <= shard.state.size) return;
     const { wallMs } = shard.now();
-    for (const state of [...shard.state.values()]) {
+    for (const state of shard.state.values()) {
       shard.append([nextSnapshot(state, wallMs)]);
+      if (turn.isOver()) await turn.next();
     }
     await shard.log.committed();
     // After a power failure, the snapshots must be there if the records before are not.

@@ -1,0 +1,161 @@
+// Empty groups and idle transactional ids accumulate for a week. These tests count how many
+// of them one step visits, at one and at ten times the size.
+
+import { deepEqual, equal } from "node:assert/strict";
+import { sleep } from "../../platform/host/host.ts";
+import { JobTurn } from "../../platform/host/turns.ts";
+import { decodeUtf8 } from "../../platform/base/bytes.ts";
+import { strimzi } from "../../platform/monitor/kafka_names.ts";
+import { mbeanSeries, metricsText } from "../../platform/monitor/prometheus.ts";
+import { ZERO_UUID } from "../../platform/wire/kafka/schema.ts";
+import type { GroupShard } from "../../coordinators/groups/group_content.ts";
+import {
+  shardLogOf,
+  withTestCoordinator,
+} from "../../testing/fixtures/group_fixture.ts";
+import { withShareWorld } from "../../testing/fixtures/share_fixture.ts";
+import { openTestTransactions } from "../../testing/fixtures/transaction_fixture.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { groupRows } from "./group_mbeans.ts";
+import { shareRows } from "./share_mbeans.ts";
+
+const EXPIRY_CHECK_MS = 65_000;
+
+/** Counts the entries that iterations over a map visit. */
+class Visits {
+  count = 0;
+  longestStep = 0;
+
+  watch(map: Map<string, unknown>): void {
+    for (
+      const name of ["keys", "values", "entries", Symbol.iterator] as const
+    ) {
+      const iterate: () => MapIterator<unknown> = map[name].bind(map);
+      Object.defineProperty(map, name, {
+        value: () =>
+          iterate().map((entry) => {
+            this.longestStep = Math.max(this.longestStep, ++this.count);
+            return entry;
+          }),
+      });
+    }
+  }
+
+  readonly endStep = (): void => void (this.count = 0);
+}
+
+function addEmptyGroups(shard: GroupShard, count: number): void {
+  shard.append(Array.from({ length: count }, (_, i) => ({
+    kind: "offsetCommit",
+    key: { group: `old${i}`, topic: "jobs", partition: 0 },
+    value: {
+      offset: 0,
+      leaderEpoch: -1,
+      metadata: "",
+      commitTimestamp: shard.now().wallMs,
+      expireTimestamp: -1,
+      topicId: ZERO_UUID,
+    },
+  })));
+}
+
+for (const size of [200, 2000]) {
+  Deno.test(`leader changes visit none of ${size} empty groups, and expiry 20 per step`, () => {
+    const visits = new Visits();
+    return withTestCoordinator(
+      async ({ coordinator, shard, log }, { host }) => {
+        addEmptyGroups(shard, size);
+        visits.watch(shard.state.groups);
+        const loaded = coordinator.lead(
+          shardLogOf(log, { beforeAppend: visits.endStep }),
+        );
+        const { state, isLoading } = coordinator.findShard(0)!;
+        visits.watch(state.groups);
+        await loaded;
+        await sleep(host.clock, EXPIRY_CHECK_MS - 1000);
+        deepEqual([isLoading, state.groups.size, visits.longestStep], [
+          true,
+          size,
+          0,
+        ]);
+        await sleep(host.clock, 2000);
+        deepEqual([state.groups.size, state.offsets.size, visits.longestStep], [
+          0,
+          0,
+          20,
+        ]);
+      },
+      {
+        config: {
+          "offsets.retention.minutes": 1,
+          "offsets.retention.check.interval.ms": EXPIRY_CHECK_MS,
+        },
+      },
+    );
+  });
+
+  Deno.test(`the group gauges visit none of ${size} empty groups`, () =>
+    withShareWorld(async (world) => {
+      await world.member();
+      const { broker } = world.broker;
+      const shard = broker.groups.shardOf("g");
+      addEmptyGroups(shard, size);
+      const visits = new Visits();
+      visits.watch(shard.state.groups);
+      const scrape = metricsText([
+        ...mbeanSeries(
+          [...groupRows(broker), ...shareRows(broker)],
+          strimzi.naming,
+        ),
+      ]);
+      const text =
+        (await Array.fromAsync(scrape(new JobTurn(world.host.clock)), (piece) =>
+          decodeUtf8(piece))).join("");
+      deepEqual(
+        ["numgroups", "numgroupsempty", "numgroupsstable", "numoffsets"].map((
+          name,
+        ) =>
+          Number(new RegExp(`_${name} (\\d+)`).exec(text)?.[1])
+        ),
+        [size + 1, size, 1, size],
+      );
+      equal(visits.count, 0);
+      shard.state.offsets.detach("jobs");
+      equal(shard.state.offsets.size, 0);
+    }));
+
+  Deno.test(`leader changes and timeout checks visit none of ${size} idle transactional ids, and expiry 100 per step`, async () => {
+    const sim = simHost(1);
+    await sim.run(async () => {
+      const visits = new Visits();
+      const { coordinator, shardLog, close } = await openTestTransactions(
+        sim.host,
+        {
+          beforeAppend: visits.endStep,
+          config: {
+            "transactional.id.expiration.ms": 1000,
+            "transaction.remove.expired.transaction.cleanup.interval.ms":
+              EXPIRY_CHECK_MS,
+          },
+        },
+      );
+      for (let i = 0; i < size; i++) {
+        await coordinator.initProducerId({
+          transactionalId: `old${i}`,
+          transactionTimeoutMs: 1000,
+          producerId: -1,
+          producerEpoch: -1,
+        });
+      }
+      const loaded = coordinator.lead(shardLog);
+      const [{ state, isLoading }] = coordinator.shards();
+      visits.watch(state);
+      await loaded;
+      await sleep(sim.host.clock, EXPIRY_CHECK_MS - 1000);
+      deepEqual([isLoading, state.size, visits.longestStep], [true, size, 0]);
+      await sleep(sim.host.clock, 2000);
+      deepEqual([state.size, visits.longestStep], [0, 100]);
+      await close();
+    });
+  });
+}
