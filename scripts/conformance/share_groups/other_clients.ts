@@ -172,6 +172,20 @@ export const otherClients: readonly Scenario[] = [
       await scene.awaitNoLag("console");
     },
   },
+  {
+    name: "Kafka 4.4 console share consumer, with parts of a large batch",
+    run: async (scene) => {
+      await scene.createQueue("parts", 2000);
+      const output = await javaTool(
+        scene,
+        "consumer.ConsoleShareConsumer",
+        "--topic parts --group parts --max-messages 2000 --timeout-ms 120000 " +
+          "--command-property share.acquire.mode=record_limit --command-property max.poll.records=70",
+      );
+      deepStrictEqual(linesOf(output), numbers(2000));
+      await scene.awaitNoLag("parts");
+    },
+  },
   { name: "Kafka 4.4 share-groups tool", run: shareGroupsTool },
   {
     name: "Kafka 4.4 configs tool, for groups",
