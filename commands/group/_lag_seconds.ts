@@ -8,7 +8,7 @@ import {
   configMap,
   type ConfigTexts,
 } from "../../core/client/client_settings.ts";
-import { createConsumer } from "../../core/client/consumer.ts";
+import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { groupPositions } from "../../core/tools/admin/group_positions.ts";
@@ -17,73 +17,125 @@ import {
   type GroupLag,
   type PartitionLag,
 } from "../../core/tools/admin/groups.ts";
-import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { RangeReader } from "../../core/client/range_reader.ts";
+import { nameList } from "../../core/tools/admin/connect.ts";
+import { partitionLabel } from "../../core/tools/admin/topic_partitions.ts";
+import {
+  type OffsetRange,
+  RangeReader,
+} from "../../core/client/range_reader.ts";
 
 /** Each read has its own connections. With a thousand at once, many would miss their deadline. */
 export const AGE_READS_MAX = 200;
-/** The maximum wait for the records of all partitions. */
-const FETCH_MS = 3000;
-/** Only one record per partition is needed; brokers return at least a whole batch. */
-const FETCH_BYTES = "1024";
-
 /**
- * Ages of the first unread records, in milliseconds by `partitionKey`; those that
- * did not come in time, or have no timestamp, are left out.
+ * The limits per partition, in the order in which they are tried. Only one record of each is
+ * needed, but a response has at most one batch that exceeds the limit.
  */
+const PARTITION_BYTES = [4096, 32_768, 262_144, 2_097_152];
+const RESPONSE_BYTES = 16 * 1024 * 1024;
+/** After this many responses with a single partition, the limit counts as too low. */
+const SINGLE_RESPONSES_MAX = 3;
+
+export interface UnreadAges {
+  /** Milliseconds by `partitionKey`; `null` for a record without a timestamp. */
+  readonly ages: ReadonlyMap<string, number | null>;
+  /** Why some partitions are missing. */
+  readonly error: Error | null;
+}
+
+/** The ages of the first unread records. Gives up when none arrives within the client's timeout. */
 export async function unreadAges(
-  context: CommandContext,
+  host: Host,
   config: ConfigTexts,
   partitions: readonly PartitionLag[],
-): Promise<Map<string, number>> {
-  const { host } = context;
-  const ages = new Map<string, number>();
-  const behind = partitions.filter(({ lag }) => lag !== null && lag > 0);
-  if (behind.length === 0) return ages;
+): Promise<UnreadAges> {
+  const ages = new Map<string, number | null>();
+  let ranges = partitions.filter(({ lag }) => lag !== null && lag > 0).map((
+    { topic, partition, committed, start, end },
+  ): OffsetRange => ({
+    topic,
+    partition,
+    from: Math.max(Number(committed), start ?? 0),
+    to: end ?? Infinity,
+  }));
   const texts = new Map(configMap(config));
   texts.set("auto.offset.reset", "none");
-  texts.set("max.partition.fetch.bytes", FETCH_BYTES);
+  texts.set("fetch.max.bytes", `${RESPONSE_BYTES}`);
   texts.set("fetch.max.wait.ms", "100");
+  texts.set("max.poll.records", `${2 ** 31 - 1}`);
   texts.delete("group.id");
-  const consumer = createConsumer(host, texts);
-  try {
-    const ranges = behind.map((
-      { topic, partition, committed, start, end },
-    ) => ({
-      topic,
-      partition,
-      from: Math.max(Number(committed), start ?? 0),
-      to: end ?? Infinity,
-    }));
-    const reader = new RangeReader(consumer, ranges, {
-      deadlineMs: host.clock.monotonicMs() + FETCH_MS,
-    });
-    const seen = new Set<string>();
-    for await (const chunk of reader) {
-      const key = partitionKey(chunk);
-      if (seen.has(key)) continue;
-      seen.add(key);
-      reader.remove([chunk]);
-      const { timestampMs } = chunk.records[0];
-      if (timestampMs >= 0) {
-        ages.set(key, Math.max(host.clock.wallMs() - timestampMs, 0));
-      }
+  for (const bytes of PARTITION_BYTES) {
+    if (ranges.length === 0) break;
+    const consumer = createConsumer(
+      host,
+      texts.set("max.partition.fetch.bytes", `${bytes}`),
+    );
+    try {
+      await readAges(
+        consumer,
+        ranges,
+        ages,
+        bytes === PARTITION_BYTES.at(-1) ? Infinity : SINGLE_RESPONSES_MAX,
+      );
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      return { ages, error };
+    } finally {
+      consumer.close();
     }
-    // A range that was read to its end without a record has only transaction markers.
-    const missing = new Set(reader.missing.map(partitionKey));
-    for (const key of ranges.map(partitionKey)) {
-      if (!seen.has(key) && !missing.has(key)) ages.set(key, 0);
-    }
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    // A user with only Describe permission on a topic still gets the lag in records.
-    if (error.errorName !== "TOPIC_AUTHORIZATION_FAILED") {
-      context.incomplete(`the lag in seconds is unknown: ${error.message}`);
-    }
-  } finally {
-    consumer.close();
+    ranges = ranges.filter((range) => !ages.has(partitionKey(range)));
   }
-  return ages;
+  return { ages, error: null };
+}
+
+/** Adds to `ages`, until all are known or `singlesMax` responses had only one partition. @throws {KafkaError} */
+async function readAges(
+  consumer: Consumer,
+  ranges: readonly OffsetRange[],
+  ages: Map<string, number | null>,
+  singlesMax: number,
+): Promise<void> {
+  const { cluster } = consumer;
+  const { clock } = cluster.host;
+  const reader = new RangeReader(consumer, ranges);
+  let deadlineMs = cluster.deadline();
+  let singleCount = 0;
+  while (!reader.isDone) {
+    if (singleCount >= singlesMax && reader.open.length > singlesMax) return;
+    if (clock.monotonicMs() >= deadlineMs) {
+      throw new KafkaError(
+        "REQUEST_TIMED_OUT",
+        `timed out reading ${
+          nameList(reader.open.map(partitionLabel))
+        }; check kq cluster health, or raise --timeout`,
+      );
+    }
+    const chunks = await reader.poll();
+    const knownCount = ages.size;
+    for (const chunk of chunks) {
+      if (ages.has(partitionKey(chunk))) continue;
+      const { timestampMs } = chunk.records[0];
+      ages.set(
+        partitionKey(chunk),
+        timestampMs < 0 ? null : Math.max(clock.wallMs() - timestampMs, 0),
+      );
+    }
+    reader.remove(chunks);
+    if (ages.size > knownCount) deadlineMs = cluster.deadline();
+    if (ages.size === knownCount + 1) singleCount++;
+  }
+  const failed = reader.missing.find((range) =>
+    range.cause !== "deleted" && !ages.has(partitionKey(range))
+  );
+  if (failed !== undefined) {
+    throw new KafkaError(
+      "OFFSET_NOT_AVAILABLE",
+      `cannot read ${partitionLabel(failed)}: ${failed.reason}`,
+    );
+  }
+  // The other ranges have only transaction markers, or were deleted meanwhile.
+  for (const key of ranges.map(partitionKey)) {
+    if (!ages.has(key)) ages.set(key, 0);
+  }
 }
 
 /** Records per second, over a sample. */

@@ -34,12 +34,14 @@ import {
   AGE_READS_MAX,
   type GroupRate,
   groupRates,
+  type UnreadAges,
   unreadAges,
 } from "./_lag_seconds.ts";
 import {
   SHARE_COUNT_FIELDS,
   shareCountsOf,
 } from "../../core/tools/admin/share_counts.ts";
+import { isDenied } from "../../core/tools/inventory/read_errors.ts";
 import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
 import { hiddenByAcls, noteHidden } from "../../core/tools/admin/visibility.ts";
 import { groupLags } from "../../core/tools/admin/group_lags.ts";
@@ -95,16 +97,37 @@ export default command({
           (flags.sample !== undefined ||
             (isActive(group) && (totalLag(partitions) ?? 0) > 0))
         );
+        const showsLag = !flags.members || flags.state || flags.offsets ||
+          !["table", "wide", "csv"].includes(flags.output);
         const [ages, rates] = await Promise.all([
           mapConcurrently(
             found,
             AGE_READS_MAX,
-            ({ partitions }) => unreadAges(context, config, partitions),
+            ({ partitions }) =>
+              unreadAges(
+                context.host,
+                config,
+                showsLag && flags.output !== "name" ? partitions : [],
+              ),
           ),
           sampleMs === 0 || moving.length === 0
             ? new Map<string, GroupRate>()
             : groupRates(context.host, admin, moving, sampleMs),
         ]);
+        for (const [index, { error }] of ages.entries()) {
+          // A user with only Describe permission on a topic still gets the lag in records.
+          if (error === null || isDenied(error)) continue;
+          context.incomplete(
+            `${
+              found[index].group.group
+            }: the lag in seconds is unknown: ${error.message}`,
+          );
+        }
+        if (ages.some(({ error }) => isDenied(error))) {
+          context.note(
+            "note: the lag in seconds needs the Read permission on the group's topics",
+          );
+        }
         const groups = found.map((lag, index) =>
           documentOf(lag, ages[index], rates.get(lag.group.group) ?? null)
         );
@@ -142,7 +165,7 @@ type GroupDocument = Row & {
 
 function documentOf(
   { group, partitions }: GroupLag,
-  ages: ReadonlyMap<string, number>,
+  { ages, error }: UnreadAges,
   rate: GroupRate | null,
 ): GroupDocument {
   const ageOf = (place: GroupLag["partitions"][number]) =>
@@ -151,7 +174,8 @@ function documentOf(
       : place.lag === null
       ? null
       : rounded((ages.get(partitionKey(place)) ?? NaN) / 1000);
-  const isComplete = unknownLag(partitions) === null;
+  const isComplete = unknownLag(partitions) === null &&
+    (error === null || isDenied(error));
   const seconds = partitions.map(ageOf).filter((age) => age !== null);
   return {
     group: group.group,
@@ -169,6 +193,7 @@ function documentOf(
         partitions.some((each) => each.lag && ageOf(each) === null)
       ? null
       : Math.max(...seconds),
+    ...error && { lagSecondsError: errorText(error) },
     consumedPerSecond: rounded(rate?.consumedPerSecond),
     producedPerSecond: rounded(rate?.producedPerSecond),
     drainSeconds: rounded(rate?.drainSeconds),

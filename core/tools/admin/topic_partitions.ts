@@ -53,3 +53,8 @@ export async function partitionsOf(
   }
   return [...chosen.values()];
 }
+
+/** A partition as a command line names it: `orders:2`. */
+export function partitionLabel({ topic, partition }: TopicPartition): string {
+  return `${topic}:${partition}`;
+}
