@@ -16,6 +16,7 @@ import {
   brokerState,
   STATE_MBEANS,
 } from "../../core/tools/admin/broker_state.ts";
+import { activeControllerId } from "../../core/tools/admin/quorum_health.ts";
 import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
 
 export default command({
@@ -71,7 +72,8 @@ export default command({
 });
 
 async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
-  const { controllerId, nodes } = await admin.describeCluster();
+  const { controllerId: reportedId, nodes } = await admin.describeCluster();
+  const controllerId = await activeControllerId(admin, reportedId);
   const topics = await admin.listTopics({ includeInternal: true });
   const described = await admin.describeTopics(topics.map(({ name }) => name));
   const partitions = described.flatMap((topic) => topic.partitions);

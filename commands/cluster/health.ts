@@ -17,17 +17,15 @@ import {
   clusterHealth,
   toleranceLines,
 } from "../../core/tools/admin/cluster_health.ts";
-import {
-  RESTORE_FIX,
-  unfinishedRestores,
-} from "../../core/tools/admin/unfinished_restores.ts";
+import { furtherProblems, NOT_CHECKED } from "../shared/health_checks.ts";
 import { describesCluster } from "../../core/tools/admin/visibility.ts";
 
 export default command({
   details:
     "Exits with 1, and prints why, if an acks=all write, an offset commit or a metadata\n" +
     "change would fail, a broker or a voter is offline or unreachable, a partition is\n" +
-    "under-replicated, or a broker reports lost records or a bad replica. Also prints how\n" +
+    "under-replicated, an internal topic still needs replicas to survive a restart,\n" +
+    "or a broker reports lost records or a bad replica. Also prints how\n" +
     "many more failures of nodes, and of racks or machines, the cluster survives.",
   args: [],
   flags: {
@@ -40,30 +38,14 @@ export default command({
     const health = await withAdmin(context, flags, async (admin) => {
       const health = await clusterHealth(admin).catch(explainSilence);
       const problems = [...await bootstrapProblems(admin), ...health.problems];
-      if (problems.length === 0 && health.voters.length === 0) {
-        const { offlineEnsembleServers } = await import(
-          "../../core/tools/doctor/coordinator_checks.ts"
-        );
-        problems.push(
-          ...await offlineEnsembleServers(
-            context.host,
-            admin,
-            health.brokers[0].id,
-          ),
-        );
-      }
       if (problems.length > 0) return { ...health, problems };
       if (!await describesCluster(admin)) {
-        context.note(
-          "warning: this user is not authorized to describe the cluster, so voters, " +
-            "disks and lost records were not checked",
-        );
+        context.note(`warning: ${NOT_CHECKED}`);
       }
-      const topics = [...new Set(health.partitions.map(({ topic }) => topic))];
-      const restores = (await unfinishedRestores(admin, topics)).map((what) =>
-        `${what} (${RESTORE_FIX})`
-      );
-      return { ...health, dataProblems: [...health.dataProblems, ...restores] };
+      return {
+        ...health,
+        dataProblems: await furtherProblems(context, admin, health),
+      };
     });
     const problems = [...health.problems, ...health.dataProblems];
     const format = flags.json ? "json" : flags.output;

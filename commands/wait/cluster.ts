@@ -1,11 +1,16 @@
 // kq wait cluster
 
-import { command } from "../../core/tools/cli/command.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
 import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
+import {
+  type ClusterHealth,
+  clusterHealth,
+} from "../../core/tools/admin/cluster_health.ts";
+import { restartRisks } from "../../core/tools/admin/restart_safety.ts";
+import { healthWarnings } from "../shared/health_checks.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({
@@ -15,7 +20,11 @@ export default command({
     healthy: {
       kind: "switch",
       doc:
-        "Wait until all replicas are in sync; only kq cluster health also reports lost data",
+        "Wait until all replicas are in sync and all voters online; warn of other risks to a restart",
+    },
+    strict: {
+      kind: "switch",
+      doc: "Like --healthy, but also wait until there is no such warning",
     },
     brokers: {
       kind: "whole",
@@ -31,18 +40,26 @@ export default command({
     "kq wait cluster --brokers 3 --for 1m",
   ],
   run: (context, { flags }) =>
-    withAdmin(
-      context,
-      flags,
-      (admin) =>
-        waitUntil(
-          context,
-          flags,
-          async () =>
-            await missingBrokers(admin, flags.brokers ?? 1) ??
-              (flags.healthy ? await problemsOf(admin) : null),
-        ),
-    ),
+    withAdmin(context, flags, async (admin) => {
+      let health: ClusterHealth | undefined;
+      await waitUntil(context, flags, async () => {
+        const missing = await missingBrokers(admin, flags.brokers ?? 1);
+        if (missing !== null || !(flags.healthy || flags.strict)) {
+          return missing;
+        }
+        const [mismatch] = await bootstrapProblems(admin);
+        if (mismatch !== undefined) return mismatch;
+        health = await clusterHealth(admin);
+        const reasons = health.problems.length === 0 && flags.strict
+          ? await risksOf(context, admin, health)
+          : health.problems;
+        return reasons.join("; ") || null;
+      });
+      if (health === undefined || flags.strict) return;
+      for (const line of await risksOf(context, admin, health)) {
+        context.note(`warning: ${line}`);
+      }
+    }),
 });
 
 async function missingBrokers(
@@ -57,9 +74,14 @@ async function missingBrokers(
   return hasController ? null : "there is no controller";
 }
 
-async function problemsOf(admin: Admin): Promise<string | null> {
-  const [mismatch] = await bootstrapProblems(admin);
-  if (mismatch !== undefined) return mismatch;
-  const { problems } = await clusterHealth(admin);
-  return problems.length === 0 ? null : problems.join("; ");
+/** What else would fail `kq cluster health` or `kq cluster restart-order`. */
+async function risksOf(
+  context: CommandContext,
+  admin: Admin,
+  health: ClusterHealth,
+): Promise<string[]> {
+  return [
+    ...await healthWarnings(context, admin, health),
+    ...restartRisks(health),
+  ];
 }

@@ -53,6 +53,26 @@ interface WrongResult {
 
 const wrongResults: readonly WrongResult[] = [
   {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "health, wait and restart-order passed while an internal topic still lacked the replicas that a restart needs",
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "restart-order planned for one cluster although the bootstrap servers belonged to several",
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "group describe reported a lag in seconds that had timed out as null and complete",
+  },
+  {
+    releases: ["v0.10.0"],
+    wrongResult:
+      "broker list and restart-order named a random broker as the controller of Apache Kafka in KRaft mode",
+  },
+  {
     releases: ["v0.9.9"],
     wrongResult: "consume committed although enable.auto.commit was false",
     calls: /manual\.properties/,

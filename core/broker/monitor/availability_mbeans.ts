@@ -7,6 +7,8 @@ import {
   sumOf,
 } from "../../platform/monitor/mbean.ts";
 import type { Broker } from "../api/broker.ts";
+import { wantedReplicas } from "../common/internal_topic.ts";
+import { growingTopics } from "../../replication/controller/reassignment/growing_topics.ts";
 
 export function availabilityRows(broker: Broker): MbeanRow[] {
   return [
@@ -14,6 +16,13 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
       string: {
         SilentBrokers: () => broker.heartbeats.silentBrokers.join(", "),
         StalledFollowers: () => stalledFollowers(broker).join(", "),
+        GrowingTopics: () => {
+          const { image } = broker.cluster;
+          return growingTopics(
+            image,
+            wantedReplicas(broker.config, image.topics.keys()),
+          ).join(", ");
+        },
       },
       long: { ClockSkewMs: () => broker.heartbeats.clockSkewMs },
       int: {

@@ -83,6 +83,15 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     }
   }
   const missingBrokers = [...missing].sort((a, b) => a - b);
+  const fragile = [...data.growingTopics].filter((name) =>
+    faultTolerance({
+      brokers,
+      voters: [],
+      partitions: partitions.filter(({ topic }) => topic === name),
+      // Without permission to read the setting, assume that every replica is needed.
+      minInSync: new Map([[name, facts.minInSync.get(name) ?? Infinity]]),
+    }).nodes?.failureCount === 0
+  );
   return {
     isPartial: hidden !== null,
     facts,
@@ -101,6 +110,9 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     troubled,
     problems: [
       ...problemsOf({ facts, missingBrokers, troubled }),
+      ...fragile.map((name) =>
+        `${name} survives no node failure until the controller has added its replicas (kq reassign status)`
+      ),
       ...quorumProblems,
       ...sharedAddresses(brokers),
       ...data.problems,

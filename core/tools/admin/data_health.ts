@@ -26,6 +26,8 @@ interface DataHealth {
   /** A broker with a wrong clock serves, so these must not stop a rolling restart. */
   readonly clockProblems: string[];
   readonly badReplicas: BadReplica[];
+  /** Internal topics that the controller has yet to replicate to more nodes. */
+  readonly growingTopics: ReadonlySet<string>;
 }
 
 /** A replica that a comparison has found to be wrong, and that is not rebuilt yet. */
@@ -161,5 +163,10 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       partition: Number(keys.partition),
     }))
   );
-  return { problems, dataProblems, clockProblems, badReplicas };
+  const growingTopics = new Set(
+    brokers.flatMap(({ mbeans }) => called(mbeans, "Availability")).flatMap((
+      { attributes: { GrowingTopics: names } },
+    ) => names ? String(names).split(", ") : []),
+  );
+  return { problems, dataProblems, clockProblems, badReplicas, growingTopics };
 }

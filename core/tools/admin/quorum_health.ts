@@ -1,7 +1,11 @@
 // The voters of a KRaft-style quorum, and whether a majority of them is online.
 
 import type { Admin } from "../../client/admin.ts";
-import { asError, errorOfCode } from "../../client/client_error.ts";
+import {
+  asError,
+  errorOfCode,
+  isUnsupported,
+} from "../../client/client_error.ts";
 import { exchange } from "../../platform/rpc/exchange.ts";
 import {
   describeQuorumRequest,
@@ -13,6 +17,7 @@ import {
   offlineVoterAdvice,
   onlineVoters,
 } from "../../replication/metadata/quorum_voters.ts";
+import { ONE_BROKER } from "./broker_metrics.ts";
 import { ifAvailable } from "./replica_status.ts";
 
 const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
@@ -93,4 +98,31 @@ export async function readVoters(
     host: nodes.find(({ nodeId }) => nodeId === id)?.listeners[0]?.host ?? null,
     isOnline: online.includes(id),
   })).sort((a, b) => a.id - b.id);
+}
+
+/**
+ * In KRaft mode, Apache Kafka's metadata names a random broker as the controller.
+ *
+ * @returns The quorum's leader there, or -1 if it is unknown; otherwise `reportedId`.
+ */
+export async function activeControllerId(
+  admin: Admin,
+  reportedId: number,
+): Promise<number> {
+  const isApache = reportedId >= 0 &&
+    await admin.readMbeans(reportedId, ["kq:type=Recovery"], ONE_BROKER).then(
+      () => false,
+      isUnsupported,
+    );
+  if (!isApache) return reportedId;
+  const { cluster } = admin;
+  try {
+    const { topics } = await cluster.callAny(DESCRIBE_QUORUM, METADATA_QUORUM, {
+      deadlineMs: cluster.deadline(TIMEOUT_MS),
+    });
+    const state = topics[0]?.partitions[0];
+    return state?.errorCode === 0 ? state.leaderId : -1;
+  } catch (error) {
+    return isUnsupported(error) ? reportedId : -1;
+  }
 }
