@@ -35,7 +35,7 @@ export default command({
     "Compacts every replica now, regardless of the dirty ratio, keeping the last record of\n" +
     "each key. Exits with 1 if a replica is offline, or if min.compaction.lag.ms or an open\n" +
     "transaction holds records back. Compaction continues if this command is interrupted.\n" +
-    "Requires kq brokers.",
+    "Records without a key, from before the topic was compacted, are deleted. Requires kq brokers.",
   args: [{
     name: "TOPIC",
     flag: "topic",

@@ -22,6 +22,8 @@ import {
   reportItems,
   withAdmin,
 } from "../../core/tools/admin/connect.ts";
+import { bestEffort } from "../../core/tools/change/best_effort.ts";
+import { duplicateReasons } from "./_duplicates.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
 import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
@@ -31,7 +33,7 @@ export default command({
     "compaction since its\n" +
     "broker started, and why the log cleaner skips it, if it does. Requires " +
     "kq\n" +
-    "brokers.",
+    "brokers. For named topics, it also explains why duplicate keys may remain.",
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -93,6 +95,17 @@ export default command({
         nameField: "topic",
         rows: shown.map((result) => rowOf(result)),
       });
+      if (specs.length > 0) {
+        const reasons = await bestEffort(
+          admin,
+          () => duplicateReasons(admin, shown),
+        );
+        if (reasons instanceof Error) {
+          context.note(
+            `warning: cannot check the active segments: ${reasons.message}`,
+          );
+        } else for (const line of reasons) context.noteAtEnd(line);
+      }
       return reportItems(
         context,
         shown.map(({ topic, partition, error }) => ({

@@ -95,7 +95,10 @@ async function checkTopic(
     const partition = target.partition ??
       (target.partitioner === undefined ? named : undefined) ?? 0;
     if (partition >= length) {
-      return `topic ${topic} has no partition ${partition}`;
+      return `topic ${topic} has no partition ${partition}` +
+        (target.partition === undefined
+          ? "; --partitioner key chooses the partitions again"
+          : "");
     }
     if (
       (target.key ?? key) === null &&

@@ -57,7 +57,7 @@ export class Sending {
     readonly sent: SentRecords;
     readonly callback: Receipt;
   } | null = null;
-  #hasWarnedOfKey = false;
+  #hasWarnedOfPartition = false;
   #failedCount = 0;
   #namedCount = 0;
   /** The records that failed only with their batch, and their first and last line. */
@@ -217,12 +217,18 @@ export class Sending {
       return this.#turn++ % this.#partitionCount;
     }
     if (partitioner !== undefined) return undefined;
-    if (partition === undefined || key === null || this.#hasWarnedOfKey) {
+    if (partition === undefined || this.#hasWarnedOfPartition) return partition;
+    if (partition >= this.#partitionCount) {
+      this.#hasWarnedOfPartition = true;
+      this.#context.note(
+        `warning: ${place} keeps partition ${partition}, which ${topic} does not have; --partitioner key chooses the partitions again`,
+      );
       return partition;
     }
+    if (key === null) return partition;
     const own = partitionForKey(key, this.#partitionCount);
     if (own !== partition) {
-      this.#hasWarnedOfKey = true;
+      this.#hasWarnedOfPartition = true;
       this.#context.note(
         `warning: ${place} keeps partition ${partition}, but the default partitioner sends its key to ${topic}:${own}; ` +
           "--partitioner key keeps each key in one partition",

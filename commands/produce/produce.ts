@@ -8,7 +8,7 @@ import {
   connectionFlags,
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
+import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Producer } from "../../core/client/producer.ts";
 import { parsePairs } from "../../core/tools/admin/connect.ts";
@@ -149,7 +149,11 @@ export default command({
     "With\n" +
     "--transactional-id, a failure or Ctrl-C aborts the open transaction.",
   args: [
-    { name: "TOPIC", flag: "topic", doc: "The topic to produce to" },
+    {
+      name: "TOPIC",
+      flag: "topic",
+      doc: "The topic to produce to, or one of its partitions (orders:2)",
+    },
     {
       name: "FILE",
       doc: "Files to read, - for standard input",
@@ -165,11 +169,23 @@ export default command({
     "kq produce orders --transactional-id import --commit-every 1000 orders.txt",
   ],
   finishesItself: true,
-  run: async (context, { flags, args: [topic, ...files] }) => {
-    checkTopicName(topic);
+  run: async (context, { flags: given, args: [target, ...files] }) => {
+    const { topic, partitions } = parseTopicSpec(target);
+    const flags = { ...given, partition: given.partition ?? partitions?.[0] };
+    if (partitions?.some((partition) => partition !== flags.partition)) {
+      throw new UsageError(
+        partitions.length > 1
+          ? `expected one partition, as in ${topic}:${
+            partitions[0]
+          }, got ${target}`
+          : `${target} and --partition ${flags.partition} name different partitions`,
+      );
+    }
     if (flags.partitioner !== undefined && flags.partition !== undefined) {
       throw new UsageError(
-        "--partitioner and --partition are mutually exclusive",
+        `--partitioner and ${
+          partitions ? "TOPIC:PARTITION" : "--partition"
+        } are mutually exclusive`,
       );
     }
     if (

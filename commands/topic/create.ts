@@ -22,6 +22,7 @@ import {
   replicaCounts,
   warnOfReplicas,
 } from "./_replica_counts.ts";
+import { likeTopic } from "./_template.ts";
 
 export default command({
   args: [{
@@ -58,6 +59,12 @@ export default command({
       value: "KEY=VALUE",
       doc: "A topic config",
     },
+    like: {
+      kind: "text",
+      value: "TOPIC",
+      doc:
+        "Copy this topic's partition count, replication factor and configs; other flags override them",
+    },
     "if-not-exists": { kind: "switch", doc: "Do not fail if the topic exists" },
     "dry-run": { kind: "switch", doc: "Validate only; create nothing" },
     ...outputFlags,
@@ -66,6 +73,7 @@ export default command({
   examples: [
     "kq topic create orders --partitions 3",
     "kq topic create prices -p 6 -r 3 --config cleanup.policy=compact",
+    "kq topic create orders-v2 --like orders -p 12",
   ],
   run: async (context, { flags, args }) => {
     const settings = {
@@ -84,14 +92,15 @@ export default command({
           "omit --partitions and --replication-factor",
       );
     }
-    const topics = topicNames(args).map((name): NewTopic => ({
-      name,
-      ...settings,
-    }));
+    const names = topicNames(args);
     const { items, perBroker } = await withAdmin(
       context,
       flags,
       async (admin) => {
+        const shape = flags.like === undefined
+          ? settings
+          : await likeTopic(admin, flags.like, settings);
+        const topics = names.map((name): NewTopic => ({ name, ...shape }));
         // Counted first, because a mutation quota throttles the requests after the change.
         const before = await replicaCounts(admin);
         const created = await admin.createTopics(topics, {

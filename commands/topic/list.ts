@@ -11,10 +11,12 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
 import { selectNames } from "../../core/tools/admin/name_patterns.ts";
 import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { lastWrites } from "./_last_write.ts";
 
 /** The sort keys of each order, descending. */
 const ORDERS = {
   name: [],
+  "last-write": [],
   size: ["sizeBytes"],
   rate: ["bytesInPerSecond"],
   health: ["unavailableCount", "underReplicatedCount"],
@@ -41,6 +43,9 @@ const DELETED_FIELDS = [
 const DATE_MAX_MS = 8.64e15;
 
 export default command({
+  details:
+    "The last write is the newest timestamp of a topic's records, which producers may set.\n" +
+    "It needs kq, or Apache Kafka 3.0 or later.",
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -62,10 +67,10 @@ export default command({
     },
     sort: {
       kind: "choice",
-      of: ["name", "size", "rate", "health"],
+      of: ["name", "size", "rate", "health", "last-write"],
       default: "name",
       doc:
-        "Show usage, with the largest, busiest or least healthy topics first",
+        "Show the largest, busiest, least healthy or longest unwritten topics first",
     },
     ...listingFlags,
     ...outputFlags,
@@ -105,8 +110,6 @@ export default command({
           return await admin.listDeletedTopics();
         },
       );
-      const time = (ms: number) =>
-        new Date(Math.min(ms, DATE_MAX_MS)).toISOString();
       return await printRows(context.out, flags.output, {
         columns: DELETED_FIELDS.map((field) => ({ field })),
         nameField: "name",
@@ -117,7 +120,7 @@ export default command({
         })),
       });
     }
-    const hasUsage = flags.usage || flags.sort !== "name";
+    const hasUsage = flags.usage || ORDERS[flags.sort].length > 0;
     const [all, usageOf] = await withAdmin(
       context,
       flags,
@@ -135,15 +138,31 @@ export default command({
           }),
         ]),
     );
-    const topics = wanted(all).map((topic) => ({
+    const chosen = wanted(all);
+    const writes = flags.sort === "last-write"
+      ? await withAdmin(
+        context,
+        flags,
+        (admin) => lastWrites(admin, chosen.map(({ name }) => name)),
+      )
+      : null;
+    const topics = chosen.map((topic) => ({
       ...topic,
       ...usageOf?.(topic.name),
+      ...writes?.get(topic.name),
     }));
     if (
       topics.length > 0 && topics.every(({ sizeBytes }) => sizeBytes === null)
     ) {
       context.note(
         "note: no broker reported a size; that needs the Describe permission on the cluster",
+      );
+    }
+    if (writes !== null) {
+      // A topic whose time is unknown must not look unused.
+      topics.sort((a, b) =>
+        Number(a.error !== null) - Number(b.error !== null) ||
+        (a.lastWriteMs ?? -1) - (b.lastWriteMs ?? -1)
       );
     }
     for (const field of ORDERS[flags.sort].toReversed()) {
@@ -155,15 +174,26 @@ export default command({
         { field: "partitionCount", heading: "PARTITIONS" },
         { field: "replicationFactor", heading: "REPLICAS" },
         ...hasUsage ? USAGE_COLUMNS : [],
+        ...writes ? [{ field: "lastWrite" }] : [],
         { field: "isInternal", wide: true },
         { field: "topicId", wide: true },
       ],
       nameField: "name",
       rows: topics.map(({ error, ...topic }) => ({
         ...topic,
+        ...writes &&
+          {
+            lastWrite: typeof topic.lastWriteMs === "number"
+              ? time(topic.lastWriteMs)
+              : error && "unknown",
+          },
         ...(error === null ? {} : { error: error.message }),
       })),
     });
     return reportItems(context, topics);
   },
 });
+
+function time(ms: number): string {
+  return new Date(Math.min(ms, DATE_MAX_MS)).toISOString();
+}

@@ -43,7 +43,7 @@ Deno.test("a close right after the TLS handshake points to the client's certific
     );
     await rejects(
       KafkaConnection.open(host, address, { clientId: "test" }),
-      /requires SASL or TLS/,
+      /requires TLS.*not a broker's/,
     );
   } finally {
     listener.close();

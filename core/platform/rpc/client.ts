@@ -105,6 +105,11 @@ const CLOSED_EARLY =
   " (if this persists, the listener requires SASL or TLS: set " +
   "security.protocol)";
 
+/** A listener without TLS responds to ApiVersions even before SASL authentication. */
+const CLOSED_AT_ONCE =
+  " (if this persists, the listener requires TLS: set security.protocol; or the port " +
+  "is not a broker's, but for example a coordinator ensemble's)";
+
 /** A broker checks both after the handshake, and closes without a TLS alert. */
 const CLOSED_AFTER_HANDSHAKE =
   " (if this persists, it rejects this client's certificate or cipher " +
@@ -463,9 +468,8 @@ export class KafkaConnection {
 
   #closeHint(): string {
     if (this.#responseCount > 1) return "";
-    return this.#responseCount === 0 && this.#options.tls
-      ? CLOSED_AFTER_HANDSHAKE
-      : CLOSED_EARLY;
+    if (this.#responseCount === 1) return CLOSED_EARLY;
+    return this.#options.tls ? CLOSED_AFTER_HANDSHAKE : CLOSED_AT_ONCE;
   }
 
   async #readAll(): Promise<void> {

@@ -103,7 +103,7 @@ export function noteStartsOutside(
     : `starts at ${position}, after`;
   const others = outside.length === 1
     ? ""
-    : ` (and ${outside.length - 1} more partitions)`;
+    : `; the offset is out of range in ${outside.length} partitions (kq topic describe shows their ranges)`;
   context.note(
     `warning: ${topic}:${partition} ${bound} offset ${from}${others}`,
   );
