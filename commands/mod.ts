@@ -31,6 +31,22 @@ export const commands: CommandTable = [
     load: () => import("./broker/add.ts"),
   },
   {
+    name: "broker demote",
+    summary: "Move leadership off a broker, without moving data",
+    load: () => import("./broker/demote.ts"),
+  },
+  {
+    name: "broker promote",
+    summary: "Give a broker its share of the leaderships",
+    load: () => import("./broker/promote.ts"),
+  },
+  {
+    name: "broker catch-up",
+    summary: "Watch and throttle a broker until it is in sync",
+    noUndo: "it removes its throttle when it ends",
+    load: () => import("./broker/catch_up.ts"),
+  },
+  {
     name: "kraft status",
     summary: "Compare the voters' metadata, and show the quorum's leader",
     load: () => import("./kraft/status.ts"),
@@ -321,6 +337,11 @@ export const commands: CommandTable = [
     name: "wait cluster",
     summary: "Wait until the cluster is up or healthy",
     load: () => import("./wait/cluster.ts"),
+  },
+  {
+    name: "wait coordinator",
+    summary: "Wait until an ensemble's servers are in the quorum",
+    load: () => import("./wait/coordinator.ts"),
   },
   {
     name: "user create",

@@ -1,8 +1,37 @@
-// Extends the ids that `kq broker drain` and `kq broker add` get to whole nodes (`brokers.per.machine`).
+// Extends the ids that the `kq broker` commands get to whole nodes (`brokers.per.machine`).
 
 import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_brokers.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Placement } from "../../core/tools/reassignment/placement.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+
+export const brokersArgument = {
+  name: "ID",
+  flag: "broker-id",
+  doc:
+    "A broker id, or a comma-separated list; a node's id includes its further brokers",
+} as const;
+
+/** `withFurtherBrokers` for brokers that must be online or have replicas. @throws {ExitError} */
+export function existingBrokers(
+  context: CommandContext,
+  placement: Placement,
+  ids: readonly number[],
+): number[] {
+  const known = [
+    ...placement.brokers.map(({ id }) => id),
+    ...placement.partitions.flatMap(({ replicas }) => replicas),
+  ];
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown === undefined) {
+    return withFurtherBrokers(context, placement, ids, known);
+  }
+  throw new ExitError(
+    ExitCode.NOT_FOUND,
+    `broker ${unknown} is not running and has no replicas (see kq broker list)`,
+  );
+}
 
 /**
  * A node's id also stands for its further brokers. A further broker's id stands only for

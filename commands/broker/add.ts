@@ -28,7 +28,7 @@ import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
 import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
 import { newReplicasOf } from "../../core/replication/metadata/reassigning_replicas.ts";
-import { withFurtherBrokers } from "./_node_brokers.ts";
+import { brokersArgument, withFurtherBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
 
 export default command({
@@ -37,12 +37,7 @@ export default command({
     "equal share; no other replicas move. The broker must be running. A " +
     "drained broker\n" +
     "becomes eligible for new topics again.",
-  args: [{
-    name: "ID",
-    flag: "broker-id",
-    doc:
-      "A broker id, or a comma-separated list; a node's id includes its further brokers",
-  }],
+  args: [brokersArgument],
   flags: {
     ...moveFlags,
     ...dryRunFlag,

@@ -28,7 +28,7 @@ import {
   askServers,
   type ServersFlags,
   serversFlags,
-} from "./_ensemble_servers.ts";
+} from "../shared/ensemble_servers.ts";
 import { withZooKeeper } from "../shared/zk.ts";
 
 /** The flags of the commands that change an ensemble's membership. */

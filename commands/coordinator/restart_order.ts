@@ -4,14 +4,12 @@ import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { restartOrder, restartSteps } from "../../core/ensemble/change_plan.ts";
 import { ensembleOf, planned, printSteps } from "./_ensemble_change.ts";
-import { serversArgument, serversFlags } from "./_ensemble_servers.ts";
+import { serversArgument, serversFlags } from "../shared/ensemble_servers.ts";
 
 export default command({
   details: "Plans a rolling restart: observers, then followers, then the " +
     "leader, so that there\n" +
-    "is only one election. Between restarts, wait until kq coordinator " +
-    "status shows the\n" +
-    "server in sync. Changes nothing.\n\n" +
+    "is only one election. Between restarts, run kq wait coordinator. Changes nothing.\n\n" +
     "Exits with 3 if a restart would lose the quorum now.",
   args: [serversArgument],
   flags: { ...serversFlags, ...outputFlags },

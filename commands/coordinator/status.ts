@@ -16,7 +16,7 @@ import {
   askServers,
   serversArgument,
   serversFlags,
-} from "./_ensemble_servers.ts";
+} from "../shared/ensemble_servers.ts";
 
 export default command({
   details: "Queries every server (kq or ZooKeeper) with four-letter words. " +

@@ -30,7 +30,8 @@ export default command({
   details: "Shows the partitions being reassigned: how much of each has been " +
     "replicated, at\n" +
     "what rate, and the reason if one is stalled. For moves between a broker's log\n" +
-    "directories, use kq reassign verify FILE or kq log dirs.",
+    "directories, use kq reassign verify FILE or kq log dirs. For a replaced broker, use\n" +
+    "kq broker catch-up.",
   args: [],
   flags: {
     watch: {

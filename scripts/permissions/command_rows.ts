@@ -105,6 +105,22 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
     shows: "@t",
     note: THROTTLE,
   },
+  "broker catch-up": {
+    needs: "Describe Cluster",
+    args: "1",
+    note:
+      "also Describe on the topics; --throttle needs AlterConfigs on them and on the cluster",
+  },
+  "broker demote": {
+    needs: "Alter Cluster, Describe Topic",
+    args: "2",
+    brokerCount: 2,
+    before: [
+      "topic delete @t --yes",
+      "topic create @t --replica-assignment 2:1",
+    ],
+    shows: "@t",
+  },
   "broker drain": {
     needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic *",
     args: "2",
@@ -115,6 +131,16 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
   "broker list": {
     needs: "",
     note: "load and disks need Describe on the cluster",
+  },
+  "broker promote": {
+    needs: "Alter Cluster, Describe Topic",
+    args: "2",
+    brokerCount: 2,
+    before: [
+      "topic delete @t --yes",
+      "topic create @t --replica-assignment 1:2,1:2",
+    ],
+    shows: "@t",
   },
   "broker reload": { needs: "AlterConfigs Cluster" },
   "broker start": null,
@@ -536,6 +562,7 @@ export const COMMAND_ROWS: Readonly<Record<string, CommandRow | null>> = {
     args: "--timeout 2s",
     note: "with --healthy, as kq cluster health",
   },
+  "wait coordinator": null,
   "wait group": {
     needs: "Describe Group, Describe Topic",
     args: "@g --lag 0 --timeout 2s",

@@ -16,14 +16,15 @@ const BAR_WIDTH = 24;
 export class ProgressLine {
   readonly #line: StatusLine;
 
-  constructor(context: CommandContext) {
+  /** @param doneWord Describes a partition that is complete. */
+  constructor(context: CommandContext, private readonly doneWord?: string) {
     this.#line = new StatusLine(context);
   }
 
   /** @param moves The first one that is stuck is shown with its reason. */
   show(progress: TotalProgress, moves: readonly MoveProgress[]): void {
     const stuck = moves.find(({ whyStuck }) => whyStuck !== null);
-    const text = progressText(progress) +
+    const text = progressText(progress, this.doneWord) +
       (stuck ? `; ${stuck.topic}:${stuck.partition}: ${stuck.whyStuck}` : "");
     this.#line.show(text, `${barOf(progress)} ${text}`);
   }
@@ -46,12 +47,15 @@ export function barOf(progress: TotalProgress): string {
 }
 
 /** `63 %, 3 of 20 partitions, 1.10 GB left at 28.0 MB/s, 0:41`. */
-export function progressText(progress: TotalProgress): string {
+export function progressText(
+  progress: TotalProgress,
+  doneWord: string = "moved",
+): string {
   const { doneCount, count, copiedBytes, totalBytes, bytesPerSecond } =
     progress;
   const parts = [
     `${Math.floor(100 * partOf(progress))} %`,
-    `${doneCount} of ${count} partition${count === 1 ? "" : "s"} moved`,
+    `${doneCount} of ${count} partition${count === 1 ? "" : "s"} ${doneWord}`,
   ];
   if (totalBytes > copiedBytes) {
     const bound = progress.hasAllSizes ? "" : "at least ";

@@ -55,6 +55,7 @@ const STATE = ["*"];
 export const CASES: readonly CommandCase[] = [
   { line: "topic list" },
   { line: "topic list orders payroll" },
+  { line: "topic list orders --sort last-write" },
   // Sizes are those on online brokers; the other fields show what is offline.
   { line: "topic list --deleted", varies: ["sizeBytes", "missingPartitions"] },
   {
@@ -207,6 +208,9 @@ export const CASES: readonly CommandCase[] = [
   { line: "broker list", varies: STATE },
   { line: "broker reload 3" },
   { line: "broker drain 3 --dry-run", varies: ["to", "sizeBytes"] },
+  { line: "broker demote 2 --dry-run", varies: STATE },
+  { line: "broker promote 5 --dry-run", varies: STATE },
+  { line: "broker catch-up 3 --for 2s" },
   { line: "broker add 4 --dry-run", varies: STATE },
   {
     line: "reassign plan --topics orders --brokers 1,2 -r 2",
@@ -630,6 +634,7 @@ export const QUORUM_CASES: readonly CommandCase[] = [
     line: "coordinator status",
     varies: ["servers", "leader", "servingVoters"],
   },
+  { line: "wait coordinator --for 3s" },
   { line: "coordinator restart-order", varies: ["server", "what"] },
   {
     line: "coordinator grow --server 4=s4:2888:3888;s4:2181 --execute",

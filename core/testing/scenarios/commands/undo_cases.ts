@@ -237,6 +237,12 @@ export const UNDO_CASES: Readonly<
       }],
     ],
   }),
+  "broker demote": (random) => ({ args: [random.pick(["1", "2"])] }),
+  "broker promote": () => ({
+    setup: [["broker demote", { args: ["1"] }]],
+    args: ["1"],
+    cleanup: [["broker promote", { args: ["1"] }]],
+  }),
   "broker drain": (random) => ({
     args: [random.pick(["1", "2"])],
     flags: random.pick([[], ["--throttle=5MB/s"]]),

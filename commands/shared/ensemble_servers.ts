@@ -19,11 +19,7 @@ import {
   serverStatus,
 } from "../../core/ensemble/server_status.ts";
 import { type Address, HostError } from "../../core/platform/host/host.ts";
-import {
-  wayToCoordinator,
-  type ZkTlsFlags,
-  zkTlsFlags,
-} from "../shared/zk_tls.ts";
+import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./zk_tls.ts";
 
 const DEFAULT_SERVER = "127.0.0.1:2181";
 const DEFAULT_TIMEOUT_MS = 5000;

@@ -1,0 +1,153 @@
+// Shared code of `kq broker demote` and `kq broker promote`.
+
+import type { Admin } from "../../core/client/admin.ts";
+import { partitionKey } from "../../core/client/metadata.ts";
+import type { planDemotion } from "../../core/replication/planner/plan_leadership.ts";
+import type { PlannedMove } from "../../core/replication/planner/plan_types.ts";
+import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
+import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import {
+  errorField,
+  nameList,
+  reportItems,
+  withAdmin,
+} from "../../core/tools/admin/connect.ts";
+import { partitionLabel } from "../../core/tools/admin/topic_partitions.ts";
+import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import {
+  connectionFlags,
+  dryRunFlags,
+  type FlagValues,
+  listingFlags,
+  outputFlags,
+} from "../../core/tools/cli/args/flags.ts";
+import type { CommandContext } from "../../core/tools/cli/command.ts";
+import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { readPlacement } from "../../core/tools/reassignment/placement.ts";
+import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import { existingBrokers } from "./_node_brokers.ts";
+
+export const leadershipFlags = {
+  ...dryRunFlags,
+  ...undoFlags,
+  ...listingFlags,
+  ...outputFlags,
+  ...connectionFlags,
+} as const;
+
+/** @returns The exit code. */
+export function changeLeadership(
+  context: CommandContext,
+  flags: FlagValues<typeof leadershipFlags>,
+  { brokers, plan, whyStuck }: {
+    readonly brokers: string;
+    readonly plan: typeof planDemotion;
+    readonly whyStuck: string;
+  },
+): Promise<number> {
+  const named = parseBrokerIds("ID", brokers);
+  return withAdmin(context, flags, async (admin) => {
+    await incompleteIfHidden(context, admin, "topics");
+    const placement = await readPlacement(admin);
+    const { moves, stuck } = plan(
+      placement.partitions,
+      existingBrokers(context, placement, named),
+    );
+    await requireAlterCluster(admin);
+    for (
+      const [reason, alike] of Map.groupBy(
+        stuck,
+        ({ isFixed }) => isFixed ? "a reassignment is in progress" : whyStuck,
+      )
+    ) {
+      context.incomplete(
+        `cannot change the leader of ${
+          nameList(alike.map(partitionLabel))
+        }: ${reason}`,
+      );
+    }
+    if (moves.length + stuck.length === 0) {
+      context.note("no partition needs another leader");
+    }
+    const errors = await runChange(context, admin, flags, {
+      undo: () => reassignmentUndo(admin, moves),
+      confirm: () => context.stopIfIncomplete(),
+      run: async (isDryRun) =>
+        isDryRun || moves.length === 0
+          ? null
+          : await reorderAndElect(admin, moves),
+    });
+    const items = moves.map((move) => ({
+      ...move,
+      name: partitionLabel(move),
+      error: errors?.get(partitionKey(move)) ?? null,
+    }));
+    await printRows(context.out, flags.output, {
+      columns: ["topic", "partition", "from", "to"].map((field) => ({ field })),
+      nameField: "topic",
+      rows: items.map(({ topic, partition, from, to, error }) => ({
+        topic,
+        partition,
+        from,
+        to,
+        ...errorField(error),
+      })),
+    });
+    return reportItems(context, items);
+  });
+}
+
+/** Waits until the metadata shows the new leaders. Returns the errors by `partitionKey`. */
+async function reorderAndElect(
+  admin: Admin,
+  moves: readonly PlannedMove[],
+): Promise<Map<string, Error | null>> {
+  const results = await admin.alterPartitionReassignments(
+    moves.map(({ topic, partition, to }) => ({
+      topic,
+      partition,
+      replicas: to,
+    })),
+  );
+  const errors = new Map<string, Error | null>(
+    results.map((each) => [partitionKey(each), each.error]),
+  );
+  let pending = moves.filter((move) => !errors.get(partitionKey(move)));
+  const deadlineMs = admin.cluster.deadline();
+  for (let attempt = 1; pending.length > 0; attempt++) {
+    const elections = await admin.electLeaders("preferred", pending);
+    const topics = await admin.describeTopics([
+      ...new Set(pending.map(({ topic }) => topic)),
+    ]);
+    const leaders = new Map(
+      topics.flatMap(({ partitions }) => partitions).map((
+        each,
+      ) => [partitionKey(each), each.leader]),
+    );
+    pending = pending.filter((move) =>
+      leaders.get(partitionKey(move)) !== move.to[0]
+    );
+    if (
+      pending.length === 0 || await admin.cluster.pause(attempt, deadlineMs)
+    ) continue;
+    const failures = new Map(
+      elections.filter(({ error }) =>
+        error?.errorName !== "ELECTION_NOT_NEEDED"
+      ).map((each) => [partitionKey(each), each.error]),
+    );
+    for (const key of pending.map(partitionKey)) {
+      errors.set(
+        key,
+        failures.get(key) ??
+          new KafkaError(
+            "REQUEST_TIMED_OUT",
+            "the leader has not changed yet; see kq reassign status, and repeat this command",
+          ),
+      );
+    }
+    break;
+  }
+  return errors;
+}

@@ -1,0 +1,26 @@
+// kq broker demote
+
+import { planDemotion } from "../../core/replication/planner/plan_leadership.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { changeLeadership, leadershipFlags } from "./_leadership.ts";
+import { brokersArgument } from "./_node_brokers.ts";
+
+export default command({
+  details:
+    "Hands a broker's leaderships to other in-sync replicas, and puts it last in those\n" +
+    "partitions' replica lists, so that it does not take them back. No data moves. It can\n" +
+    "still lead new topics, and after a failover. If a partition has no other in-sync\n" +
+    "replica, nothing changes without --allow-partial.",
+  args: [brokersArgument],
+  flags: leadershipFlags,
+  examples: [
+    "kq broker demote 3 --dry-run",
+    "kq broker demote 3 --undo-file undo.sh",
+  ],
+  run: (context, { flags, args: [brokers] }) =>
+    changeLeadership(context, flags, {
+      brokers,
+      plan: planDemotion,
+      whyStuck: "no other replica is in sync",
+    }),
+});

@@ -1,0 +1,25 @@
+// kq broker promote
+
+import { planPromotion } from "../../core/replication/planner/plan_leadership.ts";
+import { command } from "../../core/tools/cli/command.ts";
+import { changeLeadership, leadershipFlags } from "./_leadership.ts";
+import { brokersArgument } from "./_node_brokers.ts";
+
+export default command({
+  details:
+    "Makes a broker the preferred leader of an equal share of the partitions, and elects\n" +
+    "it. No data moves. To restore exactly the leaders from before kq broker demote, use\n" +
+    "that command's --undo-file instead.",
+  args: [brokersArgument],
+  flags: leadershipFlags,
+  examples: [
+    "kq broker promote 3 --dry-run",
+    "kq broker promote 3 --undo-file undo.sh",
+  ],
+  run: (context, { flags, args: [brokers] }) =>
+    changeLeadership(context, flags, {
+      brokers,
+      plan: planPromotion,
+      whyStuck: "the broker is not in sync (kq broker catch-up waits for it)",
+    }),
+});
