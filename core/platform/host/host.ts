@@ -250,7 +250,10 @@ export interface Connection {
    * process; a file that ends too early closes the connection. Missing if that is not
    * possible.
    */
-  writePieces?(pieces: readonly (Uint8Array | FileRange)[]): Promise<void>;
+  writePieces?(
+    pieces: readonly (Uint8Array | FileRange)[],
+    isOneOfMany?: boolean,
+  ): Promise<void>;
   /**
    * As `close`, but discards written data that has not arrived: otherwise the system
    * keeps sending it for minutes. Missing, or the same as `close`, if that is not

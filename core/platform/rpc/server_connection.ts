@@ -544,7 +544,7 @@ export class ServerConnection {
       from = at;
     }
     if (from < bytes.length) pieces.push(bytes.subarray(from));
-    return this.#io.writePieces!(pieces);
+    return this.#io.writePieces!(pieces, isOneOfMany);
   }
 
   #written(

@@ -83,9 +83,9 @@ export class DenoConnection implements Connection {
       },
       write: (bytes: Uint8Array) => this.write(bytes),
     };
-    this.writePieces = (pieces) =>
+    this.writePieces = (pieces, isOneOfMany) =>
       this.#offloaded?.pending()?.then(() => sendPieces(sending, pieces)) ??
-        sendPieces(sending, pieces);
+        sendPieces(sending, pieces, isOneOfMany ? this.#offloaded : null);
     if (!accepted?.sender) return;
     this.#offloaded = new OffloadedWrites(accepted.sender, {
       descriptor,

@@ -10,6 +10,8 @@ import { coreCount, startWorker, usesWorkers } from "./worker.ts";
 /** About what a small request costs the main thread, and what its send costs. */
 const REQUEST_US = 10;
 const SEND_US = 4;
+/** About what `sendfile` passes to a socket. */
+const BYTES_PER_US = 8000;
 
 export class ServerSockets {
   readonly bulk: BulkWatch = new BulkWatch();
@@ -48,9 +50,10 @@ function newSender(): SocketSender {
     const idleMs = idleCoreMs();
     return idleMs === null ? null : idleMs + offloadedMs;
   });
-  const isWorthIt = () => {
-    if (!meter.add(REQUEST_US)) return false;
-    offloadedMs += SEND_US / 1000;
+  const isWorthIt = (sizeBytes: number): boolean => {
+    const bytesUs = sizeBytes / BYTES_PER_US;
+    if (!meter.add(REQUEST_US + bytesUs)) return false;
+    offloadedMs += (SEND_US + bytesUs) / 1000;
     return true;
   };
   return new SocketSender({ clock, start: startWorker, isWorthIt });

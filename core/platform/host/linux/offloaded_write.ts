@@ -2,7 +2,7 @@
 // the thread's ring were part of the socket's buffer. The connection's next write, and its
 // close, wait until the bytes are really in the socket.
 
-import type { SendOwner, SocketSender } from "./socket_sender.ts";
+import type { FilePart, SendOwner, SocketSender } from "./socket_sender.ts";
 
 /** What an offloaded write needs of its connection. */
 interface OffloadedSocket {
@@ -17,6 +17,7 @@ export class OffloadedWrites implements SendOwner {
   readonly #sender: SocketSender;
   readonly #socket: OffloadedSocket;
   #isInThread = false;
+  #unsentFileBytes = 0;
   #returned: PromiseWithResolvers<void> | null = null;
   /** The write of what the thread could not send. It stays if it fails. */
   #rest: Promise<void> | null = null;
@@ -27,9 +28,18 @@ export class OffloadedWrites implements SendOwner {
   }
 
   /** Call it only if `pending` returns `null`. @returns False if the caller has to write the bytes. */
-  tryWrite(bytes: Uint8Array): boolean {
+  tryWrite(bytes: Uint8Array | FilePart): boolean {
     const { descriptor } = this.#socket;
     return this.#isInThread = this.#sender.submit(descriptor, bytes, this);
+  }
+
+  /** As `tryWrite`. Resolves with the number of bytes sent; `null` if the caller has to send them. */
+  trySendFile(part: FilePart): Promise<number> | null {
+    this.#unsentFileBytes = part.sizeBytes;
+    if (!this.tryWrite(part)) return null;
+    return Promise.resolve(this.inThread()).then(() =>
+      part.sizeBytes - this.#unsentFileBytes
+    );
   }
 
   /** Resolves when the thread no longer uses the descriptor; `null` if it does not. */
@@ -45,9 +55,10 @@ export class OffloadedWrites implements SendOwner {
     return this.inThread()?.then(() => this.#rest ?? undefined) ?? this.#rest;
   }
 
-  onSent(rest: Uint8Array | null | "unknown"): void {
+  onSent(rest: Uint8Array | number | null | "unknown"): void {
     this.#isInThread = false;
     if (rest === "unknown") this.#socket.abort();
+    else if (typeof rest === "number") this.#unsentFileBytes = rest;
     else if (rest !== null) {
       this.#rest = this.#socket.write(rest).then(() => {
         this.#rest = null;

@@ -12,8 +12,9 @@
 // Source: sendfile(2), send(2), open(2).
 
 import type { FileRange } from "../../base/file_range.ts";
-import { MIB } from "../../base/units.ts";
+import { KIB, MIB } from "../../base/units.ts";
 import { linux, openDescriptor } from "./libc.ts";
+import type { OffloadedWrites } from "./offloaded_write.ts";
 import { bringIn, isOnDeviceOnly } from "./page_cache.ts";
 import { isReadingCold, noteColdRead, prefetch } from "./prefetch.ts";
 import { sendAtOnce } from "./socket.ts";
@@ -23,6 +24,9 @@ import { HostError } from "../host.ts";
 const WAITING_BYTES = 4096;
 /** A reader of data that is not in the page cache will want what follows too. */
 const AHEAD_BYTES = 4 * MIB;
+
+/** A smaller range costs less than the reply of the send thread. */
+const OFFLOADED_BYTES_MIN = 256 * KIB;
 
 /** Where in its file a call of sendfile begins. */
 const place = new BigInt64Array(new ArrayBuffer(8));
@@ -38,17 +42,20 @@ interface Sending {
 /**
  * Sends pieces in order.
  *
+ * @param offloaded Lets the send thread take large ranges.
  * @throws {HostError} If a file is gone or ends too early; the peer then waits for bytes
  * that never come, so the connection must be closed.
  */
 export async function sendPieces(
   socket: Sending,
   pieces: readonly (Uint8Array | FileRange)[],
+  offloaded: OffloadedWrites | null = null,
 ): Promise<void> {
   for (let index = 0; index < pieces.length; index++) {
     const piece = pieces[index];
-    if (!(piece instanceof Uint8Array)) await sendFile(socket, piece);
-    else {
+    if (!(piece instanceof Uint8Array)) {
+      await sendFile(socket, piece, offloaded);
+    } else {
       const isLast = index === pieces.length - 1;
       const sent = sendAtOnce(socket.descriptor(), piece, isLast);
       if (sent < piece.length) await socket.write(piece.subarray(sent));
@@ -87,6 +94,7 @@ export function loadIfCold(
 async function sendFile(
   socket: Sending,
   range: FileRange,
+  offloaded: OffloadedWrites | null,
 ): Promise<void> {
   const { position, sizeBytes } = range;
   const path = currentPathOf(range);
@@ -100,7 +108,19 @@ async function sendFile(
     const end = position + sizeBytes;
     const loading = loadIfCold(file, range);
     if (loading !== null) await loading;
-    for (let at = position; at < end;) {
+    let at = position;
+    if (offloaded !== null && sizeBytes >= OFFLOADED_BYTES_MIN) {
+      // Throws if the connection was closed during a wait.
+      socket.descriptor();
+      // The last byte is left for the loop, so a range that is truncated meanwhile never completes.
+      const sending = offloaded.trySendFile({
+        file,
+        position,
+        sizeBytes: sizeBytes - 1,
+      });
+      if (sending !== null) at += await sending;
+    }
+    while (at < end) {
       if (range.origin?.isTruncated) throw lostRange(range, "truncated");
       place[0] = BigInt(at);
       const left = BigInt(end - at);

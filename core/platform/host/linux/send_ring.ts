@@ -13,7 +13,9 @@ export const FINISHED = 16;
 export const IS_ASLEEP = 17;
 
 /** Fields of a slot, as indexes from `fieldsOf`. */
-export const [DESCRIPTOR, SIZE_BYTES, SENT_BYTES] = [0, 1, 2];
+export const [DESCRIPTOR, SIZE_BYTES, SENT_BYTES, FILE] = [0, 1, 2, 3];
+/** In `FILE`, if the slot holds the bytes to send. Otherwise it holds a position in that file. */
+export const NO_FILE = -1;
 
 export const SLOT_COUNT = 512;
 export const SLOT_BYTES = 512;

@@ -2,11 +2,14 @@
 // for a socket. A message asks the main thread to look at the results.
 
 import { connectToMainThread } from "../deno/worker.ts";
+import { linux } from "./libc.ts";
 import {
   DESCRIPTOR,
   fieldsOf,
+  FILE,
   FINISHED,
   IS_ASLEEP,
+  NO_FILE,
   SendRing,
   SENT_BYTES,
   SIZE_BYTES,
@@ -28,12 +31,12 @@ const post = connectToMainThread<SharedArrayBuffer, null>((memory) => {
     const slot = slotOf(finished);
     const at = fieldsOf(slot);
     const sizeBytes = control[at + SIZE_BYTES];
-    const sentBytes = control[at + SENT_BYTES] = sendAtOnce(
-      control[at + DESCRIPTOR],
-      slots[slot],
-      true,
-      sizeBytes,
-    );
+    const socket = control[at + DESCRIPTOR];
+    const file = control[at + FILE];
+    const bytes = slots[slot] as Uint8Array<ArrayBuffer>;
+    const sentBytes = control[at + SENT_BYTES] = file === NO_FILE
+      ? sendAtOnce(socket, bytes, true, sizeBytes)
+      : Math.max(0, linux()!.sendfile(socket, file, bytes, BigInt(sizeBytes)));
     Atomics.store(control, FINISHED, finished = finished + 1 | 0);
     const isWanted = Atomics.load(control, WANTS_REPORT) !== 0;
     if (isWanted) Atomics.store(control, WANTS_REPORT, 0);

@@ -1,8 +1,9 @@
 // The main thread's side of the send thread (`send_thread.ts`).
 //
 // With many connections and small requests, the kernel's `send` is a quarter of the main
-// thread's work. While there are many such sends and a core is spare, another thread does
-// them. It starts when it is first needed, and ends when it is idle.
+// thread's work, and with many consumers `sendfile` is about half. While there are many such
+// sends and a core is spare, another thread does them. It starts when it is first needed,
+// and ends when it is idle.
 
 import { MINUTE_MS } from "../../base/units.ts";
 import type { startWorker, WorkerThread } from "../deno/worker.ts";
@@ -11,8 +12,10 @@ import { withoutBulkScheduling } from "./batch_scheduling.ts";
 import {
   DESCRIPTOR,
   fieldsOf,
+  FILE,
   FINISHED,
   IS_ASLEEP,
+  NO_FILE,
   SendRing,
   SENT_BYTES,
   SIZE_BYTES,
@@ -28,15 +31,25 @@ const RESTART_BACKOFF_MS = MINUTE_MS;
 
 /** Gets the result of one send. */
 export interface SendOwner {
-  /** @param rest What the socket did not take; `"unknown"` if the thread has died. */
-  onSent(rest: Uint8Array | null | "unknown"): void;
+  /**
+   * @param rest What the socket did not take, or its size for a part of a file; `"unknown"`
+   * if the thread has died.
+   */
+  onSent(rest: Uint8Array | number | null | "unknown"): void;
+}
+
+/** A part of an open file. */
+export interface FilePart {
+  readonly file: number;
+  readonly position: number;
+  readonly sizeBytes: number;
 }
 
 interface SenderOptions {
   readonly clock: Clock;
   readonly start: typeof startWorker;
   /** Counts a send. @returns Whether the thread should do it. */
-  readonly isWorthIt: () => boolean;
+  readonly isWorthIt: (sizeBytes: number) => boolean;
 }
 
 export class SocketSender {
@@ -58,21 +71,33 @@ export class SocketSender {
 
   /**
    * Copies the bytes for the thread. The descriptor must stay open, and get no other
-   * write, until the owner has the result.
+   * write, until the owner has the result. A file must stay open as long.
    *
    * @returns False if the caller has to send them.
    */
-  submit(descriptor: number, bytes: Uint8Array, owner: SendOwner): boolean {
-    if (bytes.length > SLOT_BYTES || !this.#options.isWorthIt()) return false;
+  submit(
+    descriptor: number,
+    source: Uint8Array | FilePart,
+    owner: SendOwner,
+  ): boolean {
+    const isBytes = source instanceof Uint8Array;
+    const sizeBytes = isBytes ? source.length : source.sizeBytes;
+    if (isBytes && sizeBytes > SLOT_BYTES) return false;
+    if (!this.#options.isWorthIt(sizeBytes)) return false;
     const ring = this.#ring;
     if (ring === null) return this.#start(), false;
     if (this.#isFull) this.collect();
     if (this.#isFull) return false;
     const { control } = ring;
     const slot = slotOf(this.#submitted);
-    ring.slots[slot].set(bytes);
+    const bytes = ring.slots[slot];
+    if (isBytes) bytes.set(source);
+    else {new BigInt64Array(bytes.buffer, bytes.byteOffset, 1)[0] = BigInt(
+        source.position,
+      );}
+    control[fieldsOf(slot) + FILE] = isBytes ? NO_FILE : source.file;
     control[fieldsOf(slot) + DESCRIPTOR] = descriptor;
-    control[fieldsOf(slot) + SIZE_BYTES] = bytes.length;
+    control[fieldsOf(slot) + SIZE_BYTES] = sizeBytes;
     this.#owners[slot] = owner;
     Atomics.store(
       control,
@@ -95,7 +120,9 @@ export class SocketSender {
       const sentBytes = control[fieldsOf(slot) + SENT_BYTES];
       const sizeBytes = control[fieldsOf(slot) + SIZE_BYTES];
       this.#takeOldest().onSent(
-        sentBytes === sizeBytes
+        control[fieldsOf(slot) + FILE] !== NO_FILE
+          ? sizeBytes - sentBytes
+          : sentBytes === sizeBytes
           ? null
           : slots[slot].slice(sentBytes, sizeBytes),
       );

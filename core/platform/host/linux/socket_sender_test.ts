@@ -152,3 +152,48 @@ testSender(
   },
   true,
 );
+
+testSender(
+  "a file range arrives whole through the thread, unless it is truncated or its connection closes",
+  async (scene) => {
+    const path = await Deno.makeTempFile();
+    const stored = systemHost.randomBytes(8_000_000);
+    await Deno.writeFile(path, stored);
+    const [head, tail] = [message(1, 9), message(2, 3)];
+    // The larger range does not fit the socket's buffer.
+    for (const sizeBytes of [300_000, 7_000_000]) {
+      for (const event of ["none", "truncated", "closed"]) {
+        const [server, client] = await scene.connect();
+        const origin = {
+          currentPath: path,
+          isTruncated: false,
+          readFailed() {},
+        };
+        const writing = server.writePieces!([head, {
+          path,
+          position: 77,
+          sizeBytes,
+          origin,
+        }, tail], true);
+        origin.isTruncated = event === "truncated";
+        if (event === "closed") server.close();
+        const reading = readAll(client);
+        await (event === "none"
+          ? writing
+          : rejects(writing, new RegExp(event)));
+        server.close();
+        const received = await reading;
+        const whole = concatBytes([
+          head,
+          stored.subarray(77, 77 + sizeBytes),
+          tail,
+        ]);
+        if (event === "none") strictEqual(received.length, whole.length);
+        else ok(received.length < head.length + sizeBytes);
+        deepStrictEqual(received, whole.subarray(0, received.length));
+      }
+    }
+    ok(scene.counts.offloaded >= 4);
+    await Deno.remove(path);
+  },
+);
