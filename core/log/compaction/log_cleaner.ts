@@ -23,7 +23,11 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import type { CleanOptions, CleanResult } from "./clean_log.ts";
 import { CleanerWorker } from "./cleaner_worker.ts";
-import { isStorageError, lookForDirt } from "./cleaner_schedule.ts";
+import {
+  isCompacted,
+  isStorageError,
+  lookForDirt,
+} from "./cleaner_schedule.ts";
 import {
   type CompactionState,
   LogCompaction,
@@ -222,8 +226,8 @@ export class LogCleaner {
     });
     this.#metrics.maxDirtyRatio = maxDirtyRatio;
     this.#lookedMs = clock.monotonicMs();
-    // Another task may have taken one meanwhile.
-    const chosen = due.find(({ log }) => isFree(log));
+    // Another task may have taken one meanwhile, or its policy may have changed.
+    const chosen = due.find(({ log }) => isFree(log) && isCompacted(log));
     if (chosen === undefined || this.#isStopped) return false;
     const { log, range } = chosen;
     if (range.resetReason !== null) this.#options.report(range.resetReason);
