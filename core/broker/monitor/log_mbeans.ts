@@ -44,8 +44,8 @@ export function logRows(broker: Broker): MbeanRow[] {
   ];
 }
 
-function producerRows(broker: Broker): Iterable<MbeanRow> {
-  const largestTopic = (): { name: string; count: number } => {
+function producerRows(broker: Broker): MbeanRow[] {
+  const largestTopic = (): { name: string; count: number }[] => {
     const counts = new Map<string, number>();
     let largest = { name: "", count: 0 };
     for (const { topic, producers } of broker.logDirs.logs()) {
@@ -53,16 +53,21 @@ function producerRows(broker: Broker): Iterable<MbeanRow> {
       counts.set(topic, count);
       if (count > largest.count) largest = { name: topic, count };
     }
-    return largest;
+    return largest.count > 0 ? [largest] : [];
   };
-  return new Rows("kq:type=ProducerIds", only(null)).plain({
-    string: { LargestTopic: () => largestTopic().name },
-    long: {
-      Total: () => sumOf(broker.logDirs.logs(), (log) => log.producers.count),
-      Limit: () => broker.config["producer.id.max.count"],
-      InLargestTopic: () => largestTopic().count,
-    },
-  });
+  // As a key, the topic's name is hidden from clients that may not describe it.
+  const topics = subjects(largestTopic, { topic: ({ name }) => name });
+  return [
+    ...new Rows("kq:type=ProducerIds", only(null)).plain({
+      long: {
+        Kept: () => sumOf(broker.logDirs.logs(), (log) => log.producers.count),
+        Limit: () => broker.config["producer.id.max.count"],
+      },
+    }),
+    ...new Rows("kq:type=TopicProducerIds", topics).plain({
+      long: { Kept: ({ count }) => count },
+    }),
+  ];
 }
 
 function directoryRows(

@@ -8,6 +8,7 @@ import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 const NOTED_COUNT = 100_000;
 /** From this share of the limit on, it is a problem. Early expiry keeps a broker above it. */
 const LIMIT_SHARE = 0.8;
+const BEANS = ["kq:type=ProducerIds", "kq:type=TopicProducerIds,*"];
 
 export const producerCheck: Check = {
   name: "producer-ids",
@@ -19,28 +20,30 @@ async function manyProducerIds(
   cluster: ExaminedCluster,
   id: number,
 ): Promise<Findings> {
-  const beans = await cluster.beans(id, "kq:type=ProducerIds").catch(
+  const beans = await cluster.beans(id, ...BEANS).catch(
     (error) => {
       const isDenied = error instanceof KafkaError &&
         error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
       throw isDenied ? new NotAvailableError(error.message) : error;
     },
   );
-  if (!beans?.length) {
+  const total = beans?.find(({ keys }) => keys.type === "ProducerIds");
+  const topic = beans?.find((bean) => bean !== total);
+  if (total === undefined) {
     throw new NotAvailableError("only kq brokers from 0.11 on report this");
   }
-  const { Total, Limit, LargestTopic, InLargestTopic } = beans[0].attributes;
-  const what =
-    `broker ${id} keeps ${Total} of at most ${Limit} producer ids, ` +
-    `${InLargestTopic} of them for topic ${LargestTopic}`;
-  if (Number(Total) < LIMIT_SHARE * Number(Limit)) {
-    return Number(InLargestTopic) < NOTED_COUNT ? [] : [{ note: what }];
+  const { Kept, Limit } = total.attributes;
+  const topicCount = Number(topic?.attributes.Kept ?? 0);
+  const what = `broker ${id} keeps ${Kept} of at most ${Limit} producer ids` +
+    (topic ? `, ${topicCount} of them for topic ${topic.keys.topic}` : "");
+  if (Number(Kept) < LIMIT_SHARE * Number(Limit)) {
+    return topicCount < NOTED_COUNT ? [] : [{ note: what }];
   }
   return [{
     what,
     why:
       "at the limit, idle ids expire early, and their late retries can be written twice",
     mend:
-      "reuse producers in that topic's clients, lower producer.id.expiration.ms, or raise producer.id.max.count",
+      "reuse producers in the clients, lower producer.id.expiration.ms, or raise producer.id.max.count",
   }];
 }
