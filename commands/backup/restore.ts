@@ -105,10 +105,10 @@ const FLAGS = {
     kind: "switch",
     doc: "With --until, also cut topics with transactions by timestamp",
   },
-  "allow-low-space": {
+  "require-space": {
     kind: "switch",
     doc:
-      "Only warn if the records exceed the free space, as on disks that compress or grow",
+      "Exit with 3 and change nothing unless the records fit in the brokers' free space",
   },
   rate: {
     kind: "text",
@@ -186,8 +186,7 @@ export default command({
             restoresAccess: isWhole && !flags["skip-access"],
             overwrites: flags.overwrite,
             translates: flags["translate-offsets"],
-            // The size of a partition that ends at a time is only an estimate.
-            allowsLowSpace: flags["allow-low-space"] || untilMs !== undefined,
+            requiresSpace: flags["require-space"],
           });
           const doomed = restore.topics.filter(({ action }) =>
             action === "overwrite"

@@ -1,5 +1,8 @@
 // `kq backup restore` compares its size with the free space first.
 
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
+import { run } from "../../core/tools/cli/run.ts";
+import { commands } from "../mod.ts";
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { values, withSites } from "../../core/testing/fixtures/mirror_world.ts";
 import { mayFit } from "../../core/tools/backup/restore/disk_space.ts";
@@ -14,11 +17,11 @@ Deno.test("free space counts only where a replica can use it", () => {
   equal(mayFit([{ sizeBytes: 10, replicationFactor: 1 }], [9, 9]), false);
 });
 
-Deno.test("a restore that cannot fit changes nothing, and one that may fit proceeds", () =>
+Deno.test("low disk space is a question on a terminal, a warning in a script, and an error on request", () =>
   withSites({
     a: { "remote.log.storage.url": "/remote" },
     b: { "log.dirs.min.free.bytes": 0 },
-  }, async ({ a, b }) => {
+  }, async ({ a, b, user: { host } }) => {
     await a.kq("topic create t -c remote.storage.enable=true");
     const lines = values("x".repeat(10_000), 10);
     await a.write("t", lines, "-z none");
@@ -27,7 +30,7 @@ Deno.test("a restore that cannot fit changes nothing, and one that may fit proce
       freeBytes: 50_000,
       totalBytes: 60_000,
     });
-    for (const flags of ["--dry-run", ""]) {
+    for (const flags of ["--require-space --dry-run", "--require-space"]) {
       const { exitCode, stderr } = await b.attempt(`${RESTORE} ${flags}`);
       match(
         stderr,
@@ -35,14 +38,11 @@ Deno.test("a restore that cannot fit changes nothing, and one that may fit proce
       );
       equal(exitCode, 3);
     }
+    const process = new FakeProcess({ stdin: "n\n", stdinIsTerminal: true });
+    const args = `${RESTORE} -b ${b.bootstrap}`.split(" ");
+    equal(await run(args, { host, process, table: commands }), 3);
     deepEqual(await b.kq("topic list -o name"), []);
-    for (
-      const flags of [
-        "--dry-run -c retention.bytes=1000",
-        "--dry-run -c retention.ms=1",
-        "--allow-low-space",
-      ]
-    ) {
+    for (const flags of ["--dry-run", ""]) {
       const { exitCode, stderr } = await b.attempt(`${RESTORE} ${flags}`);
       match(stderr, /warning: the restore may fill the disks/);
       equal(exitCode, 0);

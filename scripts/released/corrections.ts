@@ -205,7 +205,6 @@ const wrongResults: readonly WrongResult[] = [
     "offset reset --execute --export printed new offsets and changed nothing",
     "an offset change that exited with 1 had moved the group's other partitions",
     "restore --overwrite into Apache Kafka mixed in the records of a running producer",
-    "a restore that could not fit filled the disks and left partial topics",
     "mirror promote gave up records and new topics that a reachable source had",
     "mirror check called different records equal, and equal ones different after retention",
     "mirror status showed copying for a topic that no process selected",

@@ -1,4 +1,5 @@
 // Compares the size of a restore with the brokers' free space, before anything is written.
+// The result is only a forecast: disks may compress or grow, and retention may delete records.
 
 import type { Admin } from "../../../client/admin.ts";
 import { isUnsupported } from "../../../client/client_error.ts";
@@ -8,7 +9,6 @@ import { ExitCode } from "../../cli/exit_code.ts";
 import { formatBytes } from "../../cli/expressions/rate_expression.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import { type Job, retrying } from "../errors.ts";
-import type { Settings, SnapshotPartition } from "../snapshot.ts";
 import type { RestoredTopic } from "./target.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 import type { TopicCreation } from "./topic_creation.ts";
@@ -20,12 +20,6 @@ const RESERVE_SHARE = 0.05;
 export interface PartitionSize {
   readonly sizeBytes: number;
   readonly replicationFactor: number;
-}
-
-interface BrokerSpace {
-  /** Includes the trash, and the topics that the restore replaces or continues. */
-  readonly freeBytes: number;
-  readonly reserveBytes: number;
 }
 
 /** False if no assignment of replicas can fit. A broker holds at most one replica of a partition. */
@@ -43,15 +37,14 @@ export function mayFit(
 }
 
 /**
- * @param mayReject False if fewer bytes may be written than the snapshot reports.
  * @returns Whether it has warned that the disks may fill up.
- * @throws {ExitError} If the records do not fit even after retention and compaction.
+ * @throws {ExitError} With `requiresSpace`, if the free space is too small or unknown.
  */
 export async function checkDiskSpace(
   job: Job,
   admin: Admin,
   topics: readonly (RestoredTopic & TopicCreation)[],
-  mayReject: boolean,
+  requiresSpace = false,
 ): Promise<boolean> {
   const local = topics.filter(({ settings }) => !isCopiedToTier(settings));
   const written = local.flatMap(({ source, replicationFactor }) =>
@@ -59,23 +52,15 @@ export async function checkDiskSpace(
   );
   if (replicatedBytes(written) === 0) return false;
   const names = new Set(topics.map(({ name }) => name));
-  const brokers = await retrying(job, () => readSpace(admin, names));
-  if (brokers === null) return false;
-  const writable = brokers.map(({ freeBytes, reserveBytes }) =>
-    Math.max(0, freeBytes - reserveBytes)
-  );
-  if (mayFit(written, writable)) return false;
-
-  const retained: PartitionSize[] = [];
-  for (const { source, settings, replicationFactor } of local) {
-    for (const partition of source.partitions) {
-      const sizeBytes = await retainedBytes(job, partition, {
-        ...source.defaults,
-        ...settings,
-      });
-      retained.push({ sizeBytes, replicationFactor });
-    }
+  const writable = await retrying(job, () => readWritableBytes(admin, names));
+  if (writable === null && requiresSpace) {
+    throw new ExitError(
+      ExitCode.REFUSED,
+      "--require-space: a broker did not report its free space, and nothing was changed: grant Describe on the cluster, or omit the flag",
+    );
   }
+  if (writable === null || mayFit(written, writable)) return false;
+
   const untiered = local.find(({ source }) => isCopiedToTier(source.configs));
   const text =
     `its replicas need ${
@@ -86,12 +71,10 @@ export async function checkDiskSpace(
     (untiered === undefined
       ? "add disk space, or skip topics with --exclude"
       : `${untiered.name} was tiered, so set remote.log.storage.url on the brokers first`);
-  if (
-    mayReject && !mayFit(retained, brokers.map(({ freeBytes }) => freeBytes))
-  ) {
+  if (requiresSpace) {
     throw new ExitError(
       ExitCode.REFUSED,
-      `the restore does not fit, and nothing was changed: ${text}; --allow-low-space tries anyway`,
+      `the restore does not fit, and nothing was changed: ${text}`,
     );
   }
   job.note(`warning: the restore may fill the disks: ${text}`);
@@ -102,32 +85,15 @@ function replicatedBytes(partitions: readonly PartitionSize[]): number {
   return sum(partitions.map((each) => each.sizeBytes * each.replicationFactor));
 }
 
-/** An estimate of what the brokers cannot delete while the restore runs. */
-async function retainedBytes(
-  job: Job,
-  partition: SnapshotPartition,
-  settings: Settings,
-): Promise<number> {
-  if (settings["cleanup.policy"]?.includes("compact")) return 0;
-  const { startOffset, endOffset, sizeBytes } = partition;
-  const retentionMs = Number(settings["retention.ms"] ?? -1);
-  const retentionBytes = Number(settings["retention.bytes"] ?? -1);
-  const firstOffset = retentionMs < 0
-    ? startOffset
-    : await partition.seek(job.clock.wallMs() - retentionMs);
-  const share = (endOffset - Math.max(firstOffset, startOffset)) /
-    Math.max(1, endOffset - startOffset);
-  return Math.min(
-    Math.floor(sizeBytes * Math.max(0, share)),
-    retentionBytes < 0 ? Infinity : retentionBytes,
-  );
-}
-
-/** `null` if a broker does not report its free space to this user. */
-async function readSpace(
+/**
+ * By broker. Includes the trash, and the topics that the restore replaces or continues.
+ *
+ * @returns `null` if a broker does not report its free space to this user.
+ */
+async function readWritableBytes(
   admin: Admin,
   restored: ReadonlySet<string>,
-): Promise<BrokerSpace[] | null> {
+): Promise<number[] | null> {
   const brokers = (await admin.describeLogDirs()).map(({ directories }) =>
     directories.filter(({ error }) => error === null)
   );
@@ -148,14 +114,12 @@ async function readSpace(
     const reused = directories.flatMap(({ replicas }) => replicas).filter((
       { topic },
     ) => restored.has(topic));
-    return {
-      freeBytes: sum(directories.map(({ usableBytes }) => usableBytes)) +
-        trashBytes + sum(reused.map(({ sizeBytes }) => sizeBytes)),
-      reserveBytes: sum(
-        directories.map(({ totalBytes }) =>
-          Math.min(RESERVE_MAX_BYTES, RESERVE_SHARE * totalBytes)
-        ),
+    const freeBytes = sum(
+      directories.map(({ usableBytes, totalBytes }) =>
+        usableBytes - Math.min(RESERVE_MAX_BYTES, RESERVE_SHARE * totalBytes)
       ),
-    };
+    );
+    const reusedBytes = sum(reused.map(({ sizeBytes }) => sizeBytes));
+    return Math.max(0, freeBytes + trashBytes + reusedBytes);
   });
 }

@@ -69,8 +69,8 @@ interface RestoreOptions extends TopicOptions {
   readonly overwrites: boolean;
   /** Produces the records as for Apache Kafka, even if the target could keep offsets. */
   readonly translates: boolean;
-  /** Only warns if the records do not fit on the disks. */
-  readonly allowsLowSpace?: boolean;
+  /** Fails instead of warning if the records exceed the free space. */
+  readonly requiresSpace?: boolean;
   readonly rate?: RateLimit;
 }
 
@@ -94,7 +94,7 @@ export class Restore {
     readonly isRisky: boolean,
   ) {}
 
-  /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, a group has members, the disks are too small, or ACLs would lock out the nodes. */
+  /** Changes nothing. @throws {ExitError} If a topic exists or is invalid, a group has members, required space is missing, or ACLs would lock out the nodes. */
   static async plan(
     job: Job,
     admin: Admin,
@@ -141,7 +141,7 @@ export class Restore {
         ...topic,
         ...creations.get(topic.name)!,
       })),
-      keepsOffsets && !options.allowsLowSpace,
+      options.requiresSpace,
     );
     await target.planTiering?.(
       planned.filter(({ name }) =>
