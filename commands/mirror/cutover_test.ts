@@ -96,6 +96,26 @@ Deno.test("promote stops for a topic that is newer than the mirror, and complete
     deepEqual(await b.read("t"), ["first", "second"]);
   }));
 
+Deno.test("promote stops for a topic that was deleted after a rehearsal, until it is mirrored again", () =>
+  withSites({}, async (world) => {
+    const { a, b } = world;
+    for (const topic of ["rehearsed", "t"]) {
+      await a.write(topic, values("v", 3));
+    }
+    await a.read("rehearsed", "--group g -n 1");
+    await mirrorOnce(world);
+    await world.mirror("promote --yes -t rehearsed");
+    await b.read("rehearsed", "--group g");
+    await b.kq("topic delete rehearsed --yes");
+    match(
+      (await world.mirror("promote --yes", 3)).stderr,
+      /nothing was promoted: rehearsed has no mirror topic/,
+    );
+    await mirrorOnce(world);
+    await world.mirror("promote --yes");
+    deepEqual(await b.read("rehearsed", "--group g"), ["v1", "v2"]);
+  }));
+
 Deno.test("promote names the clients that have not stopped, and --strict promotes nothing", () =>
   withSites({}, async (world) => {
     const { a, b } = world;

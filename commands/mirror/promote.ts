@@ -185,9 +185,9 @@ function checkNewTopics({ link: { flow }, topics }: Surveyed): void {
   if (!topics.some(({ ledger, topic }) => ledger.owner(topic) === selection)) {
     return;
   }
-  const pending = topics.find(({ state, copy, ledger, topic }) =>
-    state === "unmirrored" && copy === null &&
-    ledger.note(topic).stopped === undefined
+  const pending = topics.find((each) =>
+    each.allows("mirror") && each.original !== null && each.copy === null &&
+    each.ledger.note(each.topic).stopped === undefined
   );
   if (pending === undefined) return;
   throw notPromoted(
