@@ -178,8 +178,10 @@ export default command({
         }`,
       );
     }
-    if (isAdding) await addNodes(context, site, existing[0], nodes, flags);
-    else {await writeSite(context, site, nodes, {
+    if (isAdding) {
+      await addNodes(context, site, existing[0], nodes, flags);
+    } else {
+      await writeSite(context, site, nodes, {
         ...flags,
         authority,
         former,
@@ -188,7 +190,8 @@ export default command({
         tieredCredentials: credentialsFile
           ? readNamedFile(context, credentialsFile)
           : undefined,
-      });}
+      });
+    }
     await printRows(context.out, flags.output, {
       columns: [{ field: "node" }, { field: "address" }, { field: "folder" }],
       nameField: "folder",

@@ -95,11 +95,13 @@ export class SiteFolder {
       if (found === null || skipped.includes(name)) continue;
       if (found.isDirectory) {
         await this.copyFrom(source, `${from}/${name}`, `${to}/${name}`);
-      } else {await this.write(
+      } else {
+        await this.write(
           `${to}/${name}`,
           source.read(`${from}/${name}`),
           "secret",
-        );}
+        );
+      }
     }
   }
 
