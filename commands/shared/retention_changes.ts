@@ -22,6 +22,8 @@ import {
 } from "./inherited_configs.ts";
 
 const KEYS = ["cleanup.policy", "retention.ms", "retention.bytes"];
+/** These are read too, for the estimate. */
+const SEGMENT_KEY = "segment.bytes";
 const TIERED_KEY = "remote.storage.enable";
 
 /** The limits of a topic that become stricter. */
@@ -31,6 +33,8 @@ export interface RetentionChange {
   readonly retentionBytes: number | null;
   readonly startsCompaction: boolean;
   readonly isTiered: boolean;
+  /** NaN if it is unknown. */
+  readonly segmentBytes: number;
 }
 
 /** Effective topic configs. */
@@ -113,8 +117,8 @@ async function ofBrokers(
   return topics.flatMap(({ resource, entries, error }) => {
     if (error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION") return [];
     if (error !== null) throw error;
-    const own = entries.filter(({ source }) =>
-      source === ConfigSource.dynamicTopic
+    const own = entries.filter(({ name, source }) =>
+      source === ConfigSource.dynamicTopic || !KEYS.includes(name)
     ).map(({ name, value }) => [name, value] as const);
     return brokers.flatMap(({ before, after }) =>
       compare(
@@ -154,7 +158,7 @@ function describeTopics(
 ): Promise<ConfigDescription[]> {
   return admin.describeConfigs(
     names.map((name) => ({ type: ConfigResourceType.topic, name })),
-    { keys: [...KEYS, TIERED_KEY], includeSynonyms: true },
+    { keys: [...KEYS, SEGMENT_KEY, TIERED_KEY], includeSynonyms: true },
   );
 }
 
@@ -185,5 +189,6 @@ function compare(
     retentionBytes,
     startsCompaction,
     isTiered: before.get(TIERED_KEY) === "true",
+    segmentBytes: Number(before.get(SEGMENT_KEY) ?? NaN),
   }];
 }

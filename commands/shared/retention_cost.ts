@@ -217,7 +217,7 @@ function* costsOf(
     const text = known.some(({ keptFrom }) => Number.isNaN(keptFrom))
       ? `${limits} may delete up to ${records} for good, whose size or age cannot be read`
       : `${limits} deletes about ${records} for good`;
-    yield { topic, ranges, text };
+    yield { topic, ranges, text: text + segmentCaveat(change) };
   }
   if (change.startsCompaction && countOf(known) > 0) {
     yield {
@@ -237,6 +237,17 @@ function* costsOf(
       } of ${partitions.length} partitions, whose leaders are unavailable`,
     };
   }
+}
+
+/** A size limit below the segment size may free no space for a long time. */
+function segmentCaveat(
+  { retentionBytes, segmentBytes }: RetentionChange,
+): string {
+  return retentionBytes !== null && retentionBytes < segmentBytes
+    ? `, but only in whole segments of up to ${
+      withUnit("segment.bytes", `${segmentBytes}`)
+    } (segment.bytes), so it may free no space now`
+    : "";
 }
 
 function limitsText({ retentionMs, retentionBytes }: RetentionChange): string {
