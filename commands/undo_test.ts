@@ -2,9 +2,15 @@
 //
 // `KQ_SEED=N` selects other changes, and `KQ_ROUNDS=N` makes more of them.
 
-import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import {
+  deepEqual,
+  doesNotMatch,
+  equal,
+  match,
+  notEqual,
+} from "node:assert/strict";
 import { readWhole } from "../core/log/replace_file.ts";
-import { decodeUtf8 } from "../core/platform/base/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../core/platform/base/bytes.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { withBrokers } from "../core/testing/fixtures/broker_world.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
@@ -82,6 +88,49 @@ Deno.test("an undo file checks the cluster, holds no secret, and is never replac
     );
     match(purged.stderr, /the undo cannot restore t, because --purge/);
     match(decodeUtf8(readWhole(disk, "/purge.sh")!), /exit 1\n$/);
+  }));
+
+Deno.test("a rejected change can be repeated with the same undo file", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    const reset = "offset reset g --topic t --execute --undo-file /reset.sh";
+    notEqual((await cluster.attempt(`${reset} --shift-by 1`)).exitCode, 0);
+    await cluster.kq(`${reset} --to-latest`);
+    equal((await cluster.attempt(`${reset} --to-earliest`)).exitCode, 3);
+    const quota = "quota set --user alice --undo-file /quota.sh";
+    equal((await cluster.attempt(`${quota} connections=5`)).exitCode, 1);
+    await cluster.kq(`${quota} requests=5`);
+  }));
+
+Deno.test("the undo names the cluster that the environment has selected", () =>
+  withBrokers(1, async ({ zk: { host }, bootstrap }) => {
+    const file = host.disk.open("/profiles.toml", "create");
+    file.writeAt(
+      encodeUtf8(
+        `current = "a"\n[profiles.a]\n"bootstrap.servers" = "${bootstrap}"\n`,
+      ),
+      0,
+    );
+    file.close();
+    for (
+      const [name, value] of [["KQ_PROFILE_FILE", "/profiles.toml"], [
+        "KQ_BOOTSTRAP_SERVER",
+        bootstrap,
+      ]]
+    ) {
+      const { stderr } = await runCommand([
+        "quota",
+        "set",
+        "--user",
+        name,
+        "requests=5",
+        `--undo-file=/${name}`,
+      ], { host, env: { [name]: value } });
+      equal(
+        stderr,
+        `to undo: kq quota unset request_percentage --user ${name} -b ${bootstrap}\n`,
+      );
+    }
   }));
 
 Deno.test("a terminal gets the undo as a line, and a script gets none", () =>

@@ -190,6 +190,11 @@ export async function changeQuotas(
 ): Promise<void> {
   await runChange(context, admin, flags, {
     undo: async () => quotaUndo(entity, await quotasOf(admin, entity), changes),
+    confirm: async () => {
+      // A rejected change must not leave an undo file, which would block the next attempt.
+      if (flags["undo-file"] === undefined || changes.size === 0) return;
+      await admin.alterQuotas(entity, changes, { validateOnly: true });
+    },
     run: async (validateOnly) => {
       if (changes.size === 0) return context.note("No matching quota");
       await admin.alterQuotas(entity, changes, { validateOnly });

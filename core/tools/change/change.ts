@@ -12,8 +12,8 @@
 import type { CallFlags } from "../../broker/features/console/call.ts";
 import type { Admin } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
-import { folderOf } from "../../log/replace_file.ts";
-import { encodeUtf8 } from "../../platform/base/bytes.ts";
+import { folderOf, readWhole } from "../../log/replace_file.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { errorText } from "../admin/connect.ts";
 import type { FlagRows } from "../cli/args/flags.ts";
 import type { CommandContext } from "../cli/command.ts";
@@ -22,7 +22,13 @@ import { noteDryRun } from "../cli/dry_run.ts";
 import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { bestEffort } from "./best_effort.ts";
-import { lossWarning, type Undo, undoLine, undoScript } from "./undo.ts";
+import {
+  lossWarning,
+  NOTHING_TO_UNDO,
+  type Undo,
+  undoLine,
+  undoScript,
+} from "./undo.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
 
 /** The flag of every command that has an undo. */
@@ -140,6 +146,8 @@ async function required<T>(step: () => T | Promise<T>): Promise<T> {
   }
 }
 
+const EMPTY_SCRIPT_BYTES_MAX = 65_536;
+
 /** A repeated command must not replace the only record of the original state. */
 function checkUndoPath({ host: { disk } }: CommandContext, path: string): void {
   const found = disk.stat(path);
@@ -154,9 +162,14 @@ function checkUndoPath({ host: { disk } }: CommandContext, path: string): void {
     );
   }
   if (found === null || found.sizeBytes === 0) return;
+  const script = found.sizeBytes <= EMPTY_SCRIPT_BYTES_MAX &&
+    readWhole(disk, path);
+  if (script && decodeUtf8Lossy(script).endsWith(`\n${NOTHING_TO_UNDO}\n`)) {
+    return;
+  }
   throw new ExitError(
     ExitCode.REFUSED,
-    `--undo-file: ${path} exists, and may hold the undo of an earlier change: choose another name; nothing was changed`,
+    `--undo-file: ${path} exists, and may hold the undo of an earlier change: choose another name, or omit the flag to continue that change; nothing was changed`,
   );
 }
 
@@ -176,6 +189,7 @@ async function writeUndo(
   });
   const file = disk.open(path, "create");
   try {
+    file.truncate(0);
     file.writeAt(encodeUtf8(script), 0);
     await file.sync();
   } finally {
@@ -194,10 +208,13 @@ function connectionOf(
   flags: ConnectionFlags,
 ): CallFlags {
   const file = flags["command-config"];
+  // The environment may have been set for this one command.
+  const usesEnvironment = ["KQ_BOOTSTRAP_SERVER", "KQ_PROFILE_FILE"].some((
+    name,
+  ) => context.process.env(name));
   return {
-    // The environment may have been set for this one command.
     b: flags["bootstrap-server"] ??
-      (context.process.env("KQ_BOOTSTRAP_SERVER") &&
+      (usesEnvironment &&
         admin.cluster.settings.bootstrap.map(formatAddress).join()),
     profile: flags.profile,
     "command-config": file === undefined || /^(\/|\w:)/.test(file)

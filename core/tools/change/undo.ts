@@ -57,6 +57,9 @@ export interface UndoOrigin {
   readonly connection: CallFlags;
 }
 
+/** Ends the script of a change that was rejected or changed nothing. */
+export const NOTHING_TO_UNDO = "# The kq command had nothing to undo.";
+
 /** A POSIX shell script that stops on another cluster, and at the first step that fails. */
 export function undoScript(
   { steps, losses }: Undo,
@@ -74,7 +77,7 @@ export function undoScript(
     } >/dev/null`,
     ...losses.map((loss) => `printf '%s\\n' ${quote(lossWarning(loss))} >&2`),
     ...steps.map(scriptLine),
-    ...steps.length === 0 && losses.length > 0 ? ["exit 1"] : [],
+    ...steps.length > 0 ? [] : [losses.length > 0 ? "exit 1" : NOTHING_TO_UNDO],
     "",
   ].join("\n");
 }
