@@ -91,6 +91,7 @@ function offlineKinds(directory: string): { readonly [column: string]: Kind } {
     fail: () => {},
     incomplete: () => {},
     stopIfIncomplete: () => {},
+    noteAtEnd: () => {},
     confirm: () => Promise.resolve(false),
   };
   const fileAt = (path: string) => ({

@@ -29,6 +29,7 @@ function world(files: Files, env: { [name: string]: string } = {}) {
     fail: (line) => notes.push(line),
     incomplete: () => {},
     stopIfIncomplete: () => {},
+    noteAtEnd: () => {},
     confirm: () => Promise.resolve(false),
   };
   return { context, notes };
