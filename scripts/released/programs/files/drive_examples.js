@@ -8,6 +8,8 @@ const order = (amount) => ["orders", JSON.stringify({ customer: "k", amount })];
 /** @param inputs The topic and value of each record. They are 40 seconds apart. */
 async function drive(name, inputs, output, outputSerde = serdes.string) {
   const driver = testDriver((await import(`./examples/${name}.ts`)).default);
+  // idle_devices.ts gives the time 0 a special meaning.
+  driver.advance(1);
   for (const [index, [topic, value]] of inputs.entries()) {
     const serde = typeof value === "number" ? serdes.double : serdes.string;
     driver.input(topic, serdesOf(serde)).send("k", value, index * 40_000);
