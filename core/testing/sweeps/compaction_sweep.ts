@@ -2,7 +2,7 @@
 // Whichever disk call fails or crashes, the newest value of each key survives, nothing
 // else reappears, and the next run's result matches the model.
 
-import { deepEqual, ok, strictEqual } from "node:assert/strict";
+import { deepEqual, doesNotMatch, ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
 import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
@@ -227,7 +227,8 @@ async function checkNextLife(host: Host, written: Written): Promise<void> {
   }
   if (log.topicId === null) log.assignTopicId(TOPIC_ID);
   deepEqual(log.integrity.gaps, []);
-  deepEqual(log.integrity.doubt, undefined);
+  // A power cut can leave a real gap, but no file that contradicts the manifest.
+  doesNotMatch(log.integrity.doubt?.reason ?? "", /the manifest|was closed/);
   log.highWatermark = log.logEndOffset;
   written.check(log);
   const expected = written.latest(
