@@ -9,6 +9,7 @@ import {
   type ConfigTexts,
 } from "../../core/client/client_settings.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
+import { OffsetAt } from "../../core/client/list_offsets.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { groupPositions } from "../../core/tools/admin/group_positions.ts";
@@ -45,11 +46,51 @@ export interface UnreadAges {
 /** The ages of the first unread records. Gives up when none arrives within the client's timeout. */
 export async function unreadAges(
   host: Host,
+  admin: Admin,
+  config: ConfigTexts,
+  partitions: readonly PartitionLag[],
+): Promise<UnreadAges> {
+  const behind = partitions.filter(({ lag }) => lag !== null && lag > 0);
+  const texts = new Map(configMap(config));
+  if (
+    behind.length === 0 ||
+    texts.get("isolation.level")?.toLowerCase() !== "read_committed"
+  ) {
+    return await fetchAges(host, config, behind);
+  }
+  // The lag counts the records of open transactions, which such a consumer would wait for.
+  const stable = await admin.listOffsets(
+    behind.map(({ topic, partition }) => ({
+      topic,
+      partition,
+      timestampMs: OffsetAt.latest,
+    })),
+    { isolationLevel: "read_committed" },
+  );
+  const { open = [], closed = [] } = Object.groupBy(
+    behind,
+    ({ end }, index) =>
+      (stable[index].value?.offset ?? -1) < (end ?? Infinity)
+        ? "open"
+        : "closed",
+  );
+  const [first, second] = await Promise.all([
+    fetchAges(host, config, closed),
+    fetchAges(host, texts.set("isolation.level", "read_uncommitted"), open),
+  ]);
+  return {
+    ages: new Map([...first.ages, ...second.ages]),
+    error: first.error ?? second.error,
+  };
+}
+
+async function fetchAges(
+  host: Host,
   config: ConfigTexts,
   partitions: readonly PartitionLag[],
 ): Promise<UnreadAges> {
   const ages = new Map<string, number | null>();
-  let ranges = partitions.filter(({ lag }) => lag !== null && lag > 0).map((
+  let ranges = partitions.map((
     { topic, partition, committed, start, end },
   ): OffsetRange => ({
     topic,

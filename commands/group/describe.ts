@@ -106,6 +106,7 @@ export default command({
             ({ partitions }) =>
               unreadAges(
                 context.host,
+                admin,
                 config,
                 showsLag && flags.output !== "name" ? partitions : [],
               ),
