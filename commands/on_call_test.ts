@@ -108,6 +108,19 @@ test("the lag in time needs few requests, and is incomplete if records do not ar
   deepEqual([slow.lag, slow.lagSeconds, slow.isComplete], [100, null, false]);
 });
 
+test("the lag in time is known behind an open transaction", async (cluster) => {
+  await cluster.fill("t");
+  await cluster.kq("offset seek g t latest --execute");
+  await cluster.leaveHanging("t");
+  await cluster.sleep(2000);
+  const [{ lagSeconds }] = JSON.parse(
+    await cluster.kq(
+      "group describe g -o json -X isolation.level=read_committed",
+    ),
+  );
+  ok(lagSeconds >= 2, `${lagSeconds}`);
+});
+
 test("demote takes all leaderships or none, and promote gives a share back", async (cluster) => {
   const counts = (): number[] => {
     const { partitions } = cluster.brokers.broker(1).broker.cluster.image.topics
@@ -143,10 +156,23 @@ test("demote takes all leaderships or none, and promote gives a share back", asy
   await expect(cluster, "broker promote 5", 1, /not in sync/);
   await cluster.kq("broker demote 2 --allow-partial");
   deepEqual(counts(), [6, 0, 0]);
+  await cluster.kq("cluster repair on");
+  await cluster.sleep(500);
+  await expect(
+    cluster,
+    "broker demote 2 --allow-partial",
+    0,
+    /self-repair is on/,
+  );
 });
 
 test("catch-up throttles a broker from its start, and always restores the settings", async (cluster) => {
-  await cluster.kq("topic create t --replica-assignment 1:2");
+  await cluster.kq(
+    "topic create t --replica-assignment 1:2 -c leader.replication.throttled.replicas=0:1,0:2",
+  );
+  await cluster.kq(
+    "config set broker 1 follower.replication.throttled.rate=8000000",
+  );
   await cluster.kq(
     "config set broker 1 leader.replication.throttled.rate=9000000",
   );
@@ -162,7 +188,7 @@ test("catch-up throttles a broker from its start, and always restores the settin
   await expect(cluster, `${line} --for 2s`, 5, /broker 2 is offline/);
   equal(await settings(), before);
   const stop = cluster.startInBackground(line);
-  match(await settings(), /throttled.replicas/);
+  match(await settings(), /follower.replication.throttled.replicas/);
   await stop();
   equal(await settings(), before);
   const ended = expect(

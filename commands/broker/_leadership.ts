@@ -41,10 +41,11 @@ export const leadershipFlags = {
 export function changeLeadership(
   context: CommandContext,
   flags: FlagValues<typeof leadershipFlags>,
-  { brokers, plan, whyStuck }: {
+  { brokers, plan, whyStuck, warn }: {
     readonly brokers: string;
     readonly plan: typeof planDemotion;
     readonly whyStuck: string;
+    readonly warn?: (context: CommandContext, admin: Admin) => Promise<void>;
   },
 ): Promise<number> {
   const named = parseBrokerIds("ID", brokers);
@@ -71,6 +72,7 @@ export function changeLeadership(
     if (moves.length + stuck.length === 0) {
       context.note("no partition needs another leader");
     }
+    await warn?.(context, admin);
     const errors = await runChange(context, admin, flags, {
       undo: () => reassignmentUndo(admin, moves),
       confirm: () => context.stopIfIncomplete(),

@@ -54,7 +54,7 @@ export default command({
   details:
     "Shows the progress of a replaced or restarted broker, until its replicas are in sync.\n" +
     "Run it before the broker starts to throttle from the beginning. When the command\n" +
-    "ends, also by Ctrl-C, it unthrottles these partitions and restores the earlier rates.\n" +
+    "ends, also by Ctrl-C, it restores the earlier throttle settings.\n" +
     "Partitions that are being reassigned are left to kq reassign status.",
   args: [brokersArgument],
   flags: {
@@ -124,7 +124,7 @@ export default command({
         exitCode = reportItems(
           context,
           await clearingFailures(
-            throttles.clear([...throttled.values()], "always"),
+            throttles.clear([...throttled.values()], "own"),
           ),
         );
         throttles.noteReplacedRates();

@@ -1,7 +1,9 @@
 // kq broker demote
 
 import { planDemotion } from "../../core/replication/planner/plan_leadership.ts";
-import { command } from "../../core/tools/cli/command.ts";
+import type { Admin } from "../../core/client/admin.ts";
+import { bestEffort } from "../../core/tools/change/best_effort.ts";
+import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { changeLeadership, leadershipFlags } from "./_leadership.ts";
 import { brokersArgument } from "./_node_brokers.ts";
 
@@ -22,5 +24,23 @@ export default command({
       brokers,
       plan: planDemotion,
       whyStuck: "no other replica is in sync",
+      warn: warnOfSelfRepair,
     }),
 });
+
+async function warnOfSelfRepair(
+  { note }: CommandContext,
+  admin: Admin,
+): Promise<void> {
+  const mbeans = await bestEffort(
+    admin,
+    () =>
+      admin.readMbeans(admin.cluster.metadata.controllerId, [
+        "kq:type=SelfRepair",
+      ]),
+  );
+  if (mbeans instanceof Error || mbeans[0]?.attributes.Mode !== "on") return;
+  note(
+    "warning: self-repair is on, and may give the leaderships back; to prevent that, run kq cluster repair paused",
+  );
+}

@@ -22,6 +22,7 @@ import {
   entitiesOf,
   entriesOf,
   inferNote,
+  keyOf,
   NO_THROTTLES,
   type NotedRate,
   rateKey,
@@ -56,6 +57,8 @@ interface ReplacedRate {
 export class ThrottleConfigs {
   /** Kafka stores no earlier rates, so only this command can restore them. By broker id and key. */
   readonly #replaced = new Map<string, ReplacedRate>();
+  /** The list entries that this command has added, by `keyOf`. */
+  readonly #added = new Set<string>();
   /** The brokers that had reassignments before this command started any. */
   #movingBrokers: ReadonlySet<number> | undefined;
   readonly #context: CommandContext;
@@ -97,6 +100,9 @@ export class ThrottleConfigs {
       { replicas, value },
       before,
     );
+    for (const each of note.replicas) {
+      if (!each.isOthers) this.#added.add(keyOf(each));
+    }
     const moving = this.#movingBrokers ??= new Set(
       (await this.#admin.listPartitionReassignments()).flatMap(({ replicas }) =>
         replicas
@@ -177,11 +183,12 @@ export class ThrottleConfigs {
    *
    * @param rates With `if-listed`, the rates stay unless a topic still lists one of these
    *   partitions as throttled, because kq's controller has restored the earlier rates.
+   *   With `own`, only the list entries and rates that this command has set are removed.
    * @returns The brokers that are known to have no replication rate now.
    */
   async clear(
     partitions: readonly TopicPartition[],
-    rates: "always" | "if-listed",
+    rates: "always" | "if-listed" | "own",
   ): Promise<number[]> {
     if (partitions.length === 0) return [];
     const admin = this.#admin;
@@ -196,9 +203,13 @@ export class ThrottleConfigs {
     const decide = (configs: Configs): Configs => {
       const note = inferNote({ topics, brokerIds, moving }, configs);
       const ended = note.replicas.filter((each) =>
-        keys.has(partitionKey(each))
+        keys.has(partitionKey(each)) &&
+        (rates !== "own" || this.#added.has(keyOf(each)))
       );
-      return endThrottle(note, ended, configs).configs;
+      const removable = note.rates.filter(({ brokerId, side }) =>
+        rates !== "own" || this.#replaced.has(`${brokerId} ${rateKey(side)}`)
+      );
+      return endThrottle({ ...note, rates: removable }, ended, configs).configs;
     };
     // Topics come first, so that an unreachable broker leaves no replica throttled.
     const lists = await this.#read(topics.map(topicEntity));

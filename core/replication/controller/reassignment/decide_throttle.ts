@@ -96,7 +96,7 @@ export function throttledOf(
 }
 
 /** A unique key for a throttled replica. */
-function keyOf(
+export function keyOf(
   { topic, partition, brokerId, side }: ThrottledReplica,
 ): string {
   return `${side} ${partition}:${brokerId} ${topic}`;
