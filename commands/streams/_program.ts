@@ -7,6 +7,7 @@ import { readText } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Hooks } from "../../core/processing/streams/runtime/hooks.ts";
 import type { Topology } from "../../core/processing/streams/topology/topology.ts";
+import { TopologyError } from "../../core/processing/streams/topology/topology_error.ts";
 import { urlOf } from "../../core/platform/host/deno/worker.ts";
 
 /** The exports of an application's file. */
@@ -37,7 +38,8 @@ export async function loadProgram(
       const [reason] = String(error?.message ?? error).replace(/^Error: /, "")
         .split("\n");
       // The runtime passes on only the text of an error in a module hook.
-      const advice = /cannot import|SyntaxError/.test(reason)
+      const advice = error instanceof TopologyError ||
+          /cannot import|SyntaxError/.test(reason)
         ? ""
         : reason.includes("does not provide an export")
         ? "; if that name is a type, re-export it with `export type`"

@@ -94,6 +94,15 @@ Deno.test("a missing package is named, with the fix", async () => {
   match(output, /cannot import absent in .*npm install/);
 });
 
+Deno.test("a mistake in the topology is not blamed on the runtime", async () => {
+  const [exitCode, output] = await describe(
+    "module",
+    'import { streamsBuilder } from "kq"; streamsBuilder().stream("a", { valeu: 1 });',
+  );
+  equal(exitCode, 2);
+  match(output, /did you mean "value"\?(?!;)/);
+});
+
 Deno.test("a type that is re-exported as a value is named, with the fix", async () => {
   const [exitCode, output] = await describe(
     "module",
