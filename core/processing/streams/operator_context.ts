@@ -24,7 +24,9 @@ export interface SuspendedRecord {
 
 /** The time by which an operator closes windows. */
 export interface EventTime {
-  /** The highest timestamp that the operator has seen, but at most the task's watermark. */
+  /** The highest timestamp that the operator has seen. */
+  readonly highestMs: number;
+  /** `highestMs`, but at most the task's watermark. */
   readonly nowMs: number;
   /** Whether a delayed result could be late for another operator of the task. */
   readonly mustNotDelay: boolean;

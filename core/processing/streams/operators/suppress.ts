@@ -55,7 +55,7 @@ class SuppressUpdates<K, V> implements Processor<K, Update<V>, K, Update<V>> {
     const dueMs = (this.#time?.observe(timestampMs) ?? this.#observedMs) -
       waitMs;
     this.#release((timeMs) => timeMs <= dueMs);
-    if (!this.#isFull()) return;
+    if (!this.#isFull() || this.#awaitsWatermark()) return;
     if (full === "emit") {
       this.#release(() => this.#isFull());
       return;
@@ -66,6 +66,12 @@ class SuppressUpdates<K, V> implements Processor<K, Update<V>, K, Update<V>> {
         `${sizeBytes} bytes of ${maxBytes}; raise maxRecords and maxBytes, or ` +
         'choose full: "emit"',
     );
+  }
+
+  /** Whether only the watermark keeps a window open. The user's limits cannot foresee such windows. */
+  #awaitsWatermark(): boolean {
+    return this.#time !== null &&
+      this.#buffer.firstMs <= this.#time.highestMs - this.#options.waitMs;
   }
 
   #isFull(): boolean {

@@ -334,10 +334,11 @@ export class Worker {
     for (const task of tasks) task.hasChanged ||= task.hasMoved(this.#consumer);
     // A transaction covers all tasks.
     if (this.#parts.settings.isExactlyOnce) return;
-    const uncached = tasks.filter(({ engine }) =>
-      !engine.stores.some(({ hasCache }) => hasCache)
+    // Waiting for the calls of `mapValuesAsync` would stall all tasks.
+    const ready = tasks.filter(({ engine }) =>
+      !engine.hasPending && !engine.stores.some(({ hasCache }) => hasCache)
     );
-    this.#purge.note(await this.#committer.commit(uncached));
+    this.#purge.note(await this.#committer.commit(ready));
   }
 
   async #commit(): Promise<void> {

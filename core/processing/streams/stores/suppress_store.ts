@@ -61,6 +61,12 @@ export class SuppressStore<K, V> implements TaskStore {
     this.#value = plan.value;
   }
 
+  /** The time of the change that is released next; `Infinity` if it is empty. */
+  get firstMs(): number {
+    const first = this.#byTime.firstKey();
+    return first === undefined ? Infinity : this.#byTime.get(first)!.bufferMs;
+  }
+
   get recordCount(): number {
     return this.#byKey.size;
   }

@@ -221,6 +221,69 @@ Deno.test("sliding windows and a versioned join replay as they run on ordered in
     await streams.close();
   }));
 
+Deno.test("windows that only wait for the watermark do not fill a suppression buffer", () =>
+  withWords(async (scene, world) => {
+    const builder = streamsBuilder(TEXT);
+    builder.stream("lines").groupBy((line) => line).windowedBy({
+      sizeMs: 100,
+      graceMs: 0,
+    })
+      .count({ cache: false }).suppress({
+        until: "close",
+        maxRecords: 1,
+      }).toStream()
+      .map((
+        count,
+        { startMs },
+      ): [string, string] => ["", `${startMs}=${count}`])
+      .to("counts", { ...TEXT, partition: () => 0 });
+    await scene.send(...lines(0, 1, 101, 201), ...lines(1, 2, 102));
+    const streams = await new StreamsInstance(world, "app1", 1).run(
+      builder.build(),
+    );
+    deepEqual(await scene.output(2), ["0 0=2", "0 100=2"]);
+    // Open windows still count.
+    await scene.send(
+      ...[..."abcd"].map((value) => ({ ...lines(0, 202)[0], value })),
+    );
+    await sleep(world.zk.host.clock, 3000);
+    match(streams.failure!.message, /buffer is full/);
+    await streams.close();
+  }));
+
+Deno.test("commits for the watermark hardly slow down lookups", async () => {
+  const callCounts: number[] = [];
+  for (const idleMs of ["-1", "0"]) {
+    await withWords(async (scene, world) => {
+      const { clock } = world.zk.host, builder = streamsBuilder(TEXT);
+      let callCount = 0;
+      const lookUp = async (ms: string): Promise<string> => {
+        await sleep(clock, Number(ms));
+        callCount++;
+        return ms;
+      };
+      countWindows(
+        builder.stream("lines").mapValuesAsync(lookUp, { concurrency: 2 })
+          .selectKey(() => "all"),
+      );
+      await scene.send(...Array.from({ length: 400 }, (_, n) => ({
+        ...lines(n % 2, n)[0],
+        key: String(n),
+        value: n % 2 === 0 ? "1000" : "100",
+      })));
+      const streams = await new StreamsInstance(world, "app1", 1).run(
+        builder.build(),
+        { ...AT_LEAST_ONCE, "max.task.idle.ms": idleMs },
+      );
+      await sleep(clock, 8000);
+      callCounts.push(callCount);
+      await streams.close();
+    });
+  }
+  const [without, withWatermarks] = callCounts;
+  ok(withWatermarks > 0.85 * without, String(callCounts));
+});
+
 const UPSTREAM: Upstream = {
   feeders: new Set([0]),
   sources: [0, 1].map((partition) => ({ topic: "t", partition })),
