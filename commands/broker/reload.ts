@@ -25,6 +25,7 @@ import {
   listenerPrefix,
   REPLACE_CA_SETTING,
 } from "../../core/platform/config/broker/listener_keys.ts";
+import { trustStoreIdOf } from "../../core/platform/security/tls/trust_store_id.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   errorField,
@@ -89,13 +90,16 @@ export default command({
           })),
         );
       let results = await reloadAll(UNUSED_STORE, flags["dry-run"]);
-      // One broker with a new CA would be cut off, but all of them can change together.
-      const isRejectedByAll = running.every((id) =>
-        results.find((result) => result.id === id)?.error?.errorName ===
-          "INVALID_REQUEST"
+      // One broker with a new CA would be cut off, but all of them can change to the same CA.
+      const newStores = new Set(
+        running.map((id) =>
+          trustStoreIdOf(
+            results.find((result) => result.id === id)?.error?.message ?? "",
+          )
+        ),
       );
       if (
-        isRejectedByAll &&
+        newStores.size === 1 && !newStores.has(null) &&
         (await reloadAll(REPLACE_CA_SETTING, true)).every(({ error }) =>
           error === null
         )

@@ -20,6 +20,7 @@ import {
 import { derOf, pemBlocks } from "./pem.ts";
 import type { SslConfig } from "./ssl_config.ts";
 import { subjectOf } from "./subject.ts";
+import { withTrustStoreId } from "./trust_store_id.ts";
 
 const chainOf = ({ identity }: TlsServer) =>
   pemBlocks(identity.chain).map(({ text }) => derOf(text));
@@ -223,11 +224,11 @@ function trustProblem(renewal: Renewal): string | null {
   }
   // Dedicated controllers are not reloaded with the brokers.
   if (renewal.replacesCa && !renewal.isClientOnly) return null;
-  if (problemOf(after, before) !== null) {
-    return "nodes with the previous trust store would reject its certificate: " +
-      "add the new CA to the trust store of every node and reload, before you replace the certificates";
-  }
-  return problemOf(before, after) &&
-    "the new trust store would reject nodes with their previous certificate: " +
-      "replace the certificate of every node and reload, before you remove the old CA";
+  const problem = problemOf(after, before) !== null
+    ? "nodes with the previous trust store would reject its certificate: " +
+      "add the new CA to the trust store of every node and reload, before you replace the certificates"
+    : problemOf(before, after) &&
+      "the new trust store would reject nodes with their previous certificate: " +
+        "replace the certificate of every node and reload, before you remove the old CA";
+  return problem && withTrustStoreId(problem, after.authorities);
 }
