@@ -551,11 +551,9 @@ export class Producer {
     }
     this.#pace.appended(draft.sizeMax);
     if (outcome.filledBatch || outcome.startedBatch) {
-      const isReady = outcome.filledBatch || this.#accumulator.lingerMs === 0;
-      if (isReady) this.#sender.wake();
-      else {this.#sender.wakeAt(
-          clock.monotonicMs() + this.#accumulator.lingerMs,
-        );}
+      const { lingerMs } = this.#accumulator;
+      if (outcome.filledBatch || lingerMs === 0) this.#sender.wake();
+      else this.#sender.wakeAt(clock.monotonicMs() + lingerMs);
     }
     this.#choice.appended(draft, draft.sizeMax, {
       isBatchEnd: outcome.filledBatch || outcome.startedBatch,
