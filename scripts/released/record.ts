@@ -8,6 +8,7 @@
 // With the checkout of an earlier release, it records only programs. Use that after adding one.
 
 import { rmSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { pack } from "./archive.ts";
 import { offersOfLibrary } from "./library.ts";
@@ -24,8 +25,9 @@ if (name === undefined) {
   console.error("usage: record.ts NAME [CHECKOUT [PROGRAM…]]");
   Deno.exit(2);
 }
-const target = new URL(`../../testdata/released/${name}`, import.meta.url)
-  .pathname;
+const target = fileURLToPath(
+  new URL(`../../testdata/released/${name}`, import.meta.url),
+);
 const work = await Deno.makeTempDir({ prefix: "kq-released-" });
 await Deno.mkdir(`${target}/programs`, { recursive: true });
 

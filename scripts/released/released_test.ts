@@ -4,6 +4,7 @@
 
 import { deepStrictEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { corrections } from "./corrections.ts";
 import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
@@ -11,7 +12,9 @@ import { offersOfData, offersOfSessions } from "./outcomes.ts";
 import { scenarios } from "./scenarios/mod.ts";
 import { verifyScenario } from "./scenarios/scenario.ts";
 
-const RELEASES = new URL("../../testdata/released/", import.meta.url).pathname;
+const RELEASES = fileURLToPath(
+  new URL("../../testdata/released/", import.meta.url),
+);
 
 async function withFolder<T>(use: (work: string) => Promise<T>): Promise<T> {
   const work = await Deno.makeTempDir({ prefix: "kq-released-" });

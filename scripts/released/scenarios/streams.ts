@@ -1,5 +1,6 @@
 // The state directory of a stream application, and the broker that holds its topics.
 
+import { fileURLToPath } from "node:url";
 import { startBroker, startService } from "../servers.ts";
 import {
   Cli,
@@ -8,7 +9,7 @@ import {
   type ScenarioRun,
 } from "./scenario.ts";
 
-const APPLICATION = new URL("./word_count.ts", import.meta.url).pathname;
+const APPLICATION = fileURLToPath(new URL("./word_count.ts", import.meta.url));
 const CHANGELOG = "words-counts-changelog";
 
 export const streams: Scenario = {
