@@ -116,8 +116,9 @@ const wrongResults: readonly WrongResult[] = [
   },
   {
     releases: ["v0.10.0"],
-    wrongResult: "a complete failover was reported as failed",
-    calls: /^kq mirror (check|promote)/,
+    wrongResult:
+      "mirror check and promote failed for a quota that the flow does not copy",
+    calls: /^kq mirror (check|promote) --from \S+ --to \S+ (--yes )?# varies$/,
   },
   {
     releases: ["v0.10.0"],
@@ -131,6 +132,7 @@ const wrongResults: readonly WrongResult[] = [
     calls: /\^subscribe|\^long decimal|describe app\/app\.ts/,
   },
   {
+    // A column has one type, so NaN and values beyond BIGINT now give NULL, with a warning.
     releases: ["v0.10.0"],
     wrongResult: "ROUND and TRUNC printed integers as 20.0 or 1.7E9",
     calls:
@@ -155,13 +157,13 @@ const wrongResults: readonly WrongResult[] = [
   {
     releases: ["v0.9.9"],
     wrongResult:
-      "a reload with a new CA on only one broker cut that broker off",
-    calls: /^new CA: cp new\/\* node-1/,
+      "a reload with a new CA that only one broker had cut that broker off",
+    calls: /^new CA: (cp new\/\* node-1|kq certs create other)/,
   },
   {
     releases: ["v0.9.9"],
     wrongResult:
-      "the type of a rounded DECIMAL could be too small for its value, as DECIMAL(1, 0) for -10",
+      "the DECIMAL type that ROUND and TRUNC share could be too small, as DECIMAL(1, 0) for -10",
     calls: /^bounded (ROUND|TRUNC)\(-?\d\.\d+\)$/,
   },
   {
@@ -169,6 +171,13 @@ const wrongResults: readonly WrongResult[] = [
     wrongResult:
       "a blank line stopped a keyed load, and the later records were not sent",
     calls: /^printf 'a:1\\n\\nb:2/,
+  },
+  {
+    // A job that meant to commit has the same command line, and now needs --group.
+    releases: ["v0.9.9"],
+    wrongResult:
+      "a read from a start offset with an application's client file committed, so the application skipped records",
+    calls: /dump\.properties/,
   },
   // No recorded call shows the following results.
   ...inReleases(["v0.9.9"], [
@@ -181,7 +190,6 @@ const wrongResults: readonly WrongResult[] = [
     "a reload accepted a chain without its intermediate CA, which locked out clients",
     "Metadata listed only some partitions of a new topic, so keys went to the wrong ones",
     "lag left out the partitions in which a group had never committed",
-    "a look with an application's client file committed, so the application skipped records",
     "schema.registry.url in a client file was ignored, so schema ids came from another registry",
     "a listing of all that the user may see exited with 1",
     "a pattern such as .* deleted internal topics",
@@ -189,11 +197,13 @@ const wrongResults: readonly WrongResult[] = [
     "broker drain called a node ready while its other brokers held replicas",
     "a restore added ACLs that locked out the brokers",
     "a mirror of all topics and groups left some out, and its check passed",
+    "mirror check passed although the target lacked a selected topic, group, schema or setting",
     "a mirror topic expired records that its source still had, and the check called it equal",
     "flush returned, or a transaction committed, before all parts of a split batch were written",
     "the library ignored ssl: true and fromBeginning",
     "serdes.json() stored NaN and Infinity as null",
     "a failed stream application exited with 0, or ran on without processing",
+    "in a bounded query, ROUND gave 0 for NaN, and the largest BIGINT for a larger number",
     "a pull query returned rows that its table's query had never computed",
   ]),
   ...inReleases(["v0.10.0"], [
@@ -207,6 +217,7 @@ const wrongResults: readonly WrongResult[] = [
     "restore --overwrite into Apache Kafka mixed in the records of a running producer",
     "mirror promote gave up records and new topics that a reachable source had",
     "mirror check called different records equal, and equal ones different after retention",
+    "mirror check called a group equal that still had members on the source",
     "mirror status showed copying for a topic that no process selected",
     "a mirror refilled a promoted topic that its users had recreated",
     "READ AGAIN AT MOST was 0 for a group whose offsets could not be set",

@@ -9,6 +9,7 @@ for ca in old new; do kq certs create $ca --host 127.0.0.1 --client admin >&2; d
 coordinator && tls_broker 1 localhost:9092 && tls_broker 2 localhost:9192
 kq wait cluster --brokers 2 --for 2m --command-config old/admin.properties # varies
 cp new/* node-1; kq broker reload --dry-run --command-config old/admin.properties # varies
+kq certs create other --host 127.0.0.1 >&2; cp other/* node-2; kq broker reload --dry-run --command-config old/admin.properties # varies
 cp new/* node-2; kq broker reload --command-config old/admin.properties
 kq topic create orders -r 2 --command-config new/admin.properties && echo a | kq produce orders --command-config new/admin.properties
 

@@ -11,3 +11,4 @@ echo transactional.id=load >load.properties; printf 'a:1\nb\n' | put -k : --comm
 echo group.id=java >java.properties; for run in 1 2; do kq kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic orders --from-beginning --max-messages 2 --consumer.config java.properties; done
 echo group.id=queue >queue.properties; kq consume orders --share --from-beginning -n 2 --command-config queue.properties
 echo group.id=app >app.properties; kq consume orders -s 7 --until-end --command-config app.properties
+echo group.id=dump >dump.properties; twice kq consume orders --from-beginning --until-end --command-config dump.properties
