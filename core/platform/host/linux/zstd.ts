@@ -2,13 +2,16 @@
 // build, which can only decode as a stream. Compression can run on another thread, while even the
 // asynchronous functions of Deno's node:zlib run on the calling thread.
 //
-// Source: zstd.h, "Simple API" and "Explicit context".
+// Source: zstd.h, "Simple API", "Explicit context" and "Memory management".
 
 import { usesFastPaths } from "./fast_paths.ts";
 
 const CALLS = {
   ZSTD_versionNumber: { parameters: [], result: "u32" },
-  ZSTD_createDCtx: { parameters: [], result: "pointer" },
+  ZSTD_estimateDCtxSize: { parameters: [], result: "i32" },
+  ZSTD_estimateCCtxSize: { parameters: ["i32"], result: "i32" },
+  ZSTD_initStaticDCtx: { parameters: ["buffer", "usize"], result: "pointer" },
+  ZSTD_initStaticCCtx: { parameters: ["buffer", "usize"], result: "pointer" },
   // Sizes are below 2 GiB here, and error codes are small negative numbers.
   ZSTD_decompressDCtx: {
     parameters: ["pointer", "buffer", "usize", "buffer", "usize"],
@@ -30,6 +33,7 @@ const CALLS = {
 
 /** 1.5.0. */
 const VERSION_MIN = 10_500;
+const DEFAULT_LEVEL = 3;
 
 interface Codec {
   /** At the default level. @returns A view of `target`; `null` if the frame does not fit. */
@@ -53,29 +57,53 @@ function library(): Symbols | null {
   }
 }
 
+/**
+ * A context in memory that the runtime owns. Threads are terminated when idle, and would leak
+ * a context that the library had allocated.
+ */
+interface Context {
+  /** Keeps `pointer` valid. */
+  readonly memory: ArrayBuffer;
+  readonly pointer: Deno.PointerValue;
+}
+
+function newContext(
+  sizeBytes: number,
+  init: Symbols["ZSTD_initStaticCCtx"],
+): Context {
+  const memory = new ArrayBuffer(sizeBytes);
+  return { memory, pointer: init(new Uint8Array(memory), BigInt(sizeBytes)) };
+}
+
 /** @returns `null` if the system has no such library, or an old one. */
 export function systemZstd(): Codec | null {
   const symbols = library();
   if (symbols === null) return null;
-  const context = symbols.ZSTD_createDCtx();
-  let compressor: Deno.PointerValue = null;
-  return context === null ? null : {
+  const decompressor = newContext(
+    symbols.ZSTD_estimateDCtxSize(),
+    symbols.ZSTD_initStaticDCtx,
+  );
+  let compressor: Context | undefined;
+  return decompressor.pointer === null ? null : {
     compress(source, target) {
-      compressor ??= symbols.ZSTD_createCCtx();
-      if (compressor === null) return null;
+      compressor ??= newContext(
+        symbols.ZSTD_estimateCCtxSize(DEFAULT_LEVEL),
+        symbols.ZSTD_initStaticCCtx,
+      );
+      if (compressor.pointer === null) return null;
       const sizeBytes = symbols.ZSTD_compressCCtx(
-        compressor,
+        compressor.pointer,
         target as Uint8Array<ArrayBuffer>,
         BigInt(target.length),
         source as Uint8Array<ArrayBuffer>,
         BigInt(source.length),
-        0,
+        DEFAULT_LEVEL,
       );
       return sizeBytes < 0 ? null : target.subarray(0, sizeBytes);
     },
     decompress(source, target) {
       const sizeBytes = symbols.ZSTD_decompressDCtx(
-        context,
+        decompressor.pointer,
         target as Uint8Array<ArrayBuffer>,
         BigInt(target.length),
         source as Uint8Array<ArrayBuffer>,

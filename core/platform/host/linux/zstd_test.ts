@@ -62,3 +62,28 @@ Deno.test(
     }));
   },
 );
+
+Deno.test(
+  "one context of a fixed size compresses large and many small inputs",
+  WITH_LIBRARY,
+  () => {
+    const content = new Uint8Array(1 << 21).map((_, i) => i * i >> 9 & 15);
+    const target = new Uint8Array(content.length);
+    const sizes = [
+      ...Array(200).fill(50),
+      1,
+      1 << 14,
+      1 << 17,
+      1 << 18,
+      1 << 21,
+    ];
+    for (const sizeBytes of sizes) {
+      const source = content.subarray(0, sizeBytes);
+      strictEqual(decoder!.compress(source, target.subarray(0, 4)), null);
+      strictEqual(
+        zstdDecompressSync(decoder!.compress(source, target)!).compare(source),
+        0,
+      );
+    }
+  },
+);
