@@ -130,9 +130,9 @@ function ownCount(
       if (authorizer.sees("Describe", "Group", groupId)) count += weight;
     }
   }
-  for (const { transactionalId } of transactions.list()) {
-    if (authorizer.sees("Describe", "TransactionalId", transactionalId)) {
-      count += weight;
+  for (const shard of transactions.shards()) {
+    for (const id of shard.isActive ? shard.state.keys() : []) {
+      if (authorizer.sees("Describe", "TransactionalId", id)) count += weight;
     }
   }
   return count;

@@ -145,6 +145,11 @@ Deno.test("a tenant's request may name all its partitions and a fixed number mor
     await world.setGrants("ANONYMOUS", [["Describe", "Topic", "t"]]);
     equal(await send(TENANT_ELEMENTS + 2), SERVED);
     await rejects(send(TENANT_ELEMENTS + 3));
+    // An unavailable transaction coordinator does not fail the request.
+    await node.createTopic("__transaction_state");
+    const [shard] = node.broker.transactions.shards();
+    shard.unload();
+    equal(await send(TENANT_ELEMENTS + 2), SERVED);
     await world.setGrants("ANONYMOUS", [[
       "Alter",
       "Cluster",
