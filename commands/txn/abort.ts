@@ -235,7 +235,9 @@ async function lookUp(
   place: TopicPartition,
   flags: IdentityFlags,
 ): Promise<OpenTransaction> {
-  const [result] = await producersOf(admin, [place], undefined);
+  const [result] = await producersOf(admin, [place], undefined, {
+    openOnly: true,
+  });
   if (result.error !== null) throw result.error;
   const open = openTransactions([result]);
   const found = open.find(({ producer }) =>
