@@ -5,6 +5,7 @@
 // header, and the bytes of its records. It is never compressed. Batches that are being
 // consumed are cached with an index of their records, so each is read only once.
 
+import { findFirstIndex } from "../../platform/base/binary_search.ts";
 import { writeInt32 } from "../../platform/base/big_endian.ts";
 import { concatBytes, encodeHex } from "../../platform/base/bytes.ts";
 import { KIB, MIB } from "../../platform/base/units.ts";
@@ -142,12 +143,5 @@ function indexBatch(stored: Uint8Array): IndexedBatch {
 
 /** How many of the ascending offsets are below `offset`. */
 function countBelow(offsets: readonly number[], offset: number): number {
-  let low = 0;
-  let high = offsets.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (offsets[middle] < offset) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return findFirstIndex(offsets.length, (index) => offsets[index] >= offset);
 }

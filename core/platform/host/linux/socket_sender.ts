@@ -92,9 +92,10 @@ export class SocketSender {
     const slot = slotOf(this.#submitted);
     const bytes = ring.slots[slot];
     if (isBytes) bytes.set(source);
-    else {new BigInt64Array(bytes.buffer, bytes.byteOffset, 1)[0] = BigInt(
-        source.position,
-      );}
+    else {
+      const position = new BigInt64Array(bytes.buffer, bytes.byteOffset, 1);
+      position[0] = BigInt(source.position);
+    }
     control[fieldsOf(slot) + FILE] = isBytes ? NO_FILE : source.file;
     control[fieldsOf(slot) + DESCRIPTOR] = descriptor;
     control[fieldsOf(slot) + SIZE_BYTES] = sizeBytes;
