@@ -389,6 +389,13 @@ export class GroupWorld {
     if (log === null || shard === undefined || !shard.isActive) return;
     // Nothing may run in between: both states must be from the same moment.
     const before = describeState(shard.state);
+    const { groups, activeGroups } = shard.state;
+    const active = [...groups.values()].filter(({ isEmpty }) => !isEmpty);
+    check(
+      active.length === activeGroups.size &&
+        active.every((group) => activeGroups.get(group.groupId) === group),
+      "the index of active groups differs from the groups that are not empty",
+    );
     const state = new ShardState();
     const endOffset = log.logEndOffset;
     const isMarkerInFlight = this.#markersInFlight > 0;
