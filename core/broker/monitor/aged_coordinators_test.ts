@@ -159,3 +159,20 @@ for (const size of [200, 2000]) {
     });
   });
 }
+
+Deno.test("a listing takes turns, and visits a partition once if it is reloaded in between", () =>
+  withShareWorld(async (world) => {
+    await world.member();
+    await sleep(world.host.clock, 1000);
+    const { groups } = world.broker.broker;
+    const shards = [...groups.shards()];
+    const visited: GroupShard[] = [];
+    // Simulated time does not end a turn.
+    const { isOver } = JobTurn.prototype;
+    JobTurn.prototype.isOver = () => true;
+    const listed = groups.visitShards((shard) => visited.push(shard));
+    JobTurn.prototype.isOver = isOver;
+    equal(visited.length, 1);
+    await Promise.all([listed, ...shards.map(({ log }) => groups.lead(log))]);
+    deepEqual(visited.map(({ isActive }) => isActive), [false, true, true]);
+  }, { broker: { "offsets.topic.num.partitions": 3 } }));

@@ -139,6 +139,11 @@ export class GroupCoordinator {
     return this.#shards.all();
   }
 
+  /** Visits the shards, and lets other requests run in between. */
+  visitShards(visitor: (shard: GroupShard) => void): Promise<void> {
+    return this.#shards.visit(visitor);
+  }
+
   /** The partition of `__consumer_offsets` that owns a group. */
   partitionOf(groupId: string): number {
     return this.#shards.partitionOf(groupId);

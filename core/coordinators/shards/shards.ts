@@ -5,6 +5,7 @@
 //   resign(n)        it no longer does: waiting requests fail
 //   shardOf(key)     the shard that handles requests for a key
 
+import { JobTurn } from "../../platform/host/turns.ts";
 import { nextBackoffMs } from "../../platform/base/backoff.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
@@ -41,6 +42,16 @@ export class Shards<S, R> {
   /** The shards of the partitions that this broker leads, loaded or not. */
   all(): Iterable<Shard<S, R>> {
     return this.#shards.values();
+  }
+
+  /** Visits one shard per step. A partition that is reloaded meanwhile is visited once, in its current state. */
+  async visit(visitor: (shard: Shard<S, R>) => void): Promise<void> {
+    const turn = new JobTurn(this.#options.host.clock);
+    for (const partition of [...this.#shards.keys()]) {
+      const shard = this.#shards.get(partition);
+      if (shard !== undefined) visitor(shard);
+      if (turn.isOver()) await turn.next();
+    }
   }
 
   /** The partition that a key belongs to. */

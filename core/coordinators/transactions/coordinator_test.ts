@@ -103,7 +103,7 @@ async function assertReplay(test: TestTransactions, host: Host) {
       producerId,
       state: status,
     })),
-    coordinator.list(),
+    await coordinator.list(),
   );
 }
 
@@ -385,13 +385,16 @@ Deno.test("requests get a retriable error until the log is loaded", async () => 
       const request of [
         () => add(test, producer),
         () => end(test, producer, true),
-        () => test.coordinator.list(),
         () => test.coordinator.describe("x"),
       ]
     ) {
       throws(request, named("COORDINATOR_LOAD_IN_PROGRESS"));
     }
-    await rejects(early, named("COORDINATOR_LOAD_IN_PROGRESS"));
+    await Promise.all(
+      [early, test.coordinator.list()].map((request) =>
+        rejects(request, named("COORDINATOR_LOAD_IN_PROGRESS"))
+      ),
+    );
     await loaded;
     strictEqual(status(test), "CompleteCommit");
     strictEqual(test.markers.length, 4, "the earlier ones were never answered");
@@ -469,7 +472,9 @@ Deno.test("inactive transactional ids expire, open transactions do not", async (
     const late = await init(test, "late");
     await sleep(host.clock, 30_000);
     deepStrictEqual(
-      test.coordinator.list().map(({ transactionalId }) => transactionalId),
+      (await test.coordinator.list()).map(({ transactionalId }) =>
+        transactionalId
+      ),
       ["x", "late"],
     );
     throws(
@@ -625,18 +630,25 @@ Deno.test("list() returns the transactions that match its filter", () =>
     await init(test, "y");
     add(test, x);
     const begun = { states: ["Ongoing"], minDurationMs: 0 };
-    deepStrictEqual(coordinator.list(begun), [], "it has just begun");
+    deepStrictEqual(await coordinator.list(begun), [], "it has just begun");
     await sleep(host.clock, 5_000);
-    const ids = (filter: Parameters<TransactionCoordinator["list"]>[0]) =>
-      coordinator.list(filter).map(({ transactionalId }) => transactionalId);
-    deepStrictEqual(ids({}), ["x", "y"]);
-    deepStrictEqual(ids({ states: ["Ongoing"] }), ["x"]);
-    deepStrictEqual(ids({ states: ["Empty", "Ongoing"] }), ["x", "y"]);
-    deepStrictEqual(ids({ states: ["Nonsense"] }), []);
-    deepStrictEqual(ids({ producerIds: [1001] }), ["y"]);
-    deepStrictEqual(ids({ states: ["Ongoing"], minDurationMs: 5_000 }), []);
-    deepStrictEqual(ids({ states: ["Ongoing"], minDurationMs: 4_999 }), ["x"]);
-    deepStrictEqual(ids({ matches: (id) => id > "x" }), ["y"]);
+    const ids = async (filter: Parameters<TransactionCoordinator["list"]>[0]) =>
+      (await coordinator.list(filter)).map(({ transactionalId }) =>
+        transactionalId
+      );
+    deepStrictEqual(await ids({}), ["x", "y"]);
+    deepStrictEqual(await ids({ states: ["Ongoing"] }), ["x"]);
+    deepStrictEqual(await ids({ states: ["Empty", "Ongoing"] }), ["x", "y"]);
+    deepStrictEqual(await ids({ states: ["Nonsense"] }), []);
+    deepStrictEqual(await ids({ producerIds: new Set([1001]) }), ["y"]);
+    deepStrictEqual(
+      await ids({ states: ["Ongoing"], minDurationMs: 5_000 }),
+      [],
+    );
+    deepStrictEqual(await ids({ states: ["Ongoing"], minDurationMs: 4_999 }), [
+      "x",
+    ]);
+    deepStrictEqual(await ids({ matches: (id) => id > "x" }), ["y"]);
     const found = coordinator.describe("x");
     deepStrictEqual(found, {
       transactionalId: "x",

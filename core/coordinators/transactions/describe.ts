@@ -18,12 +18,12 @@ export function listTransactions(
   filter: ListFilter,
   nowMs: number,
 ): TransactionListing[] {
-  const { states: names = [], producerIds = [], matches } = filter;
+  const { states: names = [], producerIds, matches } = filter;
   const { minDurationMs = -1 } = filter;
   const list: TransactionListing[] = [];
   for (const { transactionalId, producerId, status, startTimeMs } of states) {
     if (names.length > 0 && !names.includes(status)) continue;
-    if (producerIds.length > 0 && !producerIds.includes(producerId)) continue;
+    if (producerIds?.size && !producerIds.has(producerId)) continue;
     if (minDurationMs >= 0 && nowMs - startTimeMs <= minDurationMs) continue;
     if (matches !== undefined && !matches(transactionalId)) continue;
     list.push({ transactionalId, producerId, state: status });

@@ -426,7 +426,7 @@ class Run {
     strictEqual(this.#pending.size, 0);
     const { coordinator, shardLog } = this.test;
     const replayed = await replayTransactions(this.#host, shardLog);
-    strictEqual(coordinator.list().length, replayed.size);
+    strictEqual((await coordinator.list()).length, replayed.size);
     for (const [transactionalId, state] of replayed) {
       ok(!isPrepared(state), `${transactionalId} is left in ${state.status}`);
       ok(state.status !== "Ongoing", "it timed out");

@@ -43,7 +43,7 @@ export interface ListFilter {
   /** State names; empty matches all, and an unknown name matches nothing. */
   readonly states?: readonly string[];
   /** Empty matches all. */
-  readonly producerIds?: readonly number[];
+  readonly producerIds?: ReadonlySet<number>;
   /** Only transactions that started longer ago than this; -1 matches all. */
   readonly minDurationMs?: number;
   /** Filters by transactional id. */

@@ -300,12 +300,16 @@ export class TransactionCoordinator {
    * The transactions that this broker coordinates, if they are all loaded. For display
    * only: the result may not be durable yet.
    */
-  list(filter: ListFilter = {}): TransactionListing[] {
-    return [...this.#shards.all()].flatMap((shard) => {
+  async list(filter: ListFilter = {}): Promise<TransactionListing[]> {
+    const listed: TransactionListing[] = [];
+    await this.#shards.visit((shard) => {
       shard.assertActive();
       const { wallMs } = shard.now();
-      return listTransactions(shard.state.values(), filter, wallMs);
+      for (
+        const each of listTransactions(shard.state.values(), filter, wallMs)
+      ) listed.push(each);
     });
+    return listed;
   }
 
   /**

@@ -310,7 +310,9 @@ class Story {
     const before = this.#lines.length;
     await supervisor.begin(async ({ broker }: TestBroker) => {
       await within(this.#stage, this.#settle(), "it does not load");
-      for (const { state, transactionalId } of broker.transactions.list({})) {
+      for (
+        const { state, transactionalId } of await broker.transactions.list({})
+      ) {
         check(
           /^(Empty|Complete)/.test(state),
           `${transactionalId} is ${state} after everything has ended`,

@@ -4,13 +4,14 @@ import { CLUSTER_NAME } from "../../../platform/security/acl/rule.ts";
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   listGroupsRequest,
+  type ListGroupsResponse,
   listGroupsResponse,
 } from "../../../platform/wire/kafka/messages/list_groups.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",
-  handle: (
+  handle: async (
     { statesFilter, typesFilter },
     { broker, authorizer }: HandlerContext<"groups">,
   ) => {
@@ -18,10 +19,10 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
     const types = filterOf(typesFilter);
     const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);
     let errorCode: number = ErrorCode.NONE;
-    const groups = [];
-    for (const shard of broker.groups.shards()) {
+    const groups: ListGroupsResponse["groups"] = [];
+    await broker.groups.visitShards((shard) => {
       if (shard.isLoading) errorCode = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
-      if (!shard.isActive) continue;
+      if (!shard.isActive) return;
       for (const group of shard.state.groups.values()) {
         const { groupId, protocolType, stateName, type } = group;
         if (!states(stateName) || !types(type)) continue;
@@ -35,7 +36,7 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
           groupType: type,
         });
       }
-    }
+    });
     return errorCode === ErrorCode.NONE
       ? { errorCode, groups }
       : { errorCode, groups: [] };

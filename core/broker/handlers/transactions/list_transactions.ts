@@ -22,16 +22,18 @@ export const listTransactions = serve(
   {
     versions: [0, 2],
     requires: "each",
-    handle: (
+    handle: async (
       request,
       { broker, authorizer }: HandlerContext<"transactions">,
     ) => {
       const { stateFilters, producerIdFilters, durationFilter } = request;
-      const listed = broker.transactions.list({
+      const matches = matcherOf(request.transactionalIdPattern);
+      const listed = await broker.transactions.list({
         states: stateFilters,
-        producerIds: producerIdFilters,
+        producerIds: new Set(producerIdFilters),
         minDurationMs: durationFilter,
-        matches: matcherOf(request.transactionalIdPattern),
+        matches: (id) =>
+          matches(id) && authorizer.sees("Describe", "TransactionalId", id),
       });
       return {
         throttleTimeMs: 0,
@@ -39,9 +41,7 @@ export const listTransactions = serve(
         unknownStateFilters: stateFilters.filter((name) =>
           !STATE_NAMES.has(name)
         ),
-        transactionStates: listed.filter(({ transactionalId }) =>
-          authorizer.sees("Describe", "TransactionalId", transactionalId)
-        ).map(
+        transactionStates: listed.map(
           ({ transactionalId, producerId, state }) => ({
             transactionalId,
             producerId,
@@ -62,8 +62,8 @@ export const listTransactions = serve(
 /** @throws {KafkaError} INVALID_REGULAR_EXPRESSION. */
 function matcherOf(
   text: string | null,
-): ((transactionalId: string) => boolean) | undefined {
-  if (text === null || text === "") return undefined;
+): (transactionalId: string) => boolean {
+  if (text === null || text === "") return () => true;
   const parsed = parseTopicPattern(text);
   if (parsed.kind === "bad") {
     throw new KafkaError(
