@@ -35,7 +35,10 @@ export function logFilesMax(
 ): number {
   if (limit === null) return LOG_FILES_USUAL;
   const left = limit - othersOf(limit) - connectionCount;
-  return Math.min(LOG_FILES_MAX, Math.floor(limit / 2), left);
+  // Busy files have a second descriptor.
+  const fitting = left -
+    Math.min(Math.ceil(left / 2), secondDescriptorsMax(limit));
+  return Math.min(LOG_FILES_MAX, Math.floor(limit / 2), fitting);
 }
 
 /** The connection limit: what segment files leave, which are guaranteed a quarter. */
@@ -45,7 +48,9 @@ export function connectionsMax(
 ): number {
   if (limit === null || limit === Infinity) return Infinity;
   const ofLogs = Math.min(LOG_FILES_MAX, Math.floor(limit / 4));
-  return Math.max(1, limit - othersOf(limit) - Math.max(logFileCount, ofLogs));
+  const held = logFileCount +
+    Math.min(logFileCount, secondDescriptorsMax(limit));
+  return Math.max(1, limit - othersOf(limit) - Math.max(held, ofLogs));
 }
 
 /** The segment files of a server, and how many connections fit beside them now. */
@@ -64,8 +69,7 @@ export function sharedFiles(disk: Disk, connectionCount: () => number) {
 }
 
 function othersOf(limit: number): number {
-  return Math.min(Math.max(Math.floor(limit / 8), OTHERS_MIN), OTHERS_MAX) +
-    secondDescriptorsMax(limit);
+  return Math.min(Math.max(Math.floor(limit / 8), OTHERS_MIN), OTHERS_MAX);
 }
 
 /** The file has no size, so that it is read up to a limit. */

@@ -1,3 +1,4 @@
+import { secondDescriptorsMax } from "../../platform/host/linux/positional_io.ts";
 import { ok, strictEqual } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { altered } from "../../testing/altered.ts";
@@ -46,6 +47,8 @@ Deno.test("half of the files that a process may open are for segments", async ()
 
 Deno.test("segments and connections together never take all files", () => {
   for (const limit of [256, 1024, 4096, 20_000, 1_048_576]) {
+    const descriptorsOf = (files: number) =>
+      files + Math.min(files, secondDescriptorsMax(limit));
     const some = Math.floor(limit / 5);
     let [files, connections] = [some, some];
     // The side that opens files first gets more; the other gets the rest.
@@ -54,13 +57,14 @@ Deno.test("segments and connections together never take all files", () => {
       files = Math.max(files, logFilesMax(limit, connections));
       connections = Math.max(connections, connectionsMax(limit, files));
       ok(
-        files + connections <= limit - 64,
+        descriptorsOf(files) + connections <= limit - 64,
         `${limit}: ${files} ${connections}`,
       );
     }
     ok(
-      logFilesMax(limit, connectionsMax(limit, 0)) >=
+      descriptorsOf(logFilesMax(limit, connectionsMax(limit, 0))) >=
         Math.min(limit / 4, 50_000),
     );
   }
+  strictEqual(connectionsMax(20_000, 2000), 13_976);
 });
