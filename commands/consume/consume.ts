@@ -23,7 +23,7 @@ export default withBackupSource(command({
     "so\n" +
     "that each is printed at least once. TOPIC:N reads for a group without " +
     "joining it.\n" +
-    "A group.id in --command-config does the same, except on a terminal, with a start offset,\n" +
+    "A group.id in --command-config acts as --group, except on a terminal, with a start offset,\n" +
     "--last, --count or a search, or if another program has members in the group.\n" +
     "With enable.auto.commit=false, the command neither joins nor commits.\n\n" +
     "--last compares the last N records of each partition. With a search or an offset range,\n" +

@@ -7,6 +7,7 @@
 //
 //   KQ_BENCH_ROWS=PATTERN      only the loads with matching titles
 //   KQ_BENCH_KAFKA=off         kq only
+//   KQ_BENCH_VARIANTS=off      without the other setups of kq, such as two log directories
 //   KQ_BENCH_ROUNDS=N          turns of the first load (3)
 //   KQ_BENCH_EXTRA_ROUNDS=N    turns of the other loads (1)
 //   KQ_BENCH_SECONDS=N         how long a turn measures each rate (2)
@@ -33,6 +34,7 @@ import { ROUNDS } from "./report/table.ts";
 
 const TURN_SECONDS = Number(Deno.env.get("KQ_BENCH_SECONDS") ?? 2);
 const EXTRA_ROUNDS = Number(Deno.env.get("KQ_BENCH_EXTRA_ROUNDS") ?? 1);
+const HAS_VARIANTS = Deno.env.get("KQ_BENCH_VARIANTS") !== "off";
 /** A low rate takes other code paths than saturation. */
 const WARM_RATES = [2000, 10_000];
 const WARM_RATE_SECONDS = 2 * TURN_SECONDS;
@@ -77,7 +79,7 @@ async function runLoad(
   let contenders = clusters.map((target): Contender => (
     { target, rates: options.rates, turns: [] }
   ));
-  for (const variant of variants) {
+  for (const variant of HAS_VARIANTS ? variants : []) {
     const [build] = builds;
     const targets = await warm(
       `${build}, ${variant.label}`,
