@@ -3,7 +3,7 @@
 // After a wrong offset, a consumer would skip records without an error.
 
 import { CorruptFileError } from "./corrupt_file_error.ts";
-import type { LeaderEpochs } from "./leader_epochs.ts";
+import { type LeaderEpochs, NO_EPOCH } from "./leader_epochs.ts";
 import { type BatchSummary, checksumIsValid } from "./segment/batch_summary.ts";
 import type { FoundBatch, Segment } from "./segment/segment.ts";
 
@@ -40,9 +40,26 @@ export function checkHeaders(
   segment: Segment,
   range: HeaderRange,
 ): CheckedHeaders {
+  const { offset, first } = range;
+  try {
+    return checkFrom(positionBefore(segment, offset), segment, range);
+  } catch (error) {
+    if (!(error instanceof CorruptFileError) || first?.baseOffset !== offset) {
+      throw error;
+    }
+    // The corrupt batch may be the previous one, which the reader has skipped.
+    return checkFrom(first.position, segment, range);
+  }
+}
+
+function checkFrom(
+  fromPosition: number,
+  segment: Segment,
+  range: HeaderRange,
+): CheckedHeaders {
   const { offset, first, sizeBytes, segmentEndOffset, epochs } = range;
   const start = first?.position ?? segment.sizeBytes;
-  const scan = segment.scan(positionBefore(segment, offset), CHUNK_BYTES, SCAN);
+  const scan = segment.scan(fromPosition, CHUNK_BYTES, SCAN);
   let endOffset = segment.baseOffset;
   let suspectOffset: number | undefined;
   let previous: BatchSummary | null = null;
@@ -107,9 +124,10 @@ export function checkHeaders(
     if (!isPassed && batch.magic < (previous?.magic ?? 2) && !isIntact(batch)) {
       return endAt(position, endOffset, "wrong checksum");
     }
+    const epoch = epochs.epochOf(lastOffset);
     if (
-      position >= start && partitionLeaderEpoch !== -1 &&
-      partitionLeaderEpoch !== epochs.epochOf(lastOffset)
+      position >= start && partitionLeaderEpoch !== epoch &&
+      partitionLeaderEpoch !== NO_EPOCH && epoch !== NO_EPOCH
     ) suspectOffset ??= baseOffset;
     unconfirmed = baseOffset > endOffset
       ? { position, offset: endOffset }

@@ -590,6 +590,7 @@ export class PartitionLog {
       return;
     }
     this.#storage.truncateTo(offset);
+    this.integrity.truncated();
     this.#logStartOffset = Math.min(this.#logStartOffset, this.logEndOffset);
     this.highWatermark = Math.min(this.#highWatermark, this.logEndOffset);
   }
@@ -602,6 +603,7 @@ export class PartitionLog {
   truncateFullyTo(offset: number): void {
     this.#guard.assertUsable();
     this.#storage.restartAt(offset);
+    this.integrity.truncated();
     this.remote.forget();
     this.#logStartOffset = offset;
     this.highWatermark = offset;

@@ -147,3 +147,42 @@ Deno.test("health names only the voter that is cut off, whichever broker it asks
     }
     net.heal();
   }));
+
+Deno.test("a leader's wrong epoch does not mark its only follower as damaged", () =>
+  withReplicatedTopic({}, async (topic) => {
+    await topic.write("k", "kept");
+    await topic.world.stop(3);
+    const { segments, integrity } = topic.log(1);
+    topic.world.machine(1).disk.flipBit(segments.first.log.path, 15, 6);
+    integrity.suspectCorruption(0);
+    await topic.wait(2000);
+    equal(topic.log(2).integrity.corruptOffset, undefined);
+    match(
+      (await clusterHealth(topic.admin)).dataProblems.join(),
+      /differs from another in-sync replica at offset 0/,
+    );
+  }));
+
+Deno.test("a corrupt leader that the ISR needs is rebuilt after the step that health names", () =>
+  withReplicatedTopic({}, async (topic) => {
+    const { world, admin } = topic;
+    await world.stop(3);
+    await topic.write("k", "kept");
+    corruptLastRecord(topic, topic.log(1));
+    await world.start([3]);
+    await topic.wait(5000);
+    match(
+      (await clusterHealth(admin)).dataProblems.join(),
+      /min.insync.replicas.*another replica lead/,
+    );
+    await admin.alterPartitionReassignments([{
+      topic: "t",
+      partition: 0,
+      replicas: [2, 3, 1],
+    }]);
+    await topic.wait(500);
+    await admin.electLeaders("preferred", null);
+    await topic.wait(12_000);
+    for (const id of world.ids) deepEqual(topic.values(id), ["kept"]);
+    deepEqual((await clusterHealth(admin)).dataProblems, []);
+  }));

@@ -188,6 +188,13 @@ export class LogIntegrity {
     this.#lostEndOffset = -1;
   }
 
+  /** The log was truncated, so a corrupt batch beyond its end says nothing about later appends. */
+  truncated(): void {
+    if ((this.#corruptOffset ?? -1) >= this.#log.logEndOffset) {
+      this.#corruptOffset = undefined;
+    }
+  }
+
   /** The cluster has recorded the findings about the log's end, so the next start need not repeat them. */
   endReported(): void {
     this.#isEndReported = true;

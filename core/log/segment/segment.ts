@@ -574,7 +574,11 @@ export class Segment {
       reusesMemory: true,
       skipsBodies: true,
     });
-    while (scan.next() !== null);
+    let lastOffset = -1;
+    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
+      if (batch.lastOffset <= lastOffset) return false;
+      lastOffset = batch.lastOffset;
+    }
     if (scan.fault !== null) return false;
     this.#rebuildIndexes();
     return true;

@@ -29,7 +29,6 @@ export class BackgroundCheck {
   readonly #peers: BrokerCalls;
   /** When each partition was last found to be good, or beyond repair. */
   readonly #checkedMs = new WeakMap<Partition, number>();
-
   readonly #timers = new Set<() => void>();
   #isStopped = false;
 

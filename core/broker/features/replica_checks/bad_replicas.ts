@@ -129,7 +129,7 @@ export class BadReplicas {
   }
 
   #whyNotRebuild(
-    { leadership: { isr, leaderId } }: Partition,
+    { leadership: { isr, leaderId, replicas } }: Partition,
     log: PartitionLog,
     goodReplicas: readonly number[],
   ): string | null {
@@ -144,7 +144,11 @@ export class BadReplicas {
       return "the replica that it would be copied from is not known to be good";
     }
     if (others.length < log.config["min.insync.replicas"]) {
-      return "the ISR would fall below min.insync.replicas";
+      // A follower cannot fetch past the leader's corrupt batch.
+      const step = leaderId === brokerId && isr.length < replicas.length
+        ? ` (if a follower cannot catch up, let another replica lead: kq broker demote ${brokerId})`
+        : "";
+      return `the ISR would fall below min.insync.replicas${step}`;
     }
     if (host.disk.stat(log.place.path) === null) {
       return `its folder "${log.place.path}" is missing (check the mount, then restart the broker)`;

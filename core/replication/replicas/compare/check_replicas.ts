@@ -177,14 +177,17 @@ function judge(logs: ReadonlyMap<number, LogChecksums>): ReplicaFault[] {
     }
     const conflict = firstConflict(log.batches, winner.batches);
     if (conflict !== null) {
+      const isTie = agreeing(log).length === agreeing(winner).length;
       return [{
         brokerId,
         offset: conflict.own.baseOffset,
-        // With the same records, only a header is wrong, and a rebuild loses nothing.
-        kind: firstRecordConflict(log.batches, winner.batches) === null
-          ? "corrupt"
-          : "different",
-        isTie: agreeing(log).length === agreeing(winner).length,
+        // With the same records, only a header is wrong, and a rebuild loses nothing. Only a
+        // majority shows which header that is.
+        kind:
+          !isTie && firstRecordConflict(log.batches, winner.batches) === null
+            ? "corrupt"
+            : "different",
+        isTie,
       }];
     }
     const [offset] = agreeing(log).flatMap((other) =>
