@@ -283,7 +283,7 @@ class LogLoader {
       firstOffset,
       endOffset,
     });
-    if (logStartOffset === saved) return;
+    if (logStartOffset === saved || this.#keepsEarlier(logStartOffset)) return;
     if (logStartOffset < saved) {
       report(
         `The checkpoint has log start offset ${saved} for ${
@@ -292,6 +292,16 @@ class LogLoader {
       );
     }
     this.#options = { ...this.#options, logStartOffset };
+  }
+
+  /**
+   * As in Kafka, an operator can copy expired segments back: the checkpoint has no entry for a
+   * log that starts with a whole segment. In a compacted log, that could bring back deleted keys.
+   */
+  #keepsEarlier(listedStartOffset: number): boolean {
+    const index = this.#segments.floorIndex(listedStartOffset);
+    return !this.#options.isStartSaved && !this.#isCompacted && index > 0 &&
+      this.#segments.at(index)!.baseOffset === listedStartOffset;
   }
 
   /** A missing file does not raise it, unless no record is left that a fetch could skip to. */
@@ -345,10 +355,12 @@ class LogLoader {
     const count = this.#segments.floorIndex(logStartOffset);
     if (count <= 0) return;
     const deleted = this.#segments.removeFirst(count);
-    if (!isClean || isStartSaved || expected === undefined) {
+    if (
+      isStartSaved || expected === undefined || !(isClean || this.#isCompacted)
+    ) {
       return deleted.forEach((segment) => segment.remove());
     }
-    // A clean shutdown leaves none of these, so they were copied here, perhaps on purpose.
+    // No checkpoint has committed their deletion, so they may have been copied here on purpose.
     const folder = moveToStray(this.#environment.host, this.#options, deleted);
     report(
       `${

@@ -2,7 +2,7 @@
 // checkpoints. Changes nothing.
 
 import type { SegmentList } from "../segment/segment_list.ts";
-import { findGaps, type Gap, syncedEndOffset } from "./find_gaps.ts";
+import { findGaps, type Gap } from "./find_gaps.ts";
 import type { Doubt, LogFindings } from "./log_integrity.ts";
 import type { ListedSegment, ManifestEntry } from "./manifest_file.ts";
 import { type Survey, surveySegments } from "./survey_segments.ts";
@@ -145,12 +145,14 @@ export class LogInspection {
   #findUnindexed(): number {
     const { expected } = this.#expectation;
     const withAborts = new Set(this.#known.transactionIndexes);
-    const checkedEnd = expected?.checks ? syncedEndOffset(expected) : 0;
+    const checked = new Set(
+      expected?.checks && expected.segments?.map(([base]) => base),
+    );
     const index = this.#segments.all().findIndex((segment) => {
       const { baseOffset, transactions } = segment;
       const crc = transactionsCrc(segment);
       const listedCrc = expected?.checks?.transactionCrcs?.[baseOffset] ??
-        (baseOffset < checkedEnd ? 0 : crc);
+        (checked.has(baseOffset) ? 0 : crc);
       return crc === -1 || crc !== listedCrc ||
         (withAborts.has(baseOffset) && transactions.isEmpty);
     });

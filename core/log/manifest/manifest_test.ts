@@ -288,15 +288,36 @@ onLog(
   },
 );
 
-onLog(
-  "deleted segments that are copied back are kept aside, and not served",
-  async (sim, { dirs, log }) => {
-    const bytes = sim.disk.readFile(pathOf(0));
-    log.deleteRecordsBefore(4);
-    await dirs.close();
-    sim.disk.writeFile(pathOf(0), bytes);
-    equal(await restart(sim), "4..8");
-    const stray = sim.disk.paths().filter((path) => path.includes("-stray/"));
-    deepEqual(stray.map((path) => sim.disk.readFile(path)), [bytes]);
-  },
-);
+for (const end of ["close", "abandon"] as const) {
+  for (const policy of ["delete", "compact,delete"]) {
+    const isServed = policy === "delete";
+    onLog(
+      `after ${end}(), expired segments that are copied back into a "${policy}" log are ${
+        isServed ? "served" : "kept aside"
+      }`,
+      async (sim, { dirs, log }) => {
+        const files = [0, 2].map((base) => sim.disk.readFile(pathOf(base)));
+        log.deleteRecordsBefore(4);
+        await dirs.close();
+        const topicConfig = testTopicConfig({ "cleanup.policy": policy });
+        await (await openTestLogs(sim.host, { topicConfig }))[end]();
+        files.forEach((bytes, i) => sim.disk.writeFile(pathOf(2 * i), bytes));
+        const reopened = await openTestLogs(sim.host, { topicConfig });
+        const { logStartOffset, integrity } = reopened.log("t", 0)!;
+        deepEqual([logStartOffset, integrity.gaps, integrity.isInDoubt], [
+          isServed ? 0 : 4,
+          [],
+          false,
+        ]);
+        await reopened.close();
+        const stray = sim.disk.paths().filter((path) =>
+          path.includes("-stray/")
+        ).sort();
+        deepEqual(
+          stray.map((path) => sim.disk.readFile(path)),
+          isServed ? [] : files,
+        );
+      },
+    );
+  }
+}
