@@ -186,3 +186,24 @@ Deno.test("a corrupt leader that the ISR needs is rebuilt after the step that he
     for (const id of world.ids) deepEqual(topic.values(id), ["kept"]);
     deepEqual((await clusterHealth(admin)).dataProblems, []);
   }));
+
+Deno.test("an acks=1 record that a stall has rejected does not count as acknowledged", () =>
+  withReplicatedTopic({}, async (topic) => {
+    const { world } = topic;
+    await topic.write("k", "first");
+    const { writers } = world.machine(1).disk;
+    const partition = world.broker(1).partitions.get("t", 0);
+    writers!.hungPath = "/data";
+    for (const other of ["n2", "n3"]) {
+      world.machine(1).net.slow(other, "n1", 500);
+    }
+    ok(await topic.write("k", "rejected", 1) !== 0);
+    writers!.resume();
+    await topic.wait(100);
+    deepEqual([
+      partition.isLeader,
+      topic.log(1).writtenEndOffset,
+      partition.acks.endOffset,
+    ], [true, 2, 1]);
+    world.machine(1).net.heal();
+  }));
