@@ -422,6 +422,8 @@ export class LogStorage {
 
   /** The state of the producers before an offset. */
   producersAt(offset: number): ProducerSnapshot {
+    const snapshot = this.#snapshots.load(offset);
+    if (snapshot?.offset === offset) return snapshot.entries;
     const producers = new ProducerState(this.place.path);
     replayProducers(producers, this.#snapshots, this.segments, {
       endOffset: offset,

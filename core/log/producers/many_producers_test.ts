@@ -133,3 +133,17 @@ Deno.test("a crash after a roll loses no producer, even if its records are being
     });
   }
 });
+
+Deno.test("a seed has the same producers with a pending, a written and a missing snapshot", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const log = await rolledLog(sim);
+    const expected = [...log.producers.snapshot()];
+    send(log, 70_000);
+    deepStrictEqual([...log.remote.seedAt(COUNT).producers], expected);
+    await log.flush();
+    deepStrictEqual([...log.remote.seedAt(COUNT).producers], expected);
+    sim.host.disk.remove(SNAPSHOT);
+    deepStrictEqual([...log.remote.seedAt(COUNT).producers], expected);
+  });
+});

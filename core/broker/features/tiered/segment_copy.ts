@@ -5,6 +5,7 @@
 // The segment exists once its index does. From then on another replica may rely on it, so
 // nothing is cleaned up after an attempt to write the index.
 
+import { PIECE_ENTRIES } from "../../../log/producers/producer_snapshot.ts";
 import { encodeHex } from "../../../platform/base/bytes.ts";
 import { crc32c } from "../../../platform/base/crc32c.ts";
 import { type Int64, maxInt64 } from "../../../platform/base/int64.ts";
@@ -125,7 +126,12 @@ export class SegmentCopy {
     const corrupt = (reason: string) =>
       new CorruptFileError(segment.log.path, reason);
     if (segment.corruptRanges.length > 0) throw corrupt("it is corrupt");
+    let producerCount = 0;
     for (const each of log.remote.seedAt(segment.baseOffset).producers) {
+      if (++producerCount % PIECE_ENTRIES === 0) {
+        await giveWay(host.clock);
+        check();
+      }
       const { producerId, producerEpoch, currentTxnFirstOffset: firstOffset } =
         each;
       if (firstOffset < 0) continue;
