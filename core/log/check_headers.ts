@@ -6,8 +6,9 @@ import { CorruptFileError } from "./corrupt_file_error.ts";
 import { type LeaderEpochs, NO_EPOCH } from "./leader_epochs.ts";
 import { type BatchSummary, checksumIsValid } from "./segment/batch_summary.ts";
 import type { FoundBatch, Segment } from "./segment/segment.ts";
+import { HEADER_CHUNK_BYTES } from "./segment/batch_scan.ts";
 
-const CHUNK_BYTES = 32 * 1024;
+const CHUNK_BYTES = 128 * 1024;
 /** A check never yields, so all share their memory. */
 const SCAN = {
   reusesMemory: true,
@@ -59,7 +60,8 @@ function checkFrom(
 ): CheckedHeaders {
   const { offset, first, sizeBytes, segmentEndOffset, epochs } = range;
   const start = first?.position ?? segment.sizeBytes;
-  const scan = segment.scan(fromPosition, CHUNK_BYTES, SCAN);
+  const chunkBytes = Math.min(CHUNK_BYTES, sizeBytes + HEADER_CHUNK_BYTES);
+  const scan = segment.scan(fromPosition, chunkBytes, SCAN);
   let endOffset = segment.baseOffset;
   let suspectOffset: number | undefined;
   let previous: BatchSummary | null = null;
@@ -134,6 +136,16 @@ function checkFrom(
       : null;
     endOffset = lastOffset + 1;
     previous = batch;
+    if (position >= start) {
+      const epochEndOffset = epoch === NO_EPOCH
+        ? epochs.entries[0]?.startOffset ?? segmentEndOffset
+        : epochs.endOf(epoch, segmentEndOffset).endOffset;
+      endOffset = scan.skipConsecutive(
+        batch,
+        start + sizeBytes,
+        Math.min(epochEndOffset, segmentEndOffset),
+      );
+    }
   }
   return { sizeBytes, endOffset, suspectOffset };
 }

@@ -11,16 +11,17 @@ import type { PartitionLog } from "./partition_log.ts";
 
 const READ = { maxBytes: 1_000_000, minOneBatch: true, upToOffset: 6 };
 
-/** Reopens a log whose closed segment has six indexed batches of one record each. */
+/** Reopens a log whose closed segment has six batches of one record each, by default all indexed. */
 function onLog(
   name: string,
   test: (log: PartitionLog, sim: SimHost) => void,
+  valueBytes = 5000,
 ): void {
   Deno.test(name, () => {
     const sim = simHost(1);
     return sim.run(async () => {
       const { dirs, log } = await createTestLog(sim.host, testTopicConfig());
-      for (let i = 0; i < 6; i++) appendTest(log, ["v".repeat(5000)]);
+      for (let i = 0; i < 6; i++) appendTest(log, ["v".repeat(valueBytes)]);
       log.roll();
       await dirs.close();
       const reopened = await openTestLogs(sim.host);
@@ -41,6 +42,30 @@ for (const [field, at] of Object.entries(FIELD_POSITIONS)) {
     throws(() => log.read(2, READ), isCorruption);
     equal(log.read(3, READ).source.sizeBytes, 3 * batchBytes);
   });
+}
+
+for (const index of [1, 2, 3, 4, 5]) {
+  onLog(
+    `a read notices each unprotected bit of small batch ${index}`,
+    (log, sim) => {
+      const { first } = log.segments;
+      const position = index * first.sizeBytes / 6;
+      for (let bit = 0; bit < 17 * 8; bit++) {
+        const at = bit >> 3;
+        const isEpoch = at >= 12 && at < 16;
+        sim.disk.flipBit(first.log.path, position + at, bit % 8);
+        equal(
+          log.read(0, READ).source.sizeBytes,
+          isEpoch ? first.sizeBytes : position,
+          `bit ${bit}`,
+        );
+        equal(log.integrity.suspicion?.startOffset, index, `bit ${bit}`);
+        log.integrity.suspicionChecked();
+        sim.disk.flipBit(first.log.path, position + at, bit % 8);
+      }
+    },
+    10,
+  );
 }
 
 onLog("a batch before the first known leader epoch is not suspect", (log) => {

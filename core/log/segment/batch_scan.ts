@@ -1,6 +1,13 @@
 // Walks the batches of a `.log` file, by their headers or by their whole bytes.
 
-import { batchMagic } from "../../platform/record/batch_header.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchBaseOffset,
+  batchLastOffsetDelta,
+  batchMagic,
+  batchPartitionLeaderEpoch,
+  batchSize,
+} from "../../platform/record/batch_header.ts";
 import {
   BATCH_PREFIX_BYTES,
   type BatchSummary,
@@ -141,6 +148,46 @@ export class BatchScan {
     // The checksum detects a corrupt control record; here it yields no marker.
     if (!checksumIsValid(this.#window, at)) return brief;
     return summarize(this.#window, at, position, true);
+  }
+
+  /**
+   * Skips batches in format 2 that continue the offsets and the leader epoch of `previous`,
+   * which `next` has just returned. It reads and allocates nothing. The last such batch is left
+   * for `next`, because only a successor confirms a batch's length.
+   *
+   * @param endPosition With `endOffset`, the exclusive limit of those batches.
+   * @returns The offset after the skipped batches.
+   */
+  skipConsecutive(
+    previous: BatchSummary,
+    endPosition: number,
+    endOffset: number,
+  ): number {
+    let offset = previous.lastOffset + 1;
+    if (this.#leftOut.length > 0) return offset;
+    const window = this.#window;
+    const epoch = previous.partitionLeaderEpoch;
+    const end = Math.min(window.length, endPosition - this.#windowStart);
+    let at = this.#nextPosition - this.#windowStart;
+    let lastAt = at;
+    let lastBaseOffset = offset;
+    while (at + BATCH_HEADER_BYTES <= end) {
+      const sizeBytes = batchSize(window, at);
+      const delta = batchLastOffsetDelta(window, at);
+      if (
+        batchMagic(window, at) !== 2 ||
+        batchBaseOffset(window, at) !== offset ||
+        batchPartitionLeaderEpoch(window, at) !== epoch ||
+        sizeBytes < BATCH_HEADER_BYTES || at + sizeBytes > end ||
+        delta < 0 || offset + delta >= endOffset
+      ) break;
+      lastAt = at;
+      lastBaseOffset = offset;
+      at += sizeBytes;
+      offset += delta + 1;
+    }
+    this.#nextPosition = this.#windowStart + lastAt;
+    return lastBaseOffset;
   }
 
   /** Walks to the end, or to a fault. @returns The offset after the last batch; `null` if there is none. */
