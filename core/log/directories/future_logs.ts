@@ -4,7 +4,8 @@
 import type { TopicConfig } from "../../platform/config/topic/topic_config.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { OffsetCheckpoint } from "../checkpoint_file.ts";
-import { createLog, loadLog } from "../log_recovery/load_log.ts";
+import { createLog } from "../log_recovery/create_log.ts";
+import { loadLog } from "../log_recovery/load_log.ts";
 import type { LogEnvironment } from "../log_parts.ts";
 import {
   futureName,

@@ -25,7 +25,8 @@ import {
   noteKernelLife,
 } from "../log_recovery/boot_id.ts";
 import { isMetadataFolder } from "./kraft_directory.ts";
-import { createLog, loadLog } from "../log_recovery/load_log.ts";
+import { createLog } from "../log_recovery/create_log.ts";
+import { loadLog } from "../log_recovery/load_log.ts";
 import {
   type FailureListener,
   LogDirectoryState,

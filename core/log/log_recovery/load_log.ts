@@ -1,5 +1,4 @@
-// Opens a partition's log from its folder, after a clean shutdown or after a crash, and
-// creates new logs.
+// Opens a partition's log from its folder, after a clean shutdown or after a crash.
 //
 // After a clean shutdown only the end of the last segment is read. After a crash, all
 // segments from the one with the recovery point on are read; the log is truncated at
@@ -7,7 +6,6 @@
 // killed, only the headers are read, and the log is read in full if they are
 // inconsistent.
 
-import { HostError } from "../../platform/host/host.ts";
 import type { ScanFault } from "../segment/batch_scan.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";
@@ -24,7 +22,7 @@ import {
   recoverSegment,
   type RecoveryReading,
 } from "./recover_segment.ts";
-import { isRenewed, markRenewed } from "../directories/recreated_logs.ts";
+import { isRenewed } from "../directories/recreated_logs.ts";
 import {
   joinEpochs,
   readRemoteHistory,
@@ -71,54 +69,6 @@ interface LoadOptions extends LogIdentity, Expectation {
   readonly cleanedOffset?: number | null;
   /** Reports corruption and truncation, one line each. */
   readonly report: (text: string) => void;
-}
-
-/**
- * Creates the folder and the first segment of a new partition.
- *
- * @param topicId Base64url; `null` if topics have none.
- * @param options `isRenewed`: the checkpoints may describe another log with this name.
- * @throws {HostError} If the disk failed; what was created is removed again.
- */
-export function createLog(
-  environment: LogEnvironment,
-  identity: LogIdentity,
-  topicId: string | null,
-  { isRenewed = false }: { readonly isRenewed?: boolean } = {},
-): PartitionLog {
-  const { host, pool } = environment;
-  const { place } = identity;
-  try {
-    host.disk.makeDirectory(place.path);
-    if (isRenewed) markRenewed(host.disk, place.path);
-    const segments = new SegmentList();
-    segments.push(
-      Segment.create(
-        newSegmentOptions(host, pool, { ...identity, baseOffset: 0 }),
-      ),
-    );
-    const producers = new ProducerState(nameOf(identity));
-    const log = new PartitionLog(environment, identity, {
-      segments,
-      logStartOffset: 0,
-      logEndOffset: 0,
-      recoveryPoint: 0,
-      highWatermark: 0,
-      epochs: new LeaderEpochs(),
-      savedEpochs: null,
-      areEpochsSynced: false,
-      producers,
-      recentStates: new RecentStates(producers),
-      snapshots: new ProducerSnapshots(host.disk, place, []),
-      topicId: null,
-      isNew: true,
-    });
-    if (topicId !== null) log.assignTopicId(topicId);
-    return log;
-  } catch (error) {
-    removeQuietly(environment, place.path);
-    throw error;
-  }
 }
 
 /**
@@ -641,13 +591,4 @@ class LogLoader {
 
 function nameOf(identity: LogIdentity): string {
   return partitionName(identity.topic, identity.partition);
-}
-
-/** A failed start must not leave a folder that the next one mistakes for a log. */
-function removeQuietly(environment: LogEnvironment, path: string): void {
-  try {
-    environment.host.disk.removeTree(path);
-  } catch (error) {
-    if (!(error instanceof HostError)) throw error;
-  }
 }

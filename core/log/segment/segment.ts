@@ -14,9 +14,8 @@ import {
   HEADER_CHUNK_BYTES,
   type ScanFault,
   type ScanOptions,
-  WHOLE_CHUNK_BYTES,
 } from "./batch_scan.ts";
-import { type BatchSummary, checksumIsValid } from "./batch_summary.ts";
+import type { BatchSummary } from "./batch_summary.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type FilePool, type Place, PooledFile } from "./file_pool.ts";
 import { removeAll, unlinkAll } from "./file_pool.ts";
@@ -42,6 +41,11 @@ import {
 import { TransactionIndex } from "../index/transaction_index.ts";
 import type { QueuedCall } from "../writer/queued_call.ts";
 import { type FoundBatch, RecentBatches } from "./recent_batches.ts";
+import {
+  hasOrderedBatches,
+  isIntactIfOld,
+  rebuildIndexes,
+} from "./index_repair.ts";
 
 export * from "./segment_names.ts";
 export type { FoundBatch };
@@ -561,7 +565,7 @@ export class Segment {
       this.#timeIndex = TimeIndex.open(this.timeFile, this.baseOffset);
     } catch (error) {
       if (!(error instanceof CorruptFileError)) throw error;
-      this.#rebuildIndexes();
+      rebuildIndexes(this);
     }
   }
 
@@ -570,33 +574,9 @@ export class Segment {
     if (this.#isIndexRebuilt) return false;
     this.#isIndexRebuilt = true;
     // New indexes would end at the corrupt batch, and retention would take the segment for older than it is.
-    const scan = this.scan(0, WHOLE_CHUNK_BYTES, {
-      reusesMemory: true,
-      skipsBodies: true,
-    });
-    let lastOffset = -1;
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      if (batch.lastOffset <= lastOffset) return false;
-      lastOffset = batch.lastOffset;
-    }
-    if (scan.fault !== null) return false;
-    this.#rebuildIndexes();
+    if (!hasOrderedBatches(this)) return false;
+    rebuildIndexes(this);
     return true;
-  }
-
-  #rebuildIndexes(): void {
-    this.resetIndexes();
-    const scan = this.scan(0, WHOLE_CHUNK_BYTES);
-    let nextOffset = this.baseOffset;
-    for (let batch = scan.next(); batch !== null; batch = scan.next()) {
-      // A read reports a batch whose offset is corrupt.
-      if (batch.lastOffset < nextOffset || !this.fits(batch.lastOffset)) {
-        continue;
-      }
-      this.noteBatch(batch, batch.position, REBUILD_CONFIG);
-      nextOffset = batch.lastOffset + 1;
-    }
-    this.finish();
   }
 
   #findLargestTimestamp(): TimeEntry {
@@ -618,16 +598,3 @@ export class Segment {
       : largest;
   }
 }
-
-/** At a wrong position, zero bytes often look like the header of a message in format 0. */
-function isIntactIfOld(scan: BatchScan, batch: BatchSummary): boolean {
-  if (batch.magic === 2) return true;
-  const bytes = scan.bytes(batch);
-  return bytes !== null && checksumIsValid(bytes, 0);
-}
-
-/** For indexes that are rebuilt when the topic's configuration is not available. */
-const REBUILD_CONFIG: SegmentConfig = {
-  "index.interval.bytes": 4096,
-  "segment.index.bytes": 0,
-};

@@ -41,10 +41,6 @@ import {
   type FetchResponse,
   fetchResponse,
 } from "../../../platform/wire/kafka/messages/fetch.ts";
-import {
-  listOffsetsRequest,
-  listOffsetsResponse,
-} from "../../../platform/wire/kafka/messages/list_offsets.ts";
 import type { Partition } from "../partition.ts";
 import type { PeerBrokers } from "../peer_brokers.ts";
 import type { PausedPartitions } from "./paused_partitions.ts";
@@ -53,27 +49,19 @@ import { requestSeed } from "./replica_seed.ts";
 import { WriteBehind } from "./write_behind.ts";
 import { assert } from "../../../platform/base/assert.ts";
 import { ReplicaTruncator } from "../truncate_replica.ts";
-import { type Divergence, findDivergence } from "../compare/find_divergence.ts";
-import { type BrokerCalls, remoteChecksums } from "../compare/requests.ts";
 import { PartitionMap } from "../../../platform/base/partition_map.ts";
 import { Purgatory } from "../purgatory.ts";
 import { Serial } from "../../../platform/base/serial.ts";
-import { isUnsupported } from "../../../client/client_error.ts";
 import { RETRY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import { MissedTombstones } from "./missed_tombstones.ts";
-import type {
-  ChecksumRange,
-  LogChecksums,
-} from "../../../log/batch_checksums.ts";
 import { isCorruption } from "../../../log/corrupt_file_error.ts";
+import type { BrokerCalls } from "../compare/requests.ts";
+import { EARLIEST, LATEST, LeaderLookups } from "./leader_lookups.ts";
 
 const FETCH = exchange(fetchRequest, fetchResponse);
-const LIST_OFFSETS = exchange(listOffsetsRequest, listOffsetsResponse);
 
 /** The first version in which a follower identifies itself in `replicaState`. */
 const REPLICA_STATE_SINCE = 15;
-const LATEST = -1;
-const EARLIEST = -2;
 
 type PartitionData = FetchResponse["responses"][number]["partitions"][number];
 
@@ -125,6 +113,7 @@ export class ReplicaFetcher {
   /** Bound the comparisons in flight: at a start, every partition needs one. */
   readonly #lanes = Array.from({ length: COMPARISONS_MAX }, () => new Serial());
   #comparisonCount = 0;
+  readonly #leader: LeaderLookups;
   readonly #behind: WriteBehind;
   readonly #truncator: ReplicaTruncator;
   readonly #tombstones: MissedTombstones;
@@ -135,6 +124,11 @@ export class ReplicaFetcher {
   constructor(leaderId: number, options: ReplicaFetcherOptions) {
     this.leaderId = leaderId;
     this.#options = options;
+    this.#leader = new LeaderLookups(
+      options.lookups,
+      leaderId,
+      options.brokerId,
+    );
     this.#truncator = new ReplicaTruncator(
       options.host,
       options.metrics.losses,
@@ -216,12 +210,12 @@ export class ReplicaFetcher {
       !holds.isBusy(partition);
     const compare = async () => {
       if (!isWanted()) return;
-      const divergence = await this.#findDivergence(partition, log);
+      const divergence = await this.#leader.findDivergence(partition, log);
       if (!isWanted()) return;
       if (divergence === null) return partition.markCompared();
       // Any replica serves checksums, also a restarted leader that has lost records and is
       // about to be replaced. ListOffsets fails unless the broker really leads.
-      await this.#offsetAt(partition, LATEST);
+      await this.#leader.offsetAt(partition, LATEST);
       if (!isWanted()) return;
       const reason = divergence.isEpochReused
         ? `leader ${this.leaderId} has other records there under the same leader epoch, as after a restore from snapshots`
@@ -253,8 +247,8 @@ export class ReplicaFetcher {
     const { holds, logger, rebuild } = this.#options;
     const isSameEpoch = this.#sameLeaderEpoch(partition);
     const check = async () => {
-      const earliest = await this.#offsetAt(partition, EARLIEST).catch(() =>
-        null
+      const earliest = await this.#leader.offsetAt(partition, EARLIEST).catch(
+        () => null,
       );
       if (earliest === null) return await this.#backoff(RETRY_BACKOFF_MS);
       if (this.#isClosed || !isSameEpoch() || partition.log !== log) return;
@@ -275,54 +269,12 @@ export class ReplicaFetcher {
     );
   }
 
-  async #findDivergence(
-    partition: Partition,
-    log: PartitionLog,
-  ): Promise<Divergence | null> {
-    try {
-      return await findDivergence(log, {
-        epoch: partition.leadership.leaderEpoch,
-        checksums: this.#leaderChecksums(partition),
-      });
-    } catch (error) {
-      // With Apache Kafka or an older kq as leader, only the leader epochs decide.
-      if (isUnsupported(error)) return null;
-      throw error;
-    }
-  }
-
-  /** Returns a function that reads the leader's checksums in the current leader epoch. */
-  #leaderChecksums(
-    { topic, partition: partitionIndex, leadership }: Partition,
-  ): (
-    range: ChecksumRange & { isFetchInvalid?: boolean },
-  ) => Promise<LogChecksums> {
-    const compared = {
-      topic,
-      partitionIndex,
-      currentLeaderEpoch: leadership.leaderEpoch,
-    };
-    return (range) =>
-      remoteChecksums(this.#options.lookups, this.leaderId, {
-        ...compared,
-        ...range,
-      });
-  }
-
   /** Requests the values of `delete.retention.ms` with which the leader has compacted the log. */
   #requestRetentions(partition: Partition, log: PartitionLog): void {
     const request = async () => {
-      const response = await this.#leaderChecksums(partition)(NO_RANGE).catch(
-        (error) => {
-          if (isUnsupported(error)) return null;
-          throw error;
-        },
-      );
+      const retentions = await this.#leader.deleteRetentions(partition);
       if (this.has(partition)) {
-        this.#tombstones.retentionsReceived(
-          log,
-          response?.deleteRetentions ?? [],
-        );
+        this.#tombstones.retentionsReceived(log, retentions);
       }
     };
     this.#session.leave(partition);
@@ -341,7 +293,9 @@ export class ReplicaFetcher {
     const { host, holds } = this.#options;
     const isSameEpoch = this.#sameLeaderEpoch(partition);
     const wait = async () => {
-      const earliest = await this.#offsetAt(partition, EARLIEST).catch(() => 0);
+      const earliest = await this.#leader.offsetAt(partition, EARLIEST).catch(
+        () => 0,
+      );
       if (isSameEpoch() && partition.log === log && !holds.isBusy(partition)) {
         log.followStart(earliest);
       }
@@ -570,12 +524,7 @@ export class ReplicaFetcher {
       const isOutOfOrder = error instanceof KafkaError &&
         error.errorName === "OFFSET_OUT_OF_RANGE";
       if (isOutOfOrder || isCorruption(error)) {
-        // The leader sends batches without reading them. The next fetch repeats a lost report.
-        this.#leaderChecksums(partition)({
-          ...NO_RANGE,
-          startOffset: log.logEndOffset,
-          isFetchInvalid: true,
-        }).catch(() => {});
+        this.#leader.reportInvalidFetch(partition, log.logEndOffset);
       }
       this.#appendFailed(partition, error);
     }
@@ -663,8 +612,8 @@ export class ReplicaFetcher {
   #resolveOffset(partition: Partition): void {
     const isSameEpoch = this.#sameLeaderEpoch(partition);
     const find = async () => {
-      const latest = await this.#offsetAt(partition, LATEST);
-      const earliest = await this.#offsetAt(partition, EARLIEST);
+      const latest = await this.#leader.offsetAt(partition, LATEST);
+      const earliest = await this.#leader.offsetAt(partition, EARLIEST);
       const { log } = partition;
       if (!isSameEpoch() || log === null) return;
       if (latest < log.logEndOffset) {
@@ -730,34 +679,6 @@ export class ReplicaFetcher {
     return () =>
       partition.leaderState === null &&
       partition.leadership.leaderEpoch === leaderEpoch;
-  }
-
-  /** @throws {KafkaError} The leader's error. */
-  async #offsetAt(partition: Partition, timestamp: number): Promise<number> {
-    const { topic, partition: partitionIndex, leadership } = partition;
-    const { topics } = await this.#options.lookups.ask(
-      this.leaderId,
-      LIST_OFFSETS,
-      {
-        replicaId: this.#options.brokerId,
-        isolationLevel: 0,
-        topics: [{
-          name: topic,
-          partitions: [{
-            partitionIndex,
-            currentLeaderEpoch: leadership.leaderEpoch,
-            timestamp,
-          }],
-        }],
-      },
-    );
-    const response = topics[0]?.partitions[0];
-    if (response === undefined || response.errorCode !== ErrorCode.NONE) {
-      throw KafkaError.ofCode(
-        response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
-      );
-    }
-    return response.offset;
   }
 
   #truncate(
@@ -836,12 +757,6 @@ const WORK_WAIT_MS = 100;
 const SPACE_CHECK_MS = 2000;
 
 const COMPARISONS_MAX = 32;
-
-const NO_RANGE: ChecksumRange = {
-  startOffset: 0,
-  endOffset: 0,
-  verifiesRecords: false,
-};
 
 function positionOf(log: PartitionLog, leaderEpoch: number): FetchPosition {
   return {
