@@ -15,7 +15,7 @@
 import { LogSlice } from "../../log/log_slice.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Followed } from "../../replication/replicas/leader/follower_session.ts";
-import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type {
   FetchRequest,
   fetchResponse,
@@ -255,6 +255,10 @@ class FollowerFetch {
       if (!read.hasDivergingEpoch) this.#report(partition, followed);
       return foundOf(followed, partition, read);
     } catch (error) {
+      // Why a log is offline or being rebuilt has been logged already.
+      if (error instanceof KafkaError && partition.log === null) {
+        return rejected(followed, error.code);
+      }
       const { errorCode } = rejectionOf(
         error,
         this.#context.broker,
