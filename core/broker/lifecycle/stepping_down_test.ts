@@ -15,8 +15,9 @@ import { sleep } from "../../platform/host/host.ts";
 function corruptLastRecord(
   { world }: ReplicatedTopic,
   { segments: { first } }: PartitionLog,
+  brokerId = 1,
 ): void {
-  world.machine(1).disk.flipBit(first.log.path, first.sizeBytes - 2);
+  world.machine(brokerId).disk.flipBit(first.log.path, first.sizeBytes - 2);
 }
 
 Deno.test("a leader whose large packets are dropped is replaced, and stays out until they pass", () =>
@@ -62,6 +63,10 @@ Deno.test("a replica whose compaction meets a wrong checksum is rebuilt, and hea
     net.heal();
     await topic.wait(3000);
     deepEqual(topic.values(1), [value]);
+    deepEqual(
+      topic.world.lines.filter((line) => line.includes("Failed to read")),
+      [],
+    );
     deepEqual((await clusterHealth(topic.admin)).dataProblems, []);
   }));
 
@@ -163,28 +168,53 @@ Deno.test("a leader's wrong epoch does not mark its only follower as damaged", (
     );
   }));
 
-Deno.test("a corrupt leader that the ISR needs is rebuilt after the step that health names", () =>
-  withReplicatedTopic({}, async (topic) => {
+Deno.test("a corrupt leader that the ISR needs hands over, and is rebuilt when the ISR has grown", () =>
+  withReplicatedTopic({
+    settings: {
+      "auto.leader.rebalance.enable": "true",
+      "leader.imbalance.check.interval.seconds": 2,
+    },
+  }, async (topic) => {
     const { world, admin } = topic;
+    const state = () => world.broker(2).partitions.get("t", 0).leadership;
     await world.stop(3);
     await topic.write("k", "kept");
+    const { leaderEpoch } = state();
     corruptLastRecord(topic, topic.log(1));
-    await world.start([3]);
-    await topic.wait(5000);
+    topic.log(1).integrity.suspectCorruption(0);
+    await topic.wait(12_000);
+    deepEqual([state().leaderId, state().leaderEpoch, state().isr.toSorted()], [
+      2,
+      leaderEpoch + 1,
+      [1, 2],
+    ]);
     match(
       (await clusterHealth(admin)).dataProblems.join(),
-      /min.insync.replicas.*another replica lead/,
+      /min.insync.replicas \(bring another replica back/,
     );
-    await admin.alterPartitionReassignments([{
-      topic: "t",
-      partition: 0,
-      replicas: [2, 3, 1],
-    }]);
-    await topic.wait(500);
-    await admin.electLeaders("preferred", null);
+    await world.start([3]);
     await topic.wait(12_000);
     for (const id of world.ids) deepEqual(topic.values(id), ["kept"]);
     deepEqual((await clusterHealth(admin)).dataProblems, []);
+    equal(state().leaderId, 1);
+  }));
+
+Deno.test("two corrupt replicas do not take turns as leader", () =>
+  withReplicatedTopic({}, async (topic) => {
+    const { world } = topic;
+    const state = () => world.broker(2).partitions.get("t", 0).leadership;
+    await world.stop(3);
+    for (const id of [1, 2]) {
+      await topic.write("k", "value");
+      corruptLastRecord(topic, topic.log(id), id);
+    }
+    const { leaderEpoch } = state();
+    for (const id of [1, 2]) {
+      topic.log(id).integrity.suspectCorruption(0);
+      await topic.wait(6000);
+    }
+    equal(topic.log(2).integrity.corruptOffset, 1);
+    deepEqual([state().leaderId, state().leaderEpoch], [2, leaderEpoch + 1]);
   }));
 
 Deno.test("an acks=1 record that a stall has rejected does not count as acknowledged", () =>

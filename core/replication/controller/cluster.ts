@@ -36,7 +36,7 @@ import type { IsrOutcome } from "./isr/isr_changes.ts";
 import type { BalanceSettings } from "./election/leader_balance.ts";
 import type { RecoveryOptions } from "./election/unclean_recovery.ts";
 import type { StorageReport } from "../metadata/broker_start.ts";
-import type { PrepareHandovers } from "./election/handovers.ts";
+import type { PrepareHandovers, Resignation } from "./election/handovers.ts";
 
 export interface ClusterOptions {
   readonly host: Host;
@@ -143,8 +143,8 @@ export interface CreatePartitionsOptions {
 export interface ElectLeaderOptions {
   readonly topic: string;
   readonly index: number;
-  /** The first replica, or any live replica if no in-sync replica is alive. */
-  readonly election: "preferred" | "unclean";
+  /** The first replica, any live replica if no in-sync replica is alive, or a successor that the leader names. */
+  readonly election: "preferred" | "unclean" | Resignation;
   /** How long to wait until this broker sees the result; 60 s if omitted. */
   readonly timeoutMs?: number;
 }

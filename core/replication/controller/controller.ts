@@ -460,13 +460,15 @@ export class Controller {
         rules,
       ) ?? [];
       const urgent = [...recovered, ...clean];
-      const changes = urgent.length > 0
-        ? urgent
-        : this.#balance.decide(image, leaving, (change) =>
+      const changes = urgent.length > 0 ? urgent : this.#balance.decide(
+        image,
+        leaving,
+        (change) =>
           isLeftAlone(image.topics.get(change.topic)!) ||
-          this.handovers.isReady(change.topic, change)).filter(({ topic }) =>
-            !isLeftAlone(image.topics.get(topic)!)
-          );
+          this.handovers.isReady(change.topic, change),
+        ({ topic, index, partitionEpoch }) =>
+          !this.handovers.hasResigned(topic, index, partitionEpoch),
+      ).filter(({ topic }) => !isLeftAlone(image.topics.get(topic)!));
       for (const { topic, index, state } of changes) {
         assertNextState(partitionOf(image, topic, index)!, state);
       }

@@ -1,5 +1,6 @@
 // This broker's replicas that a read or a comparison has found to be wrong. Each is rebuilt from the
-// leader if that is safe, and is listed until it is back in the ISR.
+// leader if that is safe, and is listed until it is back in the ISR. A corrupt leader whose rebuild has
+// to wait hands its leadership to an intact replica.
 
 import { ERROR } from "../../../platform/base/logger.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
@@ -10,6 +11,8 @@ import {
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import type { DeletedFile } from "./deleted_segments.ts";
+import type { BrokerCalls } from "../../../replication/replicas/compare/requests.ts";
+import { PEER_HEARTBEAT } from "../../../replication/replicas/peer_heartbeats.ts";
 
 type Uses = "logDirs" | "metrics" | "partitions" | "replicas";
 
@@ -24,10 +27,14 @@ export class BadReplicas {
   /** Both count from the broker's start. */
   faultCount = 0;
   rebuildCount = 0;
+  /** Called when the rebuild of a corrupt log has to be retried. */
+  onPostponed: ((log: PartitionLog) => void) | null = null;
+  readonly #peers: BrokerCalls;
   readonly #broker: BrokerView<Uses>;
   readonly #remaining = new Map<PartitionLog, BadReplica>();
 
-  constructor(broker: BrokerView<Uses>) {
+  constructor(broker: BrokerView<Uses>, peers: BrokerCalls) {
+    this.#peers = peers;
     this.#broker = broker;
   }
 
@@ -110,6 +117,10 @@ export class BadReplicas {
       this.#remaining.set(log, { ...found, offset: fault.offset });
       if (fault.kind === "corrupt") {
         log.integrity.corruptionFound(fault.offset);
+        if (holdReason === null) {
+          this.#resign(partition, goodReplicas);
+          this.onPostponed?.(log);
+        }
       }
       return obstacle;
     }
@@ -128,6 +139,20 @@ export class BadReplicas {
     return null;
   }
 
+  /** A replica that is known to be corrupt is never good, so two of them do not take turns. */
+  #resign(
+    { topic, partition: index, isLeader, leadership: { isr, leaderEpoch } }:
+      Partition,
+    goodReplicas: readonly number[],
+  ): void {
+    const successors = isr.filter((id) => goodReplicas.includes(id));
+    if (!isLeader || successors.length === 0) return;
+    // The next attempt to rebuild repeats a request that has failed.
+    this.#peers.ask(this.#broker.cluster.image.controllerId, PEER_HEARTBEAT, {
+      resignations: [{ topic, index, leaderEpoch, successors }],
+    }).catch(() => {});
+  }
+
   #whyNotRebuild(
     { leadership: { isr, leaderId, replicas } }: Partition,
     log: PartitionLog,
@@ -144,11 +169,10 @@ export class BadReplicas {
       return "the replica that it would be copied from is not known to be good";
     }
     if (others.length < log.config["min.insync.replicas"]) {
-      // A follower cannot fetch past the leader's corrupt batch.
-      const step = leaderId === brokerId && isr.length < replicas.length
-        ? ` (if a follower cannot catch up, let another replica lead: kq broker demote ${brokerId})`
-        : "";
-      return `the ISR would fall below min.insync.replicas${step}`;
+      const step = isr.length < replicas.length
+        ? "bring another replica back into the ISR"
+        : "add a replica, or lower that setting";
+      return `the ISR would fall below min.insync.replicas (${step})`;
     }
     if (host.disk.stat(log.place.path) === null) {
       return `its folder "${log.place.path}" is missing (check the mount, then restart the broker)`;

@@ -27,7 +27,7 @@ export const replicaChecksFeature: BrokerFeature = {
       config: () => broker.config,
       security: links,
     });
-    const bad = new BadReplicas(broker);
+    const bad = new BadReplicas(broker, peers);
     const check = new BackgroundCheck(broker, peers);
     const suspects = new SuspectLogs(broker, bad, check);
     const stopWatching = watchForDeletedSegments(

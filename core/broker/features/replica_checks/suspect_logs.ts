@@ -35,6 +35,11 @@ export class SuspectLogs {
     this.#broker = broker;
     this.#bad = bad;
     this.#check = check;
+    bad.onPostponed = (log) => {
+      if (!this.#isStopped && !this.#timers.has(log)) {
+        this.#schedule(log, RETRY_MS);
+      }
+    };
     for (const { state } of broker.logDirs.directories) {
       state.onSuspicion = () => this.#searchSoon();
     }

@@ -1,5 +1,5 @@
 // PeerHeartbeat (key 15021, kq's own): shows another broker that this one is alive, and
-// prepares the handovers that the controller announces.
+// prepares the handovers that the controller announces. The controller also replaces leaders that resign.
 
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
@@ -20,10 +20,13 @@ export const peerHeartbeat = serve(
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
     handle: async (
-      { handovers, padding },
+      { handovers, padding, resignations },
       { broker }: HandlerContext<"handover" | "heartbeats" | "logDirs">,
     ) => {
       if (handovers.length > 0) await broker.handover.prepare(handovers);
+      for (const { topic, index, ...election } of resignations) {
+        await broker.cluster.electLeader({ topic, index, election });
+      }
       return {
         errorCode: ErrorCode.NONE,
         timeMs: Math.floor(machineClock(broker.host.clock).wallMs()),

@@ -1,5 +1,5 @@
 // Leader elections requested by a client: preferred, or unclean (any live replica, if
-// no in-sync replica is alive).
+// no in-sync replica is alive). A corrupt leader requests the election of a successor.
 //
 // The controller writes the partition state, which then appears in the image.
 //
@@ -19,12 +19,12 @@ import {
 import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { effectiveMinIsr } from "../../metadata/eligible_replicas.ts";
 import type { LeaderState } from "./election.ts";
-import { mayLeadAsPreferred } from "./preferred_leaders.ts";
+import { mayLead, mayLeadAsPreferred } from "./preferred_leaders.ts";
 import { assertNextState } from "./state_invariants.ts";
 import type { RecoveryChange, UncleanRecovery } from "./unclean_recovery.ts";
 import { type ControllerEpoch, writeFenced } from "../fenced_writes.ts";
 import { encodeState, statePath } from "../../metadata/znode_layout.ts";
-import type { Handovers } from "./handovers.ts";
+import type { Handovers, Resignation } from "./handovers.ts";
 
 const TIMEOUT_MS = 60_000;
 const HANDOVER_TRIES_MAX = 100;
@@ -86,6 +86,9 @@ export async function electLeader(
       );
     }
     leaderEpoch = state.leaderEpoch;
+    if (typeof options.election === "object") {
+      handovers.resigned(topic, index, partitionEpoch + 1);
+    }
     compared?.announce();
     return null;
   };
@@ -144,7 +147,9 @@ function decide(
   }
   const state = election === "preferred"
     ? preferredLeader(partition, now)
-    : uncleanLeader(partition, now);
+    : election === "unclean"
+    ? uncleanLeader(partition, now)
+    : successorLeader(partition, now, election);
   const isrEpochs = state.isr.map((id) =>
     partition.isrEpochs?.[partition.isr.indexOf(id)] ??
       now.brokers.get(id)?.epoch ?? UNKNOWN_EPOCH
@@ -174,6 +179,29 @@ function preferredLeader(
     leader: preferred,
     leaderEpoch: leaderEpoch + 1,
     isr,
+    ...recoveryOf(partition),
+  };
+}
+
+function successorLeader(
+  partition: PartitionImage,
+  { brokers }: ClusterImage,
+  { leaderEpoch, successors }: Resignation,
+): LeaderState {
+  if (leaderEpoch !== partition.leaderEpoch) throw notNeeded();
+  const leader = partition.replicas.find((id) =>
+    successors.includes(id) && mayLead(id, partition, brokers)
+  );
+  if (leader === undefined) {
+    throw new KafkaError(
+      "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+      "No intact replica is online and in the ISR.",
+    );
+  }
+  return {
+    leader,
+    leaderEpoch: leaderEpoch + 1,
+    isr: partition.isr,
     ...recoveryOf(partition),
   };
 }

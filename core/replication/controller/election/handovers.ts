@@ -18,6 +18,13 @@ export interface Handover {
   readonly leaderEpoch: number;
 }
 
+/** A corrupt leader's request to be replaced. It stays in the ISR. */
+export interface Resignation {
+  readonly leaderEpoch: number;
+  /** The replicas that a comparison has found to be intact. */
+  readonly successors: readonly number[];
+}
+
 /** Resolves when a leader is prepared, or has not responded in time. It never rejects. */
 export type PrepareHandovers = (
   leaderId: number,
@@ -45,6 +52,8 @@ export class Handovers {
   readonly #requests = new Map<string, HandoverRequest>();
   /** Requests that still collect partitions, by leader. */
   readonly #unsent = new Map<number, HandoverRequest>();
+  /** The partition epoch that a resignation has led to, by `#partitionKey`. */
+  readonly #resignations = new Map<string, number>();
 
   /** @param onReady Called when `isReady` has become true for some changes. */
   constructor(clock: Clock, image: () => ClusterImage, onReady: () => void) {
@@ -64,6 +73,21 @@ export class Handovers {
     changes: readonly PlannedChange[],
   ): Promise<void> {
     await Promise.all(changes.map((change) => this.#prepare(topic, change)));
+  }
+
+  /** Records that a resigning leader is replaced in a partition epoch. */
+  resigned(topic: string, index: number, partitionEpoch: number): void {
+    this.#resignations.set(this.#partitionKey(topic, index), partitionEpoch);
+  }
+
+  /** Whether a partition's last change was a resignation. A rebuild of the former leader changes the ISR. */
+  hasResigned(topic: string, index: number, partitionEpoch: number): boolean {
+    return this.#resignations.get(this.#partitionKey(topic, index)) ===
+      partitionEpoch;
+  }
+
+  #partitionKey(topic: string, index: number): string {
+    return `${index} ${this.#image().topics.get(topic)?.topicId}`;
   }
 
   #prepare(

@@ -40,6 +40,7 @@ export class LeaderBalance {
     image: ClusterImage,
     leaving: ReadonlySet<number>,
     isReady: (change: PartitionChange) => boolean = () => true,
+    isAllowed: (change: PartitionChange) => boolean = () => true,
   ): PartitionChange[] {
     const { isEnabled, everyMs, percentage } = this.#settings();
     if (!isEnabled) return [];
@@ -53,7 +54,7 @@ export class LeaderBalance {
     const ids = new Set(due.map(({ id }) => id))
       .union(this.#waiting.intersection(image.brokers)).difference(leaving);
     const { ready = [], waiting = [] } = Object.groupBy(
-      ids.size === 0 ? [] : decidePreferred(image, ids),
+      ids.size === 0 ? [] : decidePreferred(image, ids).filter(isAllowed),
       (change) => isReady(change) ? "ready" : "waiting",
     );
     // A write fails if the image is stale, so a broker waits until an image shows its changes.

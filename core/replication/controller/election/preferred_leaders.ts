@@ -66,7 +66,16 @@ export function mayLeadAsPreferred(
   partition: PartitionImage,
   brokers: ClusterImage["brokers"],
 ): boolean {
-  const broker = brokers.get(partition.replicas[0]);
+  return mayLead(partition.replicas[0], partition, brokers);
+}
+
+/** The same for any replica. */
+export function mayLead(
+  brokerId: number,
+  partition: PartitionImage,
+  brokers: ClusterImage["brokers"],
+): boolean {
+  const broker = brokers.get(brokerId);
   const member = isrMembers(partition).find(({ id }) => id === broker?.id);
   return member !== undefined && isIntactSince(broker!, member.epoch);
 }

@@ -1,7 +1,8 @@
 // PeerHeartbeat (key 15021, kq's own): brokers send it to each other to detect a silent
 // broker, and to learn the time on its clock and what keeps it from replicating.
 //
-// The controller also announces planned leader changes with it. Older releases ignore that field.
+// The controller also announces planned leader changes with it, and a corrupt leader requests one.
+// Older releases ignore those fields.
 
 import { message } from "../schema.ts";
 
@@ -18,6 +19,16 @@ export const peerHeartbeatRequest = message({
     },
     /** The response repeats it, which shows that large packets pass in both directions. */
     padding: { type: "string", tag: 1 },
+    /** To the controller: partitions that the sender should stop leading, with their intact replicas. */
+    resignations: {
+      tag: 2,
+      array: {
+        topic: "string",
+        index: "int32",
+        leaderEpoch: "int32",
+        successors: { array: "int32" },
+      },
+    },
   },
 });
 
