@@ -22,6 +22,16 @@ export const clusterRows: readonly ReleaseRow[] = [
     },
   },
   {
+    feature: "broker demote; promote; catch-up",
+    since: "2.4",
+    run: async (scene) => {
+      await scene.kq(["broker", "catch-up", "1"]);
+      deepStrictEqual(await scene.json(["broker", "promote", "1"]), []);
+      const { err } = await scene.ending(1, ["broker", "demote", "1"]);
+      match(err, /no other replica is in sync/);
+    },
+  },
+  {
     feature: "broker add; drain",
     since: "2.4",
     run: async (scene) => {

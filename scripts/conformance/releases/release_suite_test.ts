@@ -4,7 +4,7 @@ import { releaseRows } from "./release_suite.ts";
 
 /** These contact no broker; those that contact ZooKeeper are in zookeeper_commands.ts. */
 const WITHOUT_BROKER =
-  /^(coordinator .*|(broker|cluster) start|cluster init|certs .*|schema .*|config defaults|sql test|streams describe|completion|version)$/;
+  /^(coordinator .*|wait coordinator|(broker|cluster) start|cluster init|certs .*|schema .*|config defaults|sql test|streams describe|completion|version)$/;
 
 /** They are for kq's own clusters (scripts/checks/disaster-recovery), or serve what other rows cover. */
 // `queue` needs Kafka 4.2: see scripts/conformance/share_groups.

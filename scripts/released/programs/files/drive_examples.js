@@ -15,11 +15,27 @@ async function drive(name, inputs, output, outputSerde = serdes.string) {
     driver.input(topic, serdesOf(serde)).send("k", value, index * 40_000);
   }
   driver.advance(70_000);
-  for (const { key, value } of driver.output(output, serdesOf(outputSerde)).read()) console.log(name, key, value);
+  for (
+    const { key, value } of driver.output(output, serdesOf(outputSerde)).read()
+  ) console.log(name, key, value);
 }
 
-await drive("word_count", [["lines", "To be or not to be"]], "counts", serdes.long);
+await drive(
+  "word_count",
+  [["lines", "To be or not to be"]],
+  "counts",
+  serdes.long,
+);
 await drive("exactly_once_copy", [order(2.5), order(-1)], "checked-orders");
-await drive("enrichment", [["customers", '{"name":"Ada","region":"eu"}'], order(2.5), order(4)], "turnover", serdes.double);
-await drive("late_records", [20, 23, 19].map((reading) => ["temperatures", reading]), "highest");
+await drive(
+  "enrichment",
+  [["customers", '{"name":"Ada","region":"eu"}'], order(2.5), order(4)],
+  "turnover",
+  serdes.double,
+);
+await drive(
+  "late_records",
+  [20, 23, 19].map((reading) => ["temperatures", reading]),
+  "highest",
+);
 await drive("idle_devices", [["signals", "on"]], "device-states");

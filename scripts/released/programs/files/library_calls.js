@@ -81,13 +81,22 @@ await show(
   () => mapJson('{"id":1234567890123456789}', (v) => v.id),
 );
 
-for (const [name, value] of Object.entries({ string: "é", long: 5, double: 0.1 })) {
+for (
+  const [name, value] of Object.entries({ string: "é", long: 5, double: 0.1 })
+) {
   const bytes = kq.serdes[name].encode(value, "t");
-  await show(`serde ${name}`, () => [[...bytes], kq.serdes[name].decode(bytes, "t")]);
+  await show(
+    `serde ${name}`,
+    () => [[...bytes], kq.serdes[name].decode(bytes, "t")],
+  );
 }
 
 const place = { topic: "t", partition: 0 };
-const member = kq.createGroupConsumer({ ...config, "group.id": "g", "auto.offset.reset": "earliest" });
+const member = kq.createGroupConsumer({
+  ...config,
+  "group.id": "g",
+  "auto.offset.reset": "earliest",
+});
 member.subscribe("t");
 while ((await member.poll(1000)).length === 0);
 await show("group assignment", () => member.assignment);
@@ -97,13 +106,18 @@ await member.close();
 const writer = kq.createProducer({ ...config, "transactional.id": "x" });
 await writer.initTransactions();
 writer.beginTransaction();
-await show("transaction send", () => writer.send({ ...place, value: null, timestampMs: 2000 }));
+await show(
+  "transaction send",
+  () => writer.send({ ...place, value: null, timestampMs: 2000 }),
+);
 await show("transaction commit", () => writer.commitTransaction());
 await writer.close();
 
 const admin = kq.createAdmin(config);
 const results = {
-  created: await admin.createTopics([{ name: "u", partitionCount: 2 }, { name: "t" }]),
+  created: await admin.createTopics([{ name: "u", partitionCount: 2 }, {
+    name: "t",
+  }]),
   topics: await admin.describeTopics(["t", "missing"]),
   offsets: await admin.listOffsets([{ ...place, timestampMs: 1500 }]),
   groups: await admin.describeGroups(["g"]),
@@ -112,8 +126,11 @@ const results = {
   deletedTopics: await admin.deleteTopics(["u"]),
 };
 await admin.close();
-Deno.writeTextFileSync("admin.json", JSON.stringify(results, (key, value) => {
-  // Ids are random, and a release may add settings.
-  if (key === "topicId" || key === "configs") return typeof value;
-  return value instanceof Error ? value.errorName : value;
-}));
+Deno.writeTextFileSync(
+  "admin.json",
+  JSON.stringify(results, (key, value) => {
+    // Ids are random, and a release may add settings.
+    if (key === "topicId" || key === "configs") return typeof value;
+    return value instanceof Error ? value.errorName : value;
+  }),
+);
