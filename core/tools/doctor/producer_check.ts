@@ -1,6 +1,5 @@
 // kq doctor names the topics whose clients create very many producer ids.
 
-import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 
@@ -20,13 +19,7 @@ async function manyProducerIds(
   cluster: ExaminedCluster,
   id: number,
 ): Promise<Findings> {
-  const beans = await cluster.beans(id, ...BEANS).catch(
-    (error) => {
-      const isDenied = error instanceof KafkaError &&
-        error.errorName === "CLUSTER_AUTHORIZATION_FAILED";
-      throw isDenied ? new NotAvailableError(error.message) : error;
-    },
-  );
+  const beans = await cluster.beans(id, ...BEANS);
   const total = beans?.find(({ keys }) => keys.type === "ProducerIds");
   const topic = beans?.find((bean) => bean !== total);
   if (total === undefined) {

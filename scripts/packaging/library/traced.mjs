@@ -4,14 +4,14 @@
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { SpanStatusCode, trace } from "@opentelemetry/api";
-import {
-  InMemorySpanExporter,
-  NodeTracerProvider,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-node";
 import { createGroupConsumer, createProducer } from "kq";
 import { startBroker } from "kq/testing";
-import { inTraceOf } from "./tracing.mjs";
+
+// These exist only in the project that the trial installs.
+const installed = (name) => import(name);
+const { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } =
+  await installed("@opentelemetry/sdk-trace-node");
+const { inTraceOf } = await installed("./tracing.mjs");
 
 const exporter = new InMemorySpanExporter();
 new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
