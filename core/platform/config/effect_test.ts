@@ -17,6 +17,7 @@ const ROOT = new URL("../../../", import.meta.url);
 const NO_READERS = [
   /_test\.ts$/,
   /_bench\.ts$/,
+  /^core\/client\/admin\/internal_topics\.ts$/,
   /^core\/tools\/mirror\/topic_settings\.ts$/,
   /^core\/broker\/adoption\/kafka_topic_settings\.ts$/,
   /^core\/(platform\/config|testing|tools\/(cli|admin|doctor|top|reassignment|sql_shell))\//,
