@@ -136,7 +136,6 @@ const wrongResults: readonly WrongResult[] = [
     calls: /\^subscribe|\^long decimal|describe app\/app\.ts/,
   },
   {
-    // A column has one type, so NaN and values beyond BIGINT now give NULL, with a warning.
     releases: ["v0.10.0"],
     wrongResult: "ROUND and TRUNC printed integers as 20.0 or 1.7E9",
     calls:

@@ -1,5 +1,6 @@
 // Type conversions: explicit (CAST) and implicit.
 
+import { hasRounded } from "./rounded.ts";
 import { decodeBase64 } from "../../platform/base/bytes.ts";
 import {
   decimalOf,
@@ -12,12 +13,15 @@ import {
 import { parseDate, parseTime, parseTimestamp } from "./iso_time.ts";
 import { doubleText, textOf } from "./java_text.ts";
 import {
+  BIGINT,
   type DecimalType,
+  DOUBLE,
   type Field,
   inheritRounded,
   isNumber,
   isTimeText,
   preciseDigits,
+  ROUNDED,
   sameType,
   type SqlType,
   TIME_TEXT,
@@ -39,7 +43,7 @@ const same: Cast = (value) => value;
 
 /** The explicit CAST; `null` if there is no conversion between the types. */
 export function castTo(from: SqlType, to: SqlType): Cast | null {
-  if (sameType(from, to)) return same;
+  if (from === to || sameType(from, to) && !hasRounded(from)) return same;
   const cast = castValue(from, to);
   return cast === null ? null : (value) => value === null ? null : cast(value);
 }
@@ -190,6 +194,10 @@ function wholeOf(
 }
 
 function numberCast(from: SqlType, to: SqlType): Cast {
+  if (from === ROUNDED) {
+    const [double, whole] = [castTo(DOUBLE, to)!, castTo(BIGINT, to)!];
+    return (value) => typeof value === "number" ? double(value) : whole(value);
+  }
   if (from.kind === "DOUBLE") return fromDouble(to);
   if (from.kind === "DECIMAL") return fromDecimal(from, to);
   // INT or BIGINT, which wrap as Java's do.
@@ -258,12 +266,13 @@ function fromDouble(to: SqlType): Cast {
 /** The narrowest type that both widen to; `null` if there is none. */
 export function commonType(a: SqlType, b: SqlType): SqlType | null {
   if (isTimeText(a) || isTimeText(b)) return commonTimeText(a, b);
-  if (sameType(a, b)) return inheritRounded(a, [b]);
+  if (sameType(a, b) && !hasRounded(b)) return a;
   if (isNumber(a) && isNumber(b)) {
     if (a.kind === "DOUBLE" || b.kind === "DOUBLE") return { kind: "DOUBLE" };
     if (a.kind !== "DECIMAL" && b.kind !== "DECIMAL") {
       return inheritRounded({ kind: "BIGINT" }, [a, b]);
     }
+    if (a === ROUNDED || b === ROUNDED) return DOUBLE;
     return widerDecimal(decimalOf(a)!, decimalOf(b)!);
   }
   if (a.kind === "ARRAY" && b.kind === "ARRAY") {
@@ -309,7 +318,7 @@ export function checkedCast(from: SqlType, to: SqlType): Cast | null {
     return (value) => value === null ? null : value != 0;
   }
   if (from.kind === "BIGINT" && to.kind === "TIMESTAMP") {
-    return (value) => value === null ? null : Number(value);
+    return (value) => typeof value === "bigint" ? Number(value) : null;
   }
   const cast = castTo(from, to);
   if (from.kind === "STRING" && to.kind === "BOOLEAN") {
@@ -320,9 +329,8 @@ export function checkedCast(from: SqlType, to: SqlType): Cast | null {
     };
   }
   const isWhole = to.kind === "INT" || to.kind === "BIGINT";
-  if (cast === null || !isWhole || !isNumber(from) || isWider(from, to)) {
-    return cast;
-  }
+  const alwaysFits = isWider(from, to) && (from !== ROUNDED || to === ROUNDED);
+  if (cast === null || !isWhole || !isNumber(from) || alwaysFits) return cast;
   const one = from.kind === "DECIMAL" ? powerOfTen(from.scale) : 1n;
   const end = to.kind === "INT" ? 2 ** 31 : 2 ** 63;
   return (value) => {

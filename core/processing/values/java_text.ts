@@ -3,7 +3,7 @@
 import { encodeBase64 } from "../../platform/base/bytes.ts";
 import { dateText, timestampText, timeText } from "./iso_time.ts";
 import { decimalText } from "./decimal.ts";
-import type { Field, SqlType, Value } from "./sql_type.ts";
+import { type Field, ROUNDED, type SqlType, type Value } from "./sql_type.ts";
 
 /** `10.0`, `1.0E10`, `1.0E-4`: always a point, an exponent from 10^7 and below 10^-3. */
 export function doubleText(value: number): string {
@@ -28,6 +28,10 @@ export function textOf(type: SqlType): (value: Value) => string {
 }
 
 function textOfValue(type: SqlType): (value: Value) => string {
+  if (type === ROUNDED) {
+    return (value) =>
+      typeof value === "number" ? doubleText(value) : String(value);
+  }
   switch (type.kind) {
     case "DOUBLE":
       return (value) => doubleText(value as number);

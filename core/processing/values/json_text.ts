@@ -4,7 +4,7 @@ import { encodeBase64 } from "../../platform/base/bytes.ts";
 import { decimalText } from "./decimal.ts";
 import { dateText, timestampText, timeText } from "./iso_time.ts";
 import { doubleText, textOf } from "./java_text.ts";
-import type { SqlType, Value } from "./sql_type.ts";
+import { DOUBLE, ROUNDED, type SqlType, type Value } from "./sql_type.ts";
 
 export type WriteJson = (value: Value) => string;
 
@@ -30,6 +30,10 @@ export function jsonWriter(
 }
 
 function writerOf(type: SqlType, options: JsonTextOptions): WriteJson {
+  if (type === ROUNDED) {
+    const write = writerOf(DOUBLE, options);
+    return (value) => typeof value === "number" ? write(value) : String(value);
+  }
   switch (type.kind) {
     case "STRING":
       return (value) => quoted(value as string);

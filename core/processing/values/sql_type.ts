@@ -82,7 +82,8 @@ export const DATE_TEXT: SqlType = { kind: "STRING" };
 
 /**
  * The BIGINT that ROUND or TRUNC makes of a DOUBLE in a bounded query. It divides like the DOUBLE,
- * so `ROUND(x * 100) / 100` keeps its fraction. Test for it by identity.
+ * so `ROUND(x * 100) / 100` keeps its fraction. A value that does not fit, such as NaN or 1e30,
+ * stays a `number` and behaves as the DOUBLE does. Test for the type by identity.
  */
 export const ROUNDED: SqlType = { kind: "BIGINT" };
 

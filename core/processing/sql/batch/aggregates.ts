@@ -8,6 +8,7 @@ import { parseSignature } from "../functions/signature.ts";
 import {
   type Accumulator,
   AGGREGATE_ALIASES,
+  roundedSum,
   standardAggregates,
 } from "../functions/standard/aggregates.ts";
 import { nameOf } from "../functions/table.ts";
@@ -18,13 +19,14 @@ import { castExpression } from "../plan/standard.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
 import {
-  inheritRounded,
   isScalar,
+  ROUNDED,
   sameType,
   type SqlType,
   STRING,
   TIME_TEXT,
   typeText,
+  type Value,
 } from "../../values/sql_type.ts";
 import { timeKey } from "../../values/iso_time.ts";
 
@@ -93,6 +95,13 @@ export function resolveAggregate(
       compile(call.args[0], scope).type ?? STRING,
     );
   }
+  if (/^SUM(_LIST)?$/.test(name) && call.args.length === 1) {
+    const { type } = compile(last!, scope);
+    const item = name === "SUM" ? type : type?.kind === "ARRAY" && type.item;
+    const start = name === "SUM" ? roundedSum : roundedListSum;
+    const aggregate = { name, type: ROUNDED, isSmall: true, start };
+    if (item === ROUNDED) return { aggregate, args: call.args };
+  }
   const rows = STANDARD.get(name);
   if (rows === undefined) return ksqlAggregate(call, scope, table);
   const typesOf = (args: readonly Expression[]) =>
@@ -130,7 +139,7 @@ export function resolveAggregate(
   return {
     aggregate: {
       name,
-      type: name === "SUM" ? inheritRounded(type, types) : type,
+      type,
       isSmall: row.isSmall === true,
       start: () => row.start(wanted),
     },
@@ -139,6 +148,14 @@ export function resolveAggregate(
         ? arg
         : castExpression(arg, wanted[index])
     ),
+  };
+}
+
+function roundedListSum(): Accumulator {
+  const sum = roundedSum();
+  return {
+    add: ([items]) => (items as Value[] | null)?.forEach((x) => sum.add([x])),
+    result: () => sum.result() ?? 0n,
   };
 }
 

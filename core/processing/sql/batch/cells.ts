@@ -2,7 +2,12 @@
 // those of the values.
 
 import type { Cell } from "../../../platform/host/scratch_database.ts";
-import type { SqlType, Value } from "../../values/sql_type.ts";
+import {
+  DOUBLE,
+  ROUNDED,
+  type SqlType,
+  type Value,
+} from "../../values/sql_type.ts";
 
 interface CellCodec {
   encode(value: Value): Cell;
@@ -68,6 +73,10 @@ const wideDecimals = codec(
 );
 
 export function cellCodec(type: SqlType): CellCodec {
+  if (type === ROUNDED) {
+    const { encode } = cellCodec(DOUBLE);
+    return { encode, decode: (cell) => cell === "NaN" ? NaN : cell };
+  }
   switch (type.kind) {
     case "BOOLEAN":
       return codec(Number, Boolean);

@@ -12,7 +12,12 @@ import type { Expression, SourceName } from "../text/syntax.ts";
 import { columnsRead, everyExpression, partsOf } from "../text/walk.ts";
 import { commonType } from "../../values/cast.ts";
 import { timeKey } from "../../values/iso_time.ts";
-import { sameType, type SqlType, STRING } from "../../values/sql_type.ts";
+import {
+  ROUNDED,
+  sameType,
+  type SqlType,
+  STRING,
+} from "../../values/sql_type.ts";
 import { hasTimeText, withTimeKeys } from "../../values/time_keys.ts";
 import { aggregateNames, resolveAggregate } from "./aggregates.ts";
 import type { NamedColumn, Names } from "./names.ts";
@@ -86,7 +91,8 @@ export class Planner {
 
   cast(expression: Expression, type: SqlType): Expression {
     const own = this.typeOf(expression);
-    return own !== null && sameType(own, type)
+    return own === type ||
+        own !== null && own !== ROUNDED && sameType(own, type)
       ? expression
       : castExpression(expression, type);
   }

@@ -3,6 +3,7 @@
 // Only what means exactly the same in SQLite is translated: logic, comparisons of equal
 // types, and a few aggregates. Everything else calls back into kq's compiled expressions.
 
+import { unrounded } from "../../values/rounded.ts";
 import { HostError } from "../../../platform/host/host.ts";
 import type {
   Cell,
@@ -124,8 +125,11 @@ export class SqlExpressions {
       );
       if (comparesAsTimes(operator, ...sides)) return null;
     }
-    const isAlike = a !== null && b !== null &&
-      (sameType(a, b) || isInteger(a) && isInteger(b));
+    if (a === null || b === null) return null;
+    // SQLite would find a rounded NaN greater than any integer.
+    const [x, y] = [a, b].map(unrounded);
+    const isAlike = sameType(x, y) ||
+      (operator === "=" ? [a, b] : [x, y]).every(isInteger);
     return isAlike ? infix(OPERATORS[operator]) : null;
   }
 
@@ -261,7 +265,7 @@ export class SqlExpressions {
     }${over}`;
     if (!needsSet) {
       if (["COUNT", "MIN", "MAX"].includes(name)) return name + tail;
-      if (name === "SUM" && type.kind === "BIGINT") return name + tail;
+      if (name === "SUM" && isInteger(unrounded(type))) return name + tail;
       // A sliding sum subtracts, which loses digits and never recovers from infinity.
       if (
         (name === "SUM" || name === "AVG") && type.kind === "DOUBLE" &&

@@ -1,6 +1,11 @@
 // Compiles a function call: resolves the function, infers the types of lambdas, and
 // builds one closure. A function that throws returns NULL, and the failure is counted.
 
+import {
+  ROUNDED_ADVICE,
+  roundedValue,
+  unrounded,
+} from "../../values/rounded.ts";
 import { likelyFunction } from "../likely_name.ts";
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
@@ -11,6 +16,7 @@ import {
   inheritRounded,
   isTime,
   preciseDigits,
+  ROUNDED,
   sameType,
   type SqlType,
   TIMESTAMP,
@@ -118,10 +124,46 @@ export function callFunction(
       at,
     );
   }
-  const body = row.f ?? row.make!(plainTypes, result, scope.world);
+  let body = row.f ?? row.make!(plainTypes, result, scope.world);
+  if (
+    types.some((type, index) => type === ROUNDED && isBigint(parameters[index]))
+  ) {
+    body = withDoubleOverload(body, found, bestOf(rows, types.map(unrounded)));
+  }
   const f = guarded(call, body, values, row.takesNull === true, scope);
   return precise?.restore(f) ??
     { type: inheritRounded(result, types), f, isConstant: false };
+}
+
+function isBigint(pattern: Pattern): boolean {
+  return pattern.kind === "type" && pattern.type.kind === "BIGINT";
+}
+
+/** Passes a `ROUNDED` value that does not fit a BIGINT parameter to the same function of DOUBLE. */
+function withDoubleOverload(body: Body, own: Found, other: Found | null): Body {
+  const shape = ({ row }: Found) =>
+    row.signature.replaceAll(/BIGINT!?/g, "DOUBLE");
+  const overload = other && shape(other) === shape(own) && other.row.f;
+  const wantsBigint = own.parameters.map(isBigint);
+  return (...args: Value[]) => {
+    const unfit = args.find((arg, index) =>
+      wantsBigint[index] && typeof arg === "number"
+    );
+    if (unfit === undefined) return body(...args);
+    if (!overload) {
+      throw new RangeError(`${unfit} is not a BIGINT; ${ROUNDED_ADVICE}`);
+    }
+    const result = overload(
+      ...args.map((arg, index) =>
+        arg !== null && wantsBigint[index] && !isBigint(other.parameters[index])
+          ? Number(arg)
+          : arg
+      ),
+    );
+    return typeof result === "number" && isBigint(own.signature.result)
+      ? roundedValue(result)
+      : result;
+  };
 }
 
 /** Passes a precise timestamp's milliseconds to a function, and appends its other digits to the result. */
@@ -250,7 +292,8 @@ function lambdaOf(
   let f = inner.f;
   if (inner.type !== null) {
     const wanted = typeOf(gives, bindings);
-    if (wanted === null && gives.kind === "any") {
+    const isRounded = inner.type === ROUNDED && wanted?.kind === "BIGINT";
+    if ((wanted === null || isRounded) && gives.kind === "any") {
       bindings.set(gives.name, inner.type);
     } else if (wanted !== null && !sameType(wanted, inner.type)) {
       const cast = wanted.kind === inner.type.kind ||

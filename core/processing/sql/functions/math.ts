@@ -1,5 +1,6 @@
 // Functions of numbers.
 
+import { roundedValue } from "../../values/rounded.ts";
 import { castTo } from "../../values/cast.ts";
 import { powerOfTen, readDecimal } from "../../values/decimal.ts";
 import { doubleText } from "../../values/java_text.ts";
@@ -92,21 +93,14 @@ function cutting(name: string, does: string, cut: Cut): FunctionRow[] {
   ];
 }
 
-/** As `cutting`, for bounded queries: an overflow is a failure, and 9.5 may round to 10. */
+/** As `cutting`, for bounded queries: a DOUBLE becomes `ROUNDED`, and 9.5 may round to 10. */
 function standardCutting(name: string, cut: Cut): FunctionRow[] {
   return cutting(name, "", cut).map(({ does: _does, ...row }) => {
     if (row.signature === `${name}(DOUBLE) BIGINT`) {
       return {
         ...row,
         gives: () => ROUNDED,
-        f: (x: number) => {
-          if (Math.abs(x) < 2 ** 63) return row.f!(x);
-          throw new RangeError(
-            `${
-              doubleText(x)
-            } does not fit in a BIGINT; ${name}(x, 0) returns a DOUBLE`,
-          );
-        },
+        f: (x: number) => roundedValue(cutDouble(cut, x, 0)),
       };
     }
     return row.signature === `${name}(DECIMAL) DECIMAL`
@@ -207,7 +201,10 @@ function best(
       signature: `${name}(DOUBLE, DOUBLE...) DOUBLE`,
       takesNull: true,
       isFor: (types: readonly (SqlType | null)[]) =>
-        types.some((type) => type?.kind === "DOUBLE"),
+        types.some((type) =>
+          type?.kind === "DOUBLE" ||
+          type?.kind === "DECIMAL" && types.includes(ROUNDED)
+        ),
       f,
     },
   ];

@@ -1,5 +1,6 @@
 // Encodes rows as one Parquet file, a row group at a time, with hyparquet-writer.
 
+import { ROUNDED_ADVICE } from "../../values/rounded.ts";
 import type { SchemaElement } from "hyparquet";
 import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { parseNanos } from "../../values/iso_time.ts";
@@ -148,7 +149,12 @@ function encodingOf({ name, type }: Field, isUtc: boolean): Encoding {
     case "INT":
       return scalar({ type: "INT32" });
     case "BIGINT":
-      return scalar({ type: "INT64" });
+      return scalar({ type: "INT64" }, (value) => {
+        if (typeof value === "bigint") return value;
+        throw new SqlError(
+          `column ${name}: Parquet cannot hold ${value} in a BIGINT; ${ROUNDED_ADVICE}`,
+        );
+      });
     case "BYTES":
       // The caller may reuse its memory before the row group is written.
       return scalar({ type: "BYTE_ARRAY" }, (bytes) => {

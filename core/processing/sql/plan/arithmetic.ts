@@ -38,7 +38,7 @@ const BIGINTS: {
   "%": (a, b) => a % b,
 };
 
-const DOUBLES: {
+export const DOUBLES: {
   readonly [K in Arithmetic]: (a: number, b: number) => number;
 } = {
   "+": (a, b) => a + b,

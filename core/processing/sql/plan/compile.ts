@@ -1,6 +1,7 @@
 // Compiles expressions to closures and checks their types. An expression that fails for
 // a row gives NULL, and the failure is counted.
 
+import { ROUNDED_ADVICE } from "../../values/rounded.ts";
 import { SqlError } from "../sql_error.ts";
 import { callFunction } from "../functions/call.ts";
 import { expressionText } from "../text/format.ts";
@@ -10,6 +11,7 @@ import {
   BOOLEAN,
   DATE_TEXT,
   isTimeText,
+  ROUNDED,
   type SqlType,
   STRING,
   typeText,
@@ -338,7 +340,7 @@ function cast(expression: ExpressionOf<"cast">, scope: Scope): Compiled {
       faults.count++;
       faults.last = `${expressionText(expression)} failed for ${
         typeof value === "string" ? JSON.stringify(value) : String(value)
-      }`;
+      }${type === ROUNDED ? `; ${ROUNDED_ADVICE}` : ""}`;
     }
     return converted;
   };

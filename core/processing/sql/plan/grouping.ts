@@ -9,7 +9,7 @@ import { expressionText } from "../text/format.ts";
 import type { Expression, ExpressionOf, WindowClause } from "../text/syntax.ts";
 import { childrenOf, everyExpression, withChildren } from "../text/walk.ts";
 import type { Field, SqlType, Value } from "../../values/sql_type.ts";
-import { typeText } from "../../values/sql_type.ts";
+import { ROUNDED, sameType, typeText } from "../../values/sql_type.ts";
 import { compile, compileTyped } from "./compile.ts";
 import type { AggregateCall } from "./group_plan.ts";
 import type { Scope } from "./scope.ts";
@@ -203,7 +203,7 @@ function castIfNeeded(
   from: SqlType | null,
   type: SqlType,
 ): Expression {
-  if (from === null || typeText(from) === typeText(type)) return of;
+  if (from === null || from !== ROUNDED && sameType(from, type)) return of;
   return {
     kind: "cast",
     of,

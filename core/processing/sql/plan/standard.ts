@@ -1,6 +1,7 @@
 // The expressions whose standard SQL meaning differs from ksqlDB's: three-valued logic,
 // checked arithmetic, widening in CASE, and intervals.
 
+import { roundedValue, unrounded } from "../../values/rounded.ts";
 import { SqlError } from "../sql_error.ts";
 import { expressionText } from "../text/format.ts";
 import type { Expression, ExpressionOf } from "../text/syntax.ts";
@@ -27,7 +28,7 @@ import {
   typeText,
   type Value,
 } from "../../values/sql_type.ts";
-import { type Arithmetic, calculate } from "./arithmetic.ts";
+import { type Arithmetic, calculate, DOUBLES } from "./arithmetic.ts";
 import {
   compare,
   comparesAsTimes,
@@ -205,7 +206,7 @@ class StandardCompiler {
   /** A quoted number or boolean takes the type of the other operand. */
   #adapted(side: Side, other: Side): Side {
     const { expression } = side;
-    const type = typeOfSide(other);
+    const type = unrounded(typeOfSide(other));
     if (
       expression.kind !== "literal" || expression.type.kind !== "STRING" ||
       type === null || !isNumber(type) && type.kind !== "BOOLEAN"
@@ -290,7 +291,7 @@ class StandardCompiler {
     if (first.kind === "DATE" && (operator === "+" || operator === "-")) {
       const sign = operator === "+" ? 1 : -1;
       const shifted = (x: Value, y: Value) => Number(x) + sign * Number(y);
-      if (isInteger(second)) return strict(first, a, b, shifted);
+      if (isInteger(second)) return strict(first, a, this.#exact(b), shifted);
       if (second.kind === "DATE" && sign < 0) {
         return strict(BIGINT, a, b, (x, y) => BigInt(shifted(x, y)));
       }
@@ -321,16 +322,19 @@ class StandardCompiler {
       const operation = INTEGER_OPERATIONS[operator];
       return strict(type, widen(a, BIGINT), widen(b, BIGINT), (x, y) => {
         if (divides && y === 0n) return fail("division by zero");
-        const result = operation(x as bigint, y as bigint);
-        return BigInt.asIntN(64, result) === result
-          ? result
+        if (typeof x === "bigint" && typeof y === "bigint") {
+          const result = operation(x, y);
+          if (BigInt.asIntN(64, result) === result) return result;
+        }
+        return type === ROUNDED
+          ? roundedValue(DOUBLES[operator](Number(x), Number(y)))
           : fail("BIGINT overflow; cast to DECIMAL(38, 0) or DOUBLE");
       });
     }
     const isDouble = isNumber(first) && isNumber(second) &&
       (operator === "/" || first.kind === "DOUBLE" || second.kind === "DOUBLE");
-    const x = widen(a, isDouble ? DOUBLE : first);
-    const y = widen(b, isDouble ? DOUBLE : second);
+    const x = isDouble ? widen(a, DOUBLE) : widen(this.#exact(a), first);
+    const y = isDouble ? widen(b, DOUBLE) : widen(this.#exact(b), second);
     if (isDouble && divides) {
       return strict(DOUBLE, x, y, (x, y) => {
         if (y === 0) return fail("division by zero");
@@ -339,6 +343,12 @@ class StandardCompiler {
       });
     }
     return calculate(operator, x, y, at, this.scope.faults, false);
+  }
+
+  /** Beside a DECIMAL or a DATE, a `ROUNDED` value must fit in a BIGINT. */
+  #exact(side: Side): Side {
+    if (typeOfSide(side) !== ROUNDED) return side;
+    return this.side(castExpression(side.expression, BIGINT));
   }
 
   #shift(time: Expression, interval: ExpressionOf<"call">, sign: 1 | -1) {

@@ -1,6 +1,7 @@
 // The aggregate functions of bounded queries. An aggregate of no values is NULL, except
 // for counts. States are never stored, so they can be any JavaScript value.
 
+import { roundedValue } from "../../../values/rounded.ts";
 import { compareCodePoints } from "../../../values/code_points.ts";
 import { jsonWriter } from "../../../values/json_text.ts";
 import { compareBytes } from "../../../../platform/base/bytes.ts";
@@ -67,6 +68,28 @@ class DoubleSum implements Accumulator {
       (Number.isFinite(this.#error) ? this.#error : 0);
     return this.isMean ? total / this.#count : total;
   }
+}
+
+/** Adds `ROUNDED` values: exactly if they and their sum fit in a BIGINT, otherwise as DOUBLEs. */
+export function roundedSum(): Accumulator {
+  const doubles = new DoubleSum(false);
+  let exact: bigint | null = 0n;
+  return {
+    add([value]) {
+      if (value === null) return;
+      doubles.add([Number(value)]);
+      exact = exact !== null && typeof value === "bigint"
+        ? exact + value
+        : null;
+    },
+    result() {
+      const total = doubles.result() as number | null;
+      if (total === null) return null;
+      return exact !== null && BigInt.asIntN(64, exact) === exact
+        ? exact
+        : roundedValue(total);
+    },
+  };
 }
 
 /** Orders two scalar values of one type; NaN is the greatest number. */
