@@ -40,8 +40,8 @@ const UNKNOWN_POSITION = -1;
 const CACHED_READ_MS = 0.5;
 const CACHED_BYTES_PER_MS = 1_000_000;
 
-/** A second descriptor does not pay for a file with fewer writes. */
-const FEW_WRITES = 8;
+/** A second descriptor does not pay for a file with fewer reads and writes. */
+const FEW_CALLS = 8;
 
 class DenoFile implements File {
   readonly path: string;
@@ -52,9 +52,11 @@ class DenoFile implements File {
 
   /** For positional calls; -1 if there is none. */
   #descriptor = -1;
-  #writeCount = 0;
+  #callCount = 0;
+  readonly #isWritable: boolean;
 
-  constructor(path: string, file: Deno.FsFile) {
+  constructor(path: string, file: Deno.FsFile, isWritable: boolean) {
+    this.#isWritable = isWritable;
     this.path = path;
     this.#file = file;
   }
@@ -83,6 +85,7 @@ class DenoFile implements File {
         count += read;
         this.#cursor += read;
       }
+      this.#countCall();
       return count;
     } catch (error) {
       throw this.#failure("read", error);
@@ -108,9 +111,7 @@ class DenoFile implements File {
         count += written;
         this.#cursor += written;
       }
-      if (count > 0 && ++this.#writeCount === FEW_WRITES) {
-        this.#descriptor = openSecondDescriptor(this.path, this.#file);
-      }
+      this.#countCall();
     } catch (error) {
       throw this.#failure("write", error);
     } finally {
@@ -149,6 +150,13 @@ class DenoFile implements File {
     if (this.#descriptor >= 0) closeDescriptor(this.#descriptor);
     this.#file.close();
     diskCallEnded(beganMs, "close", this.path);
+  }
+
+  /** The second descriptor can write, so a read-only file gets none. */
+  #countCall(): void {
+    if (++this.#callCount === FEW_CALLS && this.#isWritable) {
+      this.#descriptor = openSecondDescriptor(this.path, this.#file);
+    }
   }
 
   #readWithoutSeek(target: Uint8Array, position: number): number {
@@ -219,6 +227,7 @@ export class DenoDisk implements Disk {
         }
         return file;
       }),
+      mode !== "read",
     );
   }
 

@@ -99,6 +99,7 @@ export function prefetch(
   if (!isCold && !loads.has(path) && !readsAhead) {
     const whole = wholeParts(wanted);
     if (!isMissing(system, file, whole)) warmRanges.add(whole);
+    else if (position === 0) warmRanges.addStart(path, wanted.sizeBytes);
   }
   system.close(file);
   if (!isCold && !readsAhead) return null;

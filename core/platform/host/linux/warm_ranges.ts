@@ -11,19 +11,28 @@ const PERIOD_MS = 200;
 export class WarmRanges {
   /** The numbers of the parts, by path. */
   readonly #parts = new Map<string, Set<number>>();
+  /** How many bytes from the start, by path. An active index is sparse, so it has no whole part. */
+  readonly #startBytes = new Map<string, number>();
   #periodEndMs = -Infinity;
 
   has(range: FileRange, nowMs: number): boolean {
     if (nowMs >= this.#periodEndMs) {
       this.#periodEndMs = nowMs + PERIOD_MS;
       this.#parts.clear();
+      this.#startBytes.clear();
     }
+    const startBytes = this.#startBytes.get(range.path) ?? 0;
+    if (range.position + range.sizeBytes <= startBytes) return true;
     const parts = this.#parts.get(range.path);
     if (parts === undefined) return false;
     for (let part = firstPart(range); part < endPart(range); part++) {
       if (!parts.has(part)) return false;
     }
     return true;
+  }
+
+  addStart(path: string, sizeBytes: number): void {
+    this.#startBytes.set(path, sizeBytes);
   }
 
   /** @param range A result of `wholeParts`. */

@@ -15,3 +15,14 @@ Deno.test("a range is warm if all its parts were found in this period", () => {
   ok(!warm.has({ ...whole, position: MIB + 1 }, 199));
   ok(!warm.has(range, 200));
 });
+
+Deno.test("the start of a file is warm without a whole part", () => {
+  const warm = new WarmRanges();
+  const range = { path: "a", position: 0, sizeBytes: 4096 };
+  ok(!warm.has(range, 0));
+  warm.addStart("a", 4096);
+  ok(warm.has(range, 199));
+  ok(!warm.has({ ...range, position: 1 }, 199));
+  ok(!warm.has({ ...range, path: "b" }, 199));
+  ok(!warm.has(range, 200));
+});
