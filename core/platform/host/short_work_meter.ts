@@ -12,13 +12,19 @@ const SPARE_SHARE_MIN = 0.5;
 export class ShortWorkMeter {
   readonly #clock: Clock;
   readonly #spareMs: () => number | null;
+  readonly #spareShareMin: number;
   #startMs = -Infinity;
   #workUs = 0;
   #spareAtStartMs: number | null = null;
   #isWorthIt = false;
 
   /** @param spareMs The core time so far that was idle or spent on jobs; `null` if unknown. */
-  constructor(clock: Clock, spareMs: () => number | null) {
+  constructor(
+    clock: Clock,
+    spareMs: () => number | null,
+    spareShareMin: number = SPARE_SHARE_MIN,
+  ) {
+    this.#spareShareMin = spareShareMin;
     this.#clock = clock;
     this.#spareMs = spareMs;
   }
@@ -32,7 +38,7 @@ export class ShortWorkMeter {
       const before = this.#spareAtStartMs;
       const after = this.#spareMs();
       this.#isWorthIt = isBusy && (before === null || after === null ||
-        after - before >= SPARE_SHARE_MIN * elapsedMs);
+        after - before >= this.#spareShareMin * elapsedMs);
       this.#spareAtStartMs = after;
       this.#startMs = nowMs;
       this.#workUs = 0;

@@ -8,10 +8,12 @@ import { systemHost } from "../system_host.ts";
 import { coreCount, startWorker, usesWorkers } from "./worker.ts";
 
 /** About what a small request costs the main thread, and what its send costs. */
-const REQUEST_US = 10;
-const SEND_US = 4;
+const REQUEST_US = 25;
+const SEND_US = 6;
 /** About what `sendfile` passes to a socket. */
 const BYTES_PER_US = 8000;
+/** Less than for other jobs, because the main thread serves other connections while a send waits for a core. */
+const SPARE_SHARE_MIN = 0.25;
 
 export class ServerSockets {
   readonly bulk: BulkWatch = new BulkWatch();
@@ -49,7 +51,7 @@ function newSender(): SocketSender {
   const meter = new ShortWorkMeter(clock, () => {
     const idleMs = idleCoreMs();
     return idleMs === null ? null : idleMs + offloadedMs;
-  });
+  }, SPARE_SHARE_MIN);
   const isWorthIt = (sizeBytes: number): boolean => {
     const bytesUs = sizeBytes / BYTES_PER_US;
     if (!meter.add(REQUEST_US + bytesUs)) return false;
