@@ -86,7 +86,10 @@ export function* encodeSnapshot(
     dbid: -1n,
   });
   yield summed(header.written());
-  for (const bytes of encodeState(tree)) yield summed(bytes);
+  for (const bytes of encodeState(tree)) {
+    if (isExact) tree.prepareDigest(NODES_PER_TURN);
+    yield summed(bytes);
+  }
   yield* encodeSeal(checksum, summed);
   if (!isExact) return;
   const digest = new Writer();

@@ -1,4 +1,5 @@
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { NO_DIGEST } from "../tree/znode.ts";
+import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import fc from "fast-check";
 import { concatBytes } from "../../platform/base/bytes.ts";
 import type { Acl } from "../../platform/wire/zookeeper/records.ts";
@@ -245,3 +246,24 @@ function decideAll(requests: readonly WriteRequest[], lag: number) {
   while (waiting.length > 0) applyFirst();
   return { tree, outcomes };
 }
+
+Deno.test("a snapshot computes the digest in steps, while the tree changes", () => {
+  const recorded = new Recorded();
+  const { tree, log } = recorded;
+  recorded.do({ kind: "createSession", timeoutMs: 1 });
+  for (let index = 0; index < 3000; index++) recorded.do(create(`/${index}`));
+  const countLeft = (): number =>
+    [...tree.nodes()].filter(([, node]) => node.digest === NO_DIGEST).length;
+  let leftCount = countLeft();
+  let index = 0;
+  for (const _ of encodeSnapshot(tree)) {
+    const stepCount = leftCount - countLeft();
+    ok(stepCount <= 500, `${stepCount} digests in one step`);
+    recorded.do({ kind: "delete", path: `/${index++}`, version: -1 });
+    recorded.do(create(`/${index++}/child`));
+    leftCount = countLeft();
+  }
+  const replayed = ZnodeTree.initial();
+  for (const { context, txn } of log) replayed.apply(context, txn);
+  equal(tree.digest, replayed.digest);
+});

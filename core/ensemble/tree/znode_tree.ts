@@ -126,6 +126,15 @@ export class ZnodeTree {
     return BigInt.asIntN(64, this.#digest);
   }
 
+  /** Computes the digests of up to `count` changed znodes, so that `digest` has less to do. */
+  prepareDigest(count: number): void {
+    for (const [path, node] of this.#undigested.entries().take(count)) {
+      node.digest = digestOf(path, node);
+      this.#digest += BigInt(node.digest);
+      this.#undigested.delete(path);
+    }
+  }
+
   /** Every path and its znode, in no particular order. */
   nodes(): Iterable<[string, Readonly<Znode>]> {
     return this.#nodes;
