@@ -3,7 +3,11 @@
 //
 //   "kq-metadata 1 " CRC-32C of the rest, LF, one JSON object
 
-import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+import {
+  concatBytes,
+  decodeUtf8Lossy,
+  encodeUtf8,
+} from "../../platform/base/bytes.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 import type { Logger } from "../../platform/base/logger.ts";
 import {
@@ -13,6 +17,7 @@ import {
 import type { LocalLog } from "../../replication/controller/metadata_recovery/merge.ts";
 import type { MetadataSnapshot } from "../../replication/controller/metadata_recovery/snapshot.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
+import type { JobTurn } from "../../platform/host/turns.ts";
 import { CorruptFileError } from "../../log/corrupt_file_error.ts";
 import {
   isMetadataFolder,
@@ -43,14 +48,23 @@ export interface MetadataCopy {
   readonly snapshot: MetadataSnapshot;
 }
 
-export function encodeSnapshot(snapshot: MetadataSnapshot): string {
-  return JSON.stringify({
-    ...snapshot,
-    topics: [...snapshot.topics.keys()].sort().map((name) =>
-      savedTopicToJson(snapshot.topics.get(name)!)
-    ),
-    znodes: [...snapshot.znodes].sort(([a], [b]) => a < b ? -1 : 1),
-  });
+/** Encodes in turns: ACLs and the offsets of deleted topics can add up to many megabytes. */
+export async function encodeSnapshot(
+  { topics, znodes, ...numbers }: MetadataSnapshot,
+  turn: Pick<JobTurn, "isOver" | "next">,
+): Promise<string> {
+  const topicTexts: string[] = [];
+  for (const name of [...topics.keys()].sort()) {
+    topicTexts.push(JSON.stringify(savedTopicToJson(topics.get(name)!)));
+    if (turn.isOver()) await turn.next();
+  }
+  const znodeTexts: string[] = [];
+  for (const path of [...znodes.keys()].sort()) {
+    znodeTexts.push(JSON.stringify([path, znodes.get(path)]));
+    if (turn.isOver()) await turn.next();
+  }
+  const rest = JSON.stringify(numbers).slice(1, -1);
+  return `{"topics":[${topicTexts.join()}],"znodes":[${znodeTexts.join()}],${rest}}`;
 }
 
 /** @param snapshot From `encodeSnapshot`. @throws {HostError} */
@@ -60,12 +74,14 @@ export async function writeCopy(
   head: Omit<MetadataCopy, "snapshot">,
   snapshot: string,
 ): Promise<void> {
-  const body = `{"head":${JSON.stringify(head)},"snapshot":${snapshot}}`;
+  const body = encodeUtf8(
+    `{"head":${JSON.stringify(head)},"snapshot":${snapshot}}`,
+  );
   const path = `${directory}/${METADATA_COPY}`;
   const file = disk.open(`${path}.tmp`, "secret");
   try {
     file.truncate(0);
-    file.writeAt(encodeUtf8(`${headerOf(body)}\n${body}`), 0);
+    file.writeAt(concatBytes([encodeUtf8(`${headerOf(body)}\n`), body]), 0);
     await file.sync();
   } finally {
     file.close();
@@ -74,8 +90,8 @@ export async function writeCopy(
   await disk.syncDirectory(directory);
 }
 
-function headerOf(body: string): string {
-  return `kq-metadata 1 ${crc32c(encodeUtf8(body))}`;
+function headerOf(body: Uint8Array): string {
+  return `kq-metadata 1 ${crc32c(body)}`;
 }
 
 /** The newest intact copy of this broker of this cluster; `null` if there is none. */
@@ -127,7 +143,7 @@ function* intactCopies(
     const bytes = ifReadable(() => readWhole(disk, path));
     if (bytes === null) continue;
     const [header, body = ""] = decodeUtf8Lossy(bytes).split("\n");
-    if (header === headerOf(body)) yield { path, body };
+    if (header === headerOf(encodeUtf8(body))) yield { path, body };
     else logger(`Ignoring "${path}": it is corrupt or has an unknown version`);
   }
 }

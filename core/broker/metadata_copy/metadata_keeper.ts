@@ -1,6 +1,7 @@
 // Keeps a running broker's copy of the metadata up to date, and checks the coordinator
 // against it after every reconnect.
 
+import { JobTurn } from "../../platform/host/turns.ts";
 import { withDeadline } from "../../platform/host/deadline.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { type Logger, stackOf } from "../../platform/base/logger.ts";
@@ -305,6 +306,7 @@ export class MetadataKeeper {
     const { host, cluster, logDirs, isEmbedded } = this.#options;
     if (this.#isClosed || this.#mark === null) return;
     await this.#briefly(this.cache.refresh());
+    const turn = new JobTurn(host.clock);
     const { topics, controllerEpoch } = cluster.image;
     const peerIds = this.#peerIdsOf(cluster.image);
     const known = snapshotOf(
@@ -316,7 +318,8 @@ export class MetadataKeeper {
       known.lastProducerId,
       this.#allocatedProducerId,
     );
-    const snapshot = encodeSnapshot({ ...known, lastProducerId });
+    const snapshot = await encodeSnapshot({ ...known, lastProducerId }, turn);
+    if (this.#isClosed) return;
     if (snapshot !== this.#marked && !this.#isMarking) {
       await this.#briefly(this.#advanceMark(snapshot, topics));
     }
