@@ -305,7 +305,7 @@ export class AclStore {
       ),
     );
     this.#seen[patternType] = last;
-    await this.#removeOld(names.map((name) => `${folder}/${name}`));
+    await this.#removeOld(folder, names);
   }
 
   #parseNote(path: string, patternType: PatternType, data: Uint8Array) {
@@ -335,10 +335,11 @@ export class AclStore {
     }
   }
 
-  /** @param paths Oldest first. */
-  async #removeOld(paths: readonly string[]): Promise<void> {
+  /** @param names Oldest first. */
+  async #removeOld(folder: string, names: readonly string[]): Promise<void> {
     const endMs = this.#options.clock.wallMs() - NOTE_LIFE_MS;
-    for (const path of paths) {
+    for (const name of names) {
+      const path = `${folder}/${name}`;
       const stat = await this.#znodes.exists(path);
       if (stat === null) continue;
       if (stat.ctimeMs > endMs) return;
