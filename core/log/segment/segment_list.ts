@@ -59,11 +59,7 @@ export class SegmentList {
     const closed = this.#closedWithAborted ??= this.#segments.filter((each) =>
       each !== active && !each.transactions.isEmpty
     );
-    const index = findFirstIndex(
-      closed.length,
-      (at) => closed[at].baseOffset >= offset,
-    );
-    return closed.at(index) ??
+    return closed.at(indexFrom(closed, offset)) ??
       (active.transactions.isEmpty ? undefined : active);
   }
 
@@ -111,7 +107,17 @@ export class SegmentList {
       this.at(index)?.baseOffset === segment.baseOffset,
       `Segment ${segment.baseOffset} cannot take the place of others`,
     );
+    const withAborted = this.#closedWithAborted;
     this.#splice(index, count, segment);
+    const next = this.at(index + 1);
+    if (withAborted === null || next === undefined) return;
+    // The cleaner needs it after each swap, so a scan of all segments would make a run quadratic.
+    const first = indexFrom(withAborted, segment.baseOffset);
+    this.#closedWithAborted = withAborted.toSpliced(
+      first,
+      indexFrom(withAborted, next.baseOffset) - first,
+      ...segment.transactions.isEmpty ? [] : [segment],
+    );
   }
 
   /** Removes `count` segments from the front. */
@@ -141,4 +147,12 @@ export class SegmentList {
     if (this.#active !== undefined) this.#changed.add(this.#active);
     return removed;
   }
+}
+
+/** The index of the first segment that starts at or after an offset. */
+function indexFrom(segments: readonly Segment[], offset: number): number {
+  return findFirstIndex(
+    segments.length,
+    (at) => segments[at].baseOffset >= offset,
+  );
 }
