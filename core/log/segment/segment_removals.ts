@@ -18,10 +18,10 @@ import type { Clock } from "../../platform/host/host.ts";
 import { finalSync } from "../final_sync.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "./segment.ts";
-import { runInTurn } from "../../platform/host/turns.ts";
+import { JobTurn, runInTurn } from "../../platform/host/turns.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
 
-/** The files of this many segments are renamed in one step. */
+/** The files of this many segments are renamed in one step, or fewer if the disk is slow. */
 const STEP_SEGMENTS = 8;
 
 /** What a removal needs of its log. */
@@ -116,7 +116,7 @@ export class SegmentRemovals {
     const isStartSaved = await this.#isStartSaved();
     const groups = isStartSaved ? [segments] : segments.map((each) => [each]);
     for (const group of groups) {
-      await this.#inSteps(group, (some) => this.#rename(some));
+      await this.#inSteps(group, (segment) => this.#rename([segment]));
       if (!this.#goesOn) return;
       await finalSync(this.#options.syncFolder);
     }
@@ -133,18 +133,20 @@ export class SegmentRemovals {
   /** Even the first step takes its turn: many logs may have waited for the same checkpoint. */
   async #inSteps(
     segments: readonly Segment[],
-    step: (some: readonly Segment[], next: Segment | undefined) => void,
+    visit: (segment: Segment, next: Segment | undefined) => void,
   ): Promise<void> {
-    for (
-      let at = 0;
-      at < segments.length && this.#goesOn;
-      at += STEP_SEGMENTS
-    ) {
-      const end = at + STEP_SEGMENTS;
-      await runInTurn(this.#options.clock, () => {
-        if (this.#goesOn) step(segments.slice(at, end), segments[end]);
-      });
-    }
+    const { clock } = this.#options;
+    let at = 0;
+    const step = (): void => {
+      const turn = new JobTurn(clock);
+      const end = Math.min(at + STEP_SEGMENTS, segments.length);
+      while (at < end && this.#goesOn) {
+        visit(segments[at], segments[at + 1]);
+        at++;
+        if (turn.isOver()) return;
+      }
+    };
+    while (at < segments.length && this.#goesOn) await runInTurn(clock, step);
   }
 
   async #isStartSaved(): Promise<boolean> {
