@@ -2,7 +2,6 @@
 // and at ten times that size.
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { KIB } from "../platform/base/units.ts";
 import { type Host, sleep } from "../platform/host/host.ts";
 import {
   appendTest,
@@ -11,7 +10,7 @@ import {
   testTopicConfig,
 } from "../testing/fixtures/log_fixture.ts";
 import { queuedHost } from "../testing/fixtures/queued_disk_fixture.ts";
-import { simHost } from "../testing/sim/host.ts";
+import { testSteps } from "../testing/fixtures/step_meter.ts";
 import {
   cleanNow,
   CompactionModel,
@@ -24,102 +23,7 @@ import { expireProducers } from "./producers/producer_expiry.ts";
 import { crc32c } from "../platform/base/crc32c.ts";
 import { readWhole } from "./replace_file.ts";
 
-const OPERATION_MS = 0.05;
-const OPERATION_BYTES = 16 * KIB;
 const CONFIG = testTopicConfig();
-
-/** A host that counts disk calls and their bytes. Its clock advances with the count, so that turns end. */
-class Meter {
-  readonly host: Host;
-  readonly #nowMs: () => number;
-  #count = 0;
-  #step = { startCount: 0, timeMs: 0 };
-  #longest = 0;
-
-  constructor(plain: Host) {
-    const { clock } = plain;
-    this.#nowMs = () => clock.monotonicMs();
-    this.host = {
-      ...plain,
-      disk: this.#counted(plain.disk),
-      clock: {
-        wallMs: () => clock.wallMs(),
-        monotonicMs: () => clock.monotonicMs() + this.#count * OPERATION_MS,
-        after: (delayMs, run) => clock.after(delayMs, run),
-        afterOthers: (run) => clock.after(0.01, run),
-      },
-    };
-  }
-
-  /** A step lasts until simulated time passes. */
-  add(count: number): void {
-    const timeMs = this.#nowMs();
-    if (timeMs !== this.#step.timeMs) {
-      this.#step = { startCount: this.#count, timeMs };
-    }
-    this.#count += count;
-    this.#longest = Math.max(
-      this.#longest,
-      this.#count - this.#step.startCount,
-    );
-  }
-
-  /** Also counts the reads of a property. */
-  watch<T extends object>(objects: readonly T[], key: keyof T): void {
-    for (const object of objects) {
-      const own = Object.getOwnPropertyDescriptor(object, key);
-      Object.defineProperty(object, key, {
-        get: () => {
-          this.add(1);
-          return own
-            ? own.value
-            : Reflect.get(Object.getPrototypeOf(object), key, object);
-        },
-      });
-    }
-  }
-
-  /** The operations in the longest step of a job, and of the work that it leaves behind. */
-  async longestStep(job: () => unknown): Promise<number> {
-    await sleep(this.host.clock, 1);
-    this.#longest = 0;
-    await job();
-    await sleep(this.host.clock, 500);
-    return this.#longest;
-  }
-
-  #counted<T extends object>(object: T): T {
-    return new Proxy(object, {
-      get: (_, key) => {
-        const member = Reflect.get(object, key);
-        if (typeof member !== "function") return member;
-        return (...args: unknown[]) => {
-          const sizeBytes = args[0] instanceof Uint8Array ? args[0].length : 0;
-          this.add(1 + Math.floor(sizeBytes / OPERATION_BYTES));
-          const result = member.apply(object, args);
-          return key === "open" ? this.#counted(result) : result;
-        };
-      },
-    });
-  }
-}
-
-function testSteps(
-  name: string,
-  size: number,
-  measure: (meter: Meter, size: number) => Promise<number>,
-): void {
-  Deno.test(`steps do not grow: ${name}`, async () => {
-    const at = (size: number): Promise<number> => {
-      const sim = simHost(1, {
-        disk: { directories: ["/data"], writeDelayMs: [20, 20], lateChance: 1 },
-      });
-      return sim.run(() => measure(new Meter(sim.host), size));
-    };
-    const [young, aged] = [await at(size), await at(10 * size)];
-    ok(young > 0 && aged <= 2 * young, `${young} operations, then ${aged}`);
-  });
-}
 
 /** A log of closed segments, of which a restart has read nothing yet. */
 async function withSegments(

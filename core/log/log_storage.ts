@@ -18,7 +18,10 @@ import type { LogEnvironment, LogIdentity, LogParts } from "./log_parts.ts";
 import { PartitionStateFiles } from "./partition_state_files.ts";
 import type { ProducerSnapshots } from "./producers/producer_snapshots.ts";
 import type { ProducerSnapshot } from "./producers/producer_snapshot.ts";
-import { ProducerState } from "./producers/producer_state.ts";
+import {
+  ProducerState,
+  type SavedProducers,
+} from "./producers/producer_state.ts";
 import type { RecentStates } from "./producers/recent_states.ts";
 import {
   applyToProducers,
@@ -388,12 +391,12 @@ export class LogStorage {
   /**
    * Drops everything; the log continues at an offset.
    *
-   * @param producers Their state at that offset, which `saveProducers` has written.
+   * @param producers Their state at that offset, from `saveProducers`.
    * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
    */
   restartAt(
     offset: number,
-    producers?: ProducerSnapshot,
+    producers?: SavedProducers,
   ): void {
     this.unwritten.pin();
     this.maintenance.abort();
@@ -404,10 +407,15 @@ export class LogStorage {
       this.#endOffset = offset;
       this.epochs.clear();
       this.#nowOrLater(() => this.stateFiles.writeEpochs());
-      if (producers === undefined) this.#snapshots.removeAbove(-1);
-      else this.#keepSnapshotsOfSegments();
-      this.producers.load(producers ?? []);
       this.#recentStates.truncate(-1);
+      if (producers === undefined) {
+        this.#snapshots.removeAbove(-1);
+        this.producers.load([]);
+      } else {
+        this.#keepSnapshotsOfSegments();
+        this.producers.restore(producers, 0);
+        this.#recentStates.save(offset);
+      }
       this.#lowerCleaned(offset);
       this.#flusher.truncated(offset);
       this.#recoveryPointMax = Infinity;
@@ -431,15 +439,18 @@ export class LogStorage {
     return producers.snapshot();
   }
 
-  /** Durably writes a producer snapshot beyond the log end offset, to restart there. */
+  /** Durably writes a producer snapshot beyond the log end offset, and loads it for `restartAt`. */
   async saveProducers(
     offset: number,
     producers: ProducerSnapshot,
-  ): Promise<void> {
+  ): Promise<SavedProducers> {
     this.#snapshots.write(offset, producers, { isServing: true });
     await this.flush();
     const { disk } = this.#environment.host;
     await finalSync(() => disk.syncDirectory(this.place.path));
+    const state = new ProducerState(this.place.path);
+    for (const _ of state.loadInSteps(producers)) await this.#pauseWriting();
+    return state.save();
   }
 
   /** Undoes `saveProducers`. */

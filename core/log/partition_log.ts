@@ -467,7 +467,7 @@ export class PartitionLog {
   }
 
   activeProducers(): ActiveProducer[] {
-    return this.producers.activeProducers();
+    return [...this.producers.activeProducers()];
   }
 
   /**

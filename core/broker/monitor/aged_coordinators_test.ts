@@ -13,9 +13,23 @@ import {
   shardLogOf,
   withTestCoordinator,
 } from "../../testing/fixtures/group_fixture.ts";
-import { withShareWorld } from "../../testing/fixtures/share_fixture.ts";
+import {
+  FIND_COORDINATOR,
+  withShareWorld,
+} from "../../testing/fixtures/share_fixture.ts";
 import { openTestTransactions } from "../../testing/fixtures/transaction_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
+import { TestBroker, until } from "../../testing/fixtures/broker_fixture.ts";
+import { testSteps } from "../../testing/fixtures/step_meter.ts";
+import {
+  listGroupsRequest,
+  listGroupsResponse,
+} from "../../platform/wire/kafka/messages/list_groups.ts";
+import {
+  listTransactionsRequest,
+  listTransactionsResponse,
+} from "../../platform/wire/kafka/messages/list_transactions.ts";
+import { Writer } from "../../platform/wire/writer.ts";
 import { groupRows } from "./group_mbeans.ts";
 import { shareRows } from "./share_mbeans.ts";
 
@@ -176,3 +190,53 @@ Deno.test("a listing takes turns, and visits a partition once if it is reloaded 
     await Promise.all([listed, ...shards.map(({ log }) => groups.lead(log))]);
     deepEqual(visited.map(({ isActive }) => isActive), [false, true, true]);
   }, { broker: { "offsets.topic.num.partitions": 3 } }));
+
+testSteps(
+  "encoding the listings, with groups and ids",
+  1100,
+  async (meter, count) => {
+    const test = await TestBroker.start(meter.host, {
+      "offsets.topic.num.partitions": 1,
+      "offsets.topic.replication.factor": 1,
+    });
+    await test.createTopic("jobs");
+    const { groups, transactions } = test.broker;
+    const client = await test.connect();
+    await client.call(FIND_COORDINATOR, 2, { key: "g" });
+    await until(meter.host, () => groups.findShard(0)?.isActive === true);
+    addEmptyGroups(groups.shardOf("g"), count);
+    const ids = Array.from({ length: count }, (_, i) => `old${i}`);
+    transactions.list = () =>
+      Promise.resolve(
+        ids.map((transactionalId, producerId) => ({
+          transactionalId,
+          producerId,
+          state: "Empty",
+        })),
+      );
+    const { text } = Writer.prototype;
+    Writer.prototype.text = function (...args): void {
+      meter.add(1 / 16);
+      text.apply(this, args);
+    };
+    try {
+      return await meter.longestStep(async () => {
+        const listed = await client.call(
+          [listGroupsRequest, listGroupsResponse],
+          5,
+          {},
+        );
+        deepEqual(listed.groups.map(({ groupId }) => groupId), ids);
+        const { transactionStates } = await client.call(
+          [listTransactionsRequest, listTransactionsResponse],
+          1,
+          { stateFilters: [], producerIdFilters: [] },
+        );
+        deepEqual(transactionStates.map((each) => each.transactionalId), ids);
+      });
+    } finally {
+      Writer.prototype.text = text;
+      await test.stop();
+    }
+  },
+);

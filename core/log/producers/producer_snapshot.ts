@@ -22,6 +22,7 @@ import {
 } from "../../platform/base/big_endian.ts";
 import type { Int64 } from "../../platform/base/int64.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
+import type { JobTurn } from "../../platform/host/turns.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 
 const VERSION = 1;
@@ -58,6 +59,19 @@ export function encodeProducerSnapshot(entries: ProducerSnapshot): Uint8Array {
   const whole = new Uint8Array(HEADER_BYTES + entries.length * ENTRY_BYTES);
   for (const { bytes, position } of encodeInPieces(entries)) {
     whole.set(bytes, position);
+  }
+  return whole;
+}
+
+/** As `encodeProducerSnapshot`, but other requests run in between. */
+export async function encodeInTurns(
+  entries: ProducerSnapshot,
+  turn: JobTurn,
+): Promise<Uint8Array> {
+  const whole = new Uint8Array(HEADER_BYTES + entries.length * ENTRY_BYTES);
+  for (const { bytes, position } of encodeInPieces(entries)) {
+    whole.set(bytes, position);
+    if (turn.isOver()) await turn.next();
   }
   return whole;
 }

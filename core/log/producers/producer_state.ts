@@ -23,7 +23,7 @@ import type {
   ProducerEntry,
   ProducerRow,
 } from "./producer_entry.ts";
-import type { ProducerSnapshot } from "./producer_snapshot.ts";
+import { PIECE_ENTRIES, type ProducerSnapshot } from "./producer_snapshot.ts";
 import {
   type FirstBatch,
   type VerificationGuard,
@@ -118,6 +118,11 @@ export class ProducerState {
 
   /** Resets the state from a snapshot. @param offset As for `restore`. */
   load(snapshot: ProducerSnapshot, offset = 0): void {
+    for (const _ of this.loadInSteps(snapshot, offset));
+  }
+
+  /** As `load`, but it yields after every few thousand producers. The last step changes the state. */
+  *loadInSteps(snapshot: ProducerSnapshot, offset = 0): Generator<void> {
     const entries = new ProducerTable();
     const open: [producerId: number, firstOffset: number][] = [];
     let index = 0;
@@ -130,6 +135,7 @@ export class ProducerState {
       if (currentTxnFirstOffset >= 0) {
         open.push([producerId, currentTxnFirstOffset]);
       }
+      if (index % PIECE_ENTRIES === 0) yield;
     }
     const openTransactions = new Map(open.sort((a, b) => a[1] - b[1]));
     this.restore({ entries, openTransactions }, offset);
@@ -384,9 +390,9 @@ export class ProducerState {
     );
   }
 
-  /** Ascending by id. There may be millions: prefer `openProducers`. */
-  activeProducers(): ActiveProducer[] {
-    return Array.from(this.#entries.entries(), describe);
+  /** The current producers, ascending by id, which later appends do not change. There may be millions. */
+  activeProducers(): Iterable<ActiveProducer> {
+    return this.#entries.copy().entries().map(describe);
   }
 
   /** The producers with an open transaction, in the order of its first offset. */

@@ -106,7 +106,7 @@ Deno.test("check() follows sequence numbers across the wraparound", () => {
     code("OUT_OF_ORDER_SEQUENCE_NUMBER"),
   );
   const across = stateWith(batch(SEQUENCE_MAX, 3));
-  strictEqual(across.activeProducers()[0].lastSequence, 1);
+  strictEqual([...across.activeProducers()][0].lastSequence, 1);
   strictEqual(across.check(batch(2, 1), "client"), null);
   strictEqual(across.check(batch(SEQUENCE_MAX, 3), "client")?.offsetDelta, 2);
 });
@@ -176,7 +176,7 @@ Deno.test("a snapshot restores the state, with the last batch of each producer",
   );
   const loaded = new ProducerState("t-0");
   loaded.load(state.snapshot());
-  deepEqual(loaded.activeProducers(), state.activeProducers());
+  deepEqual([...loaded.activeProducers()], [...state.activeProducers()]);
   strictEqual(loaded.firstUnstableOffset, 5);
   strictEqual(loaded.check(batch(2, 3), "client")?.lastOffset, 4);
   strictEqual(loaded.check(batch(5, 1), "client"), null);
@@ -189,7 +189,10 @@ Deno.test("expire() forgets idle producers, not those with an open transaction",
     batch(0, 1, { maxTimestampMs: 9000, producerId: 9 }),
   );
   state.expire(10_000, 5000);
-  deepEqual(state.activeProducers().map((each) => each.producerId), [8, 9]);
+  deepEqual([...state.activeProducers()].map((each) => each.producerId), [
+    8,
+    9,
+  ]);
 });
 
 Deno.test("needsMarker() tells late and duplicate markers from those that end a transaction", () => {
@@ -305,7 +308,7 @@ Deno.test("expire() counts a producer's marker as activity, so that its coordina
     marker(true, { maxTimestampMs: 1000, baseOffset: 6, producerId: 8 }),
   );
   state.expire(10_000, 5000);
-  deepEqual(state.activeProducers(), [{
+  deepEqual([...state.activeProducers()], [{
     producerId: 7,
     producerEpoch: 3,
     lastSequence: -1,
@@ -340,7 +343,7 @@ Deno.test("takeOver() copies the whole state, including five batches and the fir
   }, 0);
   const taken = stateWith(batch(0, 1, { producerId: 11 }));
   taken.takeOver(state);
-  deepEqual(taken.activeProducers(), state.activeProducers());
+  deepEqual([...taken.activeProducers()], [...state.activeProducers()]);
   strictEqual(taken.firstUnstableOffset, 5, "its marker is not replicated yet");
   strictEqual(taken.check(batch(0, 1), "client")?.lastOffset, 0);
   const verified = batch(0, 1, {

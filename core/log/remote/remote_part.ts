@@ -13,6 +13,7 @@ import type { LogStorage } from "../log_storage.ts";
 import type { LeaderEpochs } from "../leader_epochs.ts";
 import type { Place } from "../segment/file_pool.ts";
 import type { ProducerSnapshot } from "../producers/producer_snapshot.ts";
+import type { SavedProducers } from "../producers/producer_state.ts";
 import { replaceFile } from "../replace_file.ts";
 import {
   countDeletable,
@@ -55,6 +56,9 @@ interface RemotePartOptions {
 /** In the settings of local retention: the same as the total retention. */
 const AS_TOTAL = -2;
 
+/** How many segments' timestamps one check reads from the disk. After a start, none is in memory. */
+export const TIMESTAMP_READS_MAX = 4;
+
 export class RemotePart {
   readonly #options: RemotePartOptions;
   /** Changes of the checkpoint, and truncations, run one at a time. */
@@ -96,7 +100,10 @@ export class RemotePart {
     };
   }
 
-  /** How many of the first segments are past local retention; the active one may count. */
+  /**
+   * How many of the first segments are past local retention; the active one may count. It is
+   * a lower bound until `LogLookups.preload` has read their timestamps.
+   */
   countLocallyExpired(nowMs: number): number {
     const { log, storage, environment } = this.#options;
     const { ms, bytes } = this.localRetention;
@@ -111,9 +118,14 @@ export class RemotePart {
         highWatermark,
       };
       const time = { nowMs, modifiedMs: storage.modifiedMs.bind(storage) };
+      let readCount = 0;
+      const unread = segments.all().find((segment) =>
+        !segment.isLargestTimestampKnown && ++readCount > TIMESTAMP_READS_MAX
+      );
+      const endOffset = Math.min(highWatermark, unread?.baseOffset ?? Infinity);
       return Math.max(
         countDeletable(view, "size", time),
-        countDeletable(view, "time", time),
+        countDeletable({ ...view, highWatermark: endOffset }, "time", time),
       );
     });
   }
@@ -220,8 +232,9 @@ export class RemotePart {
     const { log, storage, environment, setLocalStart } = this.#options;
     const { producers, ...history } = seed;
     const { startOffset, localStartOffset } = history;
+    let saved: SavedProducers;
     try {
-      await storage.saveProducers(localStartOffset, producers);
+      saved = await storage.saveProducers(localStartOffset, producers);
       await this.#write(history);
     } catch (error) {
       if (!log.isOpen && log.isOnline) return;
@@ -238,7 +251,7 @@ export class RemotePart {
       });
     }
     assert(log.logEndOffset < localStartOffset, "A restart moves forward");
-    storage.restartAt(localStartOffset, producers);
+    storage.restartAt(localStartOffset, saved);
     for (const each of history.epochs) {
       log.leaderEpochs.assign(each.epoch, each.startOffset);
     }

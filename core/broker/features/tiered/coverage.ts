@@ -7,12 +7,21 @@
 //
 // Source: KIP-101, KIP-405.
 
+import { findFirstIndex } from "../../../platform/base/binary_search.ts";
 import { type LeaderEpoch, NO_EPOCH } from "../../../log/leader_epochs.ts";
 import type { RemoteSegment, StartMarker } from "./layout.ts";
 
+/** The first entry with this epoch or a later one. */
+function ceilingEpoch(
+  epochs: readonly LeaderEpoch[],
+  epoch: number,
+): LeaderEpoch | undefined {
+  return epochs[findFirstIndex(epochs.length, (i) => epochs[i].epoch >= epoch)];
+}
+
 /** The first offset of a later epoch; `Infinity` if there is none. */
 function endOfEpoch(epochs: readonly LeaderEpoch[], epoch: number): number {
-  return epochs.find((each) => each.epoch > epoch)?.startOffset ?? Infinity;
+  return ceilingEpoch(epochs, epoch + 1)?.startOffset ?? Infinity;
 }
 
 /** Where a segment stops being part of a log; its base offset if none of it is. */
@@ -23,7 +32,7 @@ export function validEndOf(
   const { epoch, baseOffset, foreignOffset } = segment;
   const endOffset = foreignOffset ?? segment.endOffset;
   const isKnown = epoch === NO_EPOCH ||
-    epochs.some((each) => each.epoch === epoch);
+    ceilingEpoch(epochs, epoch)?.epoch === epoch;
   if (!isKnown) return baseOffset;
   return Math.max(baseOffset, Math.min(endOffset, endOfEpoch(epochs, epoch)));
 }

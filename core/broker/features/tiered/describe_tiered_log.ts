@@ -2,8 +2,9 @@
 // from the object store; kq's get it from the leader, so they also recover while the store
 // is down.
 
+import { JobTurn } from "../../../platform/host/turns.ts";
 import { NO_BYTES } from "../../../platform/base/bytes.ts";
-import { encodeProducerSnapshot } from "../../../log/producers/producer_snapshot.ts";
+import { encodeInTurns } from "../../../log/producers/producer_snapshot.ts";
 import {
   describeTieredLogRequest,
   describeTieredLogResponse,
@@ -16,9 +17,9 @@ export const describeTieredLog = serve(
   {
     versions: [0, 0],
     requires: [["ClusterAction", "Cluster"]],
-    handle: (
+    handle: async (
       request,
-      { broker: { partitions, tiered } }: HandlerContext<
+      { broker: { host, partitions, tiered } }: HandlerContext<
         "partitions" | "tiered"
       >,
     ) => {
@@ -30,7 +31,10 @@ export const describeTieredLog = serve(
       return {
         errorCode: 0,
         ...history,
-        producerSnapshot: encodeProducerSnapshot(producers),
+        producerSnapshot: await encodeInTurns(
+          producers,
+          new JobTurn(host.clock),
+        ),
       };
     },
     failure: ({ errorCode }) => ({

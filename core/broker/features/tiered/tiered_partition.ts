@@ -10,6 +10,7 @@ import { ERROR, INFO } from "../../../platform/base/logger.ts";
 import { DAY_MS, MINUTE_MS } from "../../../platform/base/units.ts";
 import type { Throttle } from "../../../log/compaction/throttle.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
+import { TIMESTAMP_READS_MAX } from "../../../log/remote/remote_part.ts";
 import type { Segment } from "../../../log/segment/segment.ts";
 import type { Partition } from "../../../replication/replicas/partition.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
@@ -48,7 +49,7 @@ export interface PartitionContext extends TieredContext {
   readonly isClosed: () => boolean;
 }
 
-/** What metrics and doctor show of a replica. */
+/** What metrics and doctor show of a replica. Before its first pass, the backlog is a lower bound. */
 export interface TieredStatus {
   /** Closed segments that are due and not copied; 0 on a follower. */
   readonly lagSegments: number;
@@ -152,6 +153,9 @@ export class TieredPartition implements ReadTarget {
         error ||= thrown.message;
       }
     };
+    await step(() => preloadTimestamps(log, pass.host.clock.wallMs()));
+    const isSameLog = partition.log === log && log.isOpen;
+    if (!isSameLog || log.remote.isRestarting || isClosed()) return false;
     await step(() => this.#prepare(log));
     let hasCopied = false;
     const mayWrite = await step(
@@ -253,13 +257,17 @@ export class TieredPartition implements ReadTarget {
     const copiedEnd = Math.max(this.copiedEndOffset ?? 0, log.logStartOffset);
     const due: Segment[] = [];
     let laterBytes = log.sizeBytes;
+    let readCount = 0;
     for (let i = 0; i < segments.count - 1; i++) {
       const segment = segments.at(i)!;
       laterBytes -= segment.sizeBytes;
       if (segments.at(i + 1)!.baseOffset <= copiedEnd) continue;
-      const isDue = lagMs === 0 || laterBytes >= lagBytes ||
-        Math.abs(nowMs - Number(segment.largestTimestamp.timestampMs)) >= lagMs;
-      if (!isDue) break;
+      if (lagMs !== 0 && laterBytes < lagBytes) {
+        if (
+          !segment.isLargestTimestampKnown && ++readCount > TIMESTAMP_READS_MAX
+        ) break;
+        if (distanceMs(segment, nowMs) < lagMs) break;
+      }
       due.push(segment);
     }
     return due;
@@ -463,6 +471,23 @@ export class TieredPartition implements ReadTarget {
     this.#loggedMs = nowMs;
     this.#context.logger(message, ERROR);
   }
+}
+
+/** Reads, in turns, the timestamps that local retention and the copy lag depend on. */
+async function preloadTimestamps(
+  log: PartitionLog,
+  nowMs: number,
+): Promise<void> {
+  const lagMs = log.config["remote.copy.lag.ms"];
+  const { ms } = log.remote.localRetention;
+  const ageMs = Math.min(ms >= 0 ? ms : Infinity, lagMs > 0 ? lagMs : Infinity);
+  if (ageMs === Infinity || !log.config["remote.storage.enable"]) return;
+  await log.lookups.preload(0, (each) => distanceMs(each, nowMs) >= ageMs);
+}
+
+/** How far a segment's newest timestamp is in the past or in the future. */
+function distanceMs(segment: Segment, nowMs: number): number {
+  return Math.abs(nowMs - Number(segment.largestTimestamp.timestampMs));
 }
 
 /** Why a log's segments are not copied at all; `null` if they are. */

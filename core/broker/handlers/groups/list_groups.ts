@@ -8,13 +8,20 @@ import {
   listGroupsResponse,
 } from "../../../platform/wire/kafka/messages/list_groups.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
+import { longArrayEncoder } from "../long_array.ts";
+
+const encodeGroups = longArrayEncoder(
+  listGroupsResponse,
+  listGroupsResponse.fields.groups,
+);
 
 export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
   requires: "each",
   handle: async (
     { statesFilter, typesFilter },
-    { broker, authorizer }: HandlerContext<"groups">,
+    context: HandlerContext<"groups">,
   ) => {
+    const { broker, authorizer } = context;
     const states = filterOf(statesFilter);
     const types = filterOf(typesFilter);
     const seesAll = authorizer.sees("Describe", "Cluster", CLUSTER_NAME);
@@ -38,7 +45,7 @@ export const listGroups = serve(listGroupsRequest, listGroupsResponse, {
       }
     });
     return errorCode === ErrorCode.NONE
-      ? { errorCode, groups }
+      ? { errorCode, groups: await encodeGroups(groups, context) }
       : { errorCode, groups: [] };
   },
   failure: ({ errorCode }) => ({ errorCode, groups: [] }),

@@ -12,9 +12,15 @@ import {
 } from "../../../platform/wire/kafka/messages/list_transactions.ts";
 import { transactionStatuses } from "../../../coordinators/transactions/transaction_state.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
+import { longArrayEncoder } from "../long_array.ts";
 
 /** The valid state filters, even if no transaction is in that state. */
 const STATE_NAMES: ReadonlySet<string> = new Set(transactionStatuses);
+
+const encodeStates = longArrayEncoder(
+  listTransactionsResponse,
+  listTransactionsResponse.fields.transactionStates,
+);
 
 export const listTransactions = serve(
   listTransactionsRequest,
@@ -24,8 +30,9 @@ export const listTransactions = serve(
     requires: "each",
     handle: async (
       request,
-      { broker, authorizer }: HandlerContext<"transactions">,
+      context: HandlerContext<"transactions">,
     ) => {
+      const { broker, authorizer } = context;
       const { stateFilters, producerIdFilters, durationFilter } = request;
       const matches = matcherOf(request.transactionalIdPattern);
       const listed = await broker.transactions.list({
@@ -41,12 +48,13 @@ export const listTransactions = serve(
         unknownStateFilters: stateFilters.filter((name) =>
           !STATE_NAMES.has(name)
         ),
-        transactionStates: listed.map(
-          ({ transactionalId, producerId, state }) => ({
+        transactionStates: await encodeStates(
+          listed.values().map(({ transactionalId, producerId, state }) => ({
             transactionalId,
             producerId,
             transactionState: state,
-          }),
+          })),
+          context,
         ),
       };
     },

@@ -32,7 +32,7 @@ export interface Codec<T, I = T> {
    */
   encode(writer: Writer, value: I): void;
   /**
-   * Bytes of all record data in a value, to reserve before encoding.
+   * Bytes of all record data and encoded arrays in a value, to reserve before encoding.
    *
    * @param sizeOf `copiedSize` if the frame omits the data that is sent from files.
    */
@@ -135,7 +135,10 @@ class MessageCodec implements AnyCodec {
   readonly recordBytes = (value: unknown, sizeOf = recordSize): number => {
     this.#records ??= walkOf(
       this.#schema.fields,
-      (_, field) => "type" in field && field.type === "records",
+      (_, field) =>
+        "type" in field
+          ? field.type === "records"
+          : field.mayBeEncoded === true,
     );
     return this.#records(value, sizeOf);
   };

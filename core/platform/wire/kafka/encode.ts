@@ -12,6 +12,7 @@ import { Program, quote } from "./program.ts";
 import {
   defaultValue,
   type Element,
+  type FieldOptions,
   type Fields,
   type Form,
   type FullField,
@@ -170,7 +171,7 @@ export function defaultTest(field: FullField): (value: unknown) => boolean {
 
 /** A statement that writes `value` to `writer`; so are those below. */
 function fieldStatement(field: FullField, place: Place): string {
-  if ("array" in field) return arrayStatement(field.array, place);
+  if ("array" in field) return arrayStatement(field, place);
   if ("type" in field) {
     const flexible = place.flexible && !field.classic;
     return scalarStatement(field.type, { ...place, flexible });
@@ -183,14 +184,21 @@ function fieldStatement(field: FullField, place: Place): string {
   );
 }
 
-function arrayStatement(element: Element, place: Place): string {
+function arrayStatement(
+  { array: element, mayBeEncoded }: FieldOptions & { readonly array: Element },
+  place: Place,
+): string {
   const inside = { ...place, nullable: false };
   const write = typeof element === "string"
     ? scalarStatement(element, inside)
     : `${defineStruct(element, inside)}(writer, value);`;
+  const loop =
+    `for (let all = value, i = 0; i < size; i++) { value = all[i]; ${write} }`;
   return sized(
     { width: 4, size: "value.length" },
-    `for (let all = value, i = 0; i < size; i++) { value = all[i]; ${write} }`,
+    mayBeEncoded
+      ? `if (Array.isArray(value)) ${loop} else writer.records(value);`
+      : loop,
     place,
   );
 }

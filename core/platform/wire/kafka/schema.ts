@@ -9,6 +9,7 @@
 
 import type { Int64 } from "../../base/int64.ts";
 import type { RecordData } from "../writer.ts";
+import type { EncodedArray } from "./encoded_array.ts";
 
 /** The scalar wire types. `records` is null or bytes that hold record batches. */
 export type Scalar = keyof ScalarValues;
@@ -50,6 +51,8 @@ export interface FieldOptions {
   readonly ignorable?: true;
   /** Keeps its non-compact encoding in flexible versions; only the header's client id does. */
   readonly classic?: true;
+  /** The array may be given as an `EncodedArray`. */
+  readonly mayBeEncoded?: true;
   /** Its name in an older Kafka release, if it was renamed. */
   readonly formerName?: string;
 }
@@ -207,6 +210,8 @@ type ElementInput<E> = E extends Scalar ? ScalarInput<E> : StructInput<E>;
 type FieldInput<F> = F extends Scalar ? ScalarInput<F>
   :
     | (F extends { readonly type: infer S extends Scalar } ? ScalarInput<S>
+      : F extends { readonly array: infer E; readonly mayBeEncoded: true }
+        ? readonly ElementInput<E>[] | EncodedArray<ElementInput<E>>
       : F extends { readonly array: infer E } ? readonly ElementInput<E>[]
       : F extends { readonly struct: infer S } ? StructInput<S>
       : never)

@@ -26,7 +26,10 @@ function defineWalk(
   for (const name in fields) {
     const field = fullField(fields[name]);
     const ifSet = `if ((value = struct[${quote(name)}]) != null)`;
-    if (isChosen(name, field)) own.push(`${ifSet} sum += visit(value);`);
+    if (isChosen(name, field)) {
+      const ifEncoded = field.mayBeEncoded ? "if (!Array.isArray(value)) " : "";
+      own.push(`${ifSet} ${ifEncoded}sum += visit(value);`);
+    }
     if (!("array" in field) || typeof field.array === "string") continue;
     const walk = defineWalk(program, field.array, isChosen);
     if (walk === null) continue;

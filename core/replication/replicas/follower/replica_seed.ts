@@ -1,5 +1,6 @@
 // Requests what a follower needs to start its log where the leader's local log starts.
 
+import { NO_BYTES } from "../../../platform/base/bytes.ts";
 import { decodeProducerSnapshot } from "../../../log/producers/producer_snapshot.ts";
 import type { ReplicaSeed } from "../../../log/remote/remote_part.ts";
 import { exchange } from "../../../platform/rpc/exchange.ts";
@@ -31,7 +32,7 @@ export async function requestSeed(
     epochs: epochs.map(({ epoch, startOffset }) => ({ epoch, startOffset })),
     producers: decodeProducerSnapshot(
       "the leader's producer snapshot",
-      response.producerSnapshot,
+      response.producerSnapshot ?? NO_BYTES,
     ),
   };
 }

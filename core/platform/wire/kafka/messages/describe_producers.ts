@@ -36,6 +36,7 @@ export const describeProducersResponse = message({
             errorCode: "int16",
             errorMessage: { type: "string", nullableSince: 0, default: null },
             activeProducers: {
+              mayBeEncoded: true,
               array: {
                 producerId: "int64",
                 producerEpoch: "int32",

@@ -28,7 +28,7 @@ export const describeTieredLogResponse = message({
     localStartOffset: "int64",
     /** The leader epochs before that offset. */
     epochs: { array: { epoch: "int32", startOffset: "int64" } },
-    /** The producer state at that offset, as in a `.snapshot` file. */
-    producerSnapshot: "bytes",
+    /** The producer state at that offset, as in a `.snapshot` file. As `records`, it is copied only once. */
+    producerSnapshot: "records",
   },
 });

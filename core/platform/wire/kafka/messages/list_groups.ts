@@ -25,6 +25,7 @@ export const listGroupsResponse = message({
     throttleTimeMs: { type: "int32", since: 1, ignorable: true },
     errorCode: "int16",
     groups: {
+      mayBeEncoded: true,
       array: {
         groupId: "string",
         protocolType: "string",

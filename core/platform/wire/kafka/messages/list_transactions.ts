@@ -33,6 +33,7 @@ export const listTransactionsResponse = message({
     errorCode: "int16",
     unknownStateFilters: { array: "string" },
     transactionStates: {
+      mayBeEncoded: true,
       array: {
         transactionalId: "string",
         producerId: "int64",
