@@ -10,7 +10,7 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import {
   type AcknowledgeType,
-  heldRecordsOf,
+  ShareConsumer,
   type ShareRecord,
 } from "../../core/client/share/share_consumer.ts";
 import { FailureBackoff } from "../../core/client/share/failure_backoff.ts";
@@ -89,7 +89,7 @@ export class Worker {
       clock: context.host.clock,
       maxMs: options.backoffMaxMs,
       fates: this.#fates,
-      held: heldRecordsOf(reader.consumer),
+      held: ShareConsumer.heldRecordsOf(reader.consumer),
       warn: (message) => context.note(message),
       isBusy: () => this.#running.size > 0,
     });

@@ -8,7 +8,11 @@
 import { Admin } from "../../core/client/admin.ts";
 import { ConfigResourceType } from "../../core/client/admin/types.ts";
 import { Cluster } from "../../core/client/cluster.ts";
-import { type BulkAccess, Producer } from "../../core/client/producer.ts";
+import {
+  type BulkAccess,
+  bulkAccessOf,
+  Producer,
+} from "../../core/client/producer.ts";
 import { tooLarge } from "../../core/client/producer/accumulator.ts";
 import {
   type Draft,
@@ -110,7 +114,7 @@ export class BulkProducer {
       new Cluster(context.host, client),
       adjusted,
     );
-    this.#access = Producer.bulkAccess(this.producer);
+    this.#access = bulkAccessOf(this.producer);
   }
 
   /** Call it after any wait, so that the next record gets the current time. */

@@ -115,11 +115,13 @@ export function createConsumer(
   return new Consumer(new Cluster(host, settings.client), settings);
 }
 
-/** The state of an assigned partition, to observe it. Not part of the library's API. */
-export let positionOf: (
+/** The state of an assigned partition, to observe it. The package does not export this. */
+export function positionOf(
   consumer: Consumer,
   partition: TopicPartition,
-) => PartitionPosition;
+): PartitionPosition {
+  return Consumer.positionOf(consumer, partition);
+}
 
 /**
  * Reads assigned partitions. Calls may overlap, except that only one `poll` may run at
@@ -152,8 +154,12 @@ export class Consumer {
   readonly #polled = new Map<string, number>();
   readonly #findCommitted: CommittedFinder | null;
 
-  static {
-    positionOf = (consumer, partition) => consumer.#assigned(partition);
+  /** Static, so that it is not among the methods of the library's consumers. */
+  static positionOf(
+    consumer: Consumer,
+    partition: TopicPartition,
+  ): PartitionPosition {
+    return consumer.#assigned(partition);
   }
 
   /** @param findCommitted Where new partitions start, before the reset policy. */

@@ -56,6 +56,8 @@ import { TransactionalTopics } from "./group/transactional_topics.ts";
 import { type ClientMetric, clientMetrics } from "./client_metrics.ts";
 
 export type { CommittedOffset, OffsetToCommit } from "./group/group_offsets.ts";
+// A released export.
+export { autoCommitters } from "./group/transactional_topics.ts";
 
 /**
  * Called when partitions are assigned or revoked. The callbacks run within `poll` and

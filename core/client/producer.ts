@@ -127,6 +127,11 @@ export interface BulkAccess {
   readonly progress: () => Promise<void>;
 }
 
+/** The package does not export this. */
+export function bulkAccessOf(producer: Producer): BulkAccess {
+  return Producer.bulkAccess(producer);
+}
+
 /** Sends records. It copies their bytes, so a buffer may be reused after each call. */
 export class Producer {
   readonly cluster: Cluster;

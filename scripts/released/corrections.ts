@@ -34,10 +34,6 @@ export const corrections: { readonly [loss: string]: string } = {
     "a protected method; it took a record for processed even if no commit covered it",
     ["library Consumer: noteFinished"],
   ),
-  ...causedBy(
-    "variables that two source files shared; neither the package nor the manual offered them",
-    ["library groupConsumer: autoCommitters", "library producer: bulkAccessOf"],
-  ),
 };
 
 function causedBy(

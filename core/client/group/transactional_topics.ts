@@ -5,7 +5,7 @@ import type { ClientHost } from "../../platform/host/host.ts";
 import type { OffsetToCommit } from "./group_offsets.ts";
 
 /** By the results of `groupMetadata()`, for consumers that commit automatically. */
-const byMetadata = new WeakMap<object, TransactionalTopics>();
+export const autoCommitters = new WeakMap<object, TransactionalTopics>();
 
 export class TransactionalTopics {
   readonly #host: ClientHost;
@@ -17,7 +17,7 @@ export class TransactionalTopics {
 
   /** Notes a call of `sendOffsets`. */
   static note(offsets: readonly OffsetToCommit[], metadata: object): void {
-    const own = byMetadata.get(metadata);
+    const own = autoCommitters.get(metadata);
     if (own === undefined) return;
     for (const { topic } of offsets) {
       if (own.#topics.has(topic)) continue;
@@ -31,7 +31,7 @@ export class TransactionalTopics {
 
   /** Receives the calls of `sendOffsets` with this result of `groupMetadata()`. */
   watch(metadata: object): void {
-    byMetadata.set(metadata, this);
+    autoCommitters.set(metadata, this);
   }
 
   /** The offsets that may be committed automatically. */

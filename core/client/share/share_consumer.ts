@@ -57,9 +57,6 @@ export function createShareConsumer(
   return new ShareConsumer(new Cluster(host, settings.client), settings);
 }
 
-/** The records that a consumer holds, for a worker's backoff. Not part of the library's API. */
-export let heldRecordsOf: (consumer: ShareConsumer) => HeldRecords;
-
 /** Reads topics as a member of a share group. Only one `poll` may run at a time. */
 export class ShareConsumer {
   readonly cluster: Cluster;
@@ -97,8 +94,9 @@ export class ShareConsumer {
   /** Set by `close` once the loop body has finished. */
   #isClosed = false;
 
-  static {
-    heldRecordsOf = (consumer) => consumer.#held;
+  /** For a worker's backoff. Static, so that it is not among the methods of the library's consumers. */
+  static heldRecordsOf(consumer: ShareConsumer): HeldRecords {
+    return consumer.#held;
   }
 
   constructor(cluster: Cluster, settings: ShareSettings) {
