@@ -121,7 +121,7 @@ export class Controller {
   readonly #znodes: ZnodeClient;
   readonly #serial = new Serial();
   readonly #watchNotes = () => this.#scheduleReconcile();
-  readonly #absent: FencedBrokers;
+  readonly #fenced: FencedBrokers;
   readonly #undecided = new DirtyTopics();
   readonly #balance: LeaderBalance;
   readonly #moves: Reassignments;
@@ -141,7 +141,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#znodes = options.znodes;
-    this.#absent = new FencedBrokers(options.host.clock, options.image);
+    this.#fenced = new FencedBrokers(options.host.clock, options.image);
     this.#balance = new LeaderBalance(options.host.clock, options.balance);
     const handovers = this.handovers = new Handovers(
       options.host.clock,
@@ -269,7 +269,7 @@ export class Controller {
           const isLost = image.topics.has(topic) &&
             this.#lostBy(image, topic, index).includes(brokerId);
           return brokerEpoch === brokers.get(brokerId)?.epoch &&
-            this.#absent.mayJoin(brokerId) && !isLost;
+            this.#fenced.mayJoin(brokerId) && !isLost;
         },
       },
       leaderId,
@@ -288,7 +288,7 @@ export class Controller {
     if (brokerEpoch >= 0 && brokerEpoch < known.epoch) {
       throw new KafkaError("STALE_BROKER_EPOCH");
     }
-    this.#absent.leaves(brokerId, known.epoch);
+    this.#fenced.beginControlledShutdown(brokerId, known.epoch);
     this.#undecided.addAll();
     const rest = await this.#serial.run(async () => {
       await this.#reconcile();
@@ -304,7 +304,7 @@ export class Controller {
 
   /** See `ClusterMembership.brokerEnded`. */
   brokerEnded(brokerId: number, epoch: number): void {
-    if (!this.#absent.suspect(brokerId, epoch) || this.#isClosed) return;
+    if (!this.#fenced.suspect(brokerId, epoch) || this.#isClosed) return;
     this.#undecided.addAll();
     const { controllerId } = this.#options.image();
     if (controllerId === brokerId) this.replaceController(brokerId, epoch);
@@ -341,7 +341,7 @@ export class Controller {
 
   /** See `ClusterMembership.brokerReturned`. */
   brokerReturned(brokerId: number): void {
-    if (this.#absent.clear(brokerId)) this.replicasLost();
+    if (this.#fenced.clear(brokerId)) this.replicasLost();
   }
 
   /** Handles replicas that a broker has lost, or other updates from brokers. */
@@ -432,7 +432,7 @@ export class Controller {
         controllerEpoch,
         randomBytes: (count) => this.#options.host.randomBytes(count),
       });
-      const leaving = this.#absent.now(this.#options.brokerId);
+      const fenced = this.#fenced.now(this.#options.brokerId);
       const isLeftAlone = ({ name, topicId }: TopicImage) =>
         deleted.has(name) || named.has(name) || this.#deleted.has(topicId);
       const { host: { clock }, onElected } = this.#options;
@@ -450,7 +450,7 @@ export class Controller {
         ],
         topics,
         isLeftAlone,
-        leaving,
+        fenced,
       });
       // A topic with clean changes gets another pass once they are written.
       const changing = new Set(clean.map(({ topic }) => topic));
@@ -462,7 +462,7 @@ export class Controller {
       const urgent = [...recovered, ...clean];
       const changes = urgent.length > 0 ? urgent : this.#balance.decide(
         image,
-        leaving,
+        fenced,
         (change) =>
           isLeftAlone(image.topics.get(change.topic)!) ||
           this.handovers.isReady(change.topic, change),
@@ -478,7 +478,7 @@ export class Controller {
       if (changes.length === 0) {
         await this.#moves.advance(image, controllerEpoch, {
           isLeftAlone,
-          leaving,
+          fenced,
         });
         await this.#toolNotes.move(image, controllerEpoch, this.#watchNotes);
         await this.#toolNotes.elect(

@@ -31,12 +31,12 @@ export function decideChanges(
     readonly isLeftAlone: (topic: TopicImage) => boolean;
     /** Live brokers that have lost their replica of a partition. */
     readonly lostBy?: (topic: string, index: number) => readonly number[];
-    /** Brokers in controlled shutdown: another in-sync replica leads if there is one. */
-    readonly leaving?: ReadonlySet<number>;
+    /** Brokers in controlled shutdown, or crashed: another in-sync replica leads if there is one. */
+    readonly fenced?: ReadonlySet<number>;
   },
 ): PartitionChange[] {
   const liveBrokers = new Set(image.brokers.keys());
-  const { leaving = NONE } = rules;
+  const { fenced = NONE } = rules;
   const newlyLed: PartitionChange[] = [];
   const rest: PartitionChange[] = [];
   for (const topic of rules.topics ?? image.topics.values()) {
@@ -54,7 +54,7 @@ export function decideChanges(
         isIntact: ({ id, epoch }) =>
           isIntactSince(image.brokers.get(id)!, epoch),
         minIsr: effectiveMinIsr(image, topic, partition),
-        liveBrokers: staying(partition, { live, leaving, isFormer }),
+        liveBrokers: activeBrokers(partition, { live, fenced, isFormer }),
         isUncleanAllowed,
       });
       if (state !== null) {
@@ -77,21 +77,23 @@ const NOBODY: readonly number[] = [];
 const NONE: ReadonlySet<number> = new Set();
 
 /**
- * The brokers that count as alive for a partition. Those that are shutting down count
+ * The brokers that count as alive for a partition. Fenced brokers count
  * only if no other broker is in the ISR.
  */
-function staying(
+function activeBrokers(
   { isr, replicas, partitionEpoch }: PartitionImage,
-  { live, leaving, isFormer }: {
+  { live, fenced, isFormer }: {
     readonly live: ReadonlySet<number>;
-    readonly leaving: ReadonlySet<number>;
+    readonly fenced: ReadonlySet<number>;
     readonly isFormer: (brokerId: number) => boolean;
   },
 ): ReadonlySet<number> {
-  if (leaving.size === 0) return live;
-  const left = live.difference(leaving);
+  if (fenced.size === 0) return live;
+  const unfenced = live.difference(fenced);
   const candidates = partitionEpoch === -1 ? replicas : isr;
-  return candidates.some((id) => left.has(id) && !isFormer(id)) ? left : live;
+  return candidates.some((id) => unfenced.has(id) && !isFormer(id))
+    ? unfenced
+    : live;
 }
 
 /** The ISR of an offline partition keeps its broker epochs, which show the members that have lost data since. */

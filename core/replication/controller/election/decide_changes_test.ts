@@ -121,7 +121,7 @@ Deno.test("a broker in controlled shutdown leads only what no other broker can",
     { leader: -1, isr: [], partitionEpoch: -1, leaderEpoch: -1 },
     { replicas: [1], leader: -1, isr: [], partitionEpoch: -1 },
   ]);
-  deepStrictEqual(decide(image, { leaving: new Set([1]) }), [
+  deepStrictEqual(decide(image, { fenced: new Set([1]) }), [
     "t-0 2/5 2,3 20,30 @7",
     "t-3 2/0 2,3 20,30 @-1",
     "t-4 1/0 1 undefined @-1",
@@ -129,7 +129,7 @@ Deno.test("a broker in controlled shutdown leads only what no other broker can",
   ]);
   // The others have been offline, and may have lost records that this one has.
   const back = imageOf({ 1: 10, 2: 21 }, [{ isr: [1, 2] }]);
-  deepStrictEqual(decide(back, { leaving: new Set([1]) }), [
+  deepStrictEqual(decide(back, { fenced: new Set([1]) }), [
     "t-0 1/5 1 10 @7",
   ]);
 });

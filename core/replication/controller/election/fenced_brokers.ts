@@ -30,7 +30,7 @@ export class FencedBrokers {
   }
 
   /** Records that a broker has announced its shutdown. */
-  leaves(brokerId: number, epoch: number): void {
+  beginControlledShutdown(brokerId: number, epoch: number): void {
     this.#absent.set(brokerId, { epoch, suspectedMs: null });
   }
 

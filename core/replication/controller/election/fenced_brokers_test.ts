@@ -34,7 +34,7 @@ async function withBrokers(
 
 Deno.test("a broker that shuts down is fenced until it re-registers", () =>
   withBrokers([1, 2, 3], async (absent, now, register, pause) => {
-    absent.leaves(2, 2);
+    absent.beginControlledShutdown(2, 2);
     deepStrictEqual(now(), [2]);
     await pause(60_000);
     deepStrictEqual([absent.mayJoin(2), absent.mayJoin(3)], [false, true]);
@@ -68,7 +68,7 @@ Deno.test("if none of several other brokers is reachable, the fault may be local
     absent.suspect(2, 2);
     absent.suspect(3, 3);
     deepStrictEqual(now(), []);
-    absent.leaves(3, 3);
+    absent.beginControlledShutdown(3, 3);
     deepStrictEqual(now(), [2, 3], "one has said so itself");
   }));
 

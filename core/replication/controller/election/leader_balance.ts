@@ -38,7 +38,7 @@ export class LeaderBalance {
   /** The changes to make now, if nothing more urgent is pending. */
   decide(
     image: ClusterImage,
-    leaving: ReadonlySet<number>,
+    fenced: ReadonlySet<number>,
     isReady: (change: PartitionChange) => boolean = () => true,
     isAllowed: (change: PartitionChange) => boolean = () => true,
   ): PartitionChange[] {
@@ -52,7 +52,7 @@ export class LeaderBalance {
     }
     for (const { id, epoch } of due) this.#restored.set(id, epoch);
     const ids = new Set(due.map(({ id }) => id))
-      .union(this.#waiting.intersection(image.brokers)).difference(leaving);
+      .union(this.#waiting.intersection(image.brokers)).difference(fenced);
     const { ready = [], waiting = [] } = Object.groupBy(
       ids.size === 0 ? [] : decidePreferred(image, ids).filter(isAllowed),
       (change) => isReady(change) ? "ready" : "waiting",

@@ -20,8 +20,8 @@ Deno.test("a broker gets its leadership back once, and after that only at the pe
     const { clock } = sim.host;
     const settings = { isEnabled: false, everyMs: 5000, percentage: 49 };
     const balance = new LeaderBalance(clock, () => settings);
-    const changes = (leaving: number[] = []) =>
-      balance.decide(image, new Set(leaving)).map(({ index, state }) => [
+    const changes = (fenced: number[] = []) =>
+      balance.decide(image, new Set(fenced)).map(({ index, state }) => [
         index,
         state.leader,
         state.leaderEpoch,

@@ -59,15 +59,15 @@ export class Reassignments {
    * Performs each step that is possible now.
    *
    * @param isLeftAlone Topics that are being deleted.
-   * @param leaving Brokers in controlled shutdown: no new reassignment starts meanwhile.
+   * @param fenced Brokers in controlled shutdown, or crashed: no new reassignment starts meanwhile.
    * @throws {ZkError} As `writeFenced`; BAD_VERSION if the image is stale.
    */
   async advance(
     image: ClusterImage,
     controllerEpoch: ControllerEpoch,
-    { isLeftAlone, leaving }: {
+    { isLeftAlone, fenced }: {
       readonly isLeftAlone: (topic: TopicImage) => boolean;
-      readonly leaving: ReadonlySet<number>;
+      readonly fenced: ReadonlySet<number>;
     },
   ): Promise<void> {
     const { znodes, wantedReplicas, handovers } = this.#options;
@@ -86,7 +86,7 @@ export class Reassignments {
         );
       }
     }
-    if (leaving.size === 0) {
+    if (fenced.size === 0) {
       for (const [name, factor] of wantedReplicas()) {
         const topic = image.topics.get(name);
         if (topic === undefined || isLeftAlone(topic)) continue;

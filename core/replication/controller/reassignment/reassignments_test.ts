@@ -41,7 +41,7 @@ const topic: TopicImage = {
 /** @returns The log messages about added replicas. */
 async function raised(
   kinds: readonly boolean[],
-  leaving: readonly number[] = [],
+  fenced: readonly number[] = [],
 ): Promise<string[]> {
   const lines: string[] = [];
   const wanted = new Error("about to write");
@@ -60,7 +60,7 @@ async function raised(
     brokerDefaultConfig: new Map(),
   } as Partial<ClusterImage> as ClusterImage;
   try {
-    const rules = { isLeftAlone: () => false, leaving: new Set(leaving) };
+    const rules = { isLeftAlone: () => false, fenced: new Set(fenced) };
     await moves.advance(image, { epoch: 1, epochVersion: 1 }, rules);
   } catch (error) {
     equal(error, wanted);
