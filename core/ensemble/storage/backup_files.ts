@@ -10,6 +10,7 @@
 // then the logs gives a consistent state. The copy is replayed as a check before
 // `backup.json` marks it as a backup.
 
+import { retry } from "../../platform/host/retry.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
 import { type DataFile, logFiles, snapshotFiles } from "./data_files.ts";
@@ -56,17 +57,15 @@ export async function backUp(
     throw new HostError("exists", `"${to}" is not empty`);
   }
   const files = `${to}/${FILES}`;
-  for (let tryNumber = 1;; tryNumber++) {
+  await retry((attempt) => {
+    if (attempt > 1) disk.removeTree(files);
     disk.makeDirectory(files);
-    try {
-      await copyState(disk, { snapshots: from, logs: logFrom }, files);
-      break;
-    } catch (error) {
-      const isGone = error instanceof HostError && error.kind === "notFound";
-      if (!isGone || tryNumber === TRIES_MAX) throw error;
-      disk.removeTree(files);
-    }
-  }
+    return copyState(disk, { snapshots: from, logs: logFrom }, files);
+  }, {
+    isRetriable: (error) =>
+      error instanceof HostError && error.kind === "notFound",
+    wait: (failureCount) => Promise.resolve(failureCount < TRIES_MAX),
+  });
   const facts = factsOf(disk, files, clock.wallMs());
   await write(
     disk,

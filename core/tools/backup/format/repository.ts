@@ -11,6 +11,7 @@
 //
 // No name is ever written with two different contents, so writers need no lock.
 
+import { retry } from "../../../platform/host/retry.ts";
 import {
   concatBytes,
   decodeUtf8Lossy,
@@ -194,15 +195,18 @@ export class Repository {
   }
 
   async #readJson(key: string): Promise<unknown> {
-    for (let attempt = 1;; attempt++) {
-      try {
-        return this.#decode(key, await this.store.get(key));
-      } catch (error) {
-        if (isNotFound(error)) return null;
-        const isVerdict = error instanceof ExitError ||
-          error instanceof UsageError;
-        if (!isVerdict || attempt === READ_ATTEMPTS) throw error;
-      }
+    try {
+      return await retry(
+        async () => this.#decode(key, await this.store.get(key)),
+        {
+          isRetriable: (error) =>
+            error instanceof ExitError || error instanceof UsageError,
+          wait: (failureCount) => Promise.resolve(failureCount < READ_ATTEMPTS),
+        },
+      );
+    } catch (error) {
+      if (isNotFound(error)) return null;
+      throw error;
     }
   }
 
