@@ -1,6 +1,7 @@
 // Shared code of `config set` and `config unset`: the change, the effective value
 // before and after it, and which entities override it.
 
+import { isDenied } from "../../core/tools/inventory/read_errors.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -85,10 +86,7 @@ export async function changeConfig(
         validateOnly: true,
       });
       // A denied change is still sent, because the audit log omits validations.
-      if (
-        error !== null &&
-        (flags["dry-run"] || !error.errorName.endsWith("_AUTHORIZATION_FAILED"))
-      ) throw error;
+      if (error !== null && (flags["dry-run"] || !isDenied(error))) throw error;
       const deletesRecords = error === null &&
         await warnOfRetention(context, admin, requests);
       const foreseen = foresee(before, resource, changes);

@@ -1,10 +1,10 @@
 // Remembers which optional reads the brokers have denied. Each denied request is an audit
 // event, so `--follow` would otherwise cause a change to back up in every interval.
 
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { isDenied } from "../../inventory/read_errors.ts";
 
 export class Denials {
-  readonly #errors = new Map<string, KafkaError>();
+  readonly #errors = new Map<string, unknown>();
   readonly #observed = new Map<string, string>();
 
   /** Forgets the denials if permissions may have changed. New leaders indicate a restart, and so new super users. */
@@ -19,12 +19,7 @@ export class Denials {
     try {
       return await request();
     } catch (error) {
-      if (
-        error instanceof KafkaError &&
-        error.errorName.endsWith("_AUTHORIZATION_FAILED")
-      ) {
-        this.#errors.set(what, error);
-      }
+      if (isDenied(error)) this.#errors.set(what, error);
       throw error;
     }
   }

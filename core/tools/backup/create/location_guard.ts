@@ -159,7 +159,7 @@ export class LocationGuard {
   }
 }
 
-function isDenied(error: unknown): boolean {
+function isClusterDenied(error: unknown): boolean {
   return hasName(error, "CLUSTER_AUTHORIZATION_FAILED");
 }
 
@@ -197,7 +197,7 @@ function clusterRegistry({ cluster }: Admin): ClaimRegistry {
         if (error !== null) throw error;
         return response;
       } catch (error) {
-        if (isUnsupported(error) || isDenied(error)) return null;
+        if (isUnsupported(error) || isClusterDenied(error)) return null;
         throw error;
       }
     },
@@ -211,7 +211,7 @@ function clusterRegistry({ cluster }: Admin): ClaimRegistry {
         return response.isWritten ? "written" : "conflict";
       } catch (error) {
         // During a rolling upgrade, an older broker may get the request.
-        if (isUnsupported(error) || isDenied(error)) return "denied";
+        if (isUnsupported(error) || isClusterDenied(error)) return "denied";
         throw error;
       }
     },

@@ -4,6 +4,7 @@
 // The progress is kept in the target cluster: each topic has a label that names its
 // source, and continues at its log end offset. So the same command resumes a restore.
 
+import { asError } from "../../../client/client_error.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import type { Admin } from "../../../client/admin.ts";
@@ -44,13 +45,12 @@ import {
   requireOnGroups,
   requireOnTopics,
 } from "../../admin/permissions.ts";
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { REPLACEMENT_MS, requireNoProducers } from "./live_cluster.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 import { pauseAutoCreation } from "../../inventory/prepare_restore.ts";
-import { hasName } from "../../inventory/read_errors.ts";
+import { hasName, isDenied } from "../../inventory/read_errors.ts";
 import { checkDiskSpace } from "./disk_space.ts";
 import { checkNodeAccess } from "./node_access.ts";
 
@@ -232,16 +232,14 @@ export class Restore {
       await requireOnTopics(admin, "Read", offsets.map(({ topic }) => topic));
       await requireOnGroups(admin, "Read", offsets.map(({ group }) => group));
     } catch (error) {
-      const isDenied = error instanceof KafkaError &&
-        error.errorName.endsWith("_AUTHORIZATION_FAILED");
-      if (!isDenied) throw error;
+      if (!isDenied(error)) throw error;
       throw new ExitError(
         ExitCode.REFUSED,
         `${
           hasRestoredAcls
             ? "the backup's ACLs are restored, and now"
             : "no topic was deleted:"
-        } ${error.message}, or restore as a super user`,
+        } ${asError(error).message}, or restore as a super user`,
       );
     }
   }
