@@ -36,6 +36,7 @@ import type { Exchange } from "./exchange.ts";
 import type { FrameMemory } from "./frame_memory.ts";
 import { FrameSink } from "./frame_sink.ts";
 import { FRAME_PREFIX_BYTES, FrameStream } from "./frame_stream.ts";
+import { IdleTimer } from "./idle_timer.ts";
 import {
   API_VERSIONS,
   type ApiRange,
@@ -128,18 +129,15 @@ export class KafkaConnection {
   readonly #options: Required<ConnectionOptions>;
   readonly #frames: FrameStream;
   readonly #sink: FrameSink;
+  readonly #idleTimer: IdleTimer;
   readonly #inFlight: Pending[] = [];
   readonly #held: (() => void)[] = [];
   #ranges: ReadonlyMap<number, ApiRange> = new Map();
   #features: ReadonlyMap<string, number> = new Map();
   #correlationId = 0;
-  /** Keepalive requests do not count. */
-  #lastUsedMs: number;
-  #lastKeepAliveMs = -Infinity;
   /** When the deadlines of the requests in flight are checked next. */
   #checkMs = Infinity;
   #cancelCheck: () => void = () => {};
-  #cancelIdleTimer: () => void = () => {};
   #cancelLoginTimer: () => void = () => {};
   /** The authentication in progress, which requests wait for; `null` if there is none. */
   #login: Promise<void> | null = null;
@@ -163,7 +161,14 @@ export class KafkaConnection {
       memory: options.memory,
     });
     this.#sink = new FrameSink(connection, (error) => this.#fail(error));
-    this.#lastUsedMs = host.clock.monotonicMs();
+    this.#idleTimer = new IdleTimer(host.clock, {
+      idleMs: options.idleMs,
+      keepAliveMs: options.keepAliveMs,
+      isBusy: () => this.inFlightCount > 0,
+      // A failure closes the connection, and the next request opens another.
+      keepAlive: () => this.send(API_VERSIONS, SOFTWARE).catch(() => {}),
+      close: () => this.close(),
+    });
   }
 
   /**
@@ -211,8 +216,7 @@ export class KafkaConnection {
       connection.close();
       throw error;
     }
-    connection.#lastUsedMs = host.clock.monotonicMs();
-    connection.#watchIdleness();
+    connection.#idleTimer.start();
     return connection;
   }
 
@@ -462,7 +466,7 @@ export class KafkaConnection {
   }
 
   #write(frame: Uint8Array): void {
-    this.#lastUsedMs = this.#host.clock.monotonicMs();
+    this.#idleTimer.noteUse();
     this.#sink.write(frame);
   }
 
@@ -526,9 +530,7 @@ export class KafkaConnection {
   #settle(pending: Pending, response: unknown): void {
     this.#responseCount++;
     this.#inFlight.shift();
-    if (pending.api?.key !== API_VERSIONS_KEY) {
-      this.#lastUsedMs = this.#host.clock.monotonicMs();
-    }
+    if (pending.api?.key !== API_VERSIONS_KEY) this.#idleTimer.noteUse();
     pending.resolve(response);
     this.#startHeld();
   }
@@ -556,7 +558,7 @@ export class KafkaConnection {
       ? error
       : new Error(String(error));
     this.#cancelCheck();
-    this.#cancelIdleTimer();
+    this.#idleTimer.stop();
     this.#cancelLoginTimer();
     this.#connection.close();
     for (const pending of this.#inFlight.splice(0)) {
@@ -576,35 +578,6 @@ export class KafkaConnection {
         reason?.message ?? "closed"
       }`,
     );
-  }
-
-  #watchIdleness(): void {
-    const { clock } = this.#host;
-    const [idleMs, keepAliveMs] = [
-      this.#options.idleMs,
-      this.#options.keepAliveMs,
-    ].map((ms) => ms < 0 ? Infinity : ms);
-    const intervalMs = Math.min(idleMs, keepAliveMs);
-    if (intervalMs === Infinity) return;
-    const check = (): void => {
-      const nowMs = clock.monotonicMs();
-      const closeAtMs = this.#lastUsedMs + idleMs;
-      const keepAliveAtMs = Math.max(this.#lastUsedMs, this.#lastKeepAliveMs) +
-        keepAliveMs;
-      let delayMs = Math.min(closeAtMs, keepAliveAtMs) - nowMs;
-      if (this.inFlightCount > 0) delayMs = intervalMs;
-      else if (nowMs >= closeAtMs) return this.close();
-      else if (nowMs >= keepAliveAtMs) {
-        this.#lastKeepAliveMs = nowMs;
-        // A failure closes the connection, and the next request opens another.
-        this.send(API_VERSIONS, SOFTWARE).catch(() => {});
-        delayMs = Math.min(keepAliveMs, closeAtMs - nowMs);
-      }
-      if (this.isOpen) {
-        this.#cancelIdleTimer = clock.after(Math.max(delayMs, 1), check);
-      }
-    };
-    this.#cancelIdleTimer = clock.after(intervalMs, check);
   }
 }
 
