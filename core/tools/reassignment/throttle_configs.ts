@@ -39,24 +39,14 @@ import {
   configPath,
 } from "../../replication/metadata/znode_layout.ts";
 import type { ThrottledMove } from "./throttle.ts";
+import { ReplacedRates, withEarlierRate } from "./replaced_rates.ts";
 import { assignedReplicas } from "./replica_directories.ts";
 
 const LIST_KEYS = SIDES.map(replicasKey);
 const RATE_KEYS = [...SIDES.map(rateKey), DIRECTORY_RATE_KEY];
 
-/** A broker's rate that this command has replaced. */
-interface ReplacedRate {
-  readonly brokerId: number;
-  readonly key: string;
-  readonly before: string | undefined;
-  readonly value: string;
-  /** Whether the broker had moves in progress, to which the earlier rate may have belonged. */
-  readonly wasMoving: boolean;
-}
-
 export class ThrottleConfigs {
-  /** Kafka stores no earlier rates, so only this command can restore them. By broker id and key. */
-  readonly #replaced = new Map<string, ReplacedRate>();
+  readonly #replaced = new ReplacedRates();
   /** The list entries that this command has added, by `keyOf`. */
   readonly #added = new Set<string>();
   /** The brokers that had reassignments before this command started any. */
@@ -128,7 +118,7 @@ export class ThrottleConfigs {
         wasMoving: moving.has(brokerId),
       };
       if (!kept.includes(rate)) {
-        this.#remember(replaced);
+        this.#replaced.remember(replaced);
         continue;
       }
       after = withEarlierRate(before, after, replaced);
@@ -144,11 +134,7 @@ export class ThrottleConfigs {
 
   /** Prints how to restore the earlier rates that this command could not restore. */
   noteReplacedRates(): void {
-    for (
-      const { brokerId, key, before, value, wasMoving } of this.#replaced
-        .values()
-    ) {
-      if (before === undefined || before === value || wasMoving) continue;
+    for (const { brokerId, key, before } of this.#replaced.unrestored()) {
       this.#context.note(
         `to restore the earlier rate afterwards: kq config set broker ${brokerId} ${key}=${before}`,
       );
@@ -207,7 +193,7 @@ export class ThrottleConfigs {
         (rates !== "own" || this.#added.has(keyOf(each)))
       );
       const removable = note.rates.filter(({ brokerId, side }) =>
-        rates !== "own" || this.#replaced.has(`${brokerId} ${rateKey(side)}`)
+        rates !== "own" || this.#replaced.has(brokerId, rateKey(side))
       );
       return endThrottle({ ...note, rates: removable }, ended, configs).configs;
     };
@@ -221,7 +207,7 @@ export class ThrottleConfigs {
     const brokers = brokerIds.map(brokerEntity);
     const before = await this.#read(brokers);
     const busy = new Set(moving.flatMap(({ replicas }) => replicas));
-    const after = this.#restore(
+    const after = this.#replaced.restore(
       before,
       decide(new Map([...lists, ...before])),
       ({ brokerId, key }) => key !== DIRECTORY_RATE_KEY && !busy.has(brokerId),
@@ -250,7 +236,7 @@ export class ThrottleConfigs {
     const moving = await this.#movingDirectories(brokerIds, []);
     for (const brokerId of brokerIds) {
       const key = DIRECTORY_RATE_KEY;
-      this.#remember({
+      this.#replaced.remember({
         brokerId,
         key,
         value,
@@ -293,7 +279,7 @@ export class ThrottleConfigs {
     await this.#write(
       idle.map(brokerEntity),
       before,
-      this.#restore(
+      this.#replaced.restore(
         before,
         setDirectoryRate(idle, null, before),
         ({ brokerId, key }) =>
@@ -301,30 +287,6 @@ export class ThrottleConfigs {
       ),
     );
     return idle;
-  }
-
-  #remember(rate: ReplacedRate): void {
-    const id = `${rate.brokerId} ${rate.key}`;
-    if (!this.#replaced.has(id)) this.#replaced.set(id, rate);
-  }
-
-  /** Adds the earlier rates to the `changed` settings, unless a rate was changed again meanwhile. */
-  #restore(
-    current: Configs,
-    changed: Configs,
-    isDue: (rate: ReplacedRate) => boolean,
-  ): Configs {
-    for (const [id, rate] of this.#replaced) {
-      const path = configPath(brokerEntity(rate.brokerId));
-      if (!isDue(rate) || !current.has(path)) continue;
-      if (current.get(path)!.get(rate.key) !== rate.value) continue;
-      this.#replaced.delete(id);
-      const isUnused = changed.get(path)?.has(rate.key) === false;
-      if (!(rate.wasMoving && isUnused)) {
-        changed = withEarlierRate(current, changed, rate);
-      }
-    }
-    return changed;
   }
 
   /** The rates that throttle partitions other than `own`. */
@@ -460,18 +422,6 @@ export async function throttledReplicas(
     resource.name,
     entries.flatMap(({ value }) => entriesOf(value ?? "")),
   ]));
-}
-
-function withEarlierRate(
-  current: Configs,
-  changed: Configs,
-  { brokerId, key, before }: ReplacedRate,
-): Configs {
-  const path = configPath(brokerEntity(brokerId));
-  const config = new Map(changed.get(path) ?? current.get(path));
-  if (before === undefined) config.delete(key);
-  else config.set(key, before);
-  return new Map(changed).set(path, config);
 }
 
 function resourceOf({ kind, name }: ConfigEntity) {
