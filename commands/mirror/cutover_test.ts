@@ -88,6 +88,14 @@ Deno.test("promote stops for a topic that is newer than the mirror, and complete
     await b.kq("config set topic t mirror.state=closed");
     for (const topic of ["new", "t"]) await a.write(topic, ["second"]);
     match(
+      (await world.mirror("promote --dry-run", 0)).stderr,
+      /without --dry-run, this command will fail: new has no mirror topic/,
+    );
+    for (const flag of ["--force", "--topics t"]) {
+      const { stderr } = await world.mirror(`promote --dry-run ${flag}`);
+      doesNotMatch(stderr, /will fail/);
+    }
+    match(
       (await world.mirror("promote --yes", 3)).stderr,
       /nothing was promoted: new has no mirror topic/,
     );

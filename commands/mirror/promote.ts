@@ -134,12 +134,23 @@ async function promote(
   }
   context.note(warningOf(promotion, link.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
+  const obstacle = flags.force || promotion.sourceError !== null
+    ? null
+    : newTopicObstacle(survey);
   if (flags["dry-run"]) {
+    // Only a warning, because earlier releases exit with 0 here.
+    if (obstacle !== null) {
+      context.note(
+        printable(
+          `warning: without --dry-run, this command will fail: ${obstacle}`,
+        ),
+      );
+    }
     const names = costs.map(({ mirrored }) => mirrored.copyName);
     await requireOnTopics(link.target, "Alter", names);
     return await requireOnTopics(link.target, "Write", names);
   }
-  if (!flags.force && promotion.sourceError === null) checkNewTopics(survey);
+  if (obstacle !== null) throw notPromoted(obstacle);
   await requireConfirmation(context, flags.yes, question);
   await catchUp(context, promotion, completed, flags.strict);
   let failures: CutoverFailure[] = [];
@@ -178,21 +189,19 @@ function notPromoted(why: string): ExitError {
   );
 }
 
-/** @throws {ExitError} If a mirror with the same selection has yet to create a mirror topic. */
-function checkNewTopics({ link: { flow }, topics }: Surveyed): void {
+/** The reason to promote nothing, if a mirror with the same selection has yet to create a mirror topic. */
+function newTopicObstacle({ link: { flow }, topics }: Surveyed): string | null {
   const selection = selectionOf(flow);
   // A mirror with another selection may have left topics out on purpose.
   if (!topics.some(({ ledger, topic }) => ledger.owner(topic) === selection)) {
-    return;
+    return null;
   }
   const pending = topics.find((each) =>
     each.allows("mirror") && each.original !== null && each.copy === null &&
     each.ledger.note(each.topic).stopped === undefined
   );
-  if (pending === undefined) return;
-  throw notPromoted(
-    `${pending.topic} has no mirror topic on ${flow.target.alias} yet; run kq mirror start, or choose the other topics with --topics`,
-  );
+  if (pending === undefined) return null;
+  return `${pending.topic} has no mirror topic on ${flow.target.alias} yet; run kq mirror start, or choose the other topics with --topics`;
 }
 
 async function catchUp(
