@@ -1,7 +1,11 @@
 // Loads a stream application: a TypeScript or JavaScript module whose default export is
 // a topology.
 
-import { importProject } from "../../core/platform/host/deno/project/import_project.ts";
+import {
+  type ImportFailure,
+  importFailureOf,
+  importProject,
+} from "../../core/platform/host/deno/project/import_project.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -19,6 +23,13 @@ export interface StreamsProgram {
   readonly hooks: Hooks;
 }
 
+const ADVICE: Readonly<Record<ImportFailure["kind"], string>> = {
+  invalidSource: "",
+  missingExport: "; if that name is a type, re-export it with `export type`",
+  other:
+    "; if Node loads this project, start it there with createStreams from the npm package kq",
+};
+
 /** @throws {UsageError} With the file and the problem. */
 export async function loadProgram(
   context: CommandContext,
@@ -35,15 +46,8 @@ export async function loadProgram(
     await import("../../library.ts"),
   )
     .catch((error) => {
-      const [reason] = String(error?.message ?? error).replace(/^Error: /, "")
-        .split("\n");
-      // The runtime passes on only the text of an error in a module hook.
-      const advice = error instanceof TopologyError ||
-          /cannot import|SyntaxError/.test(reason)
-        ? ""
-        : reason.includes("does not provide an export")
-        ? "; if that name is a type, re-export it with `export type`"
-        : "; if Node loads this project, start it there with createStreams from the npm package kq";
+      const { kind, reason } = importFailureOf(error);
+      const advice = error instanceof TopologyError ? "" : ADVICE[kind];
       throw new UsageError(`${file}: ${reason}${advice}`);
     }) as Partial<StreamsProgram> & {
       default?: Topology & { build?(): Topology };

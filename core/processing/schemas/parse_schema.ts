@@ -1,5 +1,6 @@
 // Parses a schema of any format.
 
+import { isStackOverflow } from "../../platform/host/engine_errors.ts";
 import { type Clock, giveWay } from "../../platform/host/host.ts";
 import { AvroSchema } from "./avro/avro.ts";
 import { SchemaError, shortened } from "./errors.ts";
@@ -55,7 +56,7 @@ export function parseSchema(
     return new Parsed(source, options);
   } catch (cause) {
     const { message } = cause as Error;
-    const reason = /call stack/.test(message)
+    const reason = isStackOverflow(cause)
       ? "its types are nested too deeply, or refer to each other in a loop"
       : shortened(message.replaceAll(/\s+/g, " "), 300);
     throw new SchemaError(`invalid ${name}: ${reason}`, { cause });

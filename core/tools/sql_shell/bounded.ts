@@ -1,5 +1,6 @@
 // Runs a SELECT whose input ends, and reports what it skipped.
 
+import { isStringTooLong } from "../../platform/host/engine_errors.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { giveWay, HostError } from "../../platform/host/host.ts";
 import {
@@ -51,9 +52,7 @@ export async function* boundedRows(
       context.interrupted.throwIfAborted();
     }
   } catch (error) {
-    if (!(error instanceof RangeError && /string length/.test(error.message))) {
-      throw error;
-    }
+    if (!isStringTooLong(error)) throw error;
     throw new HostError(
       "other",
       "the query ran out of memory: a string or list exceeds 512 MB; filter the input or use smaller groups",

@@ -69,6 +69,7 @@ export function errorKind(error: Error): HostErrorKind {
     return KIND_BY_CODE[code];
   }
   if (Object.hasOwn(KIND_BY_NAME, error.name)) return KIND_BY_NAME[error.name];
+  // The last resort, for a failed name lookup that has neither a code nor a class.
   return /failed to lookup address|no such host|dns error/i.test(error.message)
     ? "unresolved"
     : "other";

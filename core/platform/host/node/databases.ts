@@ -14,6 +14,7 @@ import type {
   EntryRange,
 } from "../database.ts";
 import { HostError } from "../host.ts";
+import { sqliteErrorKind } from "./sqlite_errors.ts";
 
 type Sqlite = typeof import("node:sqlite");
 
@@ -104,10 +105,10 @@ function guarded<T>(path: string, job: () => T): T {
   try {
     return job();
   } catch (error) {
-    // Deno's error has no code.
     const { message } = error as Error;
-    const isLocked = /is locked$/.test(message);
-    const advice = /malformed/.test(message)
+    const kind = sqliteErrorKind(error);
+    const isLocked = kind === "locked";
+    const advice = kind === "corrupt"
       ? "; delete this file to have it recreated"
       : "";
     throw new HostError(

@@ -3,6 +3,7 @@
 
 import { HostError } from "../host.ts";
 import type { Cell, ScratchDatabase } from "../scratch_database.ts";
+import { sqliteErrorKind } from "./sqlite_errors.ts";
 
 /** The size of the page cache, and of each sorter before it spills. */
 const CACHE_KIB = 32 * 1024;
@@ -61,7 +62,8 @@ function translated<T>(job: () => T): T {
   } catch (error) {
     if ((error as { code?: string }).code !== "ERR_SQLITE_ERROR") throw error;
     const { message } = error as Error;
-    if (/disk is full|disk I\/O error|unable to open/.test(message)) {
+    const kind = sqliteErrorKind(error);
+    if (kind === "storage") {
       const { SQLITE_TMPDIR, TMPDIR } = process.env;
       throw new HostError(
         "noSpace",
@@ -72,7 +74,7 @@ function translated<T>(job: () => T): T {
     }
     throw new HostError(
       "other",
-      message === "integer overflow"
+      kind === "overflow"
         ? "a SUM overflows BIGINT; cast its argument to DECIMAL(38, 0) or DOUBLE"
         : `the query failed: ${message}`,
       { cause: error },

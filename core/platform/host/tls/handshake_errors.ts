@@ -1,5 +1,6 @@
 // Explains why a TLS handshake failed, in terms of which side has to change what. The
-// runtimes report OpenSSL codes, some with a rustls message.
+// runtimes report OpenSSL codes, some with a rustls message. The code decides whether
+// TLS has failed. The explanation is chosen by the code and the text, and only in this file.
 
 import { HostError } from "../host.ts";
 
@@ -40,6 +41,7 @@ export function tlsError(action: string, thrown: unknown): HostError | null {
     code?: string;
     message?: string;
   };
+  // Its code is ECONNRESET, like that of any other reset.
   if (message.includes("before secure TLS connection")) {
     return rejection(
       action,

@@ -104,6 +104,7 @@ async function openP12(
   };
 }
 
+/** The library's errors have no codes or classes, so this matches their text. */
 async function readBags(
   forge: Forge,
   bytes: Uint8Array,

@@ -1,6 +1,7 @@
 // What stops a task: the error of a serde or of a program's own code, with its
 // location.
 
+import { isBigIntMisuse } from "../../../platform/host/engine_errors.ts";
 import type { Source } from "../message.ts";
 
 /** The error that stopped a task. `cause` is what was thrown. */
@@ -19,9 +20,9 @@ export class ProcessingError extends Error {
   }
 }
 
-/** The runtime's errors about a bigint have no code, and do not say where the bigint came from. */
+/** The runtime's errors about a bigint do not say where the bigint came from. */
 function bigintAdvice(cause: unknown): string {
-  return cause instanceof TypeError && cause.message.includes("BigInt")
+  return isBigIntMisuse(cause)
     ? "; serdes read a long integer as a bigint: convert it with Number(), or use serdes.json({ round: true })"
     : "";
 }

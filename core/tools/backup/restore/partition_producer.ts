@@ -119,6 +119,7 @@ function withAdvice(
   { errorName, message }: KafkaError,
   batch: Uint8Array,
 ): string {
+  // A missing key has no error code of its own, so only the text identifies it.
   const setting = errorName === "MESSAGE_TOO_LARGE"
     ? `max.message.bytes=${batch.length} or more`
     : /compacted topic/i.test(message)

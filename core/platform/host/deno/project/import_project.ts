@@ -135,6 +135,26 @@ export async function importProject(
   return await import(entryUrl);
 }
 
+/** Why `importProject` failed. */
+export interface ImportFailure {
+  /** `invalidSource` is a syntax error, or an import that cannot be resolved. */
+  readonly kind: "invalidSource" | "missingExport" | "other";
+  /** One line. */
+  readonly reason: string;
+}
+
+/** Matches text, because the runtime drops the class and the code of an error in a module hook. */
+export function importFailureOf(error: unknown): ImportFailure {
+  const [reason] = String((error as Error | null)?.message ?? error)
+    .replace(/^Error: /, "").split("\n");
+  const kind = /cannot import|SyntaxError/.test(reason)
+    ? "invalidSource"
+    : reason.includes("does not provide an export")
+    ? "missingExport"
+    : "other";
+  return { kind, reason };
+}
+
 /**
  * Code that loads a file as `require` does without hooks. With any load hook, Deno runs JSON and
  * native addons as JavaScript, and does not load the imports of an ES module.
