@@ -17,7 +17,7 @@ import {
   renewTopics,
   untilCommitted,
 } from "./programs/streams_programs.ts";
-import { printTable, type Row } from "./report/table.ts";
+import { kqRow, printTable, type Row } from "./report/table.ts";
 
 const KEYS = Number(Deno.env.get("KQ_BENCH_KEYS") ?? 2_000_000);
 const ADDRESS = CONFIG["bootstrap.servers"];
@@ -85,21 +85,15 @@ async function measure(server: SqlProcess): Promise<Row[]> {
     [...Deno.readDirSync(tables)].filter(({ name }) => name.endsWith(".db"))
       .map(({ name }) => Deno.statSync(`${tables}/${name}`).size / 1e6),
   );
-  const row = (figure: string, kq: number, most?: number): Row => ({
-    figure,
-    kq,
-    kafka: null,
-    most,
-  });
   return [
-    row("the persistent query: peak memory, MB", queryMb),
-    row(`the copy of ${KEYS} rows, MB`, sizeMb),
-    row("building it: s", build.seconds),
-    row("building it: CPU s", build.cpuSeconds),
-    row("building it: bytes written / size", build.writtenMb / sizeMb, 5),
-    row("building it: peak memory, MB", build.peakMb, 300),
-    row("first lookup after a restart: s", again.seconds, 5),
-    row("first lookup after a restart: CPU s", again.cpuSeconds),
+    kqRow("the persistent query: peak memory, MB", queryMb),
+    kqRow(`the copy of ${KEYS} rows, MB`, sizeMb),
+    kqRow("building it: s", build.seconds),
+    kqRow("building it: CPU s", build.cpuSeconds),
+    kqRow("building it: bytes written / size", build.writtenMb / sizeMb, 5),
+    kqRow("building it: peak memory, MB", build.peakMb, 300),
+    kqRow("first lookup after a restart: s", again.seconds, 5),
+    kqRow("first lookup after a restart: CPU s", again.cpuSeconds),
   ];
 }
 

@@ -13,7 +13,7 @@ import {
   type Programs,
 } from "../../harness/ensemble/benchmark_ensemble.ts";
 import { timed } from "../../harness/probe.ts";
-import type { Row } from "../report/table.ts";
+import { kqRow, type Row } from "../report/table.ts";
 
 /** The number of requests in flight. */
 const AT_ONCE = 500;
@@ -71,19 +71,13 @@ export async function treeGrowth(
     const treeOfMany = await treeMs();
     const many = await writeMicroseconds();
     await client.close();
-    const row = (figure: string, kq: number, most?: number): Row => ({
-      figure,
-      kq,
-      kafka: null,
-      most,
-    });
     return [
-      row(`a write beside ${FEW} znodes, cpu µs`, few),
-      row(`a write beside ${znodeCount} znodes, cpu µs`, many),
-      row("the second as a multiple of the first", many / few, 1.6),
-      row(`kq zk tree of ${half} znodes, ms`, treeOfFew),
-      row(`kq zk tree of ${znodeCount} znodes, ms`, treeOfMany),
-      row("the second as a multiple of the first", treeOfMany / treeOfFew, 6),
+      kqRow(`a write beside ${FEW} znodes, cpu µs`, few),
+      kqRow(`a write beside ${znodeCount} znodes, cpu µs`, many),
+      kqRow("the second as a multiple of the first", many / few, 1.6),
+      kqRow(`kq zk tree of ${half} znodes, ms`, treeOfFew),
+      kqRow(`kq zk tree of ${znodeCount} znodes, ms`, treeOfMany),
+      kqRow("the second as a multiple of the first", treeOfMany / treeOfFew, 6),
     ];
   } finally {
     await ensemble.stop();

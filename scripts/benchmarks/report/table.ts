@@ -15,6 +15,11 @@ export interface Row {
   readonly most?: number;
 }
 
+/** A row with nothing to compare with. */
+export function kqRow(figure: string, kq: number, most?: number): Row {
+  return { figure, kq, kafka: null, most };
+}
+
 /** The median of an odd number of figures. */
 export function middle(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1];
