@@ -7,7 +7,6 @@ import type { Processor } from "../processor.ts";
 import type { Windowed } from "../serde.ts";
 import type { WindowStore } from "../stores/window_store.ts";
 import { type Folding, grow, type OldValues } from "./aggregate_stream.ts";
-import { ALL_CLOSED_MS } from "./closed_windows.ts";
 import { settled } from "./settled.ts";
 import type { Update } from "./update.ts";
 import { WindowResults } from "./window_results.ts";
@@ -60,19 +59,10 @@ class AggregateWindows<K, V, A>
       store,
       lengthMs: this.#windows.sizeMs,
     });
-    const { sizeMs, graceMs } = this.#windows;
-    const onAdvance = (nowMs: number): void => {
-      if (this.#results.areDue(nowMs - graceMs)) {
-        this.#giveOut({}, nowMs - graceMs);
-      }
-    };
-    this.#time = context.eventTime({
-      spanMs: sizeMs + graceMs,
-      onAdvance: this.#results.areLate ? onAdvance : undefined,
-    });
-    if (this.#results.areLate) {
-      context.atEnd(() => this.#giveOut({}, ALL_CLOSED_MS));
-    }
+    this.#time = this.#results.followEventTime(
+      this.#windows.graceMs,
+      (closeMs) => this.#giveOut({}, closeMs),
+    );
   }
 
   process(record: Message<K, V>): void {

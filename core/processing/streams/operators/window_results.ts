@@ -3,12 +3,12 @@
 
 import type { Emit } from "../api.ts";
 import type { Message } from "../message.ts";
-import type { OperatorContext } from "../operator_context.ts";
+import type { EventTime, OperatorContext } from "../operator_context.ts";
 import type { Windowed } from "../serde.ts";
 import type { Stamped } from "../stores/store_context.ts";
 import type { WindowStore } from "../stores/window_store.ts";
 import type { OldValues } from "./aggregate_stream.ts";
-import { ClosedWindows } from "./closed_windows.ts";
+import { ALL_CLOSED_MS, ClosedWindows } from "./closed_windows.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
 
 export interface WindowResultsOptions extends Emit, OldValues {
@@ -62,6 +62,22 @@ export class WindowResults<K, A> {
   /** Whether it is time to check for closed windows. */
   areDue(closeMs: number): boolean {
     return this.areLate && this.#closed.isDue(closeMs);
+  }
+
+  /** The operator's event time. If results wait, calls `onDue` as it advances, and at the end of the input. */
+  followEventTime(
+    graceMs: number,
+    onDue: (closeMs: number) => void,
+  ): EventTime {
+    const onAdvance = (nowMs: number): void => {
+      if (this.areDue(nowMs - graceMs)) onDue(nowMs - graceMs);
+    };
+    const time = this.#context.eventTime({
+      spanMs: this.#lengthMs + graceMs,
+      onAdvance: this.areLate ? onAdvance : undefined,
+    });
+    if (this.areLate) this.#context.atEnd(() => onDue(ALL_CLOSED_MS));
+    return time;
   }
 
   /** Called when a record has changed a window. */
