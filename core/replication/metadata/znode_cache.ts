@@ -29,8 +29,6 @@ export class ZnodeCache {
   readonly #onChange: (() => void) | null;
   readonly #excluded: ReadonlySet<string>;
   readonly #nodes = new Map<string, CachedZnode>();
-  /** Parent → name → path. Building and hashing the paths is most of the cost of listing thousands of ACLs. */
-  readonly #childPaths = new Map<string, ReadonlyMap<string, string>>();
   /** One function per path, so that setting a watch again does not add another. */
   readonly #watchers = new Map<string, ZnodeWatcher>();
   /** Paths to read again, with their remaining depth. */
@@ -81,7 +79,8 @@ export class ZnodeCache {
         this.#znodes.get(path, watch),
         depth === 0 ? null : this.#znodes.children(path, watch),
       ]);
-      const children = listed ? this.#childrenOf(path, listed.names) : [];
+      const children = (listed?.names ?? []).map((name) => `${path}/${name}`)
+        .filter((child) => !this.#excluded.has(child)).sort();
       node = { text: decodeUtf8Lossy(data), version: stat.version, children };
     } catch (error) {
       if (!isZkError(error, "NO_NODE")) throw error;
@@ -98,17 +97,6 @@ export class ZnodeCache {
     );
   }
 
-  #childrenOf(path: string, names: readonly string[]): string[] {
-    const known = this.#childPaths.get(path);
-    const paths = new Map<string, string>();
-    for (const name of names) {
-      paths.set(name, known?.get(name) ?? `${path}/${name}`);
-    }
-    this.#childPaths.set(path, paths);
-    return [...paths.values()].filter((child) => !this.#excluded.has(child))
-      .sort();
-  }
-
   /** The parent's watch reports a child that is created; a root needs its own. */
   async #missing(path: string, depth: number): Promise<void> {
     this.#forget(path);
@@ -122,7 +110,6 @@ export class ZnodeCache {
       this.#forget(child);
     }
     this.#nodes.delete(path);
-    this.#childPaths.delete(path);
     this.#watchers.delete(path);
   }
 
