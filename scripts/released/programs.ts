@@ -44,6 +44,11 @@ export const programs: readonly Program[] = [
   { name: "functions", usesRelease: false, run: sqlFunctionResults },
 ];
 
+/** Whether a release, such as `v1.2.3`, is new enough for a program. */
+export function canRun(release: string, { since = "" }: Program): boolean {
+  return release.localeCompare(since, "en", { numeric: true }) >= 0;
+}
+
 function shellProgram(file: string): Program {
   const text = Deno.readTextFileSync(`${FOLDER}/${file}`);
   return {

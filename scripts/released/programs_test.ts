@@ -4,13 +4,14 @@
 
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
+import { VERSION } from "../../core/platform/base/version.ts";
 import { aggregateRows } from "../../core/processing/sql/functions/aggregates/all.ts";
 import { functionGroups } from "../../core/processing/sql/functions/all.ts";
 import { standardAggregates } from "../../core/processing/sql/functions/standard/aggregates.ts";
 import { nameOf } from "../../core/processing/sql/functions/table.ts";
 import { isCorrected } from "./corrections.ts";
 import type { Offers } from "./offers.ts";
-import { programs } from "./programs.ts";
+import { canRun, programs } from "./programs.ts";
 import { THIS_TREE } from "./source_tree.ts";
 import { SQL_CALLS } from "./sql_functions.ts";
 
@@ -32,7 +33,10 @@ function breaksOf(release: string, recorded: Offers, now: Offers): string[] {
   });
 }
 
-for (const { name, usesRelease, run } of programs) {
+// A program for the next release has no results until scripts/release records them.
+const released = programs.filter((program) => canRun(`v${VERSION}`, program));
+
+for (const { name, usesRelease, run } of released) {
   Deno.test(`released programs keep their results: ${name}`, async () => {
     const breaks: string[] = [];
     let now: Offers | null = null;

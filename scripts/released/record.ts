@@ -14,7 +14,7 @@ import { pack } from "./archive.ts";
 import { offersOfLibrary } from "./library.ts";
 import { type Offers, offersOfTables } from "./offers.ts";
 import { offersOfData, offersOfSessions } from "./outcomes.ts";
-import { programs } from "./programs.ts";
+import { canRun, programs } from "./programs.ts";
 import { scenarios } from "./scenarios/mod.ts";
 import { recordScenario, verifyScenario } from "./scenarios/scenario.ts";
 import { startBroker } from "./servers.ts";
@@ -96,12 +96,12 @@ async function recordInterfacesAndData(): Promise<void> {
 
 async function recordPrograms(root: string): Promise<void> {
   await keep("examples", `${root}examples`);
-  for (const { name: program, since = "", run } of programs) {
-    if (selected.length > 0 && !selected.includes(program)) continue;
-    if (name.localeCompare(since, "en", { numeric: true }) < 0) continue;
+  for (const program of programs) {
+    if (selected.length > 0 && !selected.includes(program.name)) continue;
+    if (!canRun(name, program)) continue;
     await writeOffers(
-      `programs/${program}`,
-      await twice(() => run(root, target)),
+      `programs/${program.name}`,
+      await twice(() => program.run(root, target)),
     );
   }
 }
