@@ -9,12 +9,37 @@ import {
 } from "./positional_io.ts";
 import { openFilesLimit } from "./posix.ts";
 
+const isUnsupported = linux() === null ||
+  secondDescriptorsMax(openFilesLimit() ?? 0) === 0;
+
+Deno.test("many reads open a second descriptor, unless the file is read-only", {
+  ignore: isUnsupported,
+}, () => {
+  const path = Deno.realPathSync(Deno.makeTempFileSync());
+  Deno.writeFileSync(path, Uint8Array.of(7));
+  const openCount = (): number =>
+    [...Deno.readDirSync("/proc/self/fd")].filter(({ name }) => {
+      try {
+        return Deno.readLinkSync(`/proc/self/fd/${name}`) === path;
+      } catch {
+        return false; // The listing's own descriptor is closed by now.
+      }
+    }).length;
+  for (const [mode, expected] of [["read", 1], ["write", 2]] as const) {
+    const file = new DenoDisk().open(path, mode);
+    for (let i = 0; i < 20; i++) {
+      strictEqual(file.readAt(new Uint8Array(1), 0), 1);
+    }
+    strictEqual(openCount(), expected);
+    file.close();
+    strictEqual(openCount(), 0);
+  }
+  Deno.removeSync(path);
+});
+
 Deno.test(
   "a second descriptor is never that of a file that has taken over the path",
-  {
-    ignore: linux() === null ||
-      secondDescriptorsMax(openFilesLimit() ?? 0) === 0,
-  },
+  { ignore: isUnsupported },
   () => {
     const path = Deno.makeTempFileSync();
     Deno.writeFileSync(path, Uint8Array.of(1, 2, 3));
