@@ -21,6 +21,7 @@ interface Documented {
   readonly name?: string;
   readonly kind?: string;
   readonly accessibility?: string;
+  readonly isStatic?: boolean;
   readonly location: { readonly filename: string; readonly line: number };
   readonly jsDoc?: { readonly doc?: string };
   readonly def?: {
@@ -62,10 +63,13 @@ function docOf({ jsDoc }: Documented): string {
 
 function section(name: string, declaration: Documented): string[] {
   const { properties = [], methods = [] } = declaration.def ?? {};
+  // The package exports only the types of the clients, so their static members are internal.
+  const isClient = Object.hasOwn(CLIENT_FILES, name);
   const members = [...properties, ...methods].filter((
-    { name, accessibility },
+    { name, accessibility, isStatic },
   ) =>
-    accessibility === undefined && name !== "cluster" && !name?.startsWith("#")
+    accessibility === undefined && name !== "cluster" &&
+    !name?.startsWith("#") && !(isClient && isStatic)
   );
   return [
     `### ${name}`,
