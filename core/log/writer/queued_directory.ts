@@ -1,6 +1,7 @@
 // The disk calls on the paths of one log directory: changes go through its writer, and
 // reads through its view. Without a writer thread, both go straight to the disk.
 
+import { withDeadline } from "../../platform/host/deadline.ts";
 import type { FileRange } from "../../platform/base/file_range.ts";
 import type { DiskCall } from "../../platform/host/disk_calls.ts";
 import {
@@ -23,17 +24,22 @@ import { QueuedCall } from "./queued_call.ts";
 import { FileNode } from "./file_nodes.ts";
 import { type FileContext, QueuedFile } from "./queued_file.ts";
 
+/** Limited, because on a full disk the queue waits for the space that an unlink frees. */
+const CLOSE_WAIT_MS = 100;
+
 export class QueuedDirectory implements FileContext {
   readonly path: string;
   readonly disk: Disk;
   readonly writer: DirectoryWriter;
   readonly view: DirectoryView;
+  readonly #clock: Clock;
   readonly #root: FileNode;
   #space: ReturnType<Disk["space"]> | null = null;
 
   constructor(path: string, clock: Clock, disk: Disk) {
     this.path = path;
     this.disk = disk;
+    this.#clock = clock;
     this.#root = new FileNode(path);
     this.writer = new DirectoryWriter(path, clock, disk);
     this.view = new DirectoryView(clock, disk, this.writer, this.#root);
@@ -141,6 +147,11 @@ export class QueuedDirectory implements FileContext {
   async unlink(path: string): Promise<void> {
     const node = this.#root.acquire(path);
     try {
+      // If the writer closed the file after the unlink, that close would free it.
+      const closed = this.writer.isBehind ? null : this.writer.whenDone();
+      if (closed !== null) {
+        await withDeadline(this.#clock, CLOSE_WAIT_MS, closed, () => {});
+      }
       while (this.#lastNameChange() !== null) await this.#lastNameChange();
       this.writer.assertIntact();
       const present = node.path;

@@ -321,6 +321,26 @@ Deno.test("a file is not sent by its path while a queued call would change what 
   });
 });
 
+Deno.test("an unlink waits for the writer to close the file, but not for a writer that hangs", async () => {
+  for (const hangs of [false, true]) {
+    const sim = simHost(1);
+    await sim.run(async () => {
+      const { host: { disk }, writer } = await queuedHost(sim.host, "/data");
+      const file = disk.open("/data/log", "create");
+      await writer.whenDone();
+      sim.disk.writers!.hungPath = "/data";
+      file.close();
+      const unlinked = disk.unlink("/data/log");
+      await sleep(sim.host.clock, 50);
+      deepStrictEqual(sim.disk.paths(), ["/data/log"]);
+      if (!hangs) sim.disk.writers!.resume();
+      await unlinked;
+      deepStrictEqual([sim.disk.paths(), writer.isIdle], [[], !hangs]);
+      sim.disk.writers!.resume();
+    });
+  }
+});
+
 Deno.test("a directory stays locked until its queued calls are done", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
