@@ -1,6 +1,7 @@
 // The disk calls on the paths of one log directory: changes go through its writer, and
 // reads through its view. Without a writer thread, both go straight to the disk.
 
+import { MIB } from "../../platform/base/units.ts";
 import { withDeadline } from "../../platform/host/deadline.ts";
 import type { FileRange } from "../../platform/base/file_range.ts";
 import type { DiskCall } from "../../platform/host/disk_calls.ts";
@@ -147,9 +148,9 @@ export class QueuedDirectory implements FileContext {
   async unlink(path: string): Promise<void> {
     const node = this.#root.acquire(path);
     try {
-      // If the writer closed the file after the unlink, that close would free it.
-      const closed = this.writer.isBehind ? null : this.writer.whenDone();
-      if (closed !== null) {
+      // If the writer closed a large file after the unlink, that close would free it.
+      const closed = this.writer.whenDone();
+      if (closed !== null && (this.stat(path)?.sizeBytes ?? 0) >= MIB) {
         await withDeadline(this.#clock, CLOSE_WAIT_MS, closed, () => {});
       }
       while (this.#lastNameChange() !== null) await this.#lastNameChange();

@@ -321,12 +321,13 @@ Deno.test("a file is not sent by its path while a queued call would change what 
   });
 });
 
-Deno.test("an unlink waits for the writer to close the file, but not for a writer that hangs", async () => {
+Deno.test("an unlink waits for the writer to close a large file, but not for a writer that hangs", async () => {
   for (const hangs of [false, true]) {
     const sim = simHost(1);
     await sim.run(async () => {
       const { host: { disk }, writer } = await queuedHost(sim.host, "/data");
       const file = disk.open("/data/log", "create");
+      file.writeAt(new Uint8Array(MIB), 0);
       await writer.whenDone();
       sim.disk.writers!.hungPath = "/data";
       file.close();
