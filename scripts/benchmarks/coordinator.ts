@@ -14,7 +14,7 @@
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 KQ_BENCH_WARM_SECONDS=1 scripts/bench coordinator
 
-import { warmUp } from "./loads/warm_servers.ts";
+import { warmUp } from "./loads/warm_up.ts";
 import {
   type CoordinatorName,
   Ensemble,

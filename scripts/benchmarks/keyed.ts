@@ -27,8 +27,8 @@ import {
   startKafkaNodes,
   startKqNodes,
   untilQuiet,
-  warmUp,
-} from "./loads/warm_servers.ts";
+} from "./loads/servers.ts";
+import { warmUp } from "./loads/warm_up.ts";
 import { type Contender, KeyedTable } from "./report/keyed_table.ts";
 import { ROUNDS } from "./report/table.ts";
 

@@ -29,8 +29,8 @@ import {
   onOneCore,
   startClusters,
   startSingleBrokers,
-  warmUp,
-} from "./loads/warm_servers.ts";
+} from "./loads/servers.ts";
+import { warmUp } from "./loads/warm_up.ts";
 import { SaturationTables } from "./report/saturation_tables.ts";
 
 const hasKafka = Deno.env.get("KQ_BENCH_KAFKA") !== "off";

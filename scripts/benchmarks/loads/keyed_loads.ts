@@ -3,7 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { findGo } from "../../harness/go.ts";
 import { timed } from "../../harness/probe.ts";
-import type { NodeSetup, NodesTarget } from "./warm_servers.ts";
+import type { NodeSetup, NodesTarget } from "./servers.ts";
 
 const SOURCES = fileURLToPath(new URL("../programs/keyed/", import.meta.url));
 

@@ -1,7 +1,7 @@
 // The table of the keyed benchmark: a row for each load, rate and cluster.
 
 import { type KeyedResult, SATURATED } from "../loads/keyed_loads.ts";
-import { type NodesTarget, peakMb } from "../loads/warm_servers.ts";
+import { type NodesTarget, peakMb } from "../loads/servers.ts";
 import { format, mediansOf, printHead, printRow, ratio } from "./table.ts";
 
 /** A cluster, and its results for one load. */

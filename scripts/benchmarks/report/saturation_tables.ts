@@ -11,7 +11,7 @@ import {
   type SaturationLoad,
   SMALL,
 } from "../loads/saturation_loads.ts";
-import { peakMb } from "../loads/warm_servers.ts";
+import { peakMb } from "../loads/servers.ts";
 import {
   format,
   mediansOf,

@@ -1,4 +1,4 @@
-// Starts kq, Apache Kafka 4.4 and the floor for the benchmarks, and warms them up.
+// Starts kq, Apache Kafka 4.4 and the floor for the benchmarks.
 
 import {
   BROKER_ID_STEP,
@@ -48,9 +48,6 @@ const KQ_SETTINGS = {
   ),
 };
 
-const WARM_SECONDS_MAX = Number(Deno.env.get("KQ_BENCH_WARM_SECONDS") ?? 600);
-/** A rate has stopped rising when this many windows in a row gained less than 3 %. */
-const FLAT_WINDOWS = 4;
 /** A server is quiet when it has used less than a quarter of a core for this long. */
 const QUIET_MS = 200;
 const QUIET_WINDOWS_MAX = 8;
@@ -314,27 +311,4 @@ export async function untilQuiet({ pids }: Target): Promise<void> {
     await pause(QUIET_MS);
     if (cpuMs() - beforeMs < QUIET_MS / 4) return;
   }
-}
-
-/** Repeats a load until its rate stops rising. @returns A sentence for the report. */
-export async function warmUp(
-  target: { readonly label: string; readonly name?: string },
-  measureRate: (seconds: number) => Promise<number>,
-  windowSeconds: number = target.name === "kafka" ? 6 : 1,
-): Promise<string> {
-  const rates: number[] = [];
-  let flatCount = 0;
-  while (
-    flatCount < FLAT_WINDOWS && rates.length * windowSeconds < WARM_SECONDS_MAX
-  ) {
-    const rate = Math.round(await measureRate(windowSeconds));
-    flatCount = rate > 1.03 * Math.max(0, ...rates) ? 0 : flatCount + 1;
-    rates.push(rate);
-  }
-  const verdict = flatCount < FLAT_WINDOWS
-    ? " **The rate was still rising.**"
-    : "";
-  return `Warm-up of ${target.label}: ${rates.length * windowSeconds} s, from ${
-    rates[0]
-  } to ${rates.at(-1)} per second.${verdict}`;
 }
