@@ -1,6 +1,8 @@
 // DATE, TIME and TIMESTAMP as ISO 8601 text and back, all in UTC.
 
 const DAY_MS = 86_400_000;
+/** The calendar repeats every 400 years, also beyond the range of a `Date`. */
+const CYCLE_DAYS = 146_097;
 
 const MOMENT =
   /^([+-]?\d{4,6})(?:-(\d{1,2})(?:-(\d{1,2})(?:[T ](\d{1,2})(?::(\d{1,2})(?::(\d{1,2})(?:\.(\d{1,9}))?)?)?)?)?)? ?(Z|UTC|(?<=:.*)[+-]\d{2}|[+-]\d{2}:?\d{2})?$/;
@@ -16,8 +18,9 @@ let lastDate = { days: 0, text: "1970-01-01" };
 /** `2024-05-01` for days since 1970. */
 export function dateText(days: number): string {
   if (days === lastDate.days) return lastDate.text;
-  const date = new Date(days * DAY_MS);
-  const text = `${pad(date.getUTCFullYear(), 4)}-${
+  const date = new Date(days % CYCLE_DAYS * DAY_MS);
+  const year = date.getUTCFullYear() + 400 * Math.trunc(days / CYCLE_DAYS);
+  const text = `${year < 0 ? "-" : ""}${pad(Math.abs(year), 4)}-${
     pad(date.getUTCMonth() + 1, 2)
   }-${pad(date.getUTCDate(), 2)}`;
   lastDate = { days, text };
