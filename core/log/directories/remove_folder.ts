@@ -4,6 +4,7 @@
 
 import { MIB } from "../../platform/base/units.ts";
 import type { Disk } from "../../platform/host/host.ts";
+import { isNotFound } from "../writer/directory_view.ts";
 
 /** Removes the folder of a log; one that is missing is fine. @throws {HostError} */
 export async function removeFolder(disk: Disk, folder: string): Promise<void> {
@@ -11,7 +12,13 @@ export async function removeFolder(disk: Disk, folder: string): Promise<void> {
   for (const name of disk.list(folder)) {
     if (!name.includes(".log")) continue;
     const path = `${folder}/${name}`;
-    if ((disk.stat(path)?.sizeBytes ?? 0) >= MIB) await disk.unlink(path);
+    if ((disk.stat(path)?.sizeBytes ?? 0) < MIB) continue;
+    try {
+      await disk.unlink(path);
+    } catch (error) {
+      // An unlink by retention or compaction may have been in progress.
+      if (!isNotFound(error)) throw error;
+    }
   }
   disk.removeTree(folder);
 }

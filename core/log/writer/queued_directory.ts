@@ -148,10 +148,10 @@ export class QueuedDirectory implements FileContext {
   async unlink(path: string): Promise<void> {
     const node = this.#root.acquire(path);
     try {
-      // If the writer closed a large file after the unlink, that close would free it.
-      const closed = this.writer.whenDone();
-      if (closed !== null && (this.stat(path)?.sizeBytes ?? 0) >= MIB) {
-        await withDeadline(this.#clock, CLOSE_WAIT_MS, closed, () => {});
+      // If the writer closed a large file after the unlink, freeing it would block the writer.
+      const drained = this.writer.whenDone();
+      if (drained !== null && (this.stat(path)?.sizeBytes ?? 0) >= MIB) {
+        await withDeadline(this.#clock, CLOSE_WAIT_MS, drained, () => {});
       }
       while (this.#lastNameChange() !== null) await this.#lastNameChange();
       this.writer.assertIntact();
