@@ -9,6 +9,7 @@ const MOMENT =
 const TIME = /^(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.(\d{1,9}))?)?$/;
 
 export function pad(value: number, width: number): string {
+  if (value < 0) return `-${pad(-value, width)}`;
   return String(value).padStart(width, "0");
 }
 
@@ -20,7 +21,7 @@ export function dateText(days: number): string {
   if (days === lastDate.days) return lastDate.text;
   const date = new Date(days % CYCLE_DAYS * DAY_MS);
   const year = date.getUTCFullYear() + 400 * Math.trunc(days / CYCLE_DAYS);
-  const text = `${year < 0 ? "-" : ""}${pad(Math.abs(year), 4)}-${
+  const text = `${pad(year, 4)}-${
     pad(date.getUTCMonth() + 1, 2)
   }-${pad(date.getUTCDate(), 2)}`;
   lastDate = { days, text };
