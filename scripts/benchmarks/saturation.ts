@@ -57,8 +57,8 @@ async function warmBrokers(
       return result.requests / result.seconds;
     });
     console.log(sentence);
+    await generator.deleteRowTopics();
   }
-  await generator.deleteRowTopics();
 }
 
 const directory = await Deno.makeTempDir({ prefix: "kq-bench-" });
