@@ -46,6 +46,6 @@ Deno.test("a folder is removed while retention is still unlinking one of its seg
     sim.disk.writers!.resume();
     await removals;
     await writer.whenDone();
-    equal(sim.disk.stat("/data/t"), null);
+    equal(sim.host.disk.stat("/data/t"), null);
   });
 });
