@@ -4,7 +4,7 @@
 // and each row starts with an unmeasured turn. The servers then take turns, and figures are medians. The floor is one
 // thread of C that only appends and sends. Needs Linux, cc, OpenSSL's headers, taskset, a JDK, Maven and 3 GiB of disk.
 //
-//   KQ_BENCH_ROWS=all          also the other rows, one core against all, and replication: 15 minutes with five turns;
+//   KQ_BENCH_ROWS=all          also the other rows, one core against all, and replication: 20 minutes with five turns;
 //                              any other value is a pattern for the titles
 //   KQ_BENCH_KAFKA=off         kq only, without a warm-up, with CPU time per unit
 //   KQ_BENCH_BROKERS=N         also a machine with N brokers of the first executable, which share the connections
