@@ -21,9 +21,9 @@ export function dateText(days: number): string {
   if (days === lastDate.days) return lastDate.text;
   const date = new Date(days % CYCLE_DAYS * DAY_MS);
   const year = date.getUTCFullYear() + 400 * Math.trunc(days / CYCLE_DAYS);
-  const text = `${pad(year, 4)}-${
-    pad(date.getUTCMonth() + 1, 2)
-  }-${pad(date.getUTCDate(), 2)}`;
+  const text = `${pad(year, 4)}-${pad(date.getUTCMonth() + 1, 2)}-${
+    pad(date.getUTCDate(), 2)
+  }`;
   lastDate = { days, text };
   return text;
 }
