@@ -6,7 +6,7 @@ import { parseArgs } from "../core/tools/cli/args/parse_args.ts";
 import { UsageError } from "../core/tools/cli/usage_error.ts";
 import { startTestBroker } from "../core/testing/fixtures/command_world.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
-import { configItems } from "./shared/config_items.ts";
+import { configItems } from "../core/tools/configs/config_items.ts";
 import { commands } from "./mod.ts";
 
 const TOPIC = "alter at-min-isr-partitions bootstrap-server command-config " +

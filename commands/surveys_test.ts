@@ -1,7 +1,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { DAY_MS } from "../core/platform/base/units.ts";
 import { startTestBroker } from "../core/testing/fixtures/command_world.ts";
-import { brokerState } from "../core/tools/admin/broker_state.ts";
+import { brokerState } from "../core/tools/brokers/broker_state.ts";
 
 Deno.test("commands that survey a cluster", async ({ step }) => {
   const folder = await Deno.makeTempDir({ prefix: "kq-test-" });

@@ -19,7 +19,7 @@ import {
 } from "../core/testing/fixtures/command_world.ts";
 import { encodeUtf16 } from "../core/testing/encode_utf16.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
-import { readOffsetFile } from "./shared/offset_file.ts";
+import { readOffsetFile } from "../core/tools/offsets/offset_file.ts";
 
 /** One kind of file, by its column of the table. */
 interface Kind {

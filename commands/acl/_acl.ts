@@ -29,7 +29,7 @@ import {
   type Undo,
   undoBy,
 } from "../../core/tools/change/undo.ts";
-import { aclMistake } from "../../core/tools/admin/acls.ts";
+import { aclMistake } from "../../core/tools/access/acls.ts";
 
 export const resourceFlags = {
   topic: {

@@ -29,11 +29,11 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { aclMistake, aclName, readAcls } from "../../core/tools/admin/acls.ts";
+import { aclMistake, aclName, readAcls } from "../../core/tools/access/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import { joinUndos } from "../../core/tools/change/undo.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";

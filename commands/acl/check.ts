@@ -45,12 +45,12 @@ import {
   accessSettingsOf,
   SUPER_USERS,
   WHERE_NO_RULE,
-} from "../shared/access_settings.ts";
+} from "../../core/tools/access/access_settings.ts";
 import {
   describeFeatures,
   featureLevel,
 } from "../../core/client/admin/features.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 
 export default command({
   details: "Checks whether a user is authorized for an operation, and shows " +

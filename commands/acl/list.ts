@@ -16,7 +16,7 @@ import {
   ruleRow,
   WHO_ARGUMENT,
 } from "./_acl.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 
 export default command({
   details: "Lists ACLs: all of them, those of one user, or those that apply " +

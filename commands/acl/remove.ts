@@ -25,13 +25,13 @@ import {
   reportItems,
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { checkStaysClosed } from "../shared/access_settings.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import { joinUndos } from "../../core/tools/change/undo.ts";
 

@@ -3,7 +3,7 @@
 import {
   requireConfirmation,
   withAdminOf,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   awaitVisible,
   describeChange,
@@ -20,21 +20,24 @@ import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
-import { changeFactor } from "../shared/replication_factor.ts";
-import { bootstrapUpdater } from "../shared/bootstrap_users.ts";
+import { changeFactor } from "../../core/tools/reassignment/replication_factor.ts";
+import { bootstrapUpdater } from "../../core/tools/site/bootstrap_users.ts";
 import {
   type Definition,
   parseDefinitions,
 } from "../../core/tools/apply/definition.ts";
-import { requireVisible } from "../../core/tools/admin/visibility.ts";
-import { noteTopicDeletions } from "../shared/deletion_impact.ts";
-import { checkStaysClosed } from "../shared/access_settings.ts";
+import { requireVisible } from "../../core/tools/access/visibility.ts";
+import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
+import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { nodeUserError } from "../../core/tools/admin/node_user.ts";
-import { nodeUserOf } from "../../core/tools/admin/voters.ts";
+import { nodeUserError } from "../../core/tools/access/node_user.ts";
+import { nodeUserOf } from "../../core/tools/health/voters.ts";
 import type { Change } from "../../core/tools/apply/plan.ts";
-import { warnOfMovedKeys } from "../shared/added_partitions.ts";
-import { confirmRetention, warnOfRetention } from "../shared/retention_cost.ts";
+import { warnOfMovedKeys } from "../../core/tools/topics/added_partitions.ts";
+import {
+  confirmRetention,
+  warnOfRetention,
+} from "../../core/tools/configs/retention_cost.ts";
 import {
   type ConfigChanges,
   ConfigResourceType,

@@ -1,10 +1,10 @@
 // What the backup commands share: flags, the connection, rows and progress.
 
-import { topicPattern } from "../../core/tools/admin/connect.ts";
+import { topicPattern } from "../../core/tools/connection/connect.ts";
 import {
   LAST_WAIT_MS,
   lookingUp,
-} from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
 import {
   dataBytesOf,
   type Manifest,
@@ -26,7 +26,7 @@ import {
 import { Cluster } from "../../core/client/cluster.ts";
 import { adminConfig } from "../../core/platform/config/client/client_config.ts";
 import { FrameMemory } from "../../core/platform/rpc/frame_memory.ts";
-import { keyFileFlags } from "../shared/backup_source.ts";
+import { keyFileFlags } from "../../core/tools/backup/backup_source.ts";
 import { sum } from "../../core/platform/base/sum.ts";
 
 export const locationFlags = {

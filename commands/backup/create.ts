@@ -2,7 +2,7 @@
 
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { INFO, WARN } from "../../core/platform/base/logger.ts";
-import { withLog } from "../shared/server_monitoring.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import {
   BackupRun,
   type CreatedBackup,
@@ -40,14 +40,17 @@ import {
 } from "./_backup.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
+import {
+  checkMetricsPort,
+  metricsAddress,
+} from "../../core/tools/servers/metrics_address.ts";
 import type { FollowStatus } from "./_metrics.ts";
-import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import { chosenTopics } from "../../core/tools/topics/name_patterns.ts";
 import {
   incompleteIfHidden,
   warnIfHidden,
-} from "../../core/tools/admin/visibility.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/access/visibility.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { isBrokerTopic } from "../../core/tools/inventory/topics.ts";
 
 const WROTE = "wrote backup";

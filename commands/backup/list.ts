@@ -1,6 +1,9 @@
 // kq backup list
 
-import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
+import {
+  errorField,
+  reportItems,
+} from "../../core/tools/connection/connect.ts";
 import {
   CorruptBackupError,
   retrying,
@@ -16,7 +19,7 @@ import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { CLUSTER_KEY } from "../../core/broker/features/tiered/layout.ts";
-import { backupIdFlags } from "../shared/backup_source.ts";
+import { backupIdFlags } from "../../core/tools/backup/backup_source.ts";
 import { BACKUP_COLUMNS, backupRow, fromFlags } from "./_backup.ts";
 import { sum } from "../../core/platform/base/sum.ts";
 

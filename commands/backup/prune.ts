@@ -15,12 +15,12 @@ import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { noteImpact } from "../shared/deletion_impact.ts";
+import { noteImpact } from "../../core/tools/groups/deletion_impact.ts";
 import { fromFlags } from "./_backup.ts";
 import {
   requireConfirmation,
   topicPattern,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 
 export default command({
   details: "Deletes the backups that no --keep flag keeps, and then the data " +

@@ -1,12 +1,12 @@
 // kq backup restore
 
-import { selectingFlag } from "../../core/tools/admin/unfinished_restores.ts";
+import { selectingFlag } from "../../core/tools/topics/unfinished_restores.ts";
 import {
   parseKeyValues,
   requireConfirmation,
   topicPattern,
   willPrompt,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import {
   formerTopicsOf,
@@ -28,7 +28,7 @@ import {
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { backupIdFlags } from "../shared/backup_source.ts";
+import { backupIdFlags } from "../../core/tools/backup/backup_source.ts";
 import {
   fromFlags,
   Progress,
@@ -40,12 +40,12 @@ import { sum } from "../../core/platform/base/sum.ts";
 import { type Job, retrying } from "../../core/tools/backup/errors.ts";
 import type { Repository } from "../../core/tools/backup/format/repository.ts";
 import { withLease } from "../../core/tools/backup/leases.ts";
-import { noteTopicDeletions } from "../shared/deletion_impact.ts";
-import { paceOf } from "../shared/rate_flag.ts";
+import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
+import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
 import {
   requireOnGroups,
   requireOnTopics,
-} from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/access/permissions.ts";
 import { AUDIT_TOPIC } from "../../core/platform/base/audit_event.ts";
 import {
   hasSameAuditTopic,

@@ -12,7 +12,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { backupIdFlags } from "../shared/backup_source.ts";
+import { backupIdFlags } from "../../core/tools/backup/backup_source.ts";
 import { fromFlags, Progress } from "./_backup.ts";
 import { MANIFESTS } from "../../core/tools/backup/format/repository.ts";
 

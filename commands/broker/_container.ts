@@ -31,7 +31,7 @@ import {
   ErrorCode,
   KafkaError,
 } from "../../core/platform/wire/kafka/errors.ts";
-import type { ServerContext } from "../shared/server_monitoring.ts";
+import type { ServerContext } from "../../core/tools/servers/server_monitoring.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../core/platform/base/backoff.ts";
 
 const SALT_BYTES = 32;

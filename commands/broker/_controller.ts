@@ -1,6 +1,6 @@
 // Runs a node with process.roles=controller, which has no broker.
 
-import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import type { NamedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { openNode } from "../../core/broker/adoption/open_node.ts";
 import { STATUS, WARN } from "../../core/platform/base/logger.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
@@ -14,12 +14,15 @@ import {
 } from "../../core/platform/config/broker/kraft_settings.ts";
 import { serveControllerHttp } from "../../core/broker/kraft/controller_http.ts";
 import { metadataDirectory } from "../../core/broker/kraft/storage.ts";
-import { serve } from "../shared/run_server.ts";
+import { serve } from "../../core/tools/servers/run_server.ts";
 import {
   type ServerContext,
   thisProgram,
-} from "../shared/server_monitoring.ts";
-import { imageStartError, startError } from "../shared/start_error.ts";
+} from "../../core/tools/servers/server_monitoring.ts";
+import {
+  imageStartError,
+  startError,
+} from "../../core/tools/servers/start_error.ts";
 
 /** Resolves when the controller has stopped after a signal. */
 export async function runController(

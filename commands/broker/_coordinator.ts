@@ -8,7 +8,7 @@ import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { coordinatorLogin } from "../../core/tools/cli/jaas_file.ts";
 import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
 import type { BrokerConfig } from "../../core/platform/config/broker/broker_config.ts";
-import type { NamedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import type { NamedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
 import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
 import {

@@ -5,16 +5,16 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import type { planDemotion } from "../../core/replication/planner/plan_leadership.ts";
 import type { PlannedMove } from "../../core/replication/planner/plan_types.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import {
   errorField,
   nameList,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { partitionLabel } from "../../core/tools/admin/topic_partitions.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/connection/connect.ts";
+import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
   connectionFlags,

@@ -22,8 +22,11 @@ import { machineBrokerIds } from "../../core/platform/config/broker/machine_brok
 import type { HttpReply } from "../../core/platform/http/http_reply.ts";
 import type { HttpRequest } from "../../core/platform/http/http_request.ts";
 import type { ServiceManager } from "../../core/tools/cli/service_manager.ts";
-import { type GroupMember, ProcessGroup } from "../shared/process_group.ts";
-import type { ServerContext } from "../shared/server_monitoring.ts";
+import {
+  type GroupMember,
+  ProcessGroup,
+} from "../../core/tools/servers/process_group.ts";
+import type { ServerContext } from "../../core/tools/servers/server_monitoring.ts";
 import { HostError, sleep } from "../../core/platform/host/host.ts";
 import { dataDirectories } from "../../core/platform/config/broker/broker_checks.ts";
 import { LOCK_FILE } from "../../core/log/directories/checkpoint_kinds.ts";

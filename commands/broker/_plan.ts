@@ -16,10 +16,10 @@ import {
   paceOf,
   runMoves,
 } from "../../core/tools/reassignment/execute.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { joinUndos, type Undo } from "../../core/tools/change/undo.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
-import { configUndo } from "../shared/config_undo.ts";
+import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import {
   cordonableBrokers,
   cordonChange,
@@ -28,7 +28,7 @@ import {
   clearingFailures,
   ThrottleConfigs,
 } from "../../core/tools/reassignment/throttle_configs.ts";
-import { errorText } from "../../core/tools/admin/connect.ts";
+import { errorText } from "../../core/tools/connection/connect.ts";
 
 export const dryRunFlag = {
   "dry-run": {

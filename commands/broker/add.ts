@@ -9,8 +9,8 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { planReassignment } from "../../core/replication/planner/plan_reassignment.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import {
   clearEarlierThrottles,
   dryRunFlag,
@@ -26,7 +26,7 @@ import {
 import { openBrokers } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import { withPlanErrors } from "../../core/tools/reassignment/plan_errors.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { newReplicasOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { brokersArgument, withFurtherBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";

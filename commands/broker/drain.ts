@@ -15,10 +15,10 @@ import {
   type PlacedPartition,
   planReassignment,
 } from "../../core/replication/planner/plan_reassignment.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { figureOf, mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
-import { quorumHealth } from "../../core/tools/admin/quorum_health.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { figureOf, mbeansOf } from "../../core/tools/brokers/broker_metrics.ts";
+import { quorumHealth } from "../../core/tools/health/quorum_health.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import {
   clearEarlierThrottles,
   dryRunFlag,
@@ -39,7 +39,7 @@ import {
   type Placement,
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
-import { requireVisible } from "../../core/tools/admin/visibility.ts";
+import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { withFurtherBrokers } from "./_node_brokers.ts";
 import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";

@@ -10,14 +10,14 @@ import { printable, printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { BrokerRow } from "../../core/broker/features/console/rows.ts";
 import { joinHostPort } from "../../core/platform/host/node/connection.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { mbeansOf } from "../../core/tools/admin/broker_metrics.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { mbeansOf } from "../../core/tools/brokers/broker_metrics.ts";
 import {
   brokerState,
   STATE_MBEANS,
-} from "../../core/tools/admin/broker_state.ts";
-import { activeControllerId } from "../../core/tools/admin/quorum_health.ts";
-import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/brokers/broker_state.ts";
+import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
+import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details: "Includes offline brokers that have replicas. Only kq brokers " +

@@ -31,9 +31,9 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { configEntity } from "../shared/config_entity.ts";
+} from "../../core/tools/connection/connect.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
+import { configEntity } from "../../core/tools/configs/config_entity.ts";
 
 const STORE =
   /^ssl\.((certificate|key|keystore|truststore)\.location|keystore\.key)$/;

@@ -31,29 +31,35 @@ import {
   DEFAULT_DATA,
   type NamedBrokerConfig,
   namedBrokerConfig,
-} from "../../core/tools/admin/broker_config.ts";
-import { configRemarks } from "../../core/tools/admin/config_warnings.ts";
-import { consoleFlags, consoleOverrides } from "../shared/console_flags.ts";
+} from "../../core/tools/servers/broker_config.ts";
+import { configRemarks } from "../../core/tools/configs/config_warnings.ts";
+import {
+  consoleFlags,
+  consoleOverrides,
+} from "../../core/tools/servers/console_flags.ts";
 import {
   registryOverrides,
   servedRegistryFlags,
-} from "../shared/registry_flags.ts";
+} from "../../core/tools/registry/registry_flags.ts";
 import { type BrokerCoordinator, brokerCoordinator } from "./_coordinator.ts";
-import { serve, serviceManager } from "../shared/run_server.ts";
+import { serve, serviceManager } from "../../core/tools/servers/run_server.ts";
 import {
   applyFlags,
   faultFlags,
   faultOverrides,
   prepareApply,
-} from "../shared/startup_flags.ts";
-import { imageStartError, startError } from "../shared/start_error.ts";
+} from "../../core/tools/servers/startup_flags.ts";
+import {
+  imageStartError,
+  startError,
+} from "../../core/tools/servers/start_error.ts";
 import {
   inheritedJmxPort,
   type ServerContext,
   spanSender,
   thisProgram,
   withLog,
-} from "../shared/server_monitoring.ts";
+} from "../../core/tools/servers/server_monitoring.ts";
 import { BrokerSchemas } from "../../core/broker/features/validation/broker_schemas.ts";
 import { checkSettings } from "../../core/broker/lifecycle/check_settings.ts";
 

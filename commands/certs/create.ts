@@ -22,7 +22,7 @@ import {
   readAuthority,
   validity,
   validityFlags,
-} from "../shared/certificate_authority.ts";
+} from "../../core/tools/site/certificate_authority.ts";
 import { replaceFileUnsynced } from "../../core/log/replace_file.ts";
 
 const PASSWORD_BYTES = 24;

@@ -6,8 +6,8 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { validityFlags } from "../shared/certificate_authority.ts";
-import { siteArgument, SiteFolder } from "../shared/site_folder.ts";
+import { validityFlags } from "../../core/tools/site/certificate_authority.ts";
+import { siteArgument, SiteFolder } from "../../core/tools/site/site_folder.ts";
 
 export default command({
   details:

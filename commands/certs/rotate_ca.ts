@@ -10,7 +10,7 @@ import {
   siteArgument,
   SiteFolder,
   type SiteNode,
-} from "../shared/site_folder.ts";
+} from "../../core/tools/site/site_folder.ts";
 
 export default command({
   details:

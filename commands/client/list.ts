@@ -1,6 +1,6 @@
 // kq client list
 
-import { errorText, withAdmin } from "../../core/tools/admin/connect.ts";
+import { errorText, withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   outputFlags,
@@ -11,7 +11,7 @@ import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { sleep } from "../../core/platform/host/host.ts";
-import { connectionsOf } from "../../core/tools/admin/connections.ts";
+import { connectionsOf } from "../../core/tools/brokers/connections.ts";
 
 const COLUMNS =
   "broker principal clientId softwareName softwareVersion address " +

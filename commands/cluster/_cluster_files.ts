@@ -2,7 +2,7 @@
 //
 //   DIR/.lock                                 held by the command that runs it
 //   DIR/broker-1/server.properties, …/data    each broker's configuration and logs
-//   DIR/coordinator/1/zoo.cfg, …              the ensemble; see commands/shared/ensemble_files.ts
+//   DIR/coordinator/1/zoo.cfg, …              the ensemble; see core/tools/zookeeper/ensemble_files.ts
 //
 // The user's edits are kept. Only the settings that connect the cluster's servers are
 // rewritten at each start, so that the folder can be moved.
@@ -17,7 +17,7 @@ import { parseAddresses } from "../../core/platform/config/broker/listeners.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import type { Disk, Host } from "../../core/platform/host/host.ts";
 import { readWhole, replaceFileUnsynced } from "../../core/log/replace_file.ts";
-import { freePorts, takenPort } from "../shared/free_ports.ts";
+import { freePorts, takenPort } from "../../core/tools/servers/free_ports.ts";
 
 export interface LocalCluster {
   /** An absolute path. */

@@ -16,14 +16,17 @@ import {
   DEFAULT_PORT,
   type LocalCluster,
 } from "./_cluster_files.ts";
-import { configRemarks } from "../../core/tools/admin/config_warnings.ts";
+import { configRemarks } from "../../core/tools/configs/config_warnings.ts";
 import {
   configPath,
   configuredServers,
   configureEnsemble,
-} from "../shared/ensemble_files.ts";
-import type { StartupApply } from "../shared/startup_flags.ts";
-import { type GroupMember, ProcessGroup } from "../shared/process_group.ts";
+} from "../../core/tools/zookeeper/ensemble_files.ts";
+import type { StartupApply } from "../../core/tools/servers/startup_flags.ts";
+import {
+  type GroupMember,
+  ProcessGroup,
+} from "../../core/tools/servers/process_group.ts";
 
 /** The gap between the brokers' ports and the coordinators' ports. */
 const PORTS_BETWEEN = 100;

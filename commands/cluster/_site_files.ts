@@ -9,8 +9,8 @@ import {
   MECHANISM,
   NODE_USERS,
   PASSWORD_FILES,
-} from "../shared/bootstrap_users.ts";
-import type { SiteNode } from "../shared/site_folder.ts";
+} from "../../core/tools/site/bootstrap_users.ts";
+import type { SiteNode } from "../../core/tools/site/site_folder.ts";
 
 export const USUAL_PORT = 9092;
 export const REGISTRY_LISTENERS = "schema.registry.listeners";

@@ -11,9 +11,12 @@ import {
   newSecret,
   NODE_USERS,
   PASSWORD_FILES,
-} from "../shared/bootstrap_users.ts";
-import { absolute } from "../shared/certificate_authority.ts";
-import type { SiteFolder, SiteNode } from "../shared/site_folder.ts";
+} from "../../core/tools/site/bootstrap_users.ts";
+import { absolute } from "../../core/tools/site/certificate_authority.ts";
+import type {
+  SiteFolder,
+  SiteNode,
+} from "../../core/tools/site/site_folder.ts";
 import {
   clientFiles,
   joiningProperties,

@@ -10,7 +10,7 @@ import {
 import {
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,

@@ -10,15 +10,18 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
-import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   type ClusterHealth,
   clusterHealth,
   toleranceLines,
-} from "../../core/tools/admin/cluster_health.ts";
-import { furtherProblems, NOT_CHECKED } from "../shared/health_checks.ts";
-import { describesCluster } from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/health/cluster_health.ts";
+import {
+  furtherProblems,
+  NOT_CHECKED,
+} from "../../core/tools/health/health_checks.ts";
+import { describesCluster } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details:

@@ -14,8 +14,14 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
-import { absolute, validityFlags } from "../shared/certificate_authority.ts";
-import { SiteFolder, type SiteNode } from "../shared/site_folder.ts";
+import {
+  absolute,
+  validityFlags,
+} from "../../core/tools/site/certificate_authority.ts";
+import {
+  SiteFolder,
+  type SiteNode,
+} from "../../core/tools/site/site_folder.ts";
 import {
   portsOf,
   registryPortOf,

@@ -1,10 +1,10 @@
 // kq cluster losses
 
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   acknowledgeLosses,
   listLosses,
-} from "../../core/tools/admin/data_losses.ts";
+} from "../../core/tools/health/data_losses.ts";
 import {
   connectionFlags,
   outputFlags,

@@ -3,7 +3,7 @@
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/tools/admin/broker_config.ts";
+} from "../../core/tools/servers/broker_config.ts";
 import { readParticipant } from "../../core/broker/lifecycle/join_coordinator.ts";
 import { KraftNode } from "../../core/broker/kraft/node.ts";
 import { kraftSettings } from "../../core/platform/config/broker/kraft_settings.ts";
@@ -23,7 +23,7 @@ import {
   beginRecovery,
   planMerge,
 } from "../../core/replication/controller/metadata_recovery/metadata_recovery.ts";
-import { requireConfirmation } from "../../core/tools/admin/connect.ts";
+import { requireConfirmation } from "../../core/tools/connection/connect.ts";
 
 export default command({
   details:

@@ -12,7 +12,7 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 import { REPAIR_MODES } from "../../core/platform/config/broker/broker_config_repair.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 
 const SETTING = "auto.repair.mode";
 

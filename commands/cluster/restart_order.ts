@@ -7,15 +7,15 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
-import { activeControllerId } from "../../core/tools/admin/quorum_health.ts";
-import { nodeRestarts } from "../../core/tools/admin/restart_safety.ts";
-import { healthWarnings } from "../shared/health_checks.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
+import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
+import { nodeRestarts } from "../../core/tools/health/restart_safety.ts";
+import { healthWarnings } from "../../core/tools/health/health_checks.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   clusterHealth,
   toleranceLines,
-} from "../../core/tools/admin/cluster_health.ts";
+} from "../../core/tools/health/cluster_health.ts";
 
 export default command({
   details: "Prints the order for a rolling restart, and the partitions that " +

@@ -4,13 +4,19 @@ import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import { DEFAULT_BROKERS, DEFAULT_PORT } from "./_cluster_files.ts";
-import { consoleFlags, consolePort } from "../shared/console_flags.ts";
-import { registryPort, servedRegistryFlags } from "../shared/registry_flags.ts";
+import {
+  consoleFlags,
+  consolePort,
+} from "../../core/tools/servers/console_flags.ts";
+import {
+  registryPort,
+  servedRegistryFlags,
+} from "../../core/tools/registry/registry_flags.ts";
 import {
   applyFlags,
   faultFlags,
   prepareApply,
-} from "../shared/startup_flags.ts";
+} from "../../core/tools/servers/startup_flags.ts";
 import { runLocalCluster } from "./_local_cluster.ts";
 
 const DEFAULT_DATA = "./kq-cluster";

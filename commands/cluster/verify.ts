@@ -14,11 +14,11 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { verifyReplicas } from "../../core/tools/admin/verify_replicas.ts";
+} from "../../core/tools/connection/connect.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { verifyReplicas } from "../../core/tools/health/verify_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details:

@@ -4,9 +4,9 @@ import type { Admin } from "../../core/client/admin.ts";
 import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
 import type { PartitionResult } from "../../core/client/leader_calls.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { nameList } from "../../core/tools/admin/connect.ts";
-import { partitionLabel } from "../../core/tools/admin/topic_partitions.ts";
-import { boundsOf } from "../../core/tools/admin/groups.ts";
+import { nameList } from "../../core/tools/connection/connect.ts";
+import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
+import { boundsOf } from "../../core/tools/groups/groups.ts";
 
 /** One line for each reason. */
 export async function duplicateReasons(

@@ -12,7 +12,7 @@ import {
   type TopicPartition,
 } from "../../core/client/metadata.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { boundsOf } from "../../core/tools/admin/groups.ts";
+import { boundsOf } from "../../core/tools/groups/groups.ts";
 import {
   BACKGROUND_BACKOFF_MS,
   nextBackoffMs,

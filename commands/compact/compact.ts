@@ -16,9 +16,9 @@ import {
   nameList,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { runFields } from "./_compaction.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import {
   failUncompacted,
@@ -28,7 +28,7 @@ import {
 } from "./_replica_jobs.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 
 export default command({
   details:

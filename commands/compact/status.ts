@@ -21,12 +21,12 @@ import {
   errorText,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { bestEffort } from "../../core/tools/change/best_effort.ts";
 import { duplicateReasons } from "./_duplicates.ts";
 import { runFields, servedByKq } from "./_compaction.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details: "Shows each partition's dirty ratio, the result of the last " +

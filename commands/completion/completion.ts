@@ -76,7 +76,7 @@ async function namesOf(
   kind: NameKind,
   flags: TypedFlags,
 ): Promise<string[]> {
-  const { withAdmin } = await import("../../core/tools/admin/connect.ts");
+  const { withAdmin } = await import("../../core/tools/connection/connect.ts");
   // The shell has not expanded its variables yet.
   const all = (wanted: string) =>
     flags.filter(([name]) => name === wanted).map(([, text]) =>

@@ -19,9 +19,9 @@ import {
   ownSource,
 } from "../../core/client/admin/legacy_alter_configs.ts";
 import { sleep } from "../../core/platform/host/host.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { entityName } from "../shared/config_entity.ts";
-import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { entityName } from "../../core/tools/configs/config_entity.ts";
+import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
 import {
   type ConfigView,
   configView,
@@ -31,12 +31,15 @@ import {
   stateOf,
 } from "./_view.ts";
 import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
-import { confirmRetention, warnOfRetention } from "../shared/retention_cost.ts";
-import { configUndo } from "../shared/config_undo.ts";
+import {
+  confirmRetention,
+  warnOfRetention,
+} from "../../core/tools/configs/retention_cost.ts";
+import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import { throwFirst } from "../../core/client/results.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { bestEffort } from "../../core/tools/change/best_effort.ts";
-import { valueAfterUnset } from "../shared/inherited_configs.ts";
+import { valueAfterUnset } from "../../core/tools/configs/inherited_configs.ts";
 
 type Flags = ChangeFlags & {
   readonly output: OutputFormat;

@@ -14,12 +14,12 @@ import {
   ConfigResourceType,
   ConfigSource,
 } from "../../core/client/admin/types.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   configEntity,
   ENTITY_ARGUMENTS,
   entityName,
-} from "../shared/config_entity.ts";
+} from "../../core/tools/configs/config_entity.ts";
 import { sourceName } from "./_view.ts";
 
 export default command({

@@ -8,10 +8,13 @@ import {
 import type { ConfigOperation } from "../../core/client/admin/types.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { changeConfig, deletionsOf } from "./_change.ts";
-import { configItems } from "../shared/config_items.ts";
-import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";
+import { configItems } from "../../core/tools/configs/config_items.ts";
+import {
+  configEntity,
+  ENTITY_ARGUMENTS,
+} from "../../core/tools/configs/config_entity.ts";
 import { undoFlags } from "../../core/tools/change/change.ts";
-import { retentionFlags } from "../shared/retention_cost.ts";
+import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
   "=": "set",

@@ -6,9 +6,12 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { changeConfig, deletionsOf } from "./_change.ts";
-import { configEntity, ENTITY_ARGUMENTS } from "../shared/config_entity.ts";
+import {
+  configEntity,
+  ENTITY_ARGUMENTS,
+} from "../../core/tools/configs/config_entity.ts";
 import { undoFlags } from "../../core/tools/change/change.ts";
-import { retentionFlags } from "../shared/retention_cost.ts";
+import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 
 export default command({
   details: "Shows the old and new value with its source.",

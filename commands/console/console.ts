@@ -1,7 +1,7 @@
 // kq console: the web console as a process of its own, for any Kafka cluster.
 
-import { withLog } from "../shared/server_monitoring.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { ERROR, stackOf } from "../../core/platform/base/logger.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { registryFlags } from "../../core/tools/cli/args/registry_flags.ts";
@@ -21,7 +21,7 @@ import { ConsoleRoutes } from "../../core/broker/features/console/console_routes
 import { HttpUsers } from "../../core/broker/auth/http_users.ts";
 import { builtPage } from "../../core/platform/host/deno/page.ts";
 import { startHttpServer } from "../../core/platform/http/http_server.ts";
-import { serve } from "../shared/run_server.ts";
+import { serve } from "../../core/tools/servers/run_server.ts";
 
 export default command({
   details:

@@ -9,14 +9,14 @@ import {
   noteEarlyEnds,
   noteStartsOutside,
   planReading,
-} from "../../core/tools/admin/read_plan.ts";
+} from "../../core/tools/records/read_plan.ts";
 import {
   onlinePartitions,
   skippedPartitions,
   withoutSkipped,
-} from "../../core/tools/admin/online_partitions.ts";
+} from "../../core/tools/topics/online_partitions.ts";
 import { readAll } from "./_poll_loop.ts";
-import { lookingUp } from "../../core/tools/admin/wait_reporter.ts";
+import { lookingUp } from "../../core/tools/connection/wait_reporter.ts";
 import { newestPrinter } from "./_summaries.ts";
 import { IN_PLACE } from "./_chunk_cursor.ts";
 import { chosenPartitions, partitionsNow } from "./_topic_choice.ts";

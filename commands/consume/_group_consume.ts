@@ -20,28 +20,28 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { noteEarlyEnds } from "../../core/tools/admin/read_plan.ts";
-import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import { noteEarlyEnds } from "../../core/tools/records/read_plan.ts";
+import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
 import {
   onlinePartitions,
   skippedPartitions,
-} from "../../core/tools/admin/online_partitions.ts";
-import { PrintedOffsets } from "../shared/printed_offsets.ts";
+} from "../../core/tools/topics/online_partitions.ts";
+import { PrintedOffsets } from "../../core/tools/records/printed_offsets.ts";
 import { startsOfLast } from "./_last_records.ts";
 import { LOOK_INTERVAL_MS } from "./_new_partitions.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
-import { storedOffsets } from "../../core/tools/admin/stored_offsets.ts";
+import { storedOffsets } from "../../core/tools/offsets/stored_offsets.ts";
 import {
   LAST_WAIT_MS,
   lookingUp,
   sayingWaits,
   type WaitLimits,
   WaitReporter,
-} from "../../core/tools/admin/wait_reporter.ts";
-import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
+import { incompleteRead } from "../../core/tools/records/incomplete_read.ts";
 import { exitCodeOfRead } from "./_partial_result.ts";
-import { TransferProgress } from "../shared/transfer_progress.ts";
-import { useNativeCodecs } from "../shared/native_codecs.ts";
+import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
+import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import { ChunkCursor, IN_PLACE } from "./_chunk_cursor.ts";
 
 export interface GroupReading {

@@ -11,13 +11,13 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
-import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
+import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
+import type { WaitLimits } from "../../core/tools/connection/wait_reporter.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 import {
   readerOptions,
   requireComplete,
-} from "../../core/tools/admin/incomplete_read.ts";
+} from "../../core/tools/records/incomplete_read.ts";
 
 interface LastRecordsRequest {
   readonly admin: Admin;

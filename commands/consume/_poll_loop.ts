@@ -9,11 +9,11 @@ import {
   type PartitionChange,
   type PartitionSource,
 } from "./_new_partitions.ts";
-import type { Reading } from "../../core/tools/admin/read_plan.ts";
+import type { Reading } from "../../core/tools/records/read_plan.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 import type { RecordDecoder } from "./_record_decoder.ts";
 import type { RecordSearch } from "./_record_search.ts";
-import type { WaitLimits } from "../../core/tools/admin/wait_reporter.ts";
+import type { WaitLimits } from "../../core/tools/connection/wait_reporter.ts";
 import {
   type MissingRange,
   RangeReader,
@@ -21,13 +21,13 @@ import {
 import {
   incompleteRead,
   readerOptions,
-} from "../../core/tools/admin/incomplete_read.ts";
+} from "../../core/tools/records/incomplete_read.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { exitCodeOfRead } from "./_partial_result.ts";
-import { TransferProgress } from "../shared/transfer_progress.ts";
+import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { Turn } from "../../core/platform/host/turns.ts";
-import { useNativeCodecs } from "../shared/native_codecs.ts";
+import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import { ChunkCursor } from "./_chunk_cursor.ts";
 
 interface ReadingLoop {

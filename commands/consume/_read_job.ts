@@ -15,10 +15,10 @@ import type { RecordSearch, SearchFlags } from "./_record_search.ts";
 import {
   type WaitLimits,
   waitLimits,
-} from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
 import { checkParquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
-import { awaitOpenTransactions } from "../../core/tools/admin/open_transactions.ts";
-import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { awaitOpenTransactions } from "../../core/tools/transactions/open_transactions.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import { hasName } from "../../core/tools/inventory/read_errors.ts";
 import { readMode } from "./_read_mode.ts";
 import { countPrinter } from "./_summaries.ts";

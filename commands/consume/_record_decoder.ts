@@ -23,7 +23,7 @@ import {
   type RegistryFlags,
   sidesOf,
   withRegistry,
-} from "../shared/registry_access.ts";
+} from "../../core/tools/registry/registry_access.ts";
 
 type Side = "key" | "value";
 

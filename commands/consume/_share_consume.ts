@@ -6,7 +6,7 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   printShareRecords,
   type ShareConsuming,
-} from "../shared/share_consume.ts";
+} from "../../core/tools/queues/share_consume.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 
 const BY_BROKER =

@@ -5,9 +5,12 @@ import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { topicNames, topicPattern } from "../../core/tools/admin/connect.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import {
+  topicNames,
+  topicPattern,
+} from "../../core/tools/connection/connect.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { chosenTopics } from "../../core/tools/topics/name_patterns.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { ConsumeFlags } from "./_flags.ts";
 

@@ -1,7 +1,7 @@
 // kq consume
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { withBackupSource } from "../shared/backup_source.ts";
+import { withBackupSource } from "../../core/tools/backup/backup_source.ts";
 import type { RecordPrinter } from "./_record_printer.ts";
 import { FLAGS } from "./_flags.ts";
 import { anyOf, chosenPartitions } from "./_topic_choice.ts";

@@ -28,8 +28,8 @@ import {
   askServers,
   type ServersFlags,
   serversFlags,
-} from "../shared/ensemble_servers.ts";
-import { withZooKeeper } from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/ensemble_servers.ts";
+import { withZooKeeper } from "../../core/tools/zookeeper/zk.ts";
 
 /** The flags of the commands that change an ensemble's membership. */
 export const changeFlags = {

@@ -17,7 +17,7 @@ import {
   configPath,
   configureEnsemble,
   type LocalEnsemble,
-} from "../shared/ensemble_files.ts";
+} from "../../core/tools/zookeeper/ensemble_files.ts";
 
 const LOOPBACK = "127.0.0.1";
 const READY_MS = 30_000;

@@ -7,7 +7,7 @@ import {
   logLevels,
 } from "../../core/platform/config/log_levels.ts";
 import { ServerLog } from "../../core/platform/monitor/server_log.ts";
-import type { ServerContext } from "../shared/server_monitoring.ts";
+import type { ServerContext } from "../../core/tools/servers/server_monitoring.ts";
 
 const LOOK_MS = 5000;
 

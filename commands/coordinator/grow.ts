@@ -17,7 +17,7 @@ import {
   reconfigure,
   requireRunning,
 } from "./_ensemble_change.ts";
-import { serversArgument } from "../shared/ensemble_servers.ts";
+import { serversArgument } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
   details: "Plans adding servers to an ensemble without downtime: each is " +

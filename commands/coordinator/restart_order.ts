@@ -4,7 +4,10 @@ import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { restartOrder, restartSteps } from "../../core/ensemble/change_plan.ts";
 import { ensembleOf, planned, printSteps } from "./_ensemble_change.ts";
-import { serversArgument, serversFlags } from "../shared/ensemble_servers.ts";
+import {
+  serversArgument,
+  serversFlags,
+} from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
   details: "Plans a rolling restart: observers, then followers, then the " +

@@ -11,7 +11,7 @@ import {
   printSteps,
   reconfigure,
 } from "./_ensemble_change.ts";
-import { serversArgument } from "../shared/ensemble_servers.ts";
+import { serversArgument } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
   details: "Plans removing servers from an ensemble without downtime: each " +

@@ -31,15 +31,15 @@ import type { ConfigRow } from "../../core/platform/config/row.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 import { coordinatorLog } from "./_log.ts";
 import { coordinatorLogins, quorumLogins } from "./_authentication.ts";
-import { serve, serviceManager } from "../shared/run_server.ts";
-import { coordinatorStartError } from "../shared/start_error.ts";
+import { serve, serviceManager } from "../../core/tools/servers/run_server.ts";
+import { coordinatorStartError } from "../../core/tools/servers/start_error.ts";
 import { coordinatorRowsLogins } from "../../core/platform/config/coordinator/coordinator_config_sasl.ts";
 import {
   inheritedJmxPort,
   type ServerContext,
   thisProgram,
   withLog,
-} from "../shared/server_monitoring.ts";
+} from "../../core/tools/servers/server_monitoring.ts";
 import {
   zookeeperJvmFlags,
   zookeeperProperties,

@@ -16,7 +16,7 @@ import {
   askServers,
   serversArgument,
   serversFlags,
-} from "../shared/ensemble_servers.ts";
+} from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
   details: "Queries every server (kq or ZooKeeper) with four-letter words. " +

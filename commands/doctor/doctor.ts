@@ -13,11 +13,11 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { ConfigError } from "../../core/platform/config/config_error.ts";
 import { denoNames as names } from "../../core/platform/host/deno/names.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/tools/admin/broker_config.ts";
+} from "../../core/tools/servers/broker_config.ts";
 import {
   type Check,
   examine,
@@ -36,7 +36,7 @@ import {
   networkChecks,
 } from "../../core/tools/doctor/network_checks.ts";
 import { isUnwell, printReport } from "../../core/tools/doctor/report.ts";
-import { keyFileFlags } from "../shared/backup_source.ts";
+import { keyFileFlags } from "../../core/tools/backup/backup_source.ts";
 
 const checkFlag = {
   kind: "choice",

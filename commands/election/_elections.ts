@@ -13,13 +13,16 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
+import {
+  errorField,
+  reportItems,
+} from "../../core/tools/connection/connect.ts";
 import {
   checkOnce,
   partitionsOf as itemsOf,
   placeOf,
 } from "../../core/tools/reassignment/reassignment_file.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 
 export const electionArguments = [{
   name: "TOPIC",

@@ -6,7 +6,7 @@ import {
   dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   chosenPartitions,
   electionArguments,
@@ -20,7 +20,7 @@ import {
 } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 export default command({
   details: "Makes the preferred (first) replica of each partition the " +

@@ -12,7 +12,7 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import {
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   chosenPartitions,
   electionArguments,
@@ -23,8 +23,8 @@ import {
   bestLog,
   describeLoss,
 } from "../../core/replication/metadata/replica_logs.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 export default command({
   details: "Elects an out-of-sync replica as leader if no in-sync replica is " +

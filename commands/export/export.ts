@@ -1,6 +1,6 @@
 // kq export
 
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { SECTIONS } from "../../core/tools/apply/definition.ts";
 import { exportCluster } from "../../core/tools/apply/export.ts";
 import {
@@ -9,7 +9,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { toYaml } from "../../core/tools/cli/formats/rows.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details:

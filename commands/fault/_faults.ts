@@ -1,6 +1,6 @@
 // Shared by the `kq fault` commands.
 
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,

@@ -12,14 +12,14 @@ import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { OffsetAt } from "../../core/client/list_offsets.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { groupPositions } from "../../core/tools/admin/group_positions.ts";
+import { groupPositions } from "../../core/tools/groups/group_positions.ts";
 import {
   boundsOf,
   type GroupLag,
   type PartitionLag,
-} from "../../core/tools/admin/groups.ts";
-import { nameList } from "../../core/tools/admin/connect.ts";
-import { partitionLabel } from "../../core/tools/admin/topic_partitions.ts";
+} from "../../core/tools/groups/groups.ts";
+import { nameList } from "../../core/tools/connection/connect.ts";
+import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
 import {
   type OffsetRange,
   RangeReader,

@@ -13,29 +13,29 @@ import {
   reportItems,
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   chosenGroups,
   groupFlags,
   isActive,
   memberLabel,
   totalLag,
-} from "../../core/tools/admin/groups.ts";
-import { deniedGroups } from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/groups/groups.ts";
+import { deniedGroups } from "../../core/tools/access/permissions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { type Admin } from "../../core/client/admin.ts";
-import { groupLags } from "../../core/tools/admin/group_lags.ts";
+import { groupLags } from "../../core/tools/groups/group_lags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { noteImpact } from "../shared/deletion_impact.ts";
+import { noteImpact } from "../../core/tools/groups/deletion_impact.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
-import { offsetUndo } from "../shared/offset_undo.ts";
+import { offsetUndo } from "../../core/tools/offsets/offset_undo.ts";
 import { throwFirst } from "../../core/client/results.ts";
 import {
   cannotRestore,
   joinUndos,
   type Undo,
 } from "../../core/tools/change/undo.ts";
-import { hiddenByAcls } from "../../core/tools/admin/visibility.ts";
+import { hiddenByAcls } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details: "Deletes consumer groups and their offsets. A group with members " +

@@ -15,7 +15,7 @@ import {
   errorField,
   errorText,
   reportItems,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   chosenGroups,
   deletedUnread,
@@ -28,7 +28,7 @@ import {
   totalLag,
   unknownLag,
   warnOfSkippedRecords,
-} from "../../core/tools/admin/groups.ts";
+} from "../../core/tools/groups/groups.ts";
 import { mapConcurrently } from "../../core/platform/base/concurrency.ts";
 import {
   AGE_READS_MAX,
@@ -40,11 +40,14 @@ import {
 import {
   SHARE_COUNT_FIELDS,
   shareCountsOf,
-} from "../../core/tools/admin/share_counts.ts";
+} from "../../core/tools/groups/share_counts.ts";
 import { isDenied } from "../../core/tools/inventory/read_errors.ts";
-import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
-import { hiddenByAcls, noteHidden } from "../../core/tools/admin/visibility.ts";
-import { groupLags } from "../../core/tools/admin/group_lags.ts";
+import { sayingWaits } from "../../core/tools/connection/wait_reporter.ts";
+import {
+  hiddenByAcls,
+  noteHidden,
+} from "../../core/tools/access/visibility.ts";
+import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 /** How long the rates are sampled, if there is something to measure. */
 const SAMPLE_MS = 1000;

@@ -14,20 +14,20 @@ import {
   errorField,
   errorText,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   reportUnknownLag,
   totalLag,
   unknownLag,
   warnOfSkippedRecords,
-} from "../../core/tools/admin/groups.ts";
+} from "../../core/tools/groups/groups.ts";
 import {
   checkListing,
   noteIfHidden,
-} from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/access/visibility.ts";
 import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
-import { selectNames } from "../../core/tools/admin/name_patterns.ts";
-import { groupLags } from "../../core/tools/admin/group_lags.ts";
+import { selectNames } from "../../core/tools/topics/name_patterns.ts";
+import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 const STATES = [
   "empty",

@@ -25,7 +25,7 @@ import {
 } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { checkListing } from "../../core/tools/admin/visibility.ts";
+import { checkListing } from "../../core/tools/access/visibility.ts";
 
 type GroupKind = "consumer" | "share";
 

@@ -1,7 +1,7 @@
 // What Apache Kafka's scripts share: connection flags, actions, tables, and calls of kq's
 // own commands.
 
-import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import { concatBytes, decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";

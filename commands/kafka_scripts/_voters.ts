@@ -1,6 +1,6 @@
 // kafka-metadata-quorum.sh add-controller and remove-controller
 
-import { namedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { namedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";

@@ -17,8 +17,8 @@ import {
   parseBroker,
 } from "../../core/replication/metadata/znode_layout.ts";
 import { formatAddress } from "../../core/platform/rpc/client.ts";
-import { withZnodes } from "../shared/with_znodes.ts";
-import { zkTlsFlags } from "../shared/zk_tls.ts";
+import { withZnodes } from "../../core/tools/zookeeper/with_znodes.ts";
+import { zkTlsFlags } from "../../core/tools/zookeeper/zk_tls.ts";
 import { configOf, connected, serverFlags, text } from "./_script.ts";
 
 const TIMEOUT_MS = 30_000;

@@ -11,7 +11,7 @@ import {
 } from "../../core/client/admin.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import { scramMechanism } from "../../core/platform/security/sasl/scram_credential.ts";
-import { withZnodes } from "../shared/with_znodes.ts";
+import { withZnodes } from "../../core/tools/zookeeper/with_znodes.ts";
 import {
   alterCredentials,
   alterQuotas,
@@ -21,9 +21,9 @@ import {
 } from "./_quota_configs.ts";
 import { actionOf, expectAll, on, text, texts } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
-import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
+import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
 import { type ConfigChange } from "../../core/client/admin/types.ts";
-import { warnOfRetention } from "../shared/retention_cost.ts";
+import { warnOfRetention } from "../../core/tools/configs/retention_cost.ts";
 
 /** By entity type: the resource type, and the source of its own settings. */
 const RESOURCES: Readonly<

@@ -2,7 +2,7 @@
 
 import type { Obstacle } from "../../core/client/stall_reason.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { topicPattern } from "../../core/tools/admin/connect.ts";
+import { topicPattern } from "../../core/tools/connection/connect.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 
@@ -15,7 +15,7 @@ import {
 } from "../../core/client/group_consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 
-import { PrintedOffsets } from "../shared/printed_offsets.ts";
+import { PrintedOffsets } from "../../core/tools/records/printed_offsets.ts";
 import type { MessageFormat } from "./_message_format.ts";
 import { formatOf, FORMATTER_FLAGS } from "./_formatter.ts";
 import {
@@ -28,7 +28,7 @@ import {
   whole,
 } from "./_script.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
-import { useNativeCodecs } from "../shared/native_codecs.ts";
+import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 
 const POLL_MS = 500;
 /**

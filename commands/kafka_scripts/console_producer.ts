@@ -1,6 +1,6 @@
 // kafka-console-producer.sh
 
-import { parseKeyValues } from "../../core/tools/admin/connect.ts";
+import { parseKeyValues } from "../../core/tools/connection/connect.ts";
 import {
   bytesEqual,
   decodeLatin1,
@@ -33,8 +33,8 @@ import {
 } from "../../core/tools/cli/formats/line_reader.ts";
 import { withLineFeeds } from "../../core/tools/cli/formats/text_stream.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
-import { BulkProducer } from "../shared/bulk_producer.ts";
-import { stdinChunks } from "../shared/input_chunks.ts";
+import { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
+import { stdinChunks } from "../../core/tools/records/input_chunks.ts";
 
 /** Flags that set a producer setting. */
 const SETTINGS = {

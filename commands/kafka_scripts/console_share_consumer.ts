@@ -4,7 +4,7 @@ import { command } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { printShareRecords } from "../shared/share_consume.ts";
+import { printShareRecords } from "../../core/tools/queues/share_consume.ts";
 import { formatOf, FORMATTER_FLAGS } from "./_formatter.ts";
 import {
   configOf,

@@ -1,6 +1,6 @@
 // kafka-consumer-groups.sh
 
-import { type GroupLag, offsetLags } from "../../core/tools/admin/groups.ts";
+import { type GroupLag, offsetLags } from "../../core/tools/groups/groups.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
@@ -22,7 +22,7 @@ import {
   on,
   table,
 } from "./_script.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { warnIfHidden } from "../../core/tools/access/visibility.ts";
 
 const FLAGS = {
   ...GROUP_FLAGS,

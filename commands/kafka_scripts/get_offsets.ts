@@ -1,13 +1,13 @@
 // kafka-get-offsets.sh
 
-import { topicPattern } from "../../core/tools/admin/connect.ts";
+import { topicPattern } from "../../core/tools/connection/connect.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { inOrder } from "../../core/client/group/consumer_protocol.ts";
 import { connected, exceptionText, on, serverFlags, text } from "./_script.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
+import { warnIfHidden } from "../../core/tools/access/visibility.ts";
 
 /** The special timestamps of ListOffsets: -1, -2 and so on. */
 const TIMES = [

@@ -1,6 +1,6 @@
 // kafka-log-dirs.sh
 
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {

@@ -1,6 +1,6 @@
 // kafka-server-start.sh
 
-import { namedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { namedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { on, passOn, text, texts } from "./_script.ts";
 import { runServer, startDaemon } from "./_servers.ts";

@@ -1,6 +1,6 @@
 // kafka-share-groups.sh
 
-import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { SHARE } from "../../core/tools/groups/group_positions.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type {

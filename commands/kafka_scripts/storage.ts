@@ -1,6 +1,6 @@
 // kafka-storage.sh
 
-import { namedBrokerConfig } from "../../core/tools/admin/broker_config.ts";
+import { namedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { decodeBase64 } from "../../core/platform/base/bytes.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";

@@ -3,7 +3,7 @@
 import {
   parseKeyValues,
   topicPattern,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -27,8 +27,8 @@ import {
   whole,
 } from "./_script.ts";
 import { connectedByEither, serverOrZookeeperFlags } from "./_zookeeper.ts";
-import { warnIfHidden } from "../../core/tools/admin/visibility.ts";
-import { isSparedByPatterns } from "../../core/tools/admin/name_patterns.ts";
+import { warnIfHidden } from "../../core/tools/access/visibility.ts";
+import { isSparedByPatterns } from "../../core/tools/topics/name_patterns.ts";
 
 const FLAGS = {
   "list": on("List topics"),

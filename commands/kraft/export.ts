@@ -3,7 +3,7 @@
 import {
   brokerConfigFlags,
   namedBrokerConfig,
-} from "../../core/tools/admin/broker_config.ts";
+} from "../../core/tools/servers/broker_config.ts";
 import {
   exportNode,
   type ExportResult,

@@ -8,11 +8,11 @@ import {
 } from "../../core/platform/wire/kafka/messages/remove_raft_voter.ts";
 import { ZERO_UUID } from "../../core/platform/wire/kafka/schema.ts";
 import { majorityOf } from "../../core/replication/metadata/quorum_voters.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   readVoters,
   type Voter,
-} from "../../core/tools/admin/quorum_health.ts";
+} from "../../core/tools/health/quorum_health.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -21,8 +21,8 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
-import { voterFindings } from "../../core/tools/admin/voters.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
+import { voterFindings } from "../../core/tools/health/voters.ts";
 
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 

@@ -1,10 +1,10 @@
 // kq kraft status
 
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   describeVoters,
   voterDifferences,
-} from "../../core/tools/admin/voters.ts";
+} from "../../core/tools/health/voters.ts";
 import {
   connectionFlags,
   outputFlags,

@@ -13,9 +13,9 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+} from "../../core/tools/connection/connect.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 
 export default command({
   args: [{

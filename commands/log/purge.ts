@@ -2,13 +2,13 @@
 
 import type { Admin } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { offlineBrokers } from "../../core/tools/admin/visibility.ts";
+import { offlineBrokers } from "../../core/tools/access/visibility.ts";
 import {
   reportItems,
   requireConfirmation,
   topicNames,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,

@@ -26,12 +26,12 @@ import {
   type FlowStatus,
   survey,
 } from "../../core/tools/mirror/flow_status.ts";
-import { parsePairs } from "../../core/tools/admin/connect.ts";
-import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
+import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { sayingWaits } from "../../core/tools/connection/wait_reporter.ts";
 import {
   incompleteIfHidden,
   probesOf,
-} from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/access/visibility.ts";
 
 export const fileArgument = {
   name: "FILE",

@@ -14,7 +14,10 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { checkPartition, type Verdict } from "../../core/tools/mirror/check.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
-import { errorField, reportItems } from "../../core/tools/admin/connect.ts";
+import {
+  errorField,
+  reportItems,
+} from "../../core/tools/connection/connect.ts";
 import {
   checkSources,
   fileArgument,
@@ -23,7 +26,7 @@ import {
   type Surveyed,
   withSurveys,
 } from "./_mirror.ts";
-import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
+import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
 import { inParts } from "../../core/platform/base/concurrency.ts";
 import { isFailure, type Item } from "../../core/tools/mirror/compare/item.ts";
 import { failedItems, noteItems, summaryOf } from "./_items.ts";

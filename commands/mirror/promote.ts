@@ -26,8 +26,8 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
-import { requireConfirmation } from "../../core/tools/admin/connect.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { requireConfirmation } from "../../core/tools/connection/connect.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
 import { countOf } from "../../core/tools/mirror/offsets/lag.ts";

@@ -29,9 +29,9 @@ import {
   wayFlags,
   withSurveys,
 } from "./_mirror.ts";
-import { requireConfirmation } from "../../core/tools/admin/connect.ts";
-import { paceOf } from "../shared/rate_flag.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { requireConfirmation } from "../../core/tools/connection/connect.ts";
+import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { backwardOf } from "../../core/tools/mirror/direction.ts";
 import type { Comparison } from "../../core/tools/mirror/compare/item.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";

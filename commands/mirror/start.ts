@@ -1,6 +1,6 @@
 // kq mirror start
 
-import { withLog } from "../shared/server_monitoring.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
@@ -8,7 +8,7 @@ import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
 import { RunningFlow } from "../../core/tools/mirror/running_flow.ts";
 import { fileArgument, flowFlags, flowsOf, wayFlags } from "./_mirror.ts";
-import { paceOf } from "../shared/rate_flag.ts";
+import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
 
 export default command({
   details: "Mirrors topics and groups, with their settings, until stopped. " +

@@ -13,14 +13,14 @@ import type { Int64 } from "../../core/platform/base/int64.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
-import { errorField } from "../../core/tools/admin/connect.ts";
+import { errorField } from "../../core/tools/connection/connect.ts";
 import {
   type GroupPosition,
   groupPositions,
-} from "../../core/tools/admin/group_positions.ts";
+} from "../../core/tools/groups/group_positions.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
-import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
-import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
+import { noteIfHidden } from "../../core/tools/access/visibility.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/groups/groups.ts";
 
 type GroupCommitted =
   & Omit<GroupPosition, "offset" | "wideOffset">

@@ -7,10 +7,13 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
 import { committedOf, topicFilter, unmatchedItems } from "./_committed.ts";
-import { changeFlags, changeOffsets } from "../shared/offset_changes.ts";
-import { planGiven } from "../shared/offset_file.ts";
+import {
+  changeFlags,
+  changeOffsets,
+} from "../../core/tools/offsets/offset_changes.ts";
+import { planGiven } from "../../core/tools/offsets/offset_file.ts";
 
 export default command({
   details: "Copies committed offsets from one group to another. Shows the " +

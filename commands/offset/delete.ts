@@ -17,7 +17,7 @@ import {
   reportItems,
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   failedRows,
   GROUPS_ARGUMENT,
@@ -26,13 +26,16 @@ import {
   topicFilter,
   unmatchedItems,
 } from "./_committed.ts";
-import type { GroupOffset } from "../shared/offset_csv.ts";
+import type { GroupOffset } from "../../core/tools/offsets/offset_csv.ts";
 import {
   requireOnGroups,
   requireOnTopics,
-} from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
-import { offsetUndo, scopesOfOffsets } from "../shared/offset_undo.ts";
+import {
+  offsetUndo,
+  scopesOfOffsets,
+} from "../../core/tools/offsets/offset_undo.ts";
 
 interface Deletion extends GroupOffset {
   readonly error: Error | null;

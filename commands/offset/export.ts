@@ -5,14 +5,14 @@ import {
   connectionFlags,
   listingFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
+import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   GROUPS_ARGUMENT,
   selectedOffsets,
   selectionFlags,
   unmatchedItems,
 } from "./_committed.ts";
-import { offsetCsv } from "../shared/offset_csv.ts";
+import { offsetCsv } from "../../core/tools/offsets/offset_csv.ts";
 
 export default command({
   details: "Prints GROUP,TOPIC,PARTITION,OFFSET lines, or " +

@@ -5,9 +5,15 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { changeFlags, changeOffsets } from "../shared/offset_changes.ts";
-import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import {
+  changeFlags,
+  changeOffsets,
+} from "../../core/tools/offsets/offset_changes.ts";
+import {
+  planGiven,
+  readOffsetFile,
+} from "../../core/tools/offsets/offset_file.ts";
 
 export default command({
   details: "Imports offsets written by kq offset export or Kafka's --export. " +

@@ -11,26 +11,29 @@ import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { nameList, withAdmin } from "../../core/tools/admin/connect.ts";
-import { chosenGroups, groupFlags } from "../../core/tools/admin/groups.ts";
+import { nameList, withAdmin } from "../../core/tools/connection/connect.ts";
+import { chosenGroups, groupFlags } from "../../core/tools/groups/groups.ts";
 import {
   changeFlags,
   changeOffsets,
   noteMoment,
-} from "../shared/offset_changes.ts";
-import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
+} from "../../core/tools/offsets/offset_changes.ts";
+import {
+  planGiven,
+  readOffsetFile,
+} from "../../core/tools/offsets/offset_file.ts";
 import {
   type OffsetChange,
   type OffsetScope,
   planOffsets,
-} from "../shared/offset_plan.ts";
+} from "../../core/tools/offsets/offset_plan.ts";
 import {
   SCENARIO_NAMES,
   SCENARIOS,
   targetOf,
-} from "../shared/offset_scenarios.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/offsets/offset_scenarios.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { byTopic } from "../../core/platform/base/by_topic.ts";
 
 export default command({

@@ -8,14 +8,17 @@ import {
 import { parseOffset } from "../../core/tools/cli/expressions/offset_expression.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   changeFlags,
   changeOffsets,
   noteMoment,
-} from "../shared/offset_changes.ts";
-import { type OffsetChange, planOffsets } from "../shared/offset_plan.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+} from "../../core/tools/offsets/offset_changes.ts";
+import {
+  type OffsetChange,
+  planOffsets,
+} from "../../core/tools/offsets/offset_plan.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 
 export default command({
   details: "Sets a group's offset in the given partitions. Shows the old and " +

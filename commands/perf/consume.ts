@@ -12,7 +12,7 @@ import {
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { type Consumer, createConsumer } from "../../core/client/consumer.ts";
 import { perfConfig, perfTopic, REPORT_INTERVAL_MS } from "./_flags.ts";
-import { lookingUp } from "../../core/tools/admin/wait_reporter.ts";
+import { lookingUp } from "../../core/tools/connection/wait_reporter.ts";
 
 export default command({
   details: "Consumes all partitions without a group, and prints results in " +

@@ -14,11 +14,11 @@ import { perfConfig, perfTopic, REPORT_INTERVAL_MS } from "./_flags.ts";
 import {
   lookingUp,
   sayingWaits,
-} from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { withAdminOf } from "../../core/tools/admin/connect.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { anyRecordSize } from "../../core/client/producer/producer_settings.ts";
 
 export default command({

@@ -5,21 +5,21 @@ import { ConfigResourceType } from "../../core/client/admin/types.ts";
 import { producerConfig } from "../../core/platform/config/client/client_config.ts";
 import { readConfig } from "../../core/platform/config/table.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
-import { withAdminOf } from "../../core/tools/admin/connect.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import {
   requireOnTopics,
   requireTransactionalId,
-} from "../../core/tools/admin/permissions.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { untilInterrupted } from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/access/permissions.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import type { InputRecord } from "../../core/tools/cli/formats/printed_record.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { RecordSource } from "./_record_source.ts";
-import { recordBytesMaxOf } from "../shared/bulk_producer.ts";
+import { recordBytesMaxOf } from "../../core/tools/records/bulk_producer.ts";
 
 interface Target {
   readonly topic: string;

@@ -24,7 +24,7 @@ import {
   type RegistryFlags,
   sidesOf,
   withRegistry,
-} from "../shared/registry_access.ts";
+} from "../../core/tools/registry/registry_access.ts";
 import type { RecordSource } from "./_record_source.ts";
 import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
 import { newBytes } from "../../core/platform/base/new_bytes.ts";

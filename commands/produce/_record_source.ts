@@ -24,7 +24,10 @@ import {
   LineReader,
   type RecordInputs,
 } from "../../core/tools/cli/formats/line_reader.ts";
-import { CHUNK_BYTES, stdinChunks } from "../shared/input_chunks.ts";
+import {
+  CHUNK_BYTES,
+  stdinChunks,
+} from "../../core/tools/records/input_chunks.ts";
 
 export interface SourceOptions {
   readonly input: "text" | "ndjson";

@@ -10,13 +10,13 @@ import {
 } from "../../core/client/transactions/transaction_errors.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { errorText } from "../../core/tools/admin/connect.ts";
+import { errorText } from "../../core/tools/connection/connect.ts";
 import type { Committing } from "./_transactions.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { SentRecords } from "./_sent_records.ts";
 import { partitionForKey } from "../../core/platform/base/murmur2.ts";
-import type { BulkProducer } from "../shared/bulk_producer.ts";
-import type { TransferProgress } from "../shared/transfer_progress.ts";
+import type { BulkProducer } from "../../core/tools/records/bulk_producer.ts";
+import type { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import type { InputPlace } from "../../core/tools/cli/formats/input_place.ts";
 import type { Receipt } from "../../core/client/producer/producer_record.ts";
 import { RejectedWithBatchError } from "../../core/client/producer/produce_call.ts";

@@ -11,7 +11,7 @@ import {
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Producer } from "../../core/client/producer.ts";
-import { parsePairs } from "../../core/tools/admin/connect.ts";
+import { parsePairs } from "../../core/tools/connection/connect.ts";
 import { Committing } from "./_transactions.ts";
 import { recordSources } from "./_record_source.ts";
 import { Sending } from "./_sending.ts";
@@ -19,9 +19,12 @@ import {
   LAST_WAIT_MS,
   sayingWaits,
   untilInterrupted,
-} from "../../core/tools/admin/wait_reporter.ts";
-import { BulkProducer, recordBytesMaxOf } from "../shared/bulk_producer.ts";
-import { TransferProgress } from "../shared/transfer_progress.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
+import {
+  BulkProducer,
+  recordBytesMaxOf,
+} from "../../core/tools/records/bulk_producer.ts";
+import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { ErrorCode } from "../../core/platform/wire/kafka/errors.ts";
 
 const FLAGS = {

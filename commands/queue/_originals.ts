@@ -4,15 +4,15 @@
 import {
   DEAD_LETTER_PREFIX,
   type DeadLetterSource,
-} from "../../core/tools/admin/dead_letters.ts";
-import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
+} from "../../core/tools/queues/dead_letters.ts";
+import { type Bounds, boundsOf } from "../../core/tools/groups/groups.ts";
 import { bytesEqual } from "../../core/platform/base/bytes.ts";
 import { Admin } from "../../core/client/admin.ts";
 import type { Consumer } from "../../core/client/consumer.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import type { Record } from "../../core/platform/record/record.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
-import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
+import { requireComplete } from "../../core/tools/records/incomplete_read.ts";
 
 export interface Restored extends Pick<Record, "key" | "value" | "headers"> {
   readonly readFrom: "source" | "dead letter";

@@ -6,9 +6,9 @@ import {
   deadLetterSource,
   headerText,
   RedriveProgress,
-} from "../../core/tools/admin/dead_letters.ts";
-import { type Bounds, boundsOf } from "../../core/tools/admin/groups.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+} from "../../core/tools/queues/dead_letters.ts";
+import { type Bounds, boundsOf } from "../../core/tools/groups/groups.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode, exitCodeOf } from "../../core/tools/cli/exit_code.ts";
 import type { Condition } from "../../core/tools/cli/expressions/record_condition.ts";
@@ -27,13 +27,13 @@ import {
 import type { Producer } from "../../core/client/producer.ts";
 import type { Originals, Restored } from "./_originals.ts";
 import { type NamedSources, SourceCheck } from "./_sources.ts";
-import { errorText } from "../../core/tools/admin/connect.ts";
+import { errorText } from "../../core/tools/connection/connect.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
-import { incompleteRead } from "../../core/tools/admin/incomplete_read.ts";
+import { incompleteRead } from "../../core/tools/records/incomplete_read.ts";
 import {
   deniedGroups,
   requireOnTopics,
-} from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/access/permissions.ts";
 
 const COUNT_HEADER = "kq.redrive.count";
 

@@ -1,8 +1,8 @@
 // Checks the source that a dead letter names. Any producer of the dead-letter topic can write
 // its headers, and a redrive reads and writes that source with the operator's permissions.
 
-import { errorText } from "../../core/tools/admin/connect.ts";
-import type { DeadLetterSource } from "../../core/tools/admin/dead_letters.ts";
+import { errorText } from "../../core/tools/connection/connect.ts";
+import type { DeadLetterSource } from "../../core/tools/queues/dead_letters.ts";
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 
 const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";

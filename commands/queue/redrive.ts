@@ -4,7 +4,7 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { REDRIVE_GROUP } from "../../core/tools/admin/dead_letters.ts";
+import { REDRIVE_GROUP } from "../../core/tools/queues/dead_letters.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";

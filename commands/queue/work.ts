@@ -1,6 +1,6 @@
 // kq queue work
 
-import { ShareReader } from "../../core/tools/admin/share_reading.ts";
+import { ShareReader } from "../../core/tools/queues/share_reading.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { resolveConfig } from "../../core/tools/cli/connection.ts";

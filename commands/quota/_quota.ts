@@ -18,7 +18,7 @@ import {
   type Undo,
   undoBy,
 } from "../../core/tools/change/undo.ts";
-import { quotaMistake } from "../../core/tools/admin/quotas.ts";
+import { quotaMistake } from "../../core/tools/access/quotas.ts";
 
 /** Maps the command line's quota names to Kafka's. */
 const KEYS: Readonly<Record<string, string>> = {

@@ -6,7 +6,7 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   entityFlags,
   entityOf,

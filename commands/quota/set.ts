@@ -7,8 +7,8 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { quotaMistake } from "../../core/tools/admin/quotas.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { quotaMistake } from "../../core/tools/access/quotas.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import {
   changeQuotas,

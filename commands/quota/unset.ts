@@ -5,7 +5,7 @@ import {
   connectionFlags,
   dryRunFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   changeQuotas,
   entityFlags,

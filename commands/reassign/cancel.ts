@@ -16,7 +16,7 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { cancelWarnings } from "../../core/tools/reassignment/cancel_warnings.ts";
 import {
   originOf,
@@ -33,7 +33,7 @@ import {
   type ReplicaLocation,
 } from "../../core/tools/reassignment/replica_directories.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import {
   movesInProgress,
   step,

@@ -7,7 +7,7 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import {
   checkedPlan,

@@ -19,9 +19,12 @@ import {
   type MovePlan,
   planReassignment,
 } from "../../core/replication/planner/plan_reassignment.ts";
-import { topicPattern, withAdmin } from "../../core/tools/admin/connect.ts";
-import { parseBrokerIds } from "../../core/tools/admin/broker_ids.ts";
-import { parseObject } from "../../core/tools/admin/json_file.ts";
+import {
+  topicPattern,
+  withAdmin,
+} from "../../core/tools/connection/connect.ts";
+import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
+import { parseObject } from "../../core/tools/cli/json_file.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";
 import {
   parseThrottle,
@@ -33,7 +36,7 @@ import {
   readPlacement,
 } from "../../core/tools/reassignment/placement.ts";
 import { formatReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
   details: "Plans the fewest replica moves that balance replicas and " +

@@ -11,8 +11,11 @@ import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { sleep } from "../../core/platform/host/host.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { hiddenByAcls, noteHidden } from "../../core/tools/admin/visibility.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import {
+  hiddenByAcls,
+  noteHidden,
+} from "../../core/tools/access/visibility.ts";
 import {
   type MoveLook,
   type MoveProgress,

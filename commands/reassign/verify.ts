@@ -9,7 +9,7 @@ import {
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import { directoryBrokers } from "../../core/tools/reassignment/replica_directories.ts";
 import {

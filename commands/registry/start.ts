@@ -1,6 +1,6 @@
 // kq registry start
 
-import { untilInterrupted } from "../../core/tools/admin/wait_reporter.ts";
+import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
@@ -21,10 +21,10 @@ import {
   listenAddress,
   loginsOf,
   servedKeys,
-} from "../shared/rest_server.ts";
+} from "../../core/tools/servers/rest_server.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { logAudit } from "../../core/platform/base/audit.ts";
-import { withLog } from "../shared/server_monitoring.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import { credentialsOf } from "../../core/processing/sql/server/authentication.ts";
 import type { HttpExchange } from "../../core/platform/host/http.ts";
 import { type Logger, WARN } from "../../core/platform/base/logger.ts";

@@ -1,6 +1,6 @@
 // kq run: runs a command against a throwaway cluster.
 
-import { parsePairs } from "../../core/tools/admin/connect.ts";
+import { parsePairs } from "../../core/tools/connection/connect.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { startCommand } from "../../core/platform/host/deno/commands.ts";
@@ -10,7 +10,10 @@ import {
   type ClusterInfo,
   TEST_CLUSTER_WORD,
 } from "../../core/tools/test_cluster/types.ts";
-import { applyFlags, faultFlags } from "../shared/startup_flags.ts";
+import {
+  applyFlags,
+  faultFlags,
+} from "../../core/tools/servers/startup_flags.ts";
 
 /** The exit codes of a shell. */
 const CANNOT_EXECUTE = 126;

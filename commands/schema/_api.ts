@@ -21,14 +21,17 @@ import {
 } from "../../core/processing/schemas/registry/registry.ts";
 import { RegistryError } from "../../core/processing/schemas/registry/registry_rules.ts";
 import { HttpRegistry } from "../../core/processing/schemas/registry/http_registry.ts";
-import { kindOfFile, withRegistry } from "../shared/registry_access.ts";
+import {
+  kindOfFile,
+  withRegistry,
+} from "../../core/tools/registry/registry_access.ts";
 import {
   printable,
   printDocument,
   type Row,
 } from "../../core/tools/cli/formats/rows.ts";
-import { withAdminOf } from "../../core/tools/admin/connect.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 
 export const apiFlags = { ...registryFlags, ...connectionFlags } as const;
 

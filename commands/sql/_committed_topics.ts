@@ -2,8 +2,8 @@
 // holds records back, because its figures would be too low.
 
 import type { Input } from "../../core/processing/sql/cluster/cluster.ts";
-import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
-import { awaitOpenTransactions } from "../../core/tools/admin/open_transactions.ts";
+import { requireComplete } from "../../core/tools/records/incomplete_read.ts";
+import { awaitOpenTransactions } from "../../core/tools/transactions/open_transactions.ts";
 import { type Span, SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 
 export class CommittedTopics extends SqlTopics {

@@ -16,7 +16,7 @@ import { changeSetting } from "../../core/processing/sql/plan/settings.ts";
 import { Engine } from "../../core/processing/sql/server/engine.ts";
 import { Routes } from "../../core/processing/sql/server/routes.ts";
 import { SqlError } from "../../core/processing/sql/sql_error.ts";
-import { parseKeyValues } from "../../core/tools/admin/connect.ts";
+import { parseKeyValues } from "../../core/tools/connection/connect.ts";
 import { registryFlags } from "../../core/tools/sql_shell/http_clients.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import {
@@ -25,19 +25,19 @@ import {
   listenAddress,
   loginsOf,
   servedKeys,
-} from "../shared/rest_server.ts";
+} from "../../core/tools/servers/rest_server.ts";
 import { checkRelease, lockState, worldOf } from "./_server_environment.ts";
 import {
   lookingUp,
   untilInterrupted,
-} from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/connection/wait_reporter.ts";
 import {
   checkPort,
   isStrictEnvironment,
 } from "../../core/platform/config/ports.ts";
 import { functionFlags, hashFunctions, loadFunctions } from "./_functions.ts";
 import { WARN } from "../../core/platform/base/logger.ts";
-import { withLog } from "../shared/server_monitoring.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 
 const DEFAULT_PORT = 8088;
 

@@ -13,7 +13,7 @@ import { parseDuration } from "../../core/tools/cli/expressions/time_expression.
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
-import { parseKeyValues } from "../../core/tools/admin/connect.ts";
+import { parseKeyValues } from "../../core/tools/connection/connect.ts";
 import {
   httpAsker,
   httpUrl,
@@ -28,7 +28,7 @@ import { SqlScreen } from "../../core/tools/sql_shell/screen.ts";
 import { ScriptSession } from "../../core/tools/sql_shell/session.ts";
 import { SkippedPartitions } from "../../core/tools/sql_shell/skipped_partitions.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
-import { withBackupSource } from "../shared/backup_source.ts";
+import { withBackupSource } from "../../core/tools/backup/backup_source.ts";
 import { functionFlags, loadFunctions } from "./_functions.ts";
 import {
   checkParquetFlags,

@@ -12,17 +12,26 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { isTopicOf } from "../../core/processing/streams/runtime/application.ts";
-import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
-import { changeOffsets, noteMoment } from "../shared/offset_changes.ts";
-import { planGiven, readOffsetFile } from "../shared/offset_file.ts";
-import { type OffsetTarget, planOffsets } from "../shared/offset_plan.ts";
+import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import {
+  changeOffsets,
+  noteMoment,
+} from "../../core/tools/offsets/offset_changes.ts";
+import {
+  planGiven,
+  readOffsetFile,
+} from "../../core/tools/offsets/offset_file.ts";
+import {
+  type OffsetTarget,
+  planOffsets,
+} from "../../core/tools/offsets/offset_plan.ts";
 import {
   SCENARIO_NAMES,
   SCENARIOS,
   targetOf,
-} from "../shared/offset_scenarios.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/offsets/offset_scenarios.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({

@@ -1,7 +1,7 @@
 // kq streams run
 
 import { INFO, STATUS, WARN } from "../../core/platform/base/logger.ts";
-import { withLog } from "../shared/server_monitoring.ts";
+import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { unknownStreamsSettings } from "../../core/client/library/unknown_settings.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
@@ -22,10 +22,13 @@ import {
   type Hooks,
 } from "../../core/processing/streams/runtime/streams.ts";
 import { ProcessingError } from "../../core/processing/streams/task/processing_error.ts";
-import { parsePairs } from "../../core/tools/admin/connect.ts";
-import { ProcessGroup } from "../shared/process_group.ts";
+import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { ProcessGroup } from "../../core/tools/servers/process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_program.ts";
-import { checkMetricsPort, metricsAddress } from "../shared/metrics_address.ts";
+import {
+  checkMetricsPort,
+  metricsAddress,
+} from "../../core/tools/servers/metrics_address.ts";
 
 /** Defaults for short-lived commands that do not suit a long-running one. */
 const OF_SHORT_COMMANDS = [

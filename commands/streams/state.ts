@@ -25,8 +25,8 @@ import {
 import {
   readerOptions,
   requireComplete,
-} from "../../core/tools/admin/incomplete_read.ts";
-import { waitLimits } from "../../core/tools/admin/wait_reporter.ts";
+} from "../../core/tools/records/incomplete_read.ts";
+import { waitLimits } from "../../core/tools/connection/wait_reporter.ts";
 
 /** The size of the key's suffix: int64 start, int32 sequence; int64 end, int64 start. */
 const SUFFIX_BYTES = { none: 0, time: 12, session: 16 } as const;

@@ -20,8 +20,8 @@ import {
   partsOf,
   type TaskName,
 } from "../../core/processing/streams/runtime/task_name.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { groupLags } from "../../core/tools/admin/group_lags.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 export default command({
   details: "Prints a row for each active task and standby replica. A task's " +

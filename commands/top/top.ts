@@ -28,11 +28,11 @@ import {
   tablesOf,
 } from "../../core/tools/top/tables.ts";
 import { keysOf, TopView } from "../../core/tools/top/view.ts";
-import { sayingWaits } from "../../core/tools/admin/wait_reporter.ts";
+import { sayingWaits } from "../../core/tools/connection/wait_reporter.ts";
 import {
   noteIfHidden,
   warnIfHidden,
-} from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/access/visibility.ts";
 
 const INTERVAL_MS = 2000;
 const INTERVAL_MIN_MS = 100;

@@ -11,7 +11,7 @@ import {
 } from "../../core/client/admin/types.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 
 const DURING_PURGE: readonly ConfigChange[] = [

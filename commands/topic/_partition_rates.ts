@@ -15,7 +15,7 @@ import {
   type OffsetRange,
   RangeReader,
 } from "../../core/client/range_reader.ts";
-import { requireComplete } from "../../core/tools/admin/incomplete_read.ts";
+import { requireComplete } from "../../core/tools/records/incomplete_read.ts";
 
 /** The limits of a measurement in each direction. */
 interface MeasureLimits {

@@ -4,7 +4,7 @@ import type { Admin } from "../../core/client/admin.ts";
 import type { NewTopic } from "../../core/client/admin/types.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { targetOf } from "../../core/replication/metadata/reassigning_replicas.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { orThrow } from "../../core/tools/inventory/read_errors.ts";
 import {

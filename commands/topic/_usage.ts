@@ -8,10 +8,10 @@ import {
   ONE_BROKER,
   TRAFFIC_MBEANS,
   trafficOf,
-} from "../../core/tools/admin/broker_metrics.ts";
-import { clusterHealth } from "../../core/tools/admin/cluster_health.ts";
-import { sumOf } from "../../core/tools/admin/groups.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
+} from "../../core/tools/brokers/broker_metrics.ts";
+import { clusterHealth } from "../../core/tools/health/cluster_health.ts";
+import { sumOf } from "../../core/tools/groups/groups.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
 
 /** Queries all topics at once. */
 export async function topicUsage(

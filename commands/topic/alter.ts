@@ -19,23 +19,26 @@ import {
   parseKeyValues,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { configItems } from "../shared/config_items.ts";
-import { changeFactor, planFactor } from "../shared/replication_factor.ts";
-import { checkDeletedConfigs } from "../shared/unknown_configs.ts";
+} from "../../core/tools/connection/connect.ts";
+import { configItems } from "../../core/tools/configs/config_items.ts";
+import {
+  changeFactor,
+  planFactor,
+} from "../../core/tools/reassignment/replication_factor.ts";
+import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
 import {
   internalFlags,
   topicsToChange,
-} from "../../core/tools/admin/name_patterns.ts";
-import { warnOfMovedKeys } from "../shared/added_partitions.ts";
+} from "../../core/tools/topics/name_patterns.ts";
+import { warnOfMovedKeys } from "../../core/tools/topics/added_partitions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
   confirmRetention,
   retentionFlags,
   warnOfRetention,
-} from "../shared/retention_cost.ts";
-import { configUndo } from "../shared/config_undo.ts";
+} from "../../core/tools/configs/retention_cost.ts";
+import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 import {
   cannotRestore,

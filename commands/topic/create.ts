@@ -15,8 +15,8 @@ import {
   reportItems,
   topicNames,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { configItems } from "../shared/config_items.ts";
+} from "../../core/tools/connection/connect.ts";
+import { configItems } from "../../core/tools/configs/config_items.ts";
 import {
   type ReplicaCounts,
   replicaCounts,

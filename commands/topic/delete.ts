@@ -13,18 +13,18 @@ import {
   reportItems,
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import type { Admin, ItemResult } from "../../core/client/admin.ts";
 import { purgeFromTrash } from "./_trash.ts";
 import {
   internalFlags,
   topicsToChange,
-} from "../../core/tools/admin/name_patterns.ts";
-import { deniedTopics } from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/topics/name_patterns.ts";
+import { deniedTopics } from "../../core/tools/access/permissions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 import { ConfigResourceType } from "../../core/client/admin/types.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
-import { noteTopicDeletions } from "../shared/deletion_impact.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
+import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
@@ -34,14 +34,17 @@ import {
   undoBy,
 } from "../../core/tools/change/undo.ts";
 import { ifSupported } from "../../core/tools/inventory/read_errors.ts";
-import { configUndo } from "../shared/config_undo.ts";
-import { offsetUndo, scopesOfOffsets } from "../shared/offset_undo.ts";
+import { configUndo } from "../../core/tools/configs/config_undo.ts";
+import {
+  offsetUndo,
+  scopesOfOffsets,
+} from "../../core/tools/offsets/offset_undo.ts";
 import {
   replicasKey,
   SIDES,
 } from "../../core/replication/controller/reassignment/decide_throttle.ts";
 import { asError } from "../../core/client/client_error.ts";
-import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { SHARE } from "../../core/tools/groups/group_positions.ts";
 import { offsetsOf } from "../../core/tools/inventory/groups.ts";
 import { throwFirst } from "../../core/client/results.ts";
 

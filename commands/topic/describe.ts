@@ -14,14 +14,14 @@ import {
   errorText,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   replicaFacts,
   type Trouble,
   troublesOf,
-} from "../../core/tools/admin/replica_status.ts";
+} from "../../core/tools/topics/replica_status.ts";
 import { describeWhole, type WholeTopic } from "./_details.ts";
-import { chosenTopics } from "../../core/tools/admin/name_patterns.ts";
+import { chosenTopics } from "../../core/tools/topics/name_patterns.ts";
 import { withUnit } from "../../core/tools/cli/expressions/setting_units.ts";
 
 /** The partitions that each flag shows; several flags show their union. */

@@ -17,7 +17,7 @@ import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { ConfigResourceType } from "../../core/client/admin/types.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   type PartitionPlan,
   type PartitionRates,

@@ -2,18 +2,18 @@
 
 import type { Admin } from "../../core/client/admin.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
-import { errorText, withAdmin } from "../../core/tools/admin/connect.ts";
+import { errorText, withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionsOf,
   type DescribedConnection,
-} from "../../core/tools/admin/connections.ts";
-import { ifAvailable } from "../../core/tools/admin/replica_status.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
-import { producersOf } from "../../core/tools/admin/transactions.ts";
+} from "../../core/tools/brokers/connections.ts";
+import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
+import { producersOf } from "../../core/tools/transactions/transactions.ts";
 import {
   describesCluster,
   offlineCoordinators,
-} from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/access/visibility.ts";
 import {
   connectionFlags,
   outputFlags,

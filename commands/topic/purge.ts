@@ -19,22 +19,25 @@ import {
   requireConfirmation,
   willPrompt,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { parseObject } from "../../core/tools/admin/json_file.ts";
-import { resolveOffsets } from "../../core/tools/admin/offsets.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+} from "../../core/tools/connection/connect.ts";
+import { parseObject } from "../../core/tools/cli/json_file.ts";
+import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { boundsOf } from "../../core/tools/admin/groups.ts";
+import { boundsOf } from "../../core/tools/groups/groups.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
-import { describeImpact, noteImpact } from "../shared/deletion_impact.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
+import {
+  describeImpact,
+  noteImpact,
+} from "../../core/tools/groups/deletion_impact.ts";
 import {
   checkPolicyChange,
   compactedTopics,
   purgeRecords,
 } from "./_compacted_purge.ts";
-import { holdsClusterState } from "../../core/tools/admin/name_patterns.ts";
+import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
 
 export default command({

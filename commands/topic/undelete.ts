@@ -1,6 +1,6 @@
 // kq topic undelete
 
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -12,7 +12,7 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
-import { requireOnTopics } from "../../core/tools/admin/permissions.ts";
+import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 
 export default command({
   details:

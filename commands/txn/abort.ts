@@ -18,14 +18,14 @@ import {
   reportItems,
   requireConfirmation,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   findOwners,
   type OpenTransaction,
   openTransactions,
   producersOf,
-} from "../../core/tools/admin/transactions.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+} from "../../core/tools/transactions/transactions.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 const FLAGS = {
   "start-offset": {

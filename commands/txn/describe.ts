@@ -13,10 +13,10 @@ import {
   errorField,
   reportItems,
   withAdmin,
-} from "../../core/tools/admin/connect.ts";
-import { OPEN_STATES } from "../../core/tools/admin/transactions.ts";
-import { checkListing } from "../../core/tools/admin/visibility.ts";
-import { selectNames } from "../../core/tools/admin/name_patterns.ts";
+} from "../../core/tools/connection/connect.ts";
+import { OPEN_STATES } from "../../core/tools/transactions/transactions.ts";
+import { checkListing } from "../../core/tools/access/visibility.ts";
+import { selectNames } from "../../core/tools/topics/name_patterns.ts";
 
 export default command({
   details: "Shows the state of transactional ids. The partitions listed are " +

@@ -19,14 +19,14 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import { reportItems, withAdmin } from "../../core/tools/admin/connect.ts";
-import { partitionsOf } from "../../core/tools/admin/topic_partitions.ts";
+import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import {
   findOwners,
   openTransactions,
   producersOf,
-} from "../../core/tools/admin/transactions.ts";
-import { incompleteIfHidden } from "../../core/tools/admin/visibility.ts";
+} from "../../core/tools/transactions/transactions.ts";
+import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 const MINUTE_MS = 60_000;
 

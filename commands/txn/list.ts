@@ -9,11 +9,11 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { didYouMean } from "../../core/platform/config/did_you_mean.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { transactionStatuses } from "../../core/coordinators/transactions/transaction_state.ts";
-import { OPEN_STATES } from "../../core/tools/admin/transactions.ts";
-import { checkListing } from "../../core/tools/admin/visibility.ts";
-import { selectNames } from "../../core/tools/admin/name_patterns.ts";
+import { OPEN_STATES } from "../../core/tools/transactions/transactions.ts";
+import { checkListing } from "../../core/tools/access/visibility.ts";
+import { selectNames } from "../../core/tools/topics/name_patterns.ts";
 
 export default command({
   details: "Lists the transactional ids of all transaction coordinators.",

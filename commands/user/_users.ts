@@ -24,13 +24,16 @@ import type {
 import { Secret } from "../../core/platform/config/secret.ts";
 import type { ZnodeClient } from "../../core/platform/coordination/znode_client.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { nodeUserError } from "../../core/tools/admin/node_user.ts";
-import { nodeUserOf } from "../../core/tools/admin/voters.ts";
-import { bootstrapUpdater } from "../shared/bootstrap_users.ts";
-import { withZnodes } from "../shared/with_znodes.ts";
-import { type ZkTlsFlags, zkTlsFlags } from "../shared/zk_tls.ts";
-import { requireAlterCluster } from "../../core/tools/admin/permissions.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { nodeUserError } from "../../core/tools/access/node_user.ts";
+import { nodeUserOf } from "../../core/tools/health/voters.ts";
+import { bootstrapUpdater } from "../../core/tools/site/bootstrap_users.ts";
+import { withZnodes } from "../../core/tools/zookeeper/with_znodes.ts";
+import {
+  type ZkTlsFlags,
+  zkTlsFlags,
+} from "../../core/tools/zookeeper/zk_tls.ts";
+import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 /** Selects the cluster whose users are accessed. */
 export const userFlags = {
@@ -176,7 +179,9 @@ async function withFiles<T>(
     "../../core/ensemble/embedded.ts"
   );
   const { standaloneMetadataDirectory } = await import("./_data_directory.ts");
-  const { startError } = await import("../shared/start_error.ts");
+  const { startError } = await import(
+    "../../core/tools/servers/start_error.ts"
+  );
   try {
     const coordinator = await openEmbeddedCoordinator(
       host,

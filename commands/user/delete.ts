@@ -8,7 +8,7 @@ import {
   errorField,
   reportItems,
   requireConfirmation,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
 
 export default command({

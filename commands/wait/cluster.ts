@@ -3,14 +3,14 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import { bootstrapProblems } from "../../core/tools/admin/bootstrap_clusters.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
+import { bootstrapProblems } from "../../core/tools/connection/bootstrap_clusters.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   type ClusterHealth,
   clusterHealth,
-} from "../../core/tools/admin/cluster_health.ts";
-import { restartRisks } from "../../core/tools/admin/restart_safety.ts";
-import { healthWarnings } from "../shared/health_checks.ts";
+} from "../../core/tools/health/cluster_health.ts";
+import { restartRisks } from "../../core/tools/health/restart_safety.ts";
+import { healthWarnings } from "../../core/tools/health/health_checks.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({

@@ -10,7 +10,7 @@ import {
   askServers,
   serversArgument,
   serversFlags,
-} from "../shared/ensemble_servers.ts";
+} from "../../core/tools/zookeeper/ensemble_servers.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 /** A follower or observer reports its mode only after it has synchronized with the leader. */

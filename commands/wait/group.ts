@@ -8,19 +8,19 @@ import {
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, GroupDescription } from "../../core/client/admin.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { withAdmin } from "../../core/tools/admin/connect.ts";
-import { SHARE } from "../../core/tools/admin/group_positions.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { SHARE } from "../../core/tools/groups/group_positions.ts";
 import {
   deletedUnread,
   isActive,
   offsetPastEnd,
   totalLag,
   unknownLag,
-} from "../../core/tools/admin/groups.ts";
-import { shareCountsOf } from "../../core/tools/admin/share_counts.ts";
+} from "../../core/tools/groups/groups.ts";
+import { shareCountsOf } from "../../core/tools/groups/share_counts.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
-import { noteIfHidden } from "../../core/tools/admin/visibility.ts";
-import { groupLags } from "../../core/tools/admin/group_lags.ts";
+import { noteIfHidden } from "../../core/tools/access/visibility.ts";
+import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 export default command({
   details: "A group that does not exist counts as empty, but not as stable " +

@@ -9,7 +9,7 @@ import {
   parseAcl,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { validateAcl } from "./_dry_run.ts";

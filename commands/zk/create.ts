@@ -21,7 +21,7 @@ import {
   statFields,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { validateWrite } from "./_dry_run.ts";
 

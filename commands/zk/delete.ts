@@ -14,13 +14,13 @@ import {
   errorField,
   reportItems,
   requireConfirmation,
-} from "../../core/tools/admin/connect.ts";
+} from "../../core/tools/connection/connect.ts";
 import {
   checkPath,
   IN_FLIGHT_MAX,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 import { walk } from "./_znode_walk.ts";
 import { validateWrite } from "./_dry_run.ts";
 

@@ -9,7 +9,7 @@ import {
   statFields,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 
 const NEWLINE = new TextEncoder().encode("\n");
 

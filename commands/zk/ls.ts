@@ -13,7 +13,7 @@ import {
   statFields,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 
 export default command({
   details:

@@ -11,7 +11,7 @@ import {
   securedAcl,
 } from "../../core/client/zookeeper/znode_acl.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
-import { withZooKeeper, zkFlags } from "../shared/zk.ts";
+import { withZooKeeper, zkFlags } from "../../core/tools/zookeeper/zk.ts";
 import { walk } from "./_znode_walk.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { validateAcl } from "./_dry_run.ts";

@@ -4,7 +4,12 @@ import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { ZkError } from "../../core/platform/wire/zookeeper/errors.ts";
-import { checkPath, statFields, withZooKeeper, zkFlags } from "../shared/zk.ts";
+import {
+  checkPath,
+  statFields,
+  withZooKeeper,
+  zkFlags,
+} from "../../core/tools/zookeeper/zk.ts";
 
 export default command({
   args: [{ name: "PATH", doc: "A znode" }],

@@ -13,7 +13,7 @@ import {
   statFields,
   withZooKeeper,
   zkFlags,
-} from "../shared/zk.ts";
+} from "../../core/tools/zookeeper/zk.ts";
 import { type VisitedZnode, walk } from "./_znode_walk.ts";
 
 export default command({

@@ -12,7 +12,12 @@ import {
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import type { ZnodeEvent } from "../../core/platform/coordination/znode_client.ts";
-import { checkPath, dataFields, withZooKeeper, zkFlags } from "../shared/zk.ts";
+import {
+  checkPath,
+  dataFields,
+  withZooKeeper,
+  zkFlags,
+} from "../../core/tools/zookeeper/zk.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 
 const FORMATS = ["table", "ndjson", "json", "yaml", "csv", "name"] as const;

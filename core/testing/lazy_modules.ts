@@ -4,12 +4,9 @@
 const ROOT = new URL("../../", import.meta.url);
 const FOLDERS = [
   "commands",
-  "core/tools/admin",
-  "core/tools/cli",
+  "core/tools",
   "core/client",
   "core/broker",
-  "core/tools/doctor",
-  "core/tools/sql_shell",
 ];
 
 let loading: Promise<void> | undefined;

@@ -9,8 +9,8 @@
 // usage: scripts/deno run -A scripts/kills/share_kills.ts [--records N] [--rounds N] [--consumers N]
 // short: scripts/deno run -A scripts/kills/share_kills.ts --records 30000 --rounds 3
 
-import { deadLetterSource } from "../../core/tools/admin/dead_letters.ts";
-import { boundsOf, sumOf } from "../../core/tools/admin/groups.ts";
+import { deadLetterSource } from "../../core/tools/queues/dead_letters.ts";
+import { boundsOf, sumOf } from "../../core/tools/groups/groups.ts";
 import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
 import { ConfigResourceType, createAdmin } from "../../core/client/admin.ts";
 import { createConsumer } from "../../core/client/consumer.ts";

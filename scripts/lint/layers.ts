@@ -57,7 +57,8 @@ const GROUPS: readonly Group[] = [
     name: "tools",
     description: "the commands' logic",
     folders:
-      "cli admin change inventory mirror reassignment doctor top sql_shell apply backup console_runner test_cluster",
+      "cli connection access change inventory topics groups offsets transactions records queues brokers health mirror reassignment configs " +
+      "doctor top sql_shell registry apply backup site servers zookeeper console_runner test_cluster",
   },
   {
     name: "testing",
@@ -129,10 +130,9 @@ export function whyNotImport(from: string, to: string): string | null {
 
 /** A command imports no other command; only the command tables do. */
 function whyNotCommand(from: string, to: string): string | null {
-  const isCommand = to.startsWith("commands/") && !to.includes("/_") &&
-    !to.startsWith("commands/shared/");
+  const isCommand = to.startsWith("commands/") && !to.includes("/_");
   return isCommand && !/^commands\/(kafka_scripts\/)?mod\.ts$/.test(from)
-    ? "a command may not import another; what they share lives in core/ or commands/shared/"
+    ? "a command may not import another; what they share lives in core/tools/"
     : null;
 }
 

@@ -41,7 +41,7 @@ Deno.test("whyNotImport() enforces the import order", () => {
     ["commands/a.ts", "commands/b.ts", /may not import another/],
     ["commands/mod.ts", "commands/b.ts", null],
     ["commands/a.ts", "commands/_b.ts", null],
-    ["commands/topic/a.ts", "commands/shared/b.ts", null],
+    ["commands/topic/a.ts", "core/tools/topics/b.ts", null],
     ["commands/topic/a.ts", "commands/group/_b.ts", /private to its folder/],
     ["scripts/kills/a.ts", "scripts/harness/b.ts", null],
     ["scripts/kills/a.ts", "scripts/conformance/b.ts", /scripts\/harness/],

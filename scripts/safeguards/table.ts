@@ -259,11 +259,11 @@ export const SAFEGUARDS: Readonly<Record<string, Safeguard>> = {
     caughtBy: { testFile: HALF_BROKEN_TEST, test: "only by fetching" },
   },
   "stopped-voter-health": {
-    file: "tools/admin/quorum_health.ts",
+    file: "tools/health/quorum_health.ts",
     expression: "absent.includes(voter.id)",
     without: "false",
     caughtBy: {
-      testFile: "tools/admin/cluster_health_test.ts",
+      testFile: "tools/health/cluster_health_test.ts",
       test: "as soon as it has stopped",
     },
   },

@@ -14,8 +14,8 @@ import {
   type Settings,
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
-import { describeVoters } from "../../tools/admin/voters.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
+import { describeVoters } from "../../tools/health/voters.ts";
 import { formatStorage } from "./format.ts";
 
 const BOTH = "broker,controller";

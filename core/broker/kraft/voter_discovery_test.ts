@@ -8,7 +8,7 @@ import {
   withKraftWorld,
 } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
-import { bootstrapProblems } from "../../tools/admin/bootstrap_clusters.ts";
+import { bootstrapProblems } from "../../tools/connection/bootstrap_clusters.ts";
 
 await loadLazyModules();
 

@@ -8,12 +8,12 @@ import { replace } from "../../testing/scenarios/safeguards.ts";
 import {
   type Verification,
   verifyReplicas,
-} from "../../tools/admin/verify_replicas.ts";
+} from "../../tools/health/verify_replicas.ts";
 import {
   type ReplicatedTopic,
   withReplicatedTopic,
 } from "../../testing/fixtures/replicated_topic.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
 const OPTIONS = {
   settings: { "log.cleaner.backoff.ms": 200 },

@@ -2,7 +2,7 @@
 // everything recovers when there is free space again.
 
 import { deepStrictEqual, match, ok, strictEqual } from "node:assert/strict";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { createAdmin } from "../../client/admin.ts";
 import { sleep } from "../../platform/host/host.ts";

@@ -21,7 +21,7 @@ import {
 } from "../../testing/fixtures/broker_world.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
 import { loadLazyModules } from "../../testing/lazy_modules.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
 await loadLazyModules();
 

@@ -9,7 +9,7 @@ import {
   type ReplicatedTopic,
   withReplicatedTopic,
 } from "../../testing/fixtures/replicated_topic.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
 /** Writes during a change, without waiting for responses, and expects to find all that was acknowledged. */
 async function expectNoLoss(

@@ -7,7 +7,7 @@ import {
   rejects,
   strictEqual,
 } from "node:assert/strict";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 import { createAdmin } from "../../client/admin.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";

@@ -9,7 +9,7 @@ import {
   type ReplicatedTopic,
   withReplicatedTopic,
 } from "../../testing/fixtures/replicated_topic.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 import { sleep } from "../../platform/host/host.ts";
 
 function corruptLastRecord(

@@ -6,7 +6,7 @@ import {
   type ReplicatedTopic,
   withReplicatedTopic,
 } from "../../testing/fixtures/replicated_topic.ts";
-import { clusterHealth } from "../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../tools/health/cluster_health.ts";
 
 const settings = {
   "log.retention.check.interval.ms": 100,

@@ -1,6 +1,6 @@
 // Plans a definition against a cluster, has the cluster validate the plan, and carries it out.
 
-import { errorText } from "../admin/connect.ts";
+import { errorText } from "../connection/connect.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -25,8 +25,8 @@ import type { Definition, UserDefinition } from "./definition.ts";
 import { type Change, plan, type PlanOptions, type Step } from "./plan.ts";
 import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
 import { permissions } from "../../platform/security/acl/rule.ts";
-import { readAcls } from "../admin/acls.ts";
-import { deniedTopics, requireAlterCluster } from "../admin/permissions.ts";
+import { readAcls } from "../access/acls.ts";
+import { deniedTopics, requireAlterCluster } from "../access/permissions.ts";
 
 type Environment = Pick<CommandContext, "host" | "process">;
 

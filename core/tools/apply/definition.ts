@@ -20,7 +20,7 @@ import {
 } from "../../platform/security/acl/rule.ts";
 import { parseYaml, type Value } from "./yaml_value.ts";
 import { MANAGED_TOPIC_SETTINGS } from "../../broker/features/managed_settings.ts";
-import { aclName } from "../admin/acls.ts";
+import { aclName } from "../access/acls.ts";
 import { DEFAULT_ENTITY, quotaName } from "../inventory/quota_name.ts";
 import { withoutUnit } from "../cli/expressions/setting_units.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../platform/security/acl/rule.ts";
 import { replicaCounter } from "./cluster_state.ts";
 import { ACL_RESOURCES, QUOTA_ENTITIES, SECTIONS } from "./definition.ts";
-import { aclName } from "../admin/acls.ts";
+import { aclName } from "../access/acls.ts";
 import {
   EVERYTHING,
   KINDS,

@@ -16,8 +16,8 @@ import type {
   TopicDefinition,
   UserDefinition,
 } from "./definition.ts";
-import { aclMistake, aclName } from "../admin/acls.ts";
-import { quotaMistake } from "../admin/quotas.ts";
+import { aclMistake, aclName } from "../access/acls.ts";
+import { quotaMistake } from "../access/quotas.ts";
 import { isManagedSetting } from "../inventory/settings.ts";
 import { quotaName } from "../inventory/quota_name.ts";
 

@@ -1,7 +1,7 @@
 // Opens a backup location for a command.
 
 import { speedUpCrc32c } from "../../platform/base/crc32c.ts";
-import { LAST_WAIT_MS } from "../admin/wait_reporter.ts";
+import { LAST_WAIT_MS } from "../connection/wait_reporter.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { printable } from "../cli/formats/rows.ts";
 import { UsageError } from "../cli/usage_error.ts";

@@ -1,8 +1,8 @@
 // The checks of kq doctor for ACLs that match nothing, and for ACLs that hide topics from it.
 
 import type { Check } from "./check.ts";
-import { aclMistake, aclName, readAcls } from "../admin/acls.ts";
-import { hiddenByAcls, offlineCoordinators } from "../admin/visibility.ts";
+import { aclMistake, aclName, readAcls } from "../access/acls.ts";
+import { hiddenByAcls, offlineCoordinators } from "../access/visibility.ts";
 import { permissions } from "../../platform/security/acl/rule.ts";
 
 export const aclChecks: readonly Check[] = [{

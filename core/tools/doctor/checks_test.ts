@@ -37,7 +37,7 @@ import { CHECKS } from "./checks.ts";
 import { ExaminedCluster } from "./examined_cluster.ts";
 import { voterCheck } from "./voter_check.ts";
 import { withKraftWorld } from "../../testing/fixtures/kraft_world.ts";
-import { readAcls } from "../admin/acls.ts";
+import { readAcls } from "../access/acls.ts";
 
 type Found = (
   ...rest: [words?: string[], host?: typeof real]

@@ -4,7 +4,7 @@
 import { ConfigSource } from "../../client/admin.ts";
 import { describeImageRules } from "../../platform/config/images/container_setup.ts";
 import { releaseServing } from "../../platform/wire/kafka/releases.ts";
-import { configRemarks } from "../admin/config_warnings.ts";
+import { configRemarks } from "../configs/config_warnings.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 import { startProblems } from "./start_check.ts";

@@ -3,15 +3,15 @@
 import { partitionKey } from "../../client/metadata.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
-import { SHARE } from "../admin/group_positions.ts";
+import { SHARE } from "../groups/group_positions.ts";
 import { queueFindings } from "./queue_check.ts";
 import { deadLetterFindings } from "./dead_letter_check.ts";
-import { type GroupLag, sumOf } from "../admin/groups.ts";
+import { type GroupLag, sumOf } from "../groups/groups.ts";
 import {
   findOwners,
   openTransactions,
   producersOf,
-} from "../admin/transactions.ts";
+} from "../transactions/transactions.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
 import { isUnsupported } from "../../client/client_error.ts";
 

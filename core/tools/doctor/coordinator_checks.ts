@@ -32,7 +32,7 @@ import { NotAvailableError, type Texts } from "./examined_cluster.ts";
 import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
 import { type Admin, ConfigResourceType } from "../../client/admin.ts";
-import { ifAvailable } from "../admin/replica_status.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
 
 const CONNECT = "zookeeper.connect";
 const RESPONSE_TIMEOUT_MS = 3000;

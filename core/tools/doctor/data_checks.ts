@@ -1,6 +1,6 @@
 // Checks of kq doctor: data that a broker cannot serve.
 
-import { DATA_HEALTH_MBEANS, judgeDataHealth } from "../admin/data_health.ts";
+import { DATA_HEALTH_MBEANS, judgeDataHealth } from "../health/data_health.ts";
 import { dataDirectories } from "../../platform/config/broker/broker_checks.ts";
 import { kraftSettings } from "../../platform/config/broker/kraft_settings.ts";
 import {

@@ -18,15 +18,15 @@ import {
 } from "../../client/metadata.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { NameService } from "../../platform/host/name_service.ts";
-import { type ClusterHealth, clusterHealth } from "../admin/cluster_health.ts";
-import { REDRIVE_GROUP } from "../admin/dead_letters.ts";
-import { type FailedGroup, type GroupLag, isActive } from "../admin/groups.ts";
+import { type ClusterHealth, clusterHealth } from "../health/cluster_health.ts";
+import { REDRIVE_GROUP } from "../queues/dead_letters.ts";
+import { type FailedGroup, type GroupLag, isActive } from "../groups/groups.ts";
 import {
   hiddenByAcls,
   offlineBrokers,
   offlineCoordinators,
-} from "../admin/visibility.ts";
-import { groupLags } from "../admin/group_lags.ts";
+} from "../access/visibility.ts";
+import { groupLags } from "../groups/group_lags.ts";
 
 /** Information that this cluster does not provide, which is not a problem. */
 export class NotAvailableError extends Error {}

@@ -10,7 +10,7 @@ import {
   type NameService,
 } from "../../platform/host/name_service.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
-import { metadataAt } from "../admin/bootstrap_clusters.ts";
+import { metadataAt } from "../connection/bootstrap_clusters.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
 

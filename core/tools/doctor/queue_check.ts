@@ -1,11 +1,11 @@
 // The kq doctor check for share groups that have lost records.
 
-import { SHARE } from "../admin/group_positions.ts";
-import { type GroupLag } from "../admin/groups.ts";
-import { shareCountsOf } from "../admin/share_counts.ts";
+import { SHARE } from "../groups/group_positions.ts";
+import { type GroupLag } from "../groups/groups.ts";
+import { shareCountsOf } from "../groups/share_counts.ts";
 import { commandOn, DAY_MS, type Findings, ofEach } from "./check.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
-import { groupLags } from "../admin/group_lags.ts";
+import { groupLags } from "../groups/group_lags.ts";
 
 /** The totals never fall, so an older loss is only a note. */
 const RECENT_MS = 7 * DAY_MS;

@@ -1,8 +1,8 @@
 // Checks of kq doctor: failure domains, and replicas that were found to be bad.
 
-import { figureOf } from "../admin/broker_metrics.ts";
-import { someNames } from "../admin/cluster_health.ts";
-import { describeTolerance } from "../admin/fault_tolerance.ts";
+import { figureOf } from "../brokers/broker_metrics.ts";
+import { someNames } from "../health/cluster_health.ts";
+import { describeTolerance } from "../health/fault_tolerance.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 
 export const redundancyChecks: readonly Check[] = [{

@@ -3,7 +3,7 @@
 import {
   RESTORE_FIX,
   unfinishedRestores,
-} from "../admin/unfinished_restores.ts";
+} from "../topics/unfinished_restores.ts";
 import type { Check } from "./check.ts";
 
 export const restoreCheck: Check = {

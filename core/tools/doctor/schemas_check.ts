@@ -7,7 +7,7 @@ import { readConsumerSettings } from "../../client/consumer/consumer_settings.ts
 import { RangeReader } from "../../client/range_reader.ts";
 import { SCHEMAS_TOPIC } from "../../processing/schemas/registry/registry.ts";
 import type { RegistryState } from "../../processing/schemas/registry/registry_state.ts";
-import { requireComplete } from "../admin/incomplete_read.ts";
+import { requireComplete } from "../records/incomplete_read.ts";
 import type { Check, Findings } from "./check.ts";
 import { type ExaminedCluster, NotAvailableError } from "./examined_cluster.ts";
 

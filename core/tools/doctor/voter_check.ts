@@ -1,6 +1,6 @@
 // The check of kq doctor that compares the metadata of a KRaft-style quorum's voters.
 
-import { describeVoters, voterDifferences } from "../admin/voters.ts";
+import { describeVoters, voterDifferences } from "../health/voters.ts";
 import type { Check, Finding } from "./check.ts";
 
 /** For KRaft-style controllers and for the servers of a coordinator ensemble. */

@@ -27,7 +27,7 @@ import {
   type SchemaVersion,
 } from "../../processing/schemas/registry/registry.ts";
 import type { Admin } from "../../client/admin.ts";
-import { readAcls } from "../admin/acls.ts";
+import { readAcls } from "../access/acls.ts";
 import { ifSupported } from "./read_errors.ts";
 import { RegistryState } from "../../processing/schemas/registry/registry_state.ts";
 import { refresh } from "../../client/topic_lookups.ts";

@@ -5,7 +5,7 @@ import type { Direction, Stage } from "./direction.ts";
 import { intervalMs } from "./flow_config.ts";
 import { mirroredAcls, type TopicSet } from "./acls.ts";
 import { readKind } from "../inventory/inventory.ts";
-import { aclName, readAcls } from "../admin/acls.ts";
+import { aclName, readAcls } from "../access/acls.ts";
 import { operations, permissions } from "../../platform/security/acl/rule.ts";
 import { throwFirst } from "../../client/results.ts";
 import type { QuotaDescription } from "../../client/admin/acls_and_quotas.ts";

@@ -21,7 +21,7 @@ import {
 } from "../../platform/security/acl/rule.ts";
 import type { Flow } from "./flows.ts";
 import type { Stage } from "./direction.ts";
-import { aclName } from "../admin/acls.ts";
+import { aclName } from "../access/acls.ts";
 
 export interface TopicSet {
   has(topic: string): boolean;

@@ -8,7 +8,7 @@ import type { FlowConfig } from "./flow_config.ts";
 import { isBrokerTopic } from "../inventory/topics.ts";
 import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 import { isManagedSetting } from "../inventory/settings.ts";
-import { LABEL_GROUP } from "../admin/unfinished_restores.ts";
+import { LABEL_GROUP } from "../topics/unfinished_restores.ts";
 
 export const HEARTBEATS = "heartbeats";
 /** The prefix of the group, the transactional ids and the topic of kq's mirrors. */

@@ -7,7 +7,7 @@
 //
 // Source: Kafka documentation, "Expanding your cluster"; observed: Apache Kafka 3.9.1.
 
-import { parseObject } from "../admin/json_file.ts";
+import { parseObject } from "../cli/json_file.ts";
 import { isTopicName } from "../cli/expressions/topic_spec.ts";
 import { UsageError } from "../cli/usage_error.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";

@@ -3,7 +3,7 @@
 import type { CallFlags } from "../../broker/features/console/call.ts";
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
-import { ifAvailable } from "../admin/replica_status.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
 import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
 
 /** A partition's replicas before and after a change. */

@@ -21,7 +21,7 @@ import {
   type Streams,
 } from "../../processing/streams/runtime/streams.ts";
 import type { SqlInputs } from "./inputs.ts";
-import { untilInterrupted } from "../admin/wait_reporter.ts";
+import { untilInterrupted } from "../connection/wait_reporter.ts";
 
 export async function copyToEnd(
   query: PersistentQuery,

@@ -1,6 +1,6 @@
 // Lets a SELECT leave out offline partitions, and fails it afterwards.
 
-import { onlinePartitions } from "../admin/online_partitions.ts";
+import { onlinePartitions } from "../topics/online_partitions.ts";
 import type { WaitContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";

@@ -5,10 +5,10 @@ import { type Consumer, positionOf } from "../../client/consumer.ts";
 import type { Input } from "../../processing/sql/cluster/cluster.ts";
 import type { TopicRecord } from "../../processing/sql/engine/record_reader.ts";
 import { TimeOrder } from "../../processing/sql/input/time_order.ts";
-import type { Reading } from "../admin/read_plan.ts";
-import type { WaitLimits } from "../admin/wait_reporter.ts";
+import type { Reading } from "../records/read_plan.ts";
+import type { WaitLimits } from "../connection/wait_reporter.ts";
 import { RangeReader } from "../../client/range_reader.ts";
-import { readerOptions, requireComplete } from "../admin/incomplete_read.ts";
+import { readerOptions, requireComplete } from "../records/incomplete_read.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 import { UncommittedRecords } from "./uncommitted_records.ts";
 

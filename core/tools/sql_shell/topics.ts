@@ -28,12 +28,16 @@ import type { ResultRecord } from "../../processing/sql/engine/record_writer.ts"
 import { likelyName } from "../../processing/sql/likely_name.ts";
 import type { UserCluster } from "../../processing/sql/server/authentication.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { planReading, type Reading } from "../admin/read_plan.ts";
-import { ifAvailable } from "../admin/replica_status.ts";
+import { planReading, type Reading } from "../records/read_plan.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
 import { SkippedPartitions } from "./skipped_partitions.ts";
 import { TopicReading } from "./topic_reader.ts";
 import { TopicWriter } from "./topic_writer.ts";
-import { LAST_WAIT_MS, lookingUp, waitLimits } from "../admin/wait_reporter.ts";
+import {
+  LAST_WAIT_MS,
+  lookingUp,
+  waitLimits,
+} from "../connection/wait_reporter.ts";
 import { createInternalTopics } from "../../client/admin/internal_topics.ts";
 
 /** The range in which a topic is read. */

@@ -3,7 +3,7 @@
 import type { MbeanValues } from "../../client/admin/mbeans.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
-import { sumOf } from "../admin/groups.ts";
+import { sumOf } from "../groups/groups.ts";
 import type { Offsets, Sample } from "./sample.ts";
 
 export type Activity = ReturnType<typeof activityOf>;

@@ -9,10 +9,10 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../client/metadata.ts";
-import { SHARE } from "../admin/group_positions.ts";
-import { groupLags } from "../admin/group_lags.ts";
-import { isHidden, totalLag } from "../admin/groups.ts";
-import { ifAvailable } from "../admin/replica_status.ts";
+import { SHARE } from "../groups/group_positions.ts";
+import { groupLags } from "../groups/group_lags.ts";
+import { isHidden, totalLag } from "../groups/groups.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
 
 /** By `partitionKey`; unknown offsets are omitted. */
 export type Offsets = ReadonlyMap<string, number>;

@@ -2,7 +2,7 @@
 
 import { formatBytes } from "../cli/expressions/rate_expression.ts";
 import { cellText, printable, type Row } from "../cli/formats/rows.ts";
-import { sumOf } from "../admin/groups.ts";
+import { sumOf } from "../groups/groups.ts";
 import type { Activity } from "./rates.ts";
 
 export const TABLES = ["brokers", "topics", "groups", "requests"] as const;

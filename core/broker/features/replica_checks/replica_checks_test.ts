@@ -18,8 +18,8 @@ import {
 import { runCommand } from "../../../testing/fixtures/command_world.ts";
 import { loadLazyModules } from "../../../testing/lazy_modules.ts";
 import { segmentValues } from "../../../testing/segment_values.ts";
-import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
-import { verifyReplicas } from "../../../tools/admin/verify_replicas.ts";
+import { clusterHealth } from "../../../tools/health/cluster_health.ts";
+import { verifyReplicas } from "../../../tools/health/verify_replicas.ts";
 
 await loadLazyModules();
 

@@ -7,7 +7,7 @@ import {
   strictEqual,
   throws,
 } from "node:assert/strict";
-import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../../tools/health/cluster_health.ts";
 import { DAY_MS } from "../../../platform/base/units.ts";
 import { createAdmin } from "../../../client/admin.ts";
 import { deleteTreeOperations } from "../../../replication/controller/metadata_recovery/snapshot.ts";

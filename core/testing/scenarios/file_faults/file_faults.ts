@@ -10,7 +10,7 @@ import { isCorruption } from "../../../log/corrupt_file_error.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
 import { folderOf } from "../../../log/replace_file.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../../tools/health/cluster_health.ts";
 import { committedValues, type Values } from "../nodes/committed_values.ts";
 import { RESUME_MS } from "../nodes/half_broken.ts";
 import { check, runScenario, type ScenarioRun } from "../scenario.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../../platform/wire/kafka/messages/offset_commit.ts";
 import { OFFSETS_TOPIC } from "../../../coordinators/groups/group_coordinator.ts";
 import type { PartitionImage } from "../../../replication/metadata/cluster_image.ts";
-import { clusterHealth } from "../../../tools/admin/cluster_health.ts";
+import { clusterHealth } from "../../../tools/health/cluster_health.ts";
 import {
   batchOf,
   produceOne,
@@ -20,7 +20,7 @@ import {
   acknowledgeLosses,
   type ListedLosses,
   listLosses,
-} from "../../../tools/admin/data_losses.ts";
+} from "../../../tools/health/data_losses.ts";
 import { check } from "../scenario.ts";
 
 export const TOPIC = "kept";

@@ -45,7 +45,7 @@ import { withoutLostData } from "./reused_data.ts";
 import { mayBeSameTopic } from "../../../client/topic_lookups.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { LocationGuard, type Takeovers } from "./location_guard.ts";
-import { describeUnfinishedRestores } from "../../admin/unfinished_restores.ts";
+import { describeUnfinishedRestores } from "../../topics/unfinished_restores.ts";
 import { mergeIncrements } from "./merge_increments.ts";
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { Denials } from "./denials.ts";

@@ -11,7 +11,7 @@ import type {
   GroupSettings,
   TopicDefinition,
 } from "../snapshot.ts";
-import { LABEL_GROUP, snapshotIdOf } from "../../admin/unfinished_restores.ts";
+import { LABEL_GROUP, snapshotIdOf } from "../../topics/unfinished_restores.ts";
 import { AUDIT_TOPIC } from "../../../platform/base/audit_event.ts";
 import type { Denials } from "./denials.ts";
 import { isBrokerTopic, readSettings } from "../../inventory/topics.ts";
@@ -20,7 +20,7 @@ import { isManagedSetting } from "../../inventory/settings.ts";
 import type { GroupOffset } from "../../inventory/groups.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
 import { exportCredentials } from "../../inventory/credentials.ts";
-import { deniedTopics } from "../../admin/permissions.ts";
+import { deniedTopics } from "../../access/permissions.ts";
 import { holdsAuditEvents } from "../restore/audit_topic.ts";
 
 const COORDINATOR_TOPICS = ["__consumer_offsets", "__transaction_state"];

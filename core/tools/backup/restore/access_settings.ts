@@ -7,7 +7,7 @@ import {
   resourceTypes,
 } from "../../../platform/security/acl/rule.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { aclName } from "../../admin/acls.ts";
+import { aclName } from "../../access/acls.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import { isTransient, type Job, retrying } from "../errors.ts";

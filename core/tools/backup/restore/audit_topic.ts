@@ -7,7 +7,7 @@ import {
   AUDIT_TOPIC,
   RESTORED_AUDIT_PREFIX,
 } from "../../../platform/base/audit_event.ts";
-import { deniedTopics } from "../../admin/permissions.ts";
+import { deniedTopics } from "../../access/permissions.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import { type Job, retrying } from "../errors.ts";

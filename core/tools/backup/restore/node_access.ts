@@ -9,7 +9,7 @@ import {
   permissions,
   resourceTypes,
 } from "../../../platform/security/acl/rule.ts";
-import { aclName, readAcls } from "../../admin/acls.ts";
+import { aclName, readAcls } from "../../access/acls.ts";
 import { ExitCode } from "../../cli/exit_code.ts";
 import { ExitError } from "../../cli/usage_error.ts";
 import { readNodePrincipals } from "../../inventory/prepare_restore.ts";

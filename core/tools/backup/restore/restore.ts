@@ -39,12 +39,12 @@ import { listOffsetsAt } from "../create/consistent_cut.ts";
 import {
   selectingFlag,
   snapshotIdOf,
-} from "../../admin/unfinished_restores.ts";
+} from "../../topics/unfinished_restores.ts";
 import {
   requireAlterCluster,
   requireOnGroups,
   requireOnTopics,
-} from "../../admin/permissions.ts";
+} from "../../access/permissions.ts";
 import { isCopiedToTier } from "./tier_pacer.ts";
 import { mapConcurrently } from "../../../platform/base/concurrency.ts";
 import { REPLACEMENT_MS, requireNoProducers } from "./live_cluster.ts";

@@ -25,7 +25,7 @@ import type {
 } from "./target.ts";
 import { knownTopic, partitionsOf } from "../../../client/topic_lookups.ts";
 import { throwFirst } from "../../../client/results.ts";
-import { LABEL_GROUP } from "../../admin/unfinished_restores.ts";
+import { LABEL_GROUP } from "../../topics/unfinished_restores.ts";
 import { hasName, orThrow } from "../../inventory/read_errors.ts";
 import { readSettings } from "../../inventory/topics.ts";
 

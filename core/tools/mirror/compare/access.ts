@@ -24,7 +24,7 @@ import {
   transferableCredentials,
 } from "../access.ts";
 import { isDenied } from "../../inventory/read_errors.ts";
-import { aclName } from "../../admin/acls.ts";
+import { aclName } from "../../access/acls.ts";
 import {
   matchesName,
   mirroredAcls,

@@ -24,7 +24,7 @@ import { activeGroups, hasShareGroups } from "../offsets/groups.ts";
 import { movingTopics } from "./topics.ts";
 import { partitionKey } from "../../../client/metadata.ts";
 import { canKeepOffsets } from "../sink/mirror_calls.ts";
-import { hiddenByAcls, offlineCoordinators } from "../../admin/visibility.ts";
+import { hiddenByAcls, offlineCoordinators } from "../../access/visibility.ts";
 import type { Mirrored } from "../flow_status.ts";
 import {
   copiesGroupSettings,

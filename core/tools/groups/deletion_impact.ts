@@ -1,0 +1,98 @@
+// Describes what a deletion removes, for prompts and dry runs.
+
+import type { Admin } from "../../client/admin.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import type { CommandContext } from "../cli/command.ts";
+import { noteDryRun } from "../cli/dry_run.ts";
+import { nameList, willPrompt } from "../connection/connect.ts";
+import { boundsOf } from "./groups.ts";
+import { groupsBehind, readersOf, recordCount } from "./topic_readers.ts";
+
+/** A partition's records before an offset; all of them without one, or with -1. */
+type Doomed = TopicPartition & { readonly beforeOffset?: number };
+
+interface PreviewFlags {
+  readonly "dry-run": boolean;
+  readonly yes: boolean;
+}
+
+/** In a dry run or before a prompt, prints a line for each item. Otherwise `describe` is not called. */
+export async function noteImpact(
+  context: CommandContext,
+  flags: PreviewFlags,
+  verb: string,
+  describe: () => Promise<string[]> | string[],
+): Promise<void> {
+  if (!flags["dry-run"] && !willPrompt(context, flags.yes)) return;
+  for (const text of await describe()) {
+    if (flags["dry-run"]) noteDryRun(context, `${verb} ${text}`);
+    else context.note(`to ${verb}: ${text}`);
+  }
+}
+
+/** `noteImpact` for whole topics. */
+export async function noteTopicDeletions(
+  context: CommandContext,
+  flags: PreviewFlags,
+  admin: Admin,
+  names: readonly string[],
+): Promise<void> {
+  if (names.length === 0) return;
+  await noteImpact(context, flags, "delete", async () => {
+    const topics = await admin.describeTopics(names);
+    return await describeImpact(
+      admin,
+      topics.flatMap(({ partitions }) => partitions),
+    );
+  });
+}
+
+/**
+ * One text for each topic, such as `orders (up to 12 records; read by billing)`. The count is
+ * an upper bound, because transaction markers and compacted records also have offsets.
+ */
+export async function describeImpact(
+  admin: Admin,
+  doomed: readonly Doomed[],
+): Promise<string[]> {
+  if (doomed.length === 0) return [];
+  const [bounds, readers] = await Promise.all([
+    boundsOf(admin, doomed),
+    readersOf(admin),
+  ]);
+  return [...byTopic(doomed)].map(([topic, own]) => {
+    const ranges = own.map(({ beforeOffset = -1, ...place }) => {
+      const { start, end } = bounds.get(partitionKey(place))!;
+      return {
+        ...place,
+        start: start ?? NaN,
+        end: beforeOffset < 0 ? end ?? NaN : beforeOffset,
+      };
+    });
+    const count = ranges.reduce(
+      (sum, { start, end }) => sum + Math.max(end - start, 0),
+      0,
+    );
+    const records = Number.isNaN(count)
+      ? "an unknown number of records"
+      : count === 0
+      ? "no records"
+      : `up to ${recordCount(count)}`;
+    const groups = [
+      ...new Set(readers.byTopic.get(topic)?.map(({ group }) => group)),
+    ].sort();
+    const reading = groups.length > 0
+      ? `read by ${nameList(groups)}${
+        readers.isComplete ? "" : " and maybe other groups"
+      }`
+      : readers.isComplete
+      ? "no group reads it"
+      : "no visible group reads it";
+    const behind = groupsBehind(readers, topic, ranges).map((
+      { group, count },
+    ) => `${group} has not read ${count} of them`);
+    return `${topic} (${records}; ${reading})` +
+      (behind.length === 0 ? "" : `; ${nameList(behind)}`);
+  });
+}

@@ -1,0 +1,106 @@
+// Finds the groups that read a topic, and the records that they have not read yet.
+
+import type { Admin } from "../../client/admin.ts";
+import type { TopicPartition } from "../../client/metadata.ts";
+import { byTopic } from "../../platform/base/by_topic.ts";
+import { nameList } from "../connection/connect.ts";
+import { groupPositions } from "./group_positions.ts";
+import { hiddenByAcls, offlineCoordinators } from "../access/visibility.ts";
+import { bestEffort } from "../change/best_effort.ts";
+
+export interface OffsetRange extends TopicPartition {
+  readonly start: number;
+  /** Exclusive. */
+  readonly end: number;
+}
+
+/** A committed offset, or an assigned partition with the offset -1. */
+interface Reading extends TopicPartition {
+  readonly group: string;
+  readonly offset: number;
+}
+
+export interface Readers {
+  readonly byTopic: ReadonlyMap<string, readonly Reading[]>;
+  readonly isComplete: boolean;
+}
+
+/** It never fails, because a deletion needs no group coordinator. */
+export async function readersOf(admin: Admin): Promise<Readers> {
+  const readers = await bestEffort(admin, async (): Promise<Readers> => {
+    const names = (await admin.listGroups()).map(({ group }) => group).sort();
+    const gap = await hiddenByAcls(admin, "groups") ??
+      await offlineCoordinators(admin, "groups");
+    const describing = admin.describeGroups(names);
+    const [described, positions] = await Promise.all([
+      describing,
+      groupPositions(admin, names, describing),
+    ]);
+    return {
+      byTopic: byTopic(names.flatMap((group, index) => {
+        const assigned =
+          described[index].value?.members.flatMap(({ partitions }) =>
+            partitions
+          ) ?? [];
+        return [...assigned, ...positions[index].value ?? []].map((each) => ({
+          offset: -1,
+          ...each,
+          group,
+        }));
+      })),
+      isComplete: gap === null &&
+        positions.every(({ error }) => error === null),
+    };
+  });
+  return readers instanceof Error
+    ? { byTopic: new Map(), isComplete: false }
+    : readers;
+}
+
+/** Each group of a topic that has not read all of its `ranges`, with the number of unread records. */
+export function groupsBehind(
+  readers: Readers,
+  topic: string,
+  ranges: readonly OffsetRange[],
+): { group: string; count: number }[] {
+  return [
+    ...Map.groupBy(readers.byTopic.get(topic) ?? [], ({ group }) => group),
+  ].flatMap(([group, readings]) => {
+    const offsets = new Map(
+      readings.map(({ partition, offset }) => [partition, offset]),
+    );
+    const count = ranges.reduce(
+      (sum, { partition, start, end }) =>
+        sum +
+        Math.max(end - Math.max(start, offsets.get(partition) ?? start), 0),
+      0,
+    );
+    return count > 0 ? [{ group, count }] : [];
+  });
+}
+
+/** Says which groups have not read these records of a topic. */
+export function unreadText(
+  readers: Readers,
+  topic: string,
+  ranges: readonly OffsetRange[],
+): string {
+  const behind = groupsBehind(readers, topic, ranges).map(({ group, count }) =>
+    `${group} (${recordCount(count)})`
+  );
+  if (behind.length > 0) {
+    return `not yet read by ${nameList(behind)}${
+      readers.isComplete ? "" : " and maybe other groups"
+    }`;
+  }
+  if (!readers.isComplete) {
+    return "cannot check whether all groups have read them";
+  }
+  return readers.byTopic.has(topic)
+    ? "its groups have read them"
+    : "no group reads the topic";
+}
+
+export function recordCount(count: number): string {
+  return `${count} record${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,222 @@
+// Cluster health as any broker can report it: what is offline, and what that affects.
+
+import type { Admin } from "../../client/admin.ts";
+import type { DescribedPartition } from "../../client/admin/types.ts";
+import type { ClusterNode } from "../../client/metadata.ts";
+import { type BadReplica, dataHealth } from "./data_health.ts";
+import {
+  describeTolerance,
+  type FaultTolerance,
+  faultTolerance,
+} from "./fault_tolerance.ts";
+import { quorumHealth, type Voter } from "./quorum_health.ts";
+import {
+  type ReplicaFacts,
+  replicaFacts,
+  type Trouble,
+  troublesOf,
+} from "../topics/replica_status.ts";
+import { hiddenByAcls } from "../access/visibility.ts";
+import { voterFindings } from "./voters.ts";
+
+export interface ClusterHealth {
+  /** True if ACLs hide topics from this user. */
+  readonly isPartial: boolean;
+  readonly facts: ReplicaFacts;
+  readonly brokers: readonly ClusterNode[];
+  /** Empty unless the cluster has a KRaft-style quorum. */
+  readonly voters: readonly Voter[];
+  readonly tolerance: FaultTolerance;
+  readonly topicCount: number;
+  readonly partitions: readonly DescribedPartition[];
+  /** Brokers that host replicas and are offline. */
+  readonly missingBrokers: readonly number[];
+  /** Partitions by problem; `atMinIsr` does not count as unhealthy. */
+  readonly troubled: Readonly<Record<Trouble, readonly DescribedPartition[]>>;
+  /** One line each; none if the cluster is healthy. */
+  readonly problems: readonly string[];
+  /** Lost records and logs set aside; waiting does not repair these. */
+  readonly dataProblems: readonly string[];
+  readonly badReplicas: readonly BadReplica[];
+}
+
+/** Requests all topics, including internal ones. */
+export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
+  const topics = await admin.listTopics({ includeInternal: true });
+  const names = topics.map(({ name }) => name);
+  const [described, { nodes: brokers }] = await Promise.all([
+    admin.describeTopics(names),
+    admin.describeCluster(),
+  ]);
+  const facts = await replicaFacts(admin, names);
+  // A topic that was deleted in the meantime has none.
+  const partitions = await refreshUnderReplicated(
+    admin,
+    described.flatMap((topic) => topic.partitions),
+    facts,
+  );
+  const { liveBrokers } = facts;
+  const hidden = await hiddenByAcls(admin, "topics");
+  const [{ differences, absent, brokerId }, data] = await Promise.all([
+    voterFindings(admin),
+    dataHealth(admin, liveBrokers),
+  ]);
+  // Last, because a request that waits for a quorum delays all others on its connection.
+  const { voters, isQuorumDown, problems: quorumProblems } = await quorumHealth(
+    admin,
+    absent,
+    brokerId,
+  );
+  const missing = new Set(
+    partitions.flatMap(({ replicas }) => replicas)
+      .filter((id) => !liveBrokers.has(id)),
+  );
+  const troubled = {
+    unavailable: [] as DescribedPartition[],
+    underMinIsr: [] as DescribedPartition[],
+    underReplicated: [] as DescribedPartition[],
+    atMinIsr: [] as DescribedPartition[],
+  };
+  for (const partition of partitions) {
+    for (const trouble of troublesOf(partition, facts)) {
+      troubled[trouble].push(partition);
+    }
+  }
+  const missingBrokers = [...missing].sort((a, b) => a - b);
+  const fragile = [...data.growingTopics].filter((name) =>
+    faultTolerance({
+      brokers,
+      voters: [],
+      partitions: partitions.filter(({ topic }) => topic === name),
+      // Without permission to read the setting, assume that every replica is needed.
+      minInSync: new Map([[name, facts.minInSync.get(name) ?? Infinity]]),
+    }).nodes?.failureCount === 0
+  );
+  return {
+    isPartial: hidden !== null,
+    facts,
+    brokers,
+    voters,
+    tolerance: faultTolerance({
+      brokers,
+      voters,
+      isQuorumDown,
+      partitions,
+      minInSync: facts.minInSync,
+    }),
+    topicCount: described.filter(({ error }) => error === null).length,
+    partitions,
+    missingBrokers,
+    troubled,
+    problems: [
+      ...problemsOf({ facts, missingBrokers, troubled }),
+      ...fragile.map((name) =>
+        `${name} survives no node failure until the controller has added its replicas (kq reassign status)`
+      ),
+      ...quorumProblems,
+      ...sharedAddresses(brokers),
+      ...data.problems,
+      ...hidden === null ? [] : [hidden],
+    ],
+    dataProblems: [...data.dataProblems, ...data.clockProblems, ...differences],
+    badReplicas: data.badReplicas,
+  };
+}
+
+/**
+ * Describes under-replicated partitions again. A reassignment may have completed before
+ * `facts` were read, and its new replicas would then seem to be out of sync.
+ */
+async function refreshUnderReplicated(
+  admin: Admin,
+  partitions: readonly DescribedPartition[],
+  facts: ReplicaFacts,
+): Promise<DescribedPartition[]> {
+  const suspects = new Set(
+    partitions.filter((each) => troublesOf(each, facts).has("underReplicated")),
+  );
+  if (suspects.size === 0) return [...partitions];
+  const names = new Set(suspects.values().map(({ topic }) => topic));
+  const keyOf = ({ topic, partition }: DescribedPartition): string =>
+    `${topic}:${partition}`;
+  const latest = new Map(
+    (await admin.describeTopics([...names]))
+      .flatMap((topic) => topic.partitions).map((each) => [keyOf(each), each]),
+  );
+  return partitions.map((each) =>
+    suspects.has(each) ? latest.get(keyOf(each)) ?? each : each
+  );
+}
+
+function sharedAddresses(brokers: readonly ClusterNode[]): string[] {
+  return [...Map.groupBy(brokers, ({ host, port }) => `${host}:${port}`)]
+    .filter(([, sharing]) => sharing.length > 1)
+    .map(([address, sharing]) =>
+      `brokers ${
+        sharing.map(({ id }) => id).sort((a, b) => a - b).join(", ")
+      } advertise the same address ${address}: ` +
+      "clients reach only one of them (correct advertised.listeners)"
+    );
+}
+
+function problemsOf(
+  { facts, missingBrokers, troubled }: Pick<
+    ClusterHealth,
+    "facts" | "missingBrokers" | "troubled"
+  >,
+): string[] {
+  const problems: string[] = [];
+  if (!facts.liveBrokers.has(facts.controllerId)) {
+    problems.push("there is no controller: topics and leaders cannot change");
+  }
+  if (missingBrokers.length > 0) {
+    const isOne = missingBrokers.length === 1;
+    problems.push(
+      `broker${isOne ? "" : "s"} ${missingBrokers.join(", ")} ` +
+        `${isOne ? "is" : "are"} offline`,
+    );
+  }
+  const { unavailable, underMinIsr, underReplicated } = troubled;
+  const rejecting = underMinIsr.filter((each) => !unavailable.includes(each));
+  const say = (
+    partitions: readonly DescribedPartition[],
+    what: string,
+    flag: string,
+  ) => {
+    if (partitions.length === 0) return;
+    problems.push(
+      `${what}: ${someNames(partitions)} (kq topic describe --${flag})`,
+    );
+  };
+  say(unavailable, "without a leader", "unavailable");
+  say(rejecting, "rejecting acks=all", "under-min-isr");
+  say(underReplicated, "under-replicated", "under-replicated");
+  return problems;
+}
+
+const NAMES_MAX = 3;
+
+/** Such as `12 partitions, orders:0, orders:1, orders:2 …`. */
+export function someNames(partitions: readonly DescribedPartition[]): string {
+  const names = partitions.slice(0, NAMES_MAX)
+    .map(({ topic, partition }) => `${topic}:${partition}`).join(", ");
+  const count = partitions.length;
+  if (count <= NAMES_MAX) return names;
+  return `${count} partitions, ${names} …`;
+}
+
+/** Output lines about redundancy. They are not problems, and a single broker has none. */
+export function toleranceLines(
+  { tolerance, brokers }: ClusterHealth,
+): string[] {
+  const { sharingDomain, domainKind } = tolerance;
+  const summary = brokers.length > 1 ? describeTolerance(tolerance) : null;
+  return [
+    ...summary === null ? [] : [summary],
+    ...sharingDomain.length === 0 ? [] : [
+      `replicas share a ${domainKind}: ${
+        someNames(sharingDomain)
+      } (kq reassign plan)`,
+    ],
+  ];
+}

@@ -1,0 +1,172 @@
+// What kq brokers report about their coordinator and about data that is lost or not served.
+
+import type { Admin } from "../../client/admin.ts";
+import { isNetworkFailure } from "../../client/client_error.ts";
+import { called, figureOf, mbeansOf } from "../brokers/broker_metrics.ts";
+
+export const DATA_HEALTH_MBEANS: readonly string[] = [
+  "kafka.server:type=SessionExpireListener,name=SessionState",
+  "kafka.log:type=LogManager,name=LogDirectoryOffline,*",
+  "kq:type=SetAsideLogs",
+  "kq:type=DataLoss,*",
+  "kq:type=Recovery",
+  "kq:type=LogDirectory,*",
+  "kq:type=Availability",
+  "kq:type=BadReplica,*",
+];
+
+/** Doctor has a check of its own for this. */
+const TIERED_OUTAGE = "kq:type=TieredOutage";
+
+interface DataHealth {
+  /** One line for each problem that keeps the cluster from working until it is repaired. */
+  readonly problems: string[];
+  /** One line each: lost records and logs set aside. Waiting does not repair these. */
+  readonly dataProblems: string[];
+  /** A broker with a wrong clock serves, so these must not stop a rolling restart. */
+  readonly clockProblems: string[];
+  readonly badReplicas: BadReplica[];
+  /** Internal topics that the controller has yet to replicate to more nodes. */
+  readonly growingTopics: ReadonlySet<string>;
+}
+
+/** A replica that a comparison has found to be wrong, and that is not rebuilt yet. */
+export interface BadReplica {
+  readonly brokerId: number;
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** Brokers other than kq report nothing. A broker that does not respond, or fails the request, is a problem. */
+export async function dataHealth(
+  admin: Admin,
+  brokerIds: Iterable<number>,
+): Promise<DataHealth> {
+  const brokers = await Promise.all(
+    [...brokerIds].sort((a, b) => a - b).map(async (id) => ({
+      id,
+      ...await mbeansOf(admin, id, [...DATA_HEALTH_MBEANS, TIERED_OUTAGE]),
+    })),
+  );
+  return judgeDataHealth(brokers);
+}
+
+/** A broker's values for `DATA_HEALTH_MBEANS`. */
+type BrokerReport =
+  & { readonly id: number }
+  & Awaited<ReturnType<typeof mbeansOf>>;
+
+export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
+  const problems: string[] = [];
+  const dataProblems: string[] = [];
+  const clockProblems: string[] = [];
+  for (const { id, error } of brokers) {
+    if (error === null) continue;
+    const what = isNetworkFailure(error)
+      ? "does not respond"
+      : "cannot be checked";
+    problems.push(`broker ${id} ${what}: ${error.message}`);
+  }
+  const cutOff = brokers.filter(({ mbeans }) =>
+    called(mbeans, "SessionState").some(({ attributes }) =>
+      attributes.Value !== "CONNECTED"
+    )
+  ).map(({ id }) => id);
+  if (cutOff.length > 0) {
+    problems.push(
+      `no connection to the coordinator on broker ${cutOff.join(", ")}: ` +
+        "no leader can be elected, and a stopped broker cannot start",
+    );
+  }
+  for (const { id, mbeans } of brokers) {
+    for (const { keys, attributes } of called(mbeans, "LogDirectoryOffline")) {
+      if (!Number(attributes.Value)) continue;
+      problems.push(
+        `broker ${id}: the log directory ${keys.logDirectory} is offline (repair it, then restart this broker)`,
+      );
+    }
+    for (const { attributes } of called(mbeans, "LogDirectory")) {
+      if (Number(attributes.Stalled)) {
+        problems.push(
+          `broker ${id}: the disk of "${attributes.Path}" does not take writes (check the device and its free space)`,
+        );
+      } else if (Number(attributes.Full)) {
+        problems.push(
+          `broker ${id}: the disk of "${attributes.Path}" is nearly full, and takes no more records (free some space)`,
+        );
+      }
+    }
+    for (const { attributes } of called(mbeans, "Availability")) {
+      const { SilentBrokers: silent, StalledFollowers: stalled } = attributes;
+      if (silent) {
+        problems.push(
+          `broker ${id} cannot reach broker ${silent} (check the network and the firewall)`,
+        );
+      }
+      if (stalled) {
+        problems.push(
+          `broker ${id} gets no fetch from its in-sync follower ${stalled}: writes with acks=all wait`,
+        );
+      }
+      const skewMs = Number(attributes.ClockSkewMs);
+      if (skewMs) {
+        clockProblems.push(
+          `broker ${id}: its clock is ${
+            Math.round(Math.abs(skewMs) / 1000)
+          } s ${
+            skewMs > 0 ? "ahead of" : "behind"
+          } other brokers' clocks (check the machine's time synchronization)`,
+        );
+      }
+      if (Number(attributes.UnloadedOffsetsPartitionCount)) {
+        problems.push(
+          `broker ${id} has not loaded ${attributes.UnloadedOffsetsPartitionCount} of its partitions of __consumer_offsets: offset commits fail (see the broker's log)`,
+        );
+      }
+    }
+    const waiting = figureOf(
+      called(mbeans, "Recovery"),
+      "WaitingPartitionCount",
+    );
+    if (waiting) {
+      problems.push(
+        `partitions whose election waits for offline replicas: ${waiting} (start them, or see what an election would lose: kq election unclean TOPIC --dry-run)`,
+      );
+    }
+    for (const { attributes } of called(mbeans, "TieredOutage")) {
+      dataProblems.push(
+        `broker ${id}: tiered storage fails for ${attributes.PartitionCount} of its partitions: ${attributes.Message}`,
+      );
+    }
+    const count = figureOf(called(mbeans, "SetAsideLogs"), "LogCount");
+    if (count) {
+      dataProblems.push(
+        `broker ${id} has set aside ${count} log${
+          count === 1 ? "" : "s"
+        } that the metadata does not list ` +
+          "(see the broker's log; kq cluster recover restores missing topics)",
+      );
+    }
+    for (const { keys, attributes } of called(mbeans, "DataLoss")) {
+      dataProblems.push(
+        `broker ${id}: ${attributes.Message} (to clear this report: kq cluster losses ${keys.topic} --acknowledge)`,
+      );
+    }
+    for (const { attributes } of called(mbeans, "BadReplica")) {
+      dataProblems.push(`broker ${id}: ${attributes.Message}`);
+    }
+  }
+  const badReplicas = brokers.flatMap(({ id, mbeans }) =>
+    called(mbeans, "BadReplica").map(({ keys }) => ({
+      brokerId: id,
+      topic: keys.topic,
+      partition: Number(keys.partition),
+    }))
+  );
+  const growingTopics = new Set(
+    brokers.flatMap(({ mbeans }) => called(mbeans, "Availability")).flatMap((
+      { attributes: { GrowingTopics: names } },
+    ) => names ? String(names).split(", ") : []),
+  );
+  return { problems, dataProblems, clockProblems, badReplicas, growingTopics };
+}

@@ -1,0 +1,128 @@
+// The voters of a KRaft-style quorum, and whether a majority of them is online.
+
+import type { Admin } from "../../client/admin.ts";
+import {
+  asError,
+  errorOfCode,
+  isUnsupported,
+} from "../../client/client_error.ts";
+import { exchange } from "../../platform/rpc/exchange.ts";
+import {
+  describeQuorumRequest,
+  describeQuorumResponse,
+} from "../../platform/wire/kafka/messages/describe_quorum.ts";
+import {
+  majorityOf,
+  METADATA_QUORUM,
+  offlineVoterAdvice,
+  onlineVoters,
+} from "../../replication/metadata/quorum_voters.ts";
+import { ONE_BROKER } from "../brokers/broker_metrics.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
+
+const DESCRIBE_QUORUM = exchange(describeQuorumRequest, describeQuorumResponse);
+/** Longer than an election takes. */
+const TIMEOUT_MS = 5000;
+
+export interface Voter {
+  readonly id: number;
+  /** `null` if it is not reported. */
+  readonly host: string | null;
+  readonly isOnline: boolean;
+}
+
+export interface QuorumHealth {
+  /** Empty if there is no such quorum, it does not respond, or this user may not describe it. */
+  readonly voters: readonly Voter[];
+  /** Whether there is a quorum that does not respond. */
+  readonly isQuorumDown: boolean;
+  /** One line each. */
+  readonly problems: readonly string[];
+}
+
+/**
+ * @param absent Voters known to be offline: the leader's report shows a stop only after seconds.
+ * @param brokerId A broker that is known to reach the quorum.
+ */
+export async function quorumHealth(
+  admin: Admin,
+  absent: readonly number[] = [],
+  brokerId?: number,
+): Promise<QuorumHealth> {
+  let voters: Voter[];
+  try {
+    voters = (await ifAvailable(readVoters(admin, brokerId))).map((voter) =>
+      absent.includes(voter.id) ? { ...voter, isOnline: false } : voter
+    );
+  } catch (error) {
+    const problem =
+      `the metadata quorum does not respond, so topics, leaders and ISRs cannot change: ${
+        asError(error).message
+      }`;
+    return { voters: [], isQuorumDown: true, problems: [problem] };
+  }
+  const offline = voters.filter(({ isOnline }) => !isOnline).map(({ id }) =>
+    id
+  );
+  if (offline.length === 0) {
+    return { voters, isQuorumDown: false, problems: [] };
+  }
+  const subject = offline.length === 1
+    ? `voter ${offline[0]} is`
+    : `voters ${offline.join(", ")} are`;
+  const problem =
+    `${subject} offline: the metadata quorum has ${
+      voters.length - offline.length
+    } of its ${voters.length} voters, ` +
+    `and needs ${majorityOf(voters.length)} (${offlineVoterAdvice(offline)})`;
+  return { voters, isQuorumDown: false, problems: [problem] };
+}
+
+/** The voters by id, as the quorum's leader reports them. */
+export async function readVoters(
+  { cluster }: Admin,
+  brokerId?: number,
+): Promise<Voter[]> {
+  const options = { deadlineMs: cluster.deadline(TIMEOUT_MS) };
+  const { errorCode, errorMessage, topics, nodes } =
+    await (brokerId === undefined
+      ? cluster.callAny(DESCRIBE_QUORUM, METADATA_QUORUM, options)
+      : cluster.callNode(brokerId, DESCRIBE_QUORUM, METADATA_QUORUM, options));
+  const state = topics[0]?.partitions[0];
+  const error = errorOfCode(errorCode, errorMessage) ??
+    errorOfCode(state.errorCode, state.errorMessage);
+  if (error !== null) throw error;
+  const online = onlineVoters(state.currentVoters);
+  return state.currentVoters.map(({ replicaId: id }) => ({
+    id,
+    host: nodes.find(({ nodeId }) => nodeId === id)?.listeners[0]?.host ?? null,
+    isOnline: online.includes(id),
+  })).sort((a, b) => a.id - b.id);
+}
+
+/**
+ * In KRaft mode, Apache Kafka's metadata names a random broker as the controller.
+ *
+ * @returns The quorum's leader there, or -1 if it is unknown; otherwise `reportedId`.
+ */
+export async function activeControllerId(
+  admin: Admin,
+  reportedId: number,
+): Promise<number> {
+  const isApache = reportedId >= 0 &&
+    await admin.readMbeans(reportedId, ["kq:type=Recovery"], ONE_BROKER).then(
+      () => false,
+      isUnsupported,
+    );
+  if (!isApache) return reportedId;
+  const { cluster } = admin;
+  try {
+    const { topics } = await cluster.callAny(DESCRIBE_QUORUM, METADATA_QUORUM, {
+      deadlineMs: cluster.deadline(TIMEOUT_MS),
+    });
+    const state = topics[0]?.partitions[0];
+    return state?.errorCode === 0 ? state.leaderId : -1;
+  } catch (error) {
+    return isUnsupported(error) ? reportedId : -1;
+  }
+}

@@ -1,0 +1,157 @@
+// Group offsets as CSV, in the two formats of Kafka's own tool:
+//
+//   topic,partition,offset             of one group
+//   group,topic,partition,offset       of several
+//
+// A header line with these names defines the column order and may name other columns.
+// Empty lines are skipped.
+
+import { splitCsvLine } from "../../platform/base/csv.ts";
+import { type Int64, toInt64 } from "../../platform/base/int64.ts";
+import type { Output } from "../cli/output.ts";
+import { csvLine } from "../cli/formats/rows.ts";
+import { isTopicName } from "../cli/expressions/topic_spec.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
+import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
+
+export interface GroupOffset extends TopicPartition {
+  readonly group: string;
+  readonly offset: Int64;
+}
+
+/** A line of a file. */
+export interface ImportedOffset extends GroupOffset {
+  /** The metadata to commit with the offset. */
+  readonly newMetadata?: string;
+}
+
+/** Metadata may contain line breaks, so its column is encoded. */
+const METADATA = "metadata-base64";
+
+/** One group's offsets with their metadata, without a final line break. */
+export function exactOffsetCsv(
+  offsets:
+    readonly (Omit<GroupOffset, "group"> & { readonly metadata: string })[],
+): string {
+  const lines = offsets.map(({ topic, partition, offset }) =>
+    `${topic},${partition},${offset}`
+  );
+  if (offsets.every(({ metadata }) => !metadata)) return lines.join("\n");
+  return [
+    `topic,partition,offset,${METADATA}`,
+    ...lines.map((line, index) =>
+      `${line},${encodeUtf8(offsets[index].metadata).toBase64()}`
+    ),
+  ].join("\n");
+}
+
+/** Prints offsets; the group is included if there are several, or on request. */
+export async function offsetCsv(
+  out: Output,
+  offsets: readonly GroupOffset[],
+  options: { readonly namesGroup?: boolean } = {},
+): Promise<void> {
+  const groups = new Set(offsets.map(({ group }) => group));
+  const namesGroup = options.namesGroup ?? groups.size > 1;
+  const columns = [
+    ...(namesGroup ? [{ field: "group" }] : []),
+    { field: "topic" },
+    { field: "partition" },
+    { field: "offset" },
+  ];
+  for (const { group, topic, partition, offset } of offsets) {
+    await out.line(csvLine({ group, topic, partition, offset }, columns));
+  }
+}
+
+/** The leading columns of a line, by its number of fields. */
+const FIELDS: { readonly [count: number]: readonly string[] } = {
+  3: ["topic", "partition", "offset"],
+  4: ["group", "topic", "partition", "offset"],
+};
+
+/**
+ * Reads offsets in either form.
+ *
+ * @param groups The groups to use for lines that name none.
+ * @throws {UsageError} With the invalid line.
+ */
+export function parseOffsetCsv(
+  text: string,
+  path: string,
+  groups: readonly string[],
+): ImportedOffset[] {
+  const offsets = new Map<string, ImportedOffset>();
+  // Drop Excel's separator line: the separator is detected from the data lines.
+  const lines = text.replace(/^sep=.(?=[\r\n])/, "").split(/\r\n|\r|\n/);
+  const first = lines.findIndex((line) => line.trim() !== "");
+  const separator = separatorOf(lines[first] ?? "");
+  const header = headerOf(splitLine(lines[first] ?? "", separator));
+  lines.forEach((line, index) => {
+    const cells = splitLine(line, separator);
+    if (cells.every((cell) => cell === "")) return;
+    if (header !== null && index === first) return;
+    const wrong = (why: string) =>
+      new UsageError(
+        `${path}:${index + 1} ${why}, got ${JSON.stringify(line)}`,
+      );
+    const names = header ?? FIELDS[cells.length];
+    if (names?.length !== cells.length) {
+      throw wrong(
+        header === null
+          ? "expected [GROUP,]TOPIC,PARTITION,OFFSET"
+          : `expected ${header.length} fields, as in the first line`,
+      );
+    }
+    const cell = (name: string) => cells[names.indexOf(name)];
+    const [topic, partition, offset] = FIELDS[3].map(cell);
+    if (!/^\d{1,9}$/.test(partition) || !/^\d{1,19}$/.test(offset)) {
+      throw wrong("expected integers for partition and offset");
+    }
+    if (BigInt(offset) >= 2n ** 63n) {
+      throw wrong("expected an offset of at most 9223372036854775807");
+    }
+    if (!isTopicName(topic)) throw wrong("expected a topic name");
+    const named = cell("group") ?? null;
+    if (named === null && groups.length !== 1) {
+      throw wrong(
+        groups.length === 0
+          ? "has no group: specify one"
+          : "has no group, and several are specified",
+      );
+    }
+    const metadata = cell(METADATA) ?? "";
+    if (metadata.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(metadata)) {
+      throw wrong("expected the metadata in base64");
+    }
+    const group = named ?? groups[0];
+    const place = { topic, partition: Number(partition) };
+    offsets.set(`${group} ${partitionKey(place)}`, {
+      group,
+      ...place,
+      offset: toInt64(BigInt(offset)),
+      ...metadata !== "" &&
+        { newMetadata: decodeUtf8Lossy(Uint8Array.fromBase64(metadata)) },
+    });
+  });
+  return [...offsets.values()];
+}
+
+/** Names of columns, in any order and with others between them; `null` for a line of offsets. */
+function headerOf(cells: readonly string[]): string[] | null {
+  const names = cells.map((cell) => cell.toLowerCase());
+  return FIELDS[3].every((name) => names.includes(name)) ? names : null;
+}
+
+// The separator of a spreadsheet depends on its locale. No topic name contains a
+// semicolon or a tab, and a line with commas is comma-separated.
+function separatorOf(line: string): string {
+  const isList = (separator: string) =>
+    !line.includes(",") && splitLine(line, separator).length >= 3;
+  return [";", "\t"].find(isList) ?? ",";
+}
+
+function splitLine(line: string, separator: string): string[] {
+  return splitCsvLine(line, separator, { isLenient: true });
+}

@@ -1,0 +1,67 @@
+// At-least-once output for the console consumers: an offset is committed only after the
+// record before it has been written to standard output.
+
+import type { CommandContext } from "../cli/command.ts";
+import type {
+  GroupConsumer,
+  OffsetToCommit,
+} from "../../client/group_consumer.ts";
+import { partitionKey } from "../../client/metadata.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+
+/** Errors of a commit that came too late: the group has rebalanced without this member. */
+const REBALANCED: ReadonlySet<string> = new Set([
+  "FENCED_INSTANCE_ID",
+  "FENCED_MEMBER_EPOCH",
+  "ILLEGAL_GENERATION",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "UNKNOWN_MEMBER_ID",
+]);
+
+/** The offsets that have been printed and not committed yet. */
+export class PrintedOffsets {
+  readonly #context: CommandContext;
+  readonly #consumer: GroupConsumer;
+  #pending = new Map<string, OffsetToCommit>();
+
+  constructor(context: CommandContext, consumer: GroupConsumer) {
+    this.#context = context;
+    this.#consumer = consumer;
+  }
+
+  /** Flushes standard output, then records the consumer's positions as printed. */
+  async flush(): Promise<void> {
+    await this.#context.out.flush();
+    // Positions have passed transaction markers and the gaps of compaction.
+    for (const position of this.#consumer.positions()) {
+      this.#pending.set(partitionKey(position), position);
+    }
+  }
+
+  /** For partitions that this member has lost. */
+  clear(): void {
+    this.#pending.clear();
+  }
+
+  /** If the partitions were reassigned meanwhile, their new owners begin at the last commit. */
+  async commit(): Promise<void> {
+    const offsets = this.#pending;
+    this.#pending = new Map();
+    try {
+      await this.#consumer.commitSync([...offsets.values()]);
+    } catch (error) {
+      if (!(error instanceof KafkaError && REBALANCED.has(error.errorName))) {
+        throw error;
+      }
+      if (error.errorName === "REBALANCE_IN_PROGRESS") {
+        // This member still owns the partitions, so the next commit may succeed.
+        this.#pending = new Map([...offsets, ...this.#pending]);
+      }
+      this.#context.note(
+        `${error.message}; records printed since the last commit will be ` +
+          "delivered again",
+      );
+    }
+  }
+}

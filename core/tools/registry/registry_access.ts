@@ -1,0 +1,53 @@
+// How commands reach a schema registry: over HTTP, or directly on the topic `_schemas`.
+
+import type { CommandContext } from "../cli/command.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import type { Registry } from "../../processing/schemas/registry/registry.ts";
+import type { SchemaKind } from "../../processing/schemas/schema.ts";
+import { openRegistry } from "../sql_shell/http_clients.ts";
+import { SqlTopics } from "../sql_shell/topics.ts";
+
+export interface RegistryFlags {
+  readonly "schema-registry": string | undefined;
+  readonly timeout: number | undefined;
+}
+
+export async function withRegistry<T>(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  flags: RegistryFlags,
+  use: (registry: Registry) => Promise<T>,
+): Promise<T> {
+  const topics = new SqlTopics(context, config, flags.timeout);
+  try {
+    return await use(
+      await openRegistry(context, flags["schema-registry"], topics, "BACKWARD"),
+    );
+  } finally {
+    await topics.close();
+  }
+}
+
+export function kindOfFile(path: string): SchemaKind {
+  if (path.endsWith(".avsc")) return "AVRO";
+  if (path.endsWith(".proto")) return "PROTOBUF";
+  if (path.endsWith(".json")) return "JSON";
+  throw new UsageError(
+    `${path}: a schema file's name must end in .avsc, .proto or .json (JSON Schema)`,
+  );
+}
+
+/** @param others Further values of the flag, for the error. */
+export function sidesOf(
+  flag: string,
+  text: string,
+  ...others: string[]
+): ("key" | "value")[] {
+  if (text === "both") return ["key", "value"];
+  if (text === "key" || text === "value") return [text];
+  throw new UsageError(
+    `${flag}: expected one of ${
+      ["value", "key", "both", ...others].join(", ")
+    }, got ${text}`,
+  );
+}

@@ -1,0 +1,112 @@
+// What the SQL server and the schema registry share: their address, TLS and authentication.
+
+import type { CommandContext } from "../cli/command.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { readClientConfig } from "../../client/client_settings.ts";
+import { adminConfig } from "../../platform/config/client/client_config.ts";
+import type { Address } from "../../platform/host/host.ts";
+import { Logins } from "../../processing/sql/server/authentication.ts";
+import { UserTopics } from "./user_topics.ts";
+import type { Logger } from "../../platform/base/logger.ts";
+import type { ServerKeys } from "../../platform/security/tls/server_keys.ts";
+import type { FlagValues } from "../cli/args/flags.ts";
+import { strimzi } from "../../platform/monitor/kafka_names.ts";
+import { mbeanSeries, type Series } from "../../platform/monitor/prometheus.ts";
+import { certificateRows } from "../../platform/security/tls/certificate_mbeans.ts";
+
+export function loginsOf(
+  context: CommandContext,
+  config: ReadonlyMap<string, string>,
+  { anonymous, timeout }: {
+    readonly anonymous: boolean;
+    readonly timeout: number | undefined;
+  },
+): Logins | null {
+  if (anonymous || !/^SASL_/i.test(config.get("security.protocol") ?? "")) {
+    return null;
+  }
+  const mechanism = config.get("sasl.mechanisms") ??
+    config.get("sasl.mechanism") ?? "";
+  if (/OAUTH|AWS_MSK_IAM/i.test(mechanism)) {
+    throw new UsageError(
+      `clients authenticate with a user name and password, which ${mechanism} ` +
+        "does not support: use SCRAM, PLAIN or --anonymous",
+    );
+  }
+  const shared = [...config].filter(([key]) => key !== "sasl.jaas.config");
+  return new Logins(
+    (user, password) =>
+      new UserTopics(
+        context,
+        new Map([...shared, ["sasl.username", user], [
+          "sasl.password",
+          password,
+        ]]),
+        timeout,
+      ),
+    context.host.clock,
+  );
+}
+
+export const httpsFlags = {
+  keystore: {
+    kind: "text",
+    value: "FILE",
+    doc:
+      "Serve HTTPS with this keystore: PEM, PKCS12 or JKS (KQ_KEYSTORE_PASSWORD)",
+  },
+  certificate: {
+    kind: "text",
+    value: "FILE",
+    doc: "The certificate chain in PEM, if --keystore has only the private key",
+  },
+} as const;
+
+/** The server's keys, which follow their files until they are closed; `null` without HTTPS. */
+export async function servedKeys(
+  context: CommandContext,
+  { keystore: path, certificate }: FlagValues<typeof httpsFlags>,
+  logger: Logger,
+): Promise<ServerKeys | null> {
+  if (path === undefined) {
+    if (certificate === undefined) return null;
+    throw new UsageError("--certificate needs --keystore with the private key");
+  }
+  const { ServerKeys } = await import(
+    "../../platform/security/tls/server_keys.ts"
+  );
+  const password = context.process.env("KQ_KEYSTORE_PASSWORD");
+  const config = readClientConfig(adminConfig, {
+    "bootstrap.servers": "",
+    ...certificate === undefined
+      ? { "ssl.keystore.location": path }
+      : { "ssl.key.location": path, "ssl.certificate.location": certificate },
+    "ssl.keystore.type": /\.jks$/i.test(path)
+      ? "JKS"
+      : /\.(p12|pfx)$/i.test(path)
+      ? "PKCS12"
+      : "PEM",
+    ...password ? { "ssl.keystore.password": password } : {},
+  });
+  return await ServerKeys.open({
+    host: context.host,
+    name: "HTTP",
+    config: () => config,
+    clientCertificate: "none",
+    rules: {},
+    logger,
+  });
+}
+
+/** The expiry of the server's certificate, under the same names as on a broker. */
+export function certificateSeries(keys: ServerKeys | null): Series[] {
+  if (keys === null) return [];
+  const rows = certificateRows(keys.options.host.clock, () => [keys]);
+  return mbeanSeries([...rows], strimzi.naming);
+}
+
+export function listenAddress(text: string): Address {
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
+  if (Number(port) <= 65_535) return { host, port: Number(port) };
+  throw new UsageError(`--listen: expected HOST:PORT, got ${text}`);
+}

@@ -1,0 +1,66 @@
+// Connects commands to a coordinator over TLS, using a broker's settings for that
+// connection, as Apache Kafka's tools do.
+
+import type { CommandContext } from "../cli/command.ts";
+import type { FlagRows } from "../cli/args/flags.ts";
+import { provisionsOf, readNamedFile } from "../cli/read_text.ts";
+import { UsageError } from "../cli/usage_error.ts";
+import { parseProperties } from "../../platform/config/properties.ts";
+import { provideValues } from "../../platform/config/providers.ts";
+import { readConfig } from "../../platform/config/table.ts";
+import type { Host } from "../../platform/host/host.ts";
+
+export const zkTlsFlags = {
+  "zk-tls-config-file": {
+    kind: "text",
+    value: "FILE",
+    doc: "Connect with TLS, using the zookeeper.ssl.* settings in this file",
+  },
+} as const satisfies FlagRows;
+
+export interface ZkTlsFlags {
+  readonly "zk-tls-config-file"?: string | undefined;
+}
+
+/**
+ * The host through which to connect to coordinators, and whether it presents a client
+ * certificate.
+ *
+ * @throws {ConfigError} If the file's keys cannot be used.
+ */
+export async function wayToCoordinator(
+  context: CommandContext,
+  { "zk-tls-config-file": path }: ZkTlsFlags,
+): Promise<{ readonly host: Host; readonly isCertified: boolean }> {
+  const { host } = context;
+  if (path === undefined) return { host, isCertified: false };
+  const { brokerConfig } = await import(
+    "../../platform/config/broker/broker_config.ts"
+  );
+  const { brokerToEnsemble } = await import(
+    "../../platform/security/tls/zookeeper_ssl.ts"
+  );
+  const { renewedTlsClient } = await import(
+    "../../platform/security/tls/client_tls.ts"
+  );
+  const file = parseProperties(readNamedFile(context, path), path);
+  provideValues(file, provisionsOf(context));
+  const config = readConfig(brokerConfig, file.texts, file);
+  if (!config["zookeeper.ssl.client.enable"]) {
+    throw new UsageError(
+      `${path}: expected zookeeper.ssl.client.enable=true in it`,
+    );
+  }
+  const tls = await renewedTlsClient(
+    () => brokerToEnsemble(config),
+    host,
+    "zookeeper.ssl",
+  ).get();
+  const net: Host["net"] = {
+    ownName: () => host.net.ownName(),
+    listen: (...args) => host.net.listen(...args),
+    connect: (address, options) =>
+      host.net.connect(address, { ...options, tls }),
+  };
+  return { host: { ...host, net }, isCertified: tls.identity !== null };
+}
