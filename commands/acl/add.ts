@@ -25,11 +25,8 @@ import {
   ruleText,
   WHO_ARGUMENT,
 } from "./_acl.ts";
-import {
-  errorField,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { aclMistake, aclName, readAcls } from "../../core/tools/access/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";

@@ -20,12 +20,9 @@ import {
   ruleText,
   WHO_ARGUMENT,
 } from "./_acl.ts";
-import {
-  errorField,
-  reportItems,
-  requireConfirmation,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";

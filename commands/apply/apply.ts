@@ -1,9 +1,7 @@
 // kq apply
 
-import {
-  requireConfirmation,
-  withAdminOf,
-} from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdminOf } from "../../core/tools/connection/connect.ts";
 import {
   awaitVisible,
   describeChange,

@@ -1,6 +1,6 @@
 // What the backup commands share: flags, the connection, rows and progress.
 
-import { topicPattern } from "../../core/tools/connection/connect.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import {
   LAST_WAIT_MS,
   lookingUp,

@@ -1,9 +1,6 @@
 // kq backup list
 
-import {
-  errorField,
-  reportItems,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import {
   CorruptBackupError,
   retrying,

@@ -17,10 +17,8 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { noteImpact } from "../../core/tools/groups/deletion_impact.ts";
 import { fromFlags } from "./_backup.ts";
-import {
-  requireConfirmation,
-  topicPattern,
-} from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 
 export default command({
   details: "Deletes the backups that no --keep flag keeps, and then the data " +

@@ -1,12 +1,12 @@
 // kq backup restore
 
 import { selectingFlag } from "../../core/tools/topics/unfinished_restores.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import {
-  parseKeyValues,
   requireConfirmation,
-  topicPattern,
   willPrompt,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/confirmation.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import { withLocation } from "../../core/tools/backup/location.ts";
 import {
   formerTopicsOf,

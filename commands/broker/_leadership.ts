@@ -10,8 +10,8 @@ import {
   errorField,
   nameList,
   reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";

@@ -28,7 +28,7 @@ import {
   clearingFailures,
   ThrottleConfigs,
 } from "../../core/tools/reassignment/throttle_configs.ts";
-import { errorText } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 
 export const dryRunFlag = {
   "dry-run": {

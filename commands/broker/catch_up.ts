@@ -11,11 +11,8 @@ import { sleep } from "../../core/platform/host/host.ts";
 import { backOffUntil, retry } from "../../core/platform/host/retry.ts";
 import { originOf } from "../../core/replication/metadata/reassigning_replicas.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
-import {
-  nameList,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { nameList, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { untilInterrupted } from "../../core/tools/connection/wait_reporter.ts";

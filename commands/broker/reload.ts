@@ -27,11 +27,8 @@ import {
 } from "../../core/platform/config/broker/listener_keys.ts";
 import { trustStoreIdOf } from "../../core/platform/security/tls/trust_store_id.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import {
-  errorField,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import { configEntity } from "../../core/tools/configs/config_entity.ts";
 

@@ -1,6 +1,7 @@
 // kq client list
 
-import { errorText, withAdmin } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   outputFlags,

@@ -7,10 +7,8 @@ import {
   claimTieredStoreRequest,
   claimTieredStoreResponse,
 } from "../../core/platform/wire/kafka/messages/store_claims.ts";
-import {
-  requireConfirmation,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,

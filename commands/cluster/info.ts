@@ -8,7 +8,8 @@ import {
 import { printDocument, printRows } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { apiRows } from "../../core/platform/wire/kafka/api_keys.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 

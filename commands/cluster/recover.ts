@@ -23,7 +23,7 @@ import {
   beginRecovery,
   planMerge,
 } from "../../core/replication/controller/metadata_recovery/metadata_recovery.ts";
-import { requireConfirmation } from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 
 export default command({
   details:

@@ -10,11 +10,8 @@ import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import {
-  errorField,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { verifyReplicas } from "../../core/tools/health/verify_replicas.ts";
 import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";

@@ -4,7 +4,7 @@ import type { Admin } from "../../core/client/admin.ts";
 import type { CompactionDescription } from "../../core/client/admin/compaction.ts";
 import type { PartitionResult } from "../../core/client/leader_calls.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import { nameList } from "../../core/tools/connection/connect.ts";
+import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
 import { boundsOf } from "../../core/tools/groups/groups.ts";
 

@@ -15,8 +15,8 @@ import {
   errorField,
   nameList,
   reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { runFields } from "./_compaction.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";

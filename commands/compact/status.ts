@@ -20,8 +20,8 @@ import {
   errorField,
   errorText,
   reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { bestEffort } from "../../core/tools/change/best_effort.ts";
 import { duplicateReasons } from "./_duplicates.ts";
 import { runFields, servedByKq } from "./_compaction.ts";

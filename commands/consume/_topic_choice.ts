@@ -8,7 +8,7 @@ import type { TopicPartition } from "../../core/client/metadata.ts";
 import {
   topicNames,
   topicPattern,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/topics/topic_names.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { chosenTopics } from "../../core/tools/topics/name_patterns.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";

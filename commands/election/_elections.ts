@@ -13,10 +13,7 @@ import {
   partitionKey,
   type TopicPartition,
 } from "../../core/client/metadata.ts";
-import {
-  errorField,
-  reportItems,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import {
   checkOnce,
   partitionsOf as itemsOf,

@@ -6,7 +6,8 @@ import {
   dryRunFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   chosenPartitions,
   electionArguments,

@@ -9,10 +9,8 @@ import {
 import type { Admin } from "../../core/client/admin.ts";
 import type { DescribedPartition } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
-import {
-  requireConfirmation,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   chosenPartitions,
   electionArguments,

@@ -18,7 +18,7 @@ import {
   type GroupLag,
   type PartitionLag,
 } from "../../core/tools/groups/groups.ts";
-import { nameList } from "../../core/tools/connection/connect.ts";
+import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { partitionLabel } from "../../core/tools/topics/topic_partitions.ts";
 import {
   type OffsetRange,

@@ -15,7 +15,7 @@ import {
   errorField,
   errorText,
   reportItems,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
 import {
   chosenGroups,
   deletedUnread,

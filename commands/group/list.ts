@@ -10,11 +10,8 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import {
-  errorField,
-  errorText,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, errorText } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   reportUnknownLag,
   totalLag,

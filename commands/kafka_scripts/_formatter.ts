@@ -1,6 +1,6 @@
 // The flags with which Kafka's console consumers choose their output.
 
-import { parseKeyValues } from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { readNamedFile } from "../../core/tools/cli/read_text.ts";

@@ -2,7 +2,7 @@
 
 import type { Obstacle } from "../../core/client/stall_reason.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { topicPattern } from "../../core/tools/connection/connect.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 

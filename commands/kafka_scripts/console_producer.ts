@@ -1,6 +1,6 @@
 // kafka-console-producer.sh
 
-import { parseKeyValues } from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import {
   bytesEqual,
   decodeLatin1,

@@ -1,6 +1,6 @@
 // kafka-get-offsets.sh
 
-import { topicPattern } from "../../core/tools/connection/connect.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";

@@ -1,9 +1,7 @@
 // kafka-topics.sh
 
-import {
-  parseKeyValues,
-  topicPattern,
-} from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 import type { FlagValues } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";

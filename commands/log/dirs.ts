@@ -9,11 +9,8 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import type { BrokerLogDirs } from "../../core/client/admin/types.ts";
-import {
-  errorField,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 

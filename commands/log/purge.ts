@@ -3,12 +3,10 @@
 import type { Admin } from "../../core/client/admin.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { offlineBrokers } from "../../core/tools/access/visibility.ts";
-import {
-  reportItems,
-  requireConfirmation,
-  topicNames,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { topicNames } from "../../core/tools/topics/topic_names.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
   dryRunFlags,

@@ -26,7 +26,7 @@ import {
   type FlowStatus,
   survey,
 } from "../../core/tools/mirror/flow_status.ts";
-import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { sayingWaits } from "../../core/tools/connection/wait_reporter.ts";
 import {
   incompleteIfHidden,

@@ -14,10 +14,7 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { checkPartition, type Verdict } from "../../core/tools/mirror/check.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
-import {
-  errorField,
-  reportItems,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import {
   checkSources,
   fileArgument,

@@ -26,7 +26,7 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
-import { requireConfirmation } from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";

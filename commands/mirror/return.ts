@@ -29,7 +29,7 @@ import {
   wayFlags,
   withSurveys,
 } from "./_mirror.ts";
-import { requireConfirmation } from "../../core/tools/connection/connect.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { backwardOf } from "../../core/tools/mirror/direction.ts";

@@ -12,7 +12,7 @@ import { asError } from "../../core/client/client_error.ts";
 import { lagOf } from "../../core/tools/mirror/offsets/lag.ts";
 import { mapAtOnce } from "../../core/tools/mirror/link.ts";
 import type { Mirrored } from "../../core/tools/mirror/flow_status.ts";
-import { errorField } from "../../core/tools/connection/connect.ts";
+import { errorField } from "../../core/tools/cli/item_errors.ts";
 import {
   checkSources,
   fileArgument,

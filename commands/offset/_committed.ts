@@ -13,7 +13,7 @@ import type { Int64 } from "../../core/platform/base/int64.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 
-import { errorField } from "../../core/tools/connection/connect.ts";
+import { errorField } from "../../core/tools/cli/item_errors.ts";
 import {
   type GroupPosition,
   groupPositions,

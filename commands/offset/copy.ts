@@ -7,7 +7,8 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { committedOf, topicFilter, unmatchedItems } from "./_committed.ts";
 import {
   changeFlags,

@@ -15,9 +15,9 @@ import {
   errorField,
   nameList,
   reportItems,
-  requireConfirmation,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   failedRows,
   GROUPS_ARGUMENT,

@@ -5,7 +5,8 @@ import {
   connectionFlags,
   listingFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   GROUPS_ARGUMENT,
   selectedOffsets,

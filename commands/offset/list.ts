@@ -7,7 +7,8 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   failedRows,
   GROUPS_ARGUMENT,

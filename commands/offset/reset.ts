@@ -11,7 +11,8 @@ import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
-import { nameList, withAdmin } from "../../core/tools/connection/connect.ts";
+import { nameList } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { chosenGroups, groupFlags } from "../../core/tools/groups/groups.ts";
 import {
   changeFlags,

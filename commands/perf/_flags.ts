@@ -8,7 +8,7 @@ import {
 } from "../../core/tools/cli/connection.ts";
 import { checkTopicName } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { parseKeyValues } from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 
 /** How often a line is printed. */
 export const REPORT_INTERVAL_MS = 5000;

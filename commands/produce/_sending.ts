@@ -10,7 +10,7 @@ import {
 } from "../../core/client/transactions/transaction_errors.ts";
 import { sleep } from "../../core/platform/host/host.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { errorText } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 import type { Committing } from "./_transactions.ts";
 import type { RecordSource } from "./_record_source.ts";
 import { SentRecords } from "./_sent_records.ts";

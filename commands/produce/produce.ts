@@ -11,7 +11,7 @@ import {
 import { parseTopicSpec } from "../../core/tools/cli/expressions/topic_spec.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Producer } from "../../core/client/producer.ts";
-import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { Committing } from "./_transactions.ts";
 import { recordSources } from "./_record_source.ts";
 import { Sending } from "./_sending.ts";

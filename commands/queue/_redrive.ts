@@ -27,7 +27,7 @@ import {
 import type { Producer } from "../../core/client/producer.ts";
 import type { Originals, Restored } from "./_originals.ts";
 import { type NamedSources, SourceCheck } from "./_sources.ts";
-import { errorText } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 import { RangeReader } from "../../core/client/range_reader.ts";
 import { incompleteRead } from "../../core/tools/records/incomplete_read.ts";
 import {

@@ -1,7 +1,7 @@
 // Checks the source that a dead letter names. Any producer of the dead-letter topic can write
 // its headers, and a redrive reads and writes that source with the operator's permissions.
 
-import { errorText } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 import type { DeadLetterSource } from "../../core/tools/queues/dead_letters.ts";
 import { type Admin, ConfigResourceType } from "../../core/client/admin.ts";
 

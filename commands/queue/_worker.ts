@@ -1,7 +1,7 @@
 // The loop of `kq queue work`: acquires no more records than it has free slots, runs a
 // job for each, and acknowledges by the job's exit code. It slows down while jobs keep failing.
 
-import { errorText } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 import type { ShareReader } from "../../core/tools/queues/share_reading.ts";
 import { decodeUtf8Lossy } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";

@@ -19,10 +19,8 @@ import {
   type MovePlan,
   planReassignment,
 } from "../../core/replication/planner/plan_reassignment.ts";
-import {
-  topicPattern,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { topicPattern } from "../../core/tools/topics/topic_names.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseBrokerIds } from "../../core/tools/brokers/broker_ids.ts";
 import { parseObject } from "../../core/tools/cli/json_file.ts";
 import { summaryOf } from "../../core/tools/reassignment/summary.ts";

@@ -1,6 +1,6 @@
 // kq run: runs a command against a throwaway cluster.
 
-import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { startCommand } from "../../core/platform/host/deno/commands.ts";

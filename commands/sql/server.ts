@@ -16,7 +16,7 @@ import { changeSetting } from "../../core/processing/sql/plan/settings.ts";
 import { Engine } from "../../core/processing/sql/server/engine.ts";
 import { Routes } from "../../core/processing/sql/server/routes.ts";
 import { SqlError } from "../../core/processing/sql/sql_error.ts";
-import { parseKeyValues } from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import { registryFlags } from "../../core/tools/sql_shell/http_clients.ts";
 import { SqlTopics } from "../../core/tools/sql_shell/topics.ts";
 import {

@@ -13,7 +13,7 @@ import { parseDuration } from "../../core/tools/cli/expressions/time_expression.
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import type { Registry } from "../../core/processing/schemas/registry/registry.ts";
-import { parseKeyValues } from "../../core/tools/connection/connect.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import {
   httpAsker,
   httpUrl,

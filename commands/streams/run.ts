@@ -22,7 +22,7 @@ import {
   type Hooks,
 } from "../../core/processing/streams/runtime/streams.ts";
 import { ProcessingError } from "../../core/processing/streams/task/processing_error.ts";
-import { parsePairs } from "../../core/tools/connection/connect.ts";
+import { parsePairs } from "../../core/tools/cli/args/key_values.ts";
 import { ProcessGroup } from "../../core/tools/servers/process_group.ts";
 import { loadProgram, type StreamsProgram } from "./_program.ts";
 import {

@@ -9,7 +9,7 @@ import {
 } from "../../core/client/admin/types.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
 import { OffsetAt } from "../../core/client/list_offsets.ts";
-import { errorField } from "../../core/tools/connection/connect.ts";
+import { errorField } from "../../core/tools/cli/item_errors.ts";
 
 export interface WholeTopic {
   readonly name: string;

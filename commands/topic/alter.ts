@@ -14,12 +14,9 @@ import {
   type ConfigResource,
   ConfigResourceType,
 } from "../../core/client/admin/types.ts";
-import {
-  errorField,
-  parseKeyValues,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { configItems } from "../../core/tools/configs/config_items.ts";
 import {
   changeFactor,

@@ -9,13 +9,10 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { CreatedTopic, NewTopic } from "../../core/client/admin/types.ts";
-import {
-  errorField,
-  parseKeyValues,
-  reportItems,
-  topicNames,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
+import { topicNames } from "../../core/tools/topics/topic_names.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { configItems } from "../../core/tools/configs/config_items.ts";
 import {
   type ReplicaCounts,

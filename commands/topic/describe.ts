@@ -13,8 +13,8 @@ import {
   errorField,
   errorText,
   reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   replicaFacts,
   type Trouble,

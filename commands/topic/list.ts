@@ -8,7 +8,8 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { reportItems, withAdmin } from "../../core/tools/connection/connect.ts";
+import { reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { selectNames } from "../../core/tools/topics/name_patterns.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { lastWrites } from "./_last_write.ts";

@@ -2,7 +2,8 @@
 
 import type { Admin } from "../../core/client/admin.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
-import { errorText, withAdmin } from "../../core/tools/connection/connect.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionsOf,
   type DescribedConnection,

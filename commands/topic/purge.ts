@@ -16,10 +16,12 @@ import {
   errorField,
   nameList,
   reportItems,
+} from "../../core/tools/cli/item_errors.ts";
+import {
   requireConfirmation,
   willPrompt,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+} from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { parseObject } from "../../core/tools/cli/json_file.ts";
 import { resolveOffsets } from "../../core/tools/offsets/offsets.ts";
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";

@@ -13,12 +13,9 @@ import type { Admin, TransactionDescription } from "../../core/client/admin.ts";
 import { isUnsupported } from "../../core/client/client_error.ts";
 import type { TopicPartition } from "../../core/client/metadata.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import {
-  errorField,
-  reportItems,
-  requireConfirmation,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   findOwners,
   type OpenTransaction,

@@ -9,11 +9,8 @@ import {
 import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin, TransactionDescription } from "../../core/client/admin.ts";
-import {
-  errorField,
-  reportItems,
-  withAdmin,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { OPEN_STATES } from "../../core/tools/transactions/transactions.ts";
 import { checkListing } from "../../core/tools/access/visibility.ts";
 import { selectNames } from "../../core/tools/topics/name_patterns.ts";

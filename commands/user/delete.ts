@@ -4,11 +4,8 @@ import { command } from "../../core/tools/cli/command.ts";
 import { dryRunFlags, outputFlags } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import {
-  errorField,
-  reportItems,
-  requireConfirmation,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
 
 export default command({

@@ -4,7 +4,8 @@ import { command } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { connectionFlags } from "../../core/tools/cli/args/flags.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { topicNames, withAdmin } from "../../core/tools/connection/connect.ts";
+import { topicNames } from "../../core/tools/topics/topic_names.ts";
+import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({

@@ -10,11 +10,8 @@ import {
   isZkError,
   ZkError,
 } from "../../core/platform/wire/zookeeper/errors.ts";
-import {
-  errorField,
-  reportItems,
-  requireConfirmation,
-} from "../../core/tools/connection/connect.ts";
+import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
+import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import {
   checkPath,
   IN_FLIGHT_MAX,

@@ -1,6 +1,6 @@
 // Plans a definition against a cluster, has the cluster validate the plan, and carries it out.
 
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";

@@ -14,7 +14,7 @@ import type { Admin } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
 import { folderOf, readWhole } from "../../log/replace_file.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import type { FlagRows } from "../cli/args/flags.ts";
 import type { CommandContext } from "../cli/command.ts";
 import type { ConnectionFlags } from "../cli/connection.ts";

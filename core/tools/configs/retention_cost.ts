@@ -5,7 +5,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { ConfigChanges } from "../../client/admin/types.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
-import { requireConfirmation } from "../connection/connect.ts";
+import { requireConfirmation } from "../cli/confirmation.ts";
 import { boundsOf } from "../groups/groups.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 import { bestEffort } from "../change/best_effort.ts";

@@ -2,7 +2,7 @@
 
 import type { TopicMetadata } from "../../client/metadata.ts";
 import { type Check, commandOn, type Findings, ofEach } from "./check.ts";
-import { nameList } from "../connection/connect.ts";
+import { nameList } from "../cli/item_errors.ts";
 
 const MIN_IN_SYNC = "min.insync.replicas";
 const UNCLEAN = "unclean.leader.election.enable";

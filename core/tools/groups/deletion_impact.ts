@@ -5,7 +5,8 @@ import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
-import { nameList, willPrompt } from "../connection/connect.ts";
+import { nameList } from "../cli/item_errors.ts";
+import { willPrompt } from "../cli/confirmation.ts";
 import { boundsOf } from "./groups.ts";
 import { groupsBehind, readersOf, recordCount } from "./topic_readers.ts";
 

@@ -16,7 +16,7 @@ import { groupPositions, SHARE } from "./group_positions.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { checkListing } from "../access/visibility.ts";
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import { selectNames } from "../topics/name_patterns.ts";
 import { consumerLag } from "../../platform/base/lag.ts";
 import { inOrder } from "../../client/group/consumer_protocol.ts";

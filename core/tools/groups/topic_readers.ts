@@ -3,7 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import type { TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
-import { nameList } from "../connection/connect.ts";
+import { nameList } from "../cli/item_errors.ts";
 import { groupPositions } from "./group_positions.ts";
 import { hiddenByAcls, offlineCoordinators } from "../access/visibility.ts";
 import { bestEffort } from "../change/best_effort.ts";

@@ -13,7 +13,7 @@ import { asError } from "../../client/client_error.ts";
 import type { CommitResult } from "../../client/group/group_offsets.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { errorField, reportItems } from "../connection/connect.ts";
+import { errorField, reportItems } from "../cli/item_errors.ts";
 import { SHARE } from "../groups/group_positions.ts";
 import { isActive, memberLabel } from "../groups/groups.ts";
 import { liveOffsets } from "./live_offsets.ts";

@@ -1,7 +1,7 @@
 // Prints records as a member of a share group. A record is acknowledged after it has been
 // written to standard output, so each is printed at least once.
 
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import { ShareReader, type ShareReading } from "./share_reading.ts";
 import { untilInterrupted } from "../connection/wait_reporter.ts";
 import type { CommandContext } from "../cli/command.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../client/share/share_consumer.ts";
 import { NOT_FOR_SHARE_GROUPS } from "../../client/share/share_settings.ts";
 import { INT_MAX } from "../../platform/config/row.ts";
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import { SHARE } from "../groups/group_positions.ts";
 import { partitionsOf } from "../topics/topic_partitions.ts";
 import { LAST_WAIT_MS, sayingWaits } from "../connection/wait_reporter.ts";

@@ -4,7 +4,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { PartitionReassignment } from "../../client/admin/types.ts";
 import { asError } from "../../client/client_error.ts";
 import { partitionKey } from "../../client/metadata.ts";
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import { minInSyncOf } from "../topics/replica_status.ts";
 import { isOnItsWay } from "./checks.ts";
 import { originOf } from "../../replication/metadata/reassigning_replicas.ts";

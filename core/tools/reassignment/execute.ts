@@ -8,7 +8,7 @@ import { printRows } from "../cli/formats/rows.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey } from "../../client/metadata.ts";
-import { errorField, reportItems } from "../connection/connect.ts";
+import { errorField, reportItems } from "../cli/item_errors.ts";
 import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { checkMoves, type CheckOptions } from "./checks.ts";
 import { originOf } from "../../replication/metadata/reassigning_replicas.ts";

@@ -4,7 +4,7 @@
 import type { CommandContext } from "../cli/command.ts";
 import { exitCodeOf } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
-import { errorText } from "../connection/connect.ts";
+import { errorText } from "../cli/item_errors.ts";
 import type { Admin } from "../../client/admin.ts";
 import type { ReplicaDirectory } from "../../client/admin/types.ts";
 import { isTransient, isUnsupported } from "../../client/client_error.ts";

@@ -2,7 +2,7 @@
 
 import type { Admin } from "../../client/admin.ts";
 import { ConfigResourceType } from "../../client/admin/types.ts";
-import { nameList } from "../connection/connect.ts";
+import { nameList } from "../cli/item_errors.ts";
 import { ifAvailable } from "./replica_status.ts";
 import type { CommandContext } from "../cli/command.ts";
 

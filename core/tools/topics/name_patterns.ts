@@ -5,7 +5,8 @@ import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError, UsageError } from "../cli/usage_error.ts";
 import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
-import { nameList, topicNames, topicPattern } from "../connection/connect.ts";
+import { nameList } from "../cli/item_errors.ts";
+import { topicNames, topicPattern } from "./topic_names.ts";
 import { noteIfHidden } from "../access/visibility.ts";
 
 interface Selection {
