@@ -9,7 +9,7 @@ import {
   match,
   notEqual,
 } from "node:assert/strict";
-import { readWhole } from "../core/log/replace_file.ts";
+import { readWhole } from "../core/platform/host/replace_file.ts";
 import { decodeUtf8, encodeUtf8 } from "../core/platform/base/bytes.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { withBrokers } from "../core/testing/fixtures/broker_world.ts";

@@ -1,7 +1,7 @@
 // The page's requests to its broker.
 
+import type { Call } from "../core/platform/base/command_call.ts";
 import type {
-  Call,
   CallEvent,
   SessionInfo,
 } from "../core/broker/features/console/call.ts";

@@ -1,7 +1,7 @@
 // The output of a command as the state of a screen.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Call } from "../core/broker/features/console/call.ts";
+import type { Call } from "../core/platform/base/command_call.ts";
 import { run } from "./api.ts";
 
 export interface Output<T> {

@@ -5,7 +5,7 @@ import {
   encodeBase64Url,
   encodeUtf8,
 } from "../../core/platform/base/bytes.ts";
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { askHttp, requestBytes } from "../../core/testing/http_client.ts";
 import {

@@ -23,7 +23,7 @@ import {
   validity,
   validityFlags,
 } from "../../core/tools/site/certificate_authority.ts";
-import { replaceFileUnsynced } from "../../core/log/replace_file.ts";
+import { replaceFileUnsynced } from "../../core/platform/host/replace_file.ts";
 
 const PASSWORD_BYTES = 24;
 

@@ -16,7 +16,10 @@ import {
 import { parseAddresses } from "../../core/platform/config/broker/listeners.ts";
 import { parseProperties } from "../../core/platform/config/properties.ts";
 import type { Disk, Host } from "../../core/platform/host/host.ts";
-import { readWhole, replaceFileUnsynced } from "../../core/log/replace_file.ts";
+import {
+  readWhole,
+  replaceFileUnsynced,
+} from "../../core/platform/host/replace_file.ts";
 import { freePorts, takenPort } from "../../core/tools/servers/free_ports.ts";
 
 export interface LocalCluster {

@@ -8,7 +8,10 @@ import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { run } from "../../core/tools/cli/run.ts";
 import { HostError } from "../../core/platform/host/host.ts";
-import { readWhole, writeFileUnsynced } from "../../core/log/replace_file.ts";
+import {
+  readWhole,
+  writeFileUnsynced,
+} from "../../core/platform/host/replace_file.ts";
 
 type ServerKind = "broker" | "coordinator";
 

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { runScript } from "../../core/tools/cli/run_script.ts";
-import { writeFileUnsynced } from "../../core/log/replace_file.ts";
+import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { ZERO_UUID } from "../../core/replication/metadata/uuid.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import {

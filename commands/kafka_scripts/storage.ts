@@ -23,7 +23,7 @@ import {
   nodeDirectories,
 } from "../../core/broker/kraft/storage.ts";
 import { META_PROPERTIES } from "../../core/log/directories/meta_properties.ts";
-import { readWhole } from "../../core/log/replace_file.ts";
+import { readWhole } from "../../core/platform/host/replace_file.ts";
 import {
   defaultFeatures,
   MAX_FEATURE_LEVELS,

@@ -21,7 +21,7 @@ import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { javaLogins } from "../../core/tools/cli/jaas_file.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { type Disk, HostError } from "../../core/platform/host/host.ts";
-import { readWhole } from "../../core/log/replace_file.ts";
+import { readWhole } from "../../core/platform/host/replace_file.ts";
 import {
   KAFKA_RELEASES,
   METADATA_VERSION,

@@ -14,7 +14,7 @@ import {
 import { LOCK_FILE } from "../../core/log/directories/checkpoint_kinds.ts";
 import { META_PROPERTIES } from "../../core/log/directories/meta_properties.ts";
 import { parseFileOffset } from "../../core/log/partition_files.ts";
-import { TEMPORARY_SUFFIX } from "../../core/log/replace_file.ts";
+import { TEMPORARY_SUFFIX } from "../../core/platform/host/replace_file.ts";
 import { repairDirectory } from "../../core/log/verify/repair_directory.ts";
 import type { Finding } from "../../core/log/verify/verify.ts";
 import {

@@ -14,7 +14,7 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import { HostError } from "../../core/platform/host/host.ts";
-import { writeFileUnsynced } from "../../core/log/replace_file.ts";
+import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import {
   type MovePlan,
   planReassignment,

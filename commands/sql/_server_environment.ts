@@ -8,7 +8,7 @@ import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { type Disk, HostError } from "../../core/platform/host/host.ts";
 import { nodeDatabases } from "../../core/platform/host/node/databases.ts";
-import { replaceFileUnsynced } from "../../core/log/replace_file.ts";
+import { replaceFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { tooOld } from "../../core/platform/rpc/too_old.ts";
 import { Applications } from "../../core/processing/sql/server/applications.ts";
 import type { ServerWorld } from "../../core/processing/sql/server/world.ts";

@@ -21,7 +21,7 @@ import { LeaderEpochs } from "./leader_epochs.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { expireProducers } from "./producers/producer_expiry.ts";
 import { crc32c } from "../platform/base/crc32c.ts";
-import { readWhole } from "./replace_file.ts";
+import { readWhole } from "../platform/host/replace_file.ts";
 
 const CONFIG = testTopicConfig();
 

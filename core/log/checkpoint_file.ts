@@ -15,7 +15,7 @@ import {
 } from "../platform/base/bytes.ts";
 import type { Disk } from "../platform/host/host.ts";
 import { CorruptFileError } from "./corrupt_file_error.ts";
-import { readWhole } from "./replace_file.ts";
+import { readWhole } from "../platform/host/replace_file.ts";
 
 const VERSION = "0";
 

@@ -9,7 +9,7 @@
 // appends wait for one fsync. A failed fsync is final: the directory goes offline.
 
 import type { Clock, Disk } from "../platform/host/host.ts";
-import { finalSync } from "./final_sync.ts";
+import { finalSync } from "../platform/host/final_sync.ts";
 import type { LogDirectoryState } from "./directories/log_directory_state.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { Segment } from "./segment/segment.ts";

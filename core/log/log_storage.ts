@@ -12,7 +12,7 @@ import { LogMaintenance } from "./compaction/maintenance.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { LeaderEpochs } from "./leader_epochs.ts";
 import { isTransient } from "./directories/log_directory_state.ts";
-import { finalSync } from "./final_sync.ts";
+import { finalSync } from "../platform/host/final_sync.ts";
 import { LogFlusher } from "./log_flusher.ts";
 import type { LogEnvironment, LogIdentity, LogParts } from "./log_parts.ts";
 import { PartitionStateFiles } from "./partition_state_files.ts";

@@ -7,14 +7,14 @@
 // cluster metadata.
 
 import type { Disk } from "../platform/host/host.ts";
-import { finalSync } from "./final_sync.ts";
+import { finalSync } from "../platform/host/final_sync.ts";
 import type { Place } from "./segment/file_pool.ts";
 import type { LeaderEpoch, LeaderEpochs } from "./leader_epochs.ts";
 import {
   formatPartitionMetadata,
   PARTITION_METADATA,
 } from "./partition_metadata.ts";
-import { replaceFileUnsynced } from "./replace_file.ts";
+import { replaceFileUnsynced } from "../platform/host/replace_file.ts";
 
 /** The file's name. */
 export const LEADER_EPOCH_CHECKPOINT = "leader-epoch-checkpoint";

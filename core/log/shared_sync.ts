@@ -1,7 +1,7 @@
 // Shares one fsync of a folder among the many partitions that created entries in it and
 // each need theirs to be durable.
 
-import { finalSync } from "./final_sync.ts";
+import { finalSync } from "../platform/host/final_sync.ts";
 
 /** Lets callers that arrive during a sync share the next one. */
 export class SharedSync {

@@ -1,7 +1,7 @@
 // A form that changes something, and shows the command that it ran.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import type { Parent } from "./basics.tsx";

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import {
   type Call,
   commandLine,
-} from "../../core/broker/features/console/call.ts";
+} from "../../core/platform/base/command_call.ts";
 import { sentence, visible } from "../format.ts";
 import type { Called, Output } from "../use_call.ts";
 import { useVisit } from "../visit.ts";

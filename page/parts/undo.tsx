@@ -1,7 +1,7 @@
 // Runs the calls that reverse a change. It asks first if their dry run warns, for example of deleted records.
 
 import { useState } from "preact/hooks";
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { type Output, runToEnd } from "../use_call.ts";
 import { Notes } from "./card.tsx";
 

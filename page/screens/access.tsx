@@ -2,7 +2,7 @@
 // by which ACL.
 
 import { useState } from "preact/hooks";
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { byteRate, visible } from "../format.ts";
 import { Badge, Heading } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

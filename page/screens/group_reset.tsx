@@ -1,7 +1,7 @@
 // Resets a group's offsets, always with a preview first.
 
 import { useEffect, useState } from "preact/hooks";
-import type { CallFlags } from "../../core/broker/features/console/call.ts";
+import type { CallFlags } from "../../core/platform/base/command_call.ts";
 import { counted } from "../format.ts";
 import { Badge } from "../parts/basics.tsx";
 import { Card } from "../parts/card.tsx";

@@ -1,9 +1,6 @@
 // The form that selects a topic's records, and the equivalent `kq consume` call.
 
-import type {
-  Call,
-  CallFlags,
-} from "../../core/broker/features/console/call.ts";
+import type { Call, CallFlags } from "../../core/platform/base/command_call.ts";
 import { Check, Choice, Field, Form, useFields } from "../parts/form.tsx";
 import { link, type Params } from "../place.ts";
 

@@ -1,6 +1,6 @@
 // Deletes a topic's oldest records, always with a preview first.
 
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { Action, type Changes } from "../parts/action.tsx";
 import { Choice, Field, useFields } from "../parts/form.tsx";
 import { TIME_EXAMPLE, withZone } from "./message_search.tsx";

@@ -8,7 +8,7 @@
 //
 // short: scripts/deno run -A scripts/checks/file_faults.ts manifest
 
-import { folderOf } from "../../core/log/replace_file.ts";
+import { folderOf } from "../../core/platform/host/replace_file.ts";
 import { ageDisks } from "../../core/testing/scenarios/file_faults/aged_cluster.ts";
 import {
   fileFaults,

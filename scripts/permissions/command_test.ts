@@ -16,7 +16,7 @@ import { runInConsole, withConsole } from "./console_scene.ts";
 import { ALLOWED_CALLS } from "../../core/broker/features/console/allowed_calls.ts";
 import type { CommandResult } from "../../core/testing/fixtures/command_world.ts";
 import { checkRow, unmatchedRows } from "./needs.ts";
-import { writeFileUnsynced } from "../../core/log/replace_file.ts";
+import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
 
 await loadLazyModules();

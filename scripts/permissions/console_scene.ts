@@ -3,7 +3,7 @@
 import { commands } from "../../commands/mod.ts";
 import type { BrokerFeature } from "../../core/broker/api/feature.ts";
 import { ALLOWED_CALLS } from "../../core/broker/features/console/allowed_calls.ts";
-import type { Call } from "../../core/broker/features/console/call.ts";
+import type { Call } from "../../core/platform/base/command_call.ts";
 import { consoleFeature } from "../../core/broker/features/console/feature.ts";
 import { GuardedRoutes } from "../../core/broker/monitor/guarded_routes.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/platform/base/bytes.ts";

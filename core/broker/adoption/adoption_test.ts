@@ -10,7 +10,10 @@ import {
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { readMarker } from "../../log/directories/adoption_marker.ts";
-import { readWhole, writeFileUnsynced } from "../../log/replace_file.ts";
+import {
+  readWhole,
+  writeFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 import { readMetadataLog } from "../../log/metadata_log/read_log.ts";
 import type { MetadataRecordInput } from "../../log/metadata_log/records.ts";
 import { snapshotName } from "../../log/metadata_log/snapshot_file.ts";

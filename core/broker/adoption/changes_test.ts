@@ -3,7 +3,10 @@ import { concatBytes, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { loadBrokerConfig } from "../../platform/config/broker/broker_config_load.ts";
 import { encodeBatch } from "../../platform/record/record_batch.ts";
 import type { MetadataRecordInput } from "../../log/metadata_log/records.ts";
-import { makeDirectoryDurably, replaceFile } from "../../log/replace_file.ts";
+import {
+  makeDirectoryDurably,
+  replaceFile,
+} from "../../platform/host/replace_file.ts";
 import { DATA, SimNode } from "../../testing/fixtures/adopting_node.ts";
 import {
   configRecord,

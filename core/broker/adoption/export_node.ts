@@ -21,7 +21,7 @@ import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import { readRetired } from "../../log/directories/retired_logs.ts";
 import { DELETE_SUFFIX } from "../../log/partition_files.ts";
 import { CLEAN_SHUTDOWN } from "../../log/log_recovery/clean_shutdown.ts";
-import { readWhole, replaceFile } from "../../log/replace_file.ts";
+import { readWhole, replaceFile } from "../../platform/host/replace_file.ts";
 import {
   decodeSnapshotFile,
   type MetadataLog,

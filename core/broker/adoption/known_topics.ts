@@ -7,7 +7,7 @@ import {
   parsePartitionMetadata,
   PARTITION_METADATA,
 } from "../../log/partition_metadata.ts";
-import { readWhole } from "../../log/replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Disk } from "../../platform/host/host.ts";
 import { find } from "../../replication/controller/metadata_recovery/history.ts";

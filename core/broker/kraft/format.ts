@@ -17,7 +17,10 @@ import type { Disk, Host } from "../../platform/host/host.ts";
 import { metadataFolder } from "../../log/directories/kraft_directory.ts";
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
 import { parseFileOffset } from "../../log/partition_files.ts";
-import { makeDirectoryDurably, replaceFile } from "../../log/replace_file.ts";
+import {
+  makeDirectoryDurably,
+  replaceFile,
+} from "../../platform/host/replace_file.ts";
 import { randomUuid } from "../../replication/metadata/uuid.ts";
 import {
   KRAFT_VERSION,

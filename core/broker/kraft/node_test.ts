@@ -9,7 +9,7 @@ import {
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { readMetaProperties } from "../../log/directories/meta_properties.ts";
-import { writeFileUnsynced } from "../../log/replace_file.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 import {
   batchOf,
   produceOne,

@@ -18,7 +18,10 @@ import {
   readMetaProperties,
 } from "../../log/directories/meta_properties.ts";
 import { METADATA_COPY } from "../../log/directories/kraft_directory.ts";
-import { makeDirectoryDurably, replaceFile } from "../../log/replace_file.ts";
+import {
+  makeDirectoryDurably,
+  replaceFile,
+} from "../../platform/host/replace_file.ts";
 import { randomUuid } from "../../replication/metadata/uuid.ts";
 
 const QUORUM_FOLDER = "coordinator";

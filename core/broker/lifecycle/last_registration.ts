@@ -13,7 +13,10 @@
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
-import { readWhole, writeFileUnsynced } from "../../log/replace_file.ts";
+import {
+  readWhole,
+  writeFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 
 const NAME = ".kq-registration";
 

@@ -1,5 +1,5 @@
 import { deepEqual, throws } from "node:assert/strict";
-import { writeFileUnsynced } from "../../log/replace_file.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 import { readBrokerConfig } from "../../platform/config/broker/release_defaults.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { retiredBrokerFolders } from "./retired_brokers.ts";

@@ -31,7 +31,7 @@ import {
   PARTITION_METADATA,
 } from "../../log/partition_metadata.ts";
 import { LEADER_EPOCH_CHECKPOINT } from "../../log/partition_state_files.ts";
-import { readWhole } from "../../log/replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import {
   savedTopicFromJson,
   savedTopicToJson,

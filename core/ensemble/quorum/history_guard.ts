@@ -18,7 +18,7 @@ import {
   readWhole,
   replaceFile,
   writeFileUnsynced,
-} from "../../log/replace_file.ts";
+} from "../../platform/host/replace_file.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
 import type { ZnodeTree } from "../tree/znode_tree.ts";
 import {

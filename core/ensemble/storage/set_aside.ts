@@ -10,7 +10,7 @@ import {
   makeDirectoryDurably,
   readWhole,
   replaceFile,
-} from "../../log/replace_file.ts";
+} from "../../platform/host/replace_file.ts";
 import type { Folders } from "./recovery.ts";
 
 const PREFIX = "diverged-";

@@ -1,7 +1,7 @@
 // Other operations on a log during and around a cleaner run.
 
 import { deepEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import { sleep } from "../../platform/host/host.ts";
 import {
   allRecords,

@@ -14,7 +14,7 @@ import {
   makeDirectoryDurably,
   readWhole,
   replaceFile,
-} from "../replace_file.ts";
+} from "../../platform/host/replace_file.ts";
 
 export type Marker =
   /** This node has not served yet, so Kafka's files are still current. */

@@ -13,7 +13,7 @@ import { CHECKPOINT_FILES, type CheckpointKind } from "./checkpoint_kinds.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { LogDirectoryState } from "./log_directory_state.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { replaceFile } from "../replace_file.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import { RecreatedLogs } from "./recreated_logs.ts";
 import { SharedSync } from "../shared_sync.ts";
 import type { Logger } from "../../platform/base/logger.ts";

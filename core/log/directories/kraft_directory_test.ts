@@ -2,7 +2,7 @@ import { deepStrictEqual, ok, rejects } from "node:assert/strict";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import { TestBroker } from "../../testing/fixtures/broker_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
-import { writeFileUnsynced } from "../replace_file.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 
 function formatted(...folders: string[]) {
   const sim = simHost(1);

@@ -45,7 +45,10 @@ import {
   type TopicPartition,
 } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { makeDirectoryDurably, replaceFile } from "../replace_file.ts";
+import {
+  makeDirectoryDurably,
+  replaceFile,
+} from "../../platform/host/replace_file.ts";
 import { isRenewed, markRenewed, RENEWED_LOG } from "./recreated_logs.ts";
 import { readRetired, RETIRED_FILE, type RetiredLog } from "./retired_logs.ts";
 import type { LogEnvironment } from "../log_parts.ts";

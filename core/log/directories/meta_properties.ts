@@ -15,7 +15,7 @@ import {
 } from "../../platform/base/decode_text.ts";
 import { ConfigError } from "../../platform/config/config_error.ts";
 import type { Disk } from "../../platform/host/host.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 
 /** The file's name. */
 export const META_PROPERTIES = "meta.properties";

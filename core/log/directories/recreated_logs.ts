@@ -9,7 +9,7 @@
 // data in such a log is reported as durable before the fourth.
 
 import type { Disk } from "../../platform/host/host.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 
 /** The file's name; Apache Kafka ignores it. */
 export const RENEWED_LOG = "renewed";

@@ -16,7 +16,10 @@ import {
   type TopicPartition,
 } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { readWhole, writeFileUnsynced } from "../replace_file.ts";
+import {
+  readWhole,
+  writeFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 
 export const RETIRED_FILE = "kq-retired";
 

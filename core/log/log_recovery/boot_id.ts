@@ -31,7 +31,10 @@
 import { bytesEqual, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import { isTransient } from "../directories/log_directory_state.ts";
-import { readWhole, writeFileUnsynced } from "../replace_file.ts";
+import {
+  readWhole,
+  writeFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 
 /** The file's name. */
 export const KERNEL_LIFE = ".kq-boot";

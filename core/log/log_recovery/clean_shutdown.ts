@@ -7,7 +7,7 @@
 
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { Disk } from "../../platform/host/host.ts";
-import { readWhole, replaceFile } from "../replace_file.ts";
+import { readWhole, replaceFile } from "../../platform/host/replace_file.ts";
 
 /** The file's name. */
 export const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";

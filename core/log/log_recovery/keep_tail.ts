@@ -11,7 +11,7 @@ import { type Host, HostError, sleep } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { strayName } from "../partition_files.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { replaceFile } from "../replace_file.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import { LOG_SUFFIX, offsetName, type Segment } from "../segment/segment.ts";
 
 const CHUNK_BYTES = 1024 * 1024;

@@ -13,7 +13,10 @@ import {
   PARTITION_METADATA,
 } from "../partition_metadata.ts";
 import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
-import { readWhole, replaceFileUnsynced } from "../replace_file.ts";
+import {
+  readWhole,
+  replaceFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 import type { SegmentList } from "../segment/segment_list.ts";
 
 interface StateOptions extends LogIdentity, Expectation {

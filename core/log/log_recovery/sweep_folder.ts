@@ -13,7 +13,7 @@
 import type { Disk } from "../../platform/host/host.ts";
 import { BatchScan, HEADER_CHUNK_BYTES } from "../segment/batch_scan.ts";
 import { parseFileOffset } from "../partition_files.ts";
-import { TEMPORARY_SUFFIX } from "../replace_file.ts";
+import { TEMPORARY_SUFFIX } from "../../platform/host/replace_file.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,

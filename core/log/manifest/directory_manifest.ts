@@ -7,9 +7,9 @@ import type { Serial } from "../../platform/base/serial.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import { removeIfThere } from "../directories/log_removals.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { replaceFile } from "../replace_file.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import { SharedSync } from "../shared_sync.ts";
 import {
   encodeManifest,

@@ -15,7 +15,7 @@ import {
   decodeCheckedJson,
   encodeCheckedJson,
 } from "../remote/checked_json.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import type { DeleteRetention } from "./delete_retentions.ts";
 
 export const MANIFEST = ".kq-manifest";

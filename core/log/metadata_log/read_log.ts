@@ -5,7 +5,7 @@ import { readInt16 } from "../../platform/base/big_endian.ts";
 import type { Disk } from "../../platform/host/host.ts";
 import { metadataFolder } from "../directories/kraft_directory.ts";
 import { parseFileOffset } from "../partition_files.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import {
   BATCH_HEADER_BYTES,
   batchBaseOffset,

@@ -4,7 +4,10 @@
 import { deepStrictEqual, ok, strictEqual, throws } from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
 import { concatBytes } from "../../platform/base/bytes.ts";
-import { folderOf, writeFileUnsynced } from "../replace_file.ts";
+import {
+  folderOf,
+  writeFileUnsynced,
+} from "../../platform/host/replace_file.ts";
 import {
   batchBaseOffset,
   batchSize,

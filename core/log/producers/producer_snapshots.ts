@@ -9,7 +9,7 @@
 import type { Disk } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { isTransient } from "../directories/log_directory_state.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import type { Place } from "../segment/file_pool.ts";
 import { parseFileOffset } from "../partition_files.ts";
 import {
@@ -23,7 +23,7 @@ import {
   readWhole,
   TEMPORARY_SUFFIX,
   writeFileUnsynced,
-} from "../replace_file.ts";
+} from "../../platform/host/replace_file.ts";
 import { offsetName, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { findFirstIndex } from "../../platform/base/binary_search.ts";
 

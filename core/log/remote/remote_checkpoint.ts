@@ -5,7 +5,7 @@
 import type { Disk } from "../../platform/host/host.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import { type LeaderEpoch, LeaderEpochs } from "../leader_epochs.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import { decodeCheckedJson } from "./checked_json.ts";
 
 export const REMOTE_CHECKPOINT = "remote-log-checkpoint";

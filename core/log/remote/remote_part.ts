@@ -7,14 +7,14 @@
 import { assert } from "../../platform/base/assert.ts";
 import { Serial } from "../../platform/base/serial.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import type { LogEnvironment } from "../log_parts.ts";
 import type { LogStorage } from "../log_storage.ts";
 import type { LeaderEpochs } from "../leader_epochs.ts";
 import type { Place } from "../segment/file_pool.ts";
 import type { ProducerSnapshot } from "../producers/producer_snapshot.ts";
 import type { SavedProducers } from "../producers/producer_state.ts";
-import { replaceFile } from "../replace_file.ts";
+import { replaceFile } from "../../platform/host/replace_file.ts";
 import {
   countDeletable,
   type RetainedLog,

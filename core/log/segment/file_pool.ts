@@ -8,7 +8,7 @@
 
 import { noteFileChange } from "../../platform/host/file_changes.ts";
 import { type Disk, type File, HostError } from "../../platform/host/host.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import { IndexBlocks } from "../index/index_blocks.ts";
 import type { QueuedCall } from "../writer/queued_call.ts";
 import { QueuedFile } from "../writer/queued_file.ts";

@@ -15,7 +15,7 @@
 
 import { Serial } from "../../platform/base/serial.ts";
 import type { Clock } from "../../platform/host/host.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "./segment.ts";
 import { JobTurn, runInTurn } from "../../platform/host/turns.ts";

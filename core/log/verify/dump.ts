@@ -48,7 +48,7 @@ import {
 import { LEADER_EPOCH_CHECKPOINT } from "../partition_state_files.ts";
 import { sequenceAfter } from "../../platform/record/sequence.ts";
 import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import {
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,

@@ -15,7 +15,7 @@ import {
 } from "../producers/producer_snapshot.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import { recoverSegment } from "../log_recovery/recover_segment.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import { offsetName, Segment, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 

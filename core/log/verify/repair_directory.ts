@@ -18,10 +18,10 @@ import {
 } from "../directories/checkpoint_kinds.ts";
 import { writeCleanShutdown } from "../log_recovery/clean_shutdown.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
-import { finalSync } from "../final_sync.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
 import { forgetKernelLife } from "../log_recovery/boot_id.ts";
 import { rebuildPartition } from "./rebuild_partition.ts";
-import { folderOf, replaceFile } from "../replace_file.ts";
+import { folderOf, replaceFile } from "../../platform/host/replace_file.ts";
 import { parseFileOffset } from "../partition_files.ts";
 import { LOG_SUFFIX, SNAPSHOT_SUFFIX } from "../segment/segment.ts";
 import { sweepFolder } from "../log_recovery/sweep_folder.ts";

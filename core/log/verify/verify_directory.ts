@@ -22,7 +22,7 @@ import { DELETE_SUFFIX, parsePartitionName } from "../partition_files.ts";
 import { isRenewed } from "../directories/recreated_logs.ts";
 import { readRetired } from "../directories/retired_logs.ts";
 import { LOG_SUFFIX } from "../segment/segment.ts";
-import { TEMPORARY_SUFFIX } from "../replace_file.ts";
+import { TEMPORARY_SUFFIX } from "../../platform/host/replace_file.ts";
 import {
   examinePartition,
   type Finding,

@@ -1,7 +1,7 @@
 // The queued calls of a log directory that add, rename or remove a name. They are indexed by
 // folder and name, so that a look-up costs the same however far the disk is behind.
 
-import { folderOf } from "../replace_file.ts";
+import { folderOf } from "../../platform/host/replace_file.ts";
 import type { QueuedCall } from "./queued_call.ts";
 
 export interface NameChange {

@@ -13,7 +13,7 @@ import {
   HostError,
   type OpenMode,
 } from "../../platform/host/host.ts";
-import { folderOf } from "../replace_file.ts";
+import { folderOf } from "../../platform/host/replace_file.ts";
 import {
   changesBefore,
   DirectoryView,

@@ -23,7 +23,7 @@ import { queuedHost } from "../../testing/fixtures/queued_disk_fixture.ts";
 import { simHost } from "../../testing/sim/host.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
-import { readWhole } from "../replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import type { QueuedFile } from "./queued_file.ts";
 
 const FOLDERS = ["a", "b", "c"];

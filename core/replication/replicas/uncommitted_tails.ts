@@ -12,7 +12,7 @@ import {
 } from "../../log/checkpoint_file.ts";
 import { CorruptFileError } from "../../log/corrupt_file_error.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { replaceFileUnsynced } from "../../log/replace_file.ts";
+import { replaceFileUnsynced } from "../../platform/host/replace_file.ts";
 import { type Disk, HostError } from "../../platform/host/host.ts";
 import type { Partition } from "./partition.ts";
 

@@ -1,6 +1,6 @@
 // Small files that are replaced atomically, under power failures and failing calls.
 
-import { readWhole, replaceFile } from "../../log/replace_file.ts";
+import { readWhole, replaceFile } from "../../platform/host/replace_file.ts";
 import { HostError } from "../../platform/host/host.ts";
 import { simHost } from "../sim/host.ts";
 import { check, liveOn, type Scenario } from "./scenario.ts";

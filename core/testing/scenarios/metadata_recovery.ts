@@ -12,7 +12,7 @@ import { brokerZnodes } from "../../client/zookeeper/broker_znodes.ts";
 import { beginRecovery } from "../../replication/controller/metadata_recovery/metadata_recovery.ts";
 import { backUp, restore } from "../../ensemble/storage/backup_files.ts";
 import { type Disk, sleep } from "../../platform/host/host.ts";
-import { readWhole } from "../../log/replace_file.ts";
+import { readWhole } from "../../platform/host/replace_file.ts";
 import { startZnodeServer } from "../fakes/znode_server.ts";
 import { batchOf, produceOne, until } from "../fixtures/broker_fixture.ts";
 import { BrokerWorld } from "../fixtures/broker_world.ts";

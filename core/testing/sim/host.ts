@@ -7,7 +7,7 @@
 //   sim.restart();
 //   await sim.run(() => workAgain(sim.host));
 
-import { writeFileUnsynced } from "../../log/replace_file.ts";
+import { writeFileUnsynced } from "../../platform/host/replace_file.ts";
 import { readWholeFile } from "../../tools/cli/read_whole_file.ts";
 import type { Host } from "../../platform/host/host.ts";
 import { SimClock, type SimClockOptions } from "./clock.ts";

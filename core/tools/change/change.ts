@@ -9,10 +9,10 @@
 //
 // A script without --undo-file skips the undo, so it needs no permission to read the old state.
 
-import type { CallFlags } from "../../broker/features/console/call.ts";
+import type { CallFlags } from "../../platform/base/command_call.ts";
 import type { Admin } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
-import { folderOf, readWhole } from "../../log/replace_file.ts";
+import { folderOf, readWhole } from "../../platform/host/replace_file.ts";
 import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { errorText } from "../cli/item_errors.ts";
 import type { FlagRows } from "../cli/args/flags.ts";

@@ -5,7 +5,7 @@ import {
   type CallFlags,
   commandLine,
   wordsOf,
-} from "../../broker/features/console/call.ts";
+} from "../../platform/base/command_call.ts";
 import { printable } from "../cli/formats/rows.ts";
 
 export interface Undo {

@@ -6,7 +6,7 @@
 import type { Host, Process } from "../../platform/host/host.ts";
 import type { ArgumentRow, FlagRows, FlagValues } from "./args/flags.ts";
 import type { Output } from "./output.ts";
-import type { Call } from "../../broker/features/console/call.ts";
+import type { Call } from "../../platform/base/command_call.ts";
 
 /** The context that a command receives besides its flags. */
 export interface CommandContext {

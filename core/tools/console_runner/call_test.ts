@@ -8,7 +8,7 @@ import {
   commandLine,
   UNSEEN,
   wordsOf,
-} from "../../broker/features/console/call.ts";
+} from "../../platform/base/command_call.ts";
 
 const TEXT = fc.array(fc.constantFrom(..."-b=aä '\"\\$*~;\n\x1b\u202e"), {
   minLength: 1,

@@ -14,7 +14,8 @@ import {
   type Process,
 } from "../../platform/host/host.ts";
 import { inputLines } from "../../platform/host/input_lines.ts";
-import type { Call, CallEvent } from "../../broker/features/console/call.ts";
+import type { Call } from "../../platform/base/command_call.ts";
+import type { CallEvent } from "../../broker/features/console/call.ts";
 import {
   type Job,
   type Order,

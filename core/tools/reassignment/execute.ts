@@ -23,7 +23,7 @@ import { follow } from "./follow.ts";
 import { failuresOf, type MoveStates } from "./plan_step.ts";
 import { clearingFailures } from "./throttle_configs.ts";
 import { undoFlags } from "../change/change.ts";
-import type { CallFlags } from "../../broker/features/console/call.ts";
+import type { CallFlags } from "../../platform/base/command_call.ts";
 
 export const moveFlags = {
   ...throttleFlag(

@@ -1,6 +1,6 @@
 // The undo of a reassignment: a plan with the earlier replicas, in their order and log directories.
 
-import type { CallFlags } from "../../broker/features/console/call.ts";
+import type { CallFlags } from "../../platform/base/command_call.ts";
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { ifAvailable } from "../topics/replica_status.ts";

@@ -9,7 +9,7 @@ import {
   BOOTSTRAP_CHECKPOINT,
   readMetadataLog,
 } from "../../log/metadata_log/read_log.ts";
-import { folderOf } from "../../log/replace_file.ts";
+import { folderOf } from "../../platform/host/replace_file.ts";
 import { encodeHex } from "../../platform/base/bytes.ts";
 import type { Secret } from "../../platform/config/secret.ts";
 import type { Host } from "../../platform/host/host.ts";

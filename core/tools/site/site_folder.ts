@@ -9,7 +9,7 @@ import {
   folderOf,
   makeDirectoryDurably,
   replaceFile,
-} from "../../log/replace_file.ts";
+} from "../../platform/host/replace_file.ts";
 import { encodeHex, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { addressBits } from "../../platform/base/ip_network.ts";
 import { DAY_MS } from "../../platform/base/units.ts";

@@ -3,7 +3,7 @@
 
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import { HttpStatusError } from "../../../platform/http/http_reply.ts";
-import type { Call } from "./call.ts";
+import type { Call } from "../../../platform/base/command_call.ts";
 
 interface Allowed {
   readonly switches?: readonly string[];

@@ -2,18 +2,7 @@
 // shows by calling kq commands, so the command line that it displays is the one that
 // ran.
 
-/** A switch is a boolean; `false`, `""` and `undefined` are not given. */
-export type CallFlags = Readonly<Record<string, string | boolean | undefined>>;
-
-/** The body of `POST /api/run`. */
-export interface Call {
-  /** Such as `topic list`. */
-  readonly command: string;
-  readonly args?: readonly string[];
-  readonly flags?: CallFlags;
-  /** Standard input; a line break is added. */
-  readonly input?: string;
-}
+import type { Call, CallFlags } from "../../../platform/base/command_call.ts";
 
 /** A line of the response: some standard output, some standard error, or the end. */
 export type CallEvent =
@@ -41,39 +30,4 @@ export interface Visit {
   readonly mayWrite: boolean;
   /** What a command needs in a shell to reach the same cluster. */
   readonly flags: CallFlags;
-}
-
-/** The words after the command's name. No value is mistaken for a flag, whatever it begins with. */
-export function wordsOf({ args = [], flags = {} }: Call): string[] {
-  const named = Object.entries(flags).flatMap(([name, value]) => {
-    if (!value) return [];
-    const flag = name.length === 1 ? `-${name}` : `--${name}`;
-    if (value === true) return [flag];
-    return value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
-  });
-  return args.some((arg) => arg.startsWith("-") && arg !== "-")
-    ? [...named, "--", ...args]
-    : [...args, ...named];
-}
-
-/** A call as one line for a shell. */
-export function commandLine(call: Call): string {
-  const pipe = call.input
-    ? ["printf", quoted("%s\\n"), ...call.input.split("\n").map(quoted), "|"]
-    : [];
-  return [...pipe, "kq", call.command, ...wordsOf(call).map(quoted)].join(" ");
-}
-
-/** Characters that move the cursor or change the text direction. */
-export const UNSEEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
-
-function quoted(word: string): string {
-  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;
-  if (word.search(UNSEEN) < 0) return `'${word.replaceAll("'", "'\\''")}'`;
-  const escaped = word.replaceAll(/['\\]/g, "\\$&")
-    .replaceAll(
-      UNSEEN,
-      (mark) => encodeURIComponent(mark).replaceAll("%", "\\x"),
-    );
-  return `$'${escaped}'`;
 }

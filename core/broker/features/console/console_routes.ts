@@ -27,8 +27,8 @@ import {
   type Call,
   type CallFlags,
   commandLine,
-  type SessionInfo,
-} from "./call.ts";
+} from "../../../platform/base/command_call.ts";
+import type { SessionInfo } from "./call.ts";
 import {
   addressOf,
   type HttpUsers,

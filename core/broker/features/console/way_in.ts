@@ -4,7 +4,11 @@
 
 import type { BrokerConfig } from "../../../platform/config/broker/broker_config.ts";
 import { Secret } from "../../../platform/config/secret.ts";
-import { type Call, type CallFlags, wordsOf } from "./call.ts";
+import {
+  type Call,
+  type CallFlags,
+  wordsOf,
+} from "../../../platform/base/command_call.ts";
 import { type HttpUser, takesTokens } from "../../auth/http_users.ts";
 import { type Job, TOKEN_PATH } from "./runner_orders.ts";
 

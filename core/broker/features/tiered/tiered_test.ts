@@ -13,7 +13,7 @@ import {
 } from "../../../log/remote/checked_json.ts";
 import { REMOTE_CHECKPOINT } from "../../../log/remote/remote_checkpoint.ts";
 import { verifyPartition } from "../../../log/verify/verify.ts";
-import { writeFileUnsynced } from "../../../log/replace_file.ts";
+import { writeFileUnsynced } from "../../../platform/host/replace_file.ts";
 import { AcknowledgeType } from "../../../coordinators/share/acknowledgements.ts";
 import { batchOf } from "../../../testing/fixtures/broker_fixture.ts";
 import {

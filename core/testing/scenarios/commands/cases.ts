@@ -5,7 +5,7 @@
 // `$T` is a topic of its own with records, and `$G` a group of its own with offsets in `$T`.
 
 import { LAYOUT } from "./world.ts";
-import { type Call } from "../../../broker/features/console/call.ts";
+import type { Call } from "../../../platform/base/command_call.ts";
 import { CHECKS } from "../../../tools/doctor/checks.ts";
 
 export interface CommandCase {

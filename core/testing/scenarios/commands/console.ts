@@ -1,7 +1,8 @@
 // Runs a command line as the console does: through its list of allowed calls, and its runner.
 
 import { callOf } from "../../../broker/features/console/allowed_calls.ts";
-import type { Call, CallEvent } from "../../../broker/features/console/call.ts";
+import type { Call } from "../../../platform/base/command_call.ts";
+import type { CallEvent } from "../../../broker/features/console/call.ts";
 import type { Order } from "../../../broker/features/console/runner_orders.ts";
 import { jobWithSettings } from "../../../broker/features/console/way_in.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../platform/base/bytes.ts";

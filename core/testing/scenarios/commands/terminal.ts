@@ -16,7 +16,7 @@ import type { CommandResult } from "../../fixtures/command_world.ts";
 import { type SimHost, simHost } from "../../sim/host.ts";
 import type { CommandEntry } from "../../../tools/cli/command.ts";
 import { altered } from "../../altered.ts";
-import { type Call } from "../../../broker/features/console/call.ts";
+import type { Call } from "../../../platform/base/command_call.ts";
 import { runInConsole } from "./console.ts";
 
 export const ALL_COMMANDS = [...commands, ...kafkaScripts];

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type Admin, createAdmin } from "../../../client/admin.ts";
 import { ConfigResourceType } from "../../../client/admin/types.ts";
 import { throwFirst } from "../../../client/results.ts";
-import { readWhole } from "../../../log/replace_file.ts";
+import { readWhole } from "../../../platform/host/replace_file.ts";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import { readKind } from "../../../tools/inventory/inventory.ts";

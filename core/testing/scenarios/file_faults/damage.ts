@@ -6,7 +6,7 @@ import {
   encodeUtf8,
 } from "../../../platform/base/bytes.ts";
 import { batchesIn } from "../../../platform/record/record_stream.ts";
-import { folderOf } from "../../../log/replace_file.ts";
+import { folderOf } from "../../../platform/host/replace_file.ts";
 import type { Volume } from "../../fixtures/kraft_world.ts";
 import { check } from "../scenario.ts";
 

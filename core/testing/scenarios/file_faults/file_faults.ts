@@ -8,7 +8,7 @@
 
 import { isCorruption } from "../../../log/corrupt_file_error.ts";
 import type { PartitionLog } from "../../../log/partition_log.ts";
-import { folderOf } from "../../../log/replace_file.ts";
+import { folderOf } from "../../../platform/host/replace_file.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { clusterHealth } from "../../../tools/health/cluster_health.ts";
 import { committedValues, type Values } from "../nodes/committed_values.ts";

@@ -2,7 +2,7 @@
 // have been marked clean. So "no space" from an fsync must not be treated like a write
 // that can be retried.
 
-import { HostError } from "../platform/host/host.ts";
+import { HostError } from "./host.ts";
 
 /**
  * Runs an fsync.

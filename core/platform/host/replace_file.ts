@@ -1,7 +1,7 @@
 // Replaces small files atomically (write a temporary file, fsync, rename, fsync the
 // folder). A crash at any point leaves the old file or the new one, never a mixture.
 
-import { type Disk, type File, HostError } from "../platform/host/host.ts";
+import { type Disk, type File, HostError } from "./host.ts";
 import { finalSync } from "./final_sync.ts";
 
 /** At the end of a file's name while it is being written. */
