@@ -3,10 +3,7 @@
 
 import { readNamedFile } from "../cli/read_text.ts";
 import type { CommandContext } from "../cli/command.ts";
-import {
-  parseConnectString,
-  serverText,
-} from "../../client/zookeeper/connect_string.ts";
+import { serverText } from "../../client/zookeeper/connect_string.ts";
 import { connectZooKeeper } from "../../client/zookeeper/zookeeper_client.ts";
 import { loadCoordinatorConfig } from "../../platform/config/coordinator/coordinator_config_load.ts";
 import { parseProperties } from "../../platform/config/properties.ts";
@@ -31,11 +28,11 @@ import { divergenceFinding } from "./voter_check.ts";
 import { NotAvailableError, type Texts } from "./examined_cluster.ts";
 import { zookeeperProperties } from "../cli/jaas_file.ts";
 import { openZnodes } from "../../client/zookeeper/znode_acl.ts";
-import { type Admin, ConfigResourceType } from "../../client/admin.ts";
-import { ifAvailable } from "../topics/replica_status.ts";
-
-const CONNECT = "zookeeper.connect";
-const RESPONSE_TIMEOUT_MS = 3000;
+import {
+  CONNECT,
+  RESPONSE_TIMEOUT_MS,
+  serversOf,
+} from "../health/ensemble_health.ts";
 
 export const coordinatorChecks: readonly Check[] = [{
   name: "coordinators",
@@ -83,39 +80,6 @@ function ofBrokers(
     ofCluster: async (cluster) =>
       look(cluster.host, await cluster.brokerTexts(cluster.brokers[0].id)),
   };
-}
-
-function serversOf(texts: Texts): readonly Address[] {
-  const connect = texts.get(CONNECT);
-  return connect ? parseConnectString(connect).servers : [];
-}
-
-/** For `kq cluster health`: the ensemble's servers that are down while this machine reaches a quorum. */
-export async function offlineEnsembleServers(
-  host: Host,
-  admin: Admin,
-  brokerId: number,
-): Promise<string[]> {
-  const [described] = await ifAvailable(
-    admin.describeConfigs([{
-      type: ConfigResourceType.broker,
-      name: `${brokerId}`,
-    }], { keys: [CONNECT] }),
-  );
-  const servers = serversOf(
-    new Map(described?.entries.map(({ name, value }) => [name, value ?? ""])),
-  );
-  // With fewer, there is no quorum without one of them.
-  if (servers.length < 3) return [];
-  const statuses = await Promise.all(
-    servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
-  );
-  if (!ensembleStatus(statuses).hasQuorum) return [];
-  return statuses.filter(({ error }) => error !== null).map(({ address }) =>
-    `server ${
-      serverText(address)
-    } of the coordinator ensemble is unreachable or not serving (kq coordinator status)`
-  );
 }
 
 /** The voters are counted as the ensemble reports them, or else as the settings name them. */

@@ -21,9 +21,7 @@ export async function furtherProblems(
 ): Promise<readonly string[]> {
   if (problems.length > 0) return dataProblems;
   if (voters.length === 0) {
-    const { offlineEnsembleServers } = await import(
-      "../doctor/coordinator_checks.ts"
-    );
+    const { offlineEnsembleServers } = await import("./ensemble_health.ts");
     const offline = await offlineEnsembleServers(
       context.host,
       admin,

@@ -1,0 +1,49 @@
+// The health of the coordinator ensemble that the brokers are configured with.
+
+import { type Admin, ConfigResourceType } from "../../client/admin.ts";
+import {
+  parseConnectString,
+  serverText,
+} from "../../client/zookeeper/connect_string.ts";
+import { ensembleStatus, serverStatus } from "../../ensemble/server_status.ts";
+import type { Address, Host } from "../../platform/host/host.ts";
+import { ifAvailable } from "../topics/replica_status.ts";
+
+export const CONNECT = "zookeeper.connect";
+export const RESPONSE_TIMEOUT_MS = 3000;
+
+/** The ensemble's servers in a broker's settings. */
+export function serversOf(
+  texts: ReadonlyMap<string, string>,
+): readonly Address[] {
+  const connect = texts.get(CONNECT);
+  return connect ? parseConnectString(connect).servers : [];
+}
+
+/** For `kq cluster health`: the ensemble's servers that are down while this machine reaches a quorum. */
+export async function offlineEnsembleServers(
+  host: Host,
+  admin: Admin,
+  brokerId: number,
+): Promise<string[]> {
+  const [described] = await ifAvailable(
+    admin.describeConfigs([{
+      type: ConfigResourceType.broker,
+      name: `${brokerId}`,
+    }], { keys: [CONNECT] }),
+  );
+  const servers = serversOf(
+    new Map(described?.entries.map(({ name, value }) => [name, value ?? ""])),
+  );
+  // With fewer, there is no quorum without one of them.
+  if (servers.length < 3) return [];
+  const statuses = await Promise.all(
+    servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
+  );
+  if (!ensembleStatus(statuses).hasQuorum) return [];
+  return statuses.filter(({ error }) => error !== null).map(({ address }) =>
+    `server ${
+      serverText(address)
+    } of the coordinator ensemble is unreachable or not serving (kq coordinator status)`
+  );
+}
