@@ -224,6 +224,23 @@ export interface DiskThreadEvents {
   onDeath(reason: string): void;
 }
 
+/**
+ * Reads that need no promise, and no buffer while they wait. The host keeps no bytes: a
+ * caller that stops reading leaves them in the socket, which slows the peer down.
+ */
+export interface PolledReads {
+  /**
+   * Calls `run` once, never within this call, when `readNow` is likely to find bytes, the
+   * end of the stream or a failure, which includes `close`. One wait at a time.
+   */
+  whenReadable(run: () => void): void;
+  /**
+   * @returns Bytes read into `target`, 0 if there are none yet; `null` when the peer has ended its side.
+   * @throws {HostError} As `Connection.read` rejects.
+   */
+  readNow(target: Uint8Array): number | null;
+}
+
 /** A byte stream: chunks may split or join anywhere, as TCP's do. */
 export interface Connection {
   /** `host:port` of the other side. */
@@ -238,6 +255,8 @@ export interface Connection {
    * @returns Bytes read into `target`, at least 1; `null` when the peer has ended its side.
    */
   read(target: Uint8Array): Promise<number | null>;
+  /** An alternative to `read`; missing unless the host polls this socket itself. */
+  readonly polled?: PolledReads;
   /**
    * Writes all of `source`, which the caller must not change until this resolves; one
    * write at a time.
