@@ -17,7 +17,6 @@ export const commands: CommandTable = [
   {
     name: "broker reload",
     summary: "Reload the brokers' TLS certificates now",
-    noUndo: "put the earlier files back, and reload again",
     load: () => import("./broker/reload.ts"),
   },
   {
@@ -43,7 +42,6 @@ export const commands: CommandTable = [
   {
     name: "broker catch-up",
     summary: "Watch and throttle a broker until it is in sync",
-    noUndo: "it removes its throttle when it ends",
     load: () => import("./broker/catch_up.ts"),
   },
   {
@@ -54,13 +52,11 @@ export const commands: CommandTable = [
   {
     name: "kraft remove-voter",
     summary: "Remove a controller from the quorum",
-    noUndo: "the node must join the quorum as a new voter",
     load: () => import("./kraft/remove_voter.ts"),
   },
   {
     name: "kraft export",
     summary: "Prepare a stopped node's data for Apache Kafka",
-    noUndo: "copy the data directory before you change it",
     load: () => import("./kraft/export.ts"),
   },
   {
@@ -81,7 +77,6 @@ export const commands: CommandTable = [
   {
     name: "coordinator restore",
     summary: "Restore a backup into a coordinator's data directory",
-    noUndo: "copy the data directory before you change it",
     load: () => import("./coordinator/restore.ts"),
   },
   {
@@ -92,13 +87,11 @@ export const commands: CommandTable = [
   {
     name: "coordinator grow",
     summary: "Plan or execute adding servers to an ensemble",
-    noUndo: "kq coordinator shrink removes servers",
     load: () => import("./coordinator/grow.ts"),
   },
   {
     name: "coordinator shrink",
     summary: "Plan or execute removing servers from an ensemble",
-    noUndo: "kq coordinator grow adds servers",
     load: () => import("./coordinator/shrink.ts"),
   },
   {
@@ -109,19 +102,16 @@ export const commands: CommandTable = [
   {
     name: "certs create",
     summary: "Create a CA and TLS certificates",
-    noUndo: "it writes local files, so keep a copy of the folder",
     load: () => import("./certs/create.ts"),
   },
   {
     name: "certs renew",
     summary: "Renew the certificates of a cluster's nodes",
-    noUndo: "it writes local files, so keep a copy of the folder",
     load: () => import("./certs/renew.ts"),
   },
   {
     name: "certs rotate-ca",
     summary: "Replace a cluster's CA",
-    noUndo: "it writes local files, so keep a copy of the folder",
     load: () => import("./certs/rotate_ca.ts"),
   },
   {
@@ -142,7 +132,6 @@ export const commands: CommandTable = [
   {
     name: "schema register",
     summary: "Register a schema as a subject's next version",
-    noUndo: "records may use the new schema at once",
     load: () => import("./schema/register.ts"),
   },
   {
@@ -153,13 +142,11 @@ export const commands: CommandTable = [
   {
     name: "schema delete",
     summary: "Delete a subject or a version",
-    noUndo: "save the schema first with kq schema get",
     load: () => import("./schema/delete.ts"),
   },
   {
     name: "schema compat",
     summary: "Show or set a compatibility level",
-    noUndo: "note the current level before you set another",
     load: () => import("./schema/compat.ts"),
   },
   {
@@ -185,7 +172,6 @@ export const commands: CommandTable = [
   {
     name: "topic create",
     summary: "Create topics",
-    noUndo: "kq topic delete deletes the topic, with any new records",
     load: () => import("./topic/create.ts"),
   },
   {
@@ -221,19 +207,16 @@ export const commands: CommandTable = [
   {
     name: "topic undelete",
     summary: "Restore a deleted topic from the trash",
-    noUndo: "kq topic delete deletes the topic, with any new records",
     load: () => import("./topic/undelete.ts"),
   },
   {
     name: "topic purge",
     summary: "Delete the records before an offset or a time",
-    noUndo: "deleted records come back only from a backup",
     load: () => import("./topic/purge.ts"),
   },
   {
     name: "produce",
     summary: "Produce records from standard input or files",
-    noUndo: "consumers may read the records at once",
     load: () => import("./produce/produce.ts"),
   },
   {
@@ -309,7 +292,6 @@ export const commands: CommandTable = [
   {
     name: "txn abort",
     summary: "Abort a hanging transaction in one partition",
-    noUndo: "an aborted transaction cannot be committed",
     load: () => import("./txn/abort.ts"),
   },
   {
@@ -320,7 +302,6 @@ export const commands: CommandTable = [
   {
     name: "queue redrive",
     summary: "Send dead letters back to their topic",
-    noUndo: "consumers may read the records at once",
     load: () => import("./queue/redrive.ts"),
   },
   {
@@ -346,13 +327,11 @@ export const commands: CommandTable = [
   {
     name: "user create",
     summary: "Create a SCRAM user and its password",
-    noUndo: "kq user delete deletes the user",
     load: () => import("./user/create.ts"),
   },
   {
     name: "user rotate",
     summary: "Rotate a SCRAM user's password",
-    noUndo: "a password cannot be read back",
     load: () => import("./user/rotate.ts"),
   },
   {
@@ -363,7 +342,6 @@ export const commands: CommandTable = [
   {
     name: "user delete",
     summary: "Delete SCRAM users",
-    noUndo: "a password cannot be read back",
     load: () => import("./user/delete.ts"),
   },
   {
@@ -389,7 +367,6 @@ export const commands: CommandTable = [
   {
     name: "compact",
     summary: "Compact topics now",
-    noUndo: "deleted records come back only from a backup",
     load: () => import("./compact/compact.ts"),
   },
   {
@@ -405,13 +382,11 @@ export const commands: CommandTable = [
   {
     name: "log purge",
     summary: "Delete the logs of a topic that brokers have set aside",
-    noUndo: "deleted records come back only from a backup",
     load: () => import("./log/purge.ts"),
   },
   {
     name: "log verify",
     summary: "Check segments and indexes of partitions on disk",
-    noUndo: "copy the data directory before you change it",
     load: () => import("./log/verify.ts"),
   },
   {
@@ -422,7 +397,6 @@ export const commands: CommandTable = [
   {
     name: "cluster init",
     summary: "Write the files of a secured production cluster",
-    noUndo: "it writes local files, so keep a copy of the folder",
     load: () => import("./cluster/init.ts"),
   },
   {
@@ -468,19 +442,16 @@ export const commands: CommandTable = [
   {
     name: "cluster repair",
     summary: "Show, start or pause the cluster's self-repair",
-    noUndo: "replicas that it has moved stay on their new brokers",
     load: () => import("./cluster/repair.ts"),
   },
   {
     name: "cluster recover",
     summary: "Rebuild lost coordinator metadata from the brokers",
-    noUndo: "it replaces the metadata; kq coordinator backup saves that first",
     load: () => import("./cluster/recover.ts"),
   },
   {
     name: "cluster claim-store",
     summary: "Make the tiered storage location this cluster's own",
-    noUndo: "the other cluster must claim the location again",
     load: () => import("./cluster/claim_store.ts"),
   },
   {
@@ -511,13 +482,11 @@ export const commands: CommandTable = [
   {
     name: "election preferred",
     summary: "Run a preferred leader election",
-    noUndo: "Kafka elects only the preferred replica on request",
     load: () => import("./election/preferred.ts"),
   },
   {
     name: "election unclean",
     summary: "Run an unclean leader election (may lose records)",
-    noUndo: "the other replicas truncate their logs to match the new leader",
     load: () => import("./election/unclean.ts"),
   },
   {
@@ -573,19 +542,16 @@ export const commands: CommandTable = [
   {
     name: "zk set",
     summary: "Set a znode's data",
-    noUndo: "kq coordinator backup saves the znodes first",
     load: () => import("./zk/set.ts"),
   },
   {
     name: "zk create",
     summary: "Create a znode",
-    noUndo: "kq coordinator backup saves the znodes first",
     load: () => import("./zk/create.ts"),
   },
   {
     name: "zk delete",
     summary: "Delete znodes",
-    noUndo: "kq coordinator backup saves the znodes first",
     load: () => import("./zk/delete.ts"),
   },
   {
@@ -601,19 +567,16 @@ export const commands: CommandTable = [
   {
     name: "zk acl",
     summary: "Show or replace a znode's ACL",
-    noUndo: "kq coordinator backup saves the znodes first",
     load: () => import("./zk/acl.ts"),
   },
   {
     name: "zk secure",
     summary: "Restrict a cluster's existing znodes to its brokers",
-    noUndo: "kq coordinator backup saves the znodes first",
     load: () => import("./zk/secure.ts"),
   },
   {
     name: "backup create",
     summary: "Back up a cluster to a directory or S3",
-    noUndo: "kq backup prune deletes backups",
     load: () => import("./backup/create.ts"),
   },
   {
@@ -629,13 +592,11 @@ export const commands: CommandTable = [
   {
     name: "backup prune",
     summary: "Delete old backups and their data",
-    noUndo: "deleted backups do not come back",
     load: () => import("./backup/prune.ts"),
   },
   {
     name: "backup restore",
     summary: "Restore topics, group offsets and ACLs from a backup",
-    noUndo: "clients may use the restored data at once",
     load: () => import("./backup/restore.ts"),
   },
   {
@@ -656,13 +617,11 @@ export const commands: CommandTable = [
   {
     name: "mirror promote",
     summary: "Fail over to the mirror topics",
-    noUndo: "kq mirror return fails back",
     load: () => import("./mirror/promote.ts"),
   },
   {
     name: "mirror return",
     summary: "Fail back to the source cluster after a failover",
-    noUndo: "kq mirror promote fails over again",
     load: () => import("./mirror/return.ts"),
   },
   {
@@ -688,13 +647,11 @@ export const commands: CommandTable = [
   {
     name: "streams reset",
     summary: "Reset an application to reprocess its input",
-    noUndo: "it deletes the application's state",
     load: () => import("./streams/reset.ts"),
   },
   {
     name: "perf produce",
     summary: "Measure producer throughput and latency",
-    noUndo: "consumers may read the records at once",
     load: () => import("./perf/produce.ts"),
   },
   {
@@ -715,7 +672,6 @@ export const commands: CommandTable = [
   {
     name: "apply",
     summary: "Apply topics, groups, users, ACLs and quotas from a file",
-    noUndo: "save the current state first with kq export",
     load: () => import("./apply/apply.ts"),
   },
   {
@@ -736,7 +692,6 @@ export const commands: CommandTable = [
   {
     name: "fault add",
     summary: "Make requests fail, hang or lose their connection",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/add.ts"),
   },
   {
@@ -747,49 +702,41 @@ export const commands: CommandTable = [
   {
     name: "fault clear",
     summary: "Remove fault rules",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/clear.ts"),
   },
   {
     name: "fault stop",
     summary: "Stop a broker of a test cluster",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/stop.ts"),
   },
   {
     name: "fault start",
     summary: "Start a broker of a test cluster",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/start.ts"),
   },
   {
     name: "fault restart",
     summary: "Restart a broker of a test cluster",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/restart.ts"),
   },
   {
     name: "fault pause",
     summary: "Pause a broker of a test cluster",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/pause.ts"),
   },
   {
     name: "fault resume",
     summary: "Resume a broker of a test cluster",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/resume.ts"),
   },
   {
     name: "fault move-leader",
     summary: "Move the leadership of a partition",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/move_leader.ts"),
   },
   {
     name: "fault rebalance",
     summary: "Force a consumer group to rebalance",
-    noUndo: "it is meant for test clusters",
     load: () => import("./fault/rebalance.ts"),
   },
   {

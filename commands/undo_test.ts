@@ -29,13 +29,13 @@ const SEED = Number(Deno.env.get("KQ_SEED") ?? 1);
 const ROUNDS = Number(Deno.env.get("KQ_ROUNDS") ?? 1);
 
 Deno.test("every changing command has noUndo, or --undo-file and a case", async () => {
-  for (const { name, noUndo, load } of commands) {
-    const { flags } = (await load()).default;
+  for (const { name, load } of commands) {
+    const { flags, noUndo } = (await load()).default;
     const hasUndo = "dry-run" in flags && noUndo === undefined;
     deepEqual(
       ["undo-file" in flags, name in UNDO_CASES],
       [hasUndo, hasUndo],
-      `kq ${name} needs either noUndo in commands/mod.ts, or undoFlags and a row in UNDO_CASES`,
+      `kq ${name} needs either noUndo, or undoFlags and a row in UNDO_CASES`,
     );
   }
 });

@@ -36,9 +36,9 @@ import { joinUndos } from "../../core/tools/change/undo.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 
 export default command({
-  details: "Adds ACLs that allow an operation, or deny it with --deny: one " +
-    "ACL for each\n" +
-    "operation and resource. Existing ACLs are not changed.",
+  details: `
+    Adds ACLs that allow an operation, or deny it with --deny: one ACL for each operation and
+    resource. Existing ACLs are not changed.`,
   args: [WHO_ARGUMENT, {
     name: "OPERATION",
     flag: "operation",
@@ -62,6 +62,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster" },
   examples: [
     "kq acl add alice write --topic orders",
     "kq acl add billing read --topic orders --group billing",

@@ -53,9 +53,9 @@ import {
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 
 export default command({
-  details: "Checks whether a user is authorized for an operation, and shows " +
-    "the ACL that\n" +
-    "decides. Exits with 0 if it is allowed and with 3 if it is denied.",
+  details: `
+    Checks whether a user is authorized for an operation, and shows the ACL that decides. Exits with
+    0 if it is allowed and with 3 if it is denied.`,
   args: [WHO_ARGUMENT, {
     name: "OPERATION",
     flag: "operation",
@@ -70,6 +70,10 @@ export default command({
     },
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Cluster",
+    note: "super users are known only with DescribeConfigs on the cluster",
   },
   examples: [
     "kq acl check alice write --topic orders",

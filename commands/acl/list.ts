@@ -19,11 +19,12 @@ import {
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 
 export default command({
-  details: "Lists ACLs: all of them, those of one user, or those that apply " +
-    "to a resource\n" +
-    "(literal, prefixed and wildcard).",
+  details: `
+    Lists ACLs: all of them, those of one user, or those that apply to a resource (literal, prefixed
+    and wildcard).`,
   args: [{ ...WHO_ARGUMENT, optional: true }],
   flags: { ...resourceFlags, ...outputFlags, ...connectionFlags },
+  permissions: { needs: "Describe Cluster" },
   examples: ["kq acl list", "kq acl list alice", "kq acl list --topic orders"],
   run: (context, { flags, args: [who] }) =>
     withAdmin(context, flags, async (admin) => {

@@ -33,10 +33,10 @@ import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import { joinUndos } from "../../core/tools/change/undo.ts";
 
 export default command({
-  details:
-    "Removes a user's allow ACLs on a resource, for the given operations or for all;\n" +
-    "with --deny, the deny ACLs instead. Exits with 4 if none matches. Asks for\n" +
-    "confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Removes a user's allow ACLs on a resource, for the given operations or for all; with --deny, the
+    deny ACLs instead. Exits with 4 if none matches. Asks for confirmation on a terminal; otherwise
+    needs --yes.`,
   args: [WHO_ARGUMENT, {
     name: "OPERATION",
     flag: "operation",
@@ -64,6 +64,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster" },
   examples: [
     "kq acl remove alice write --topic orders --yes",
     "kq acl remove alice --topic orders",

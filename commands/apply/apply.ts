@@ -42,10 +42,10 @@ import {
 } from "../../core/client/admin/types.ts";
 
 export default command({
-  details:
-    "Prints the plan, then creates and updates what differs from the file. Works on any\n" +
-    "Kafka cluster. Passwords cannot be read back, so existing users keep theirs unless you\n" +
-    "give --update-passwords. `kq export` writes such a file.",
+  details: `
+    Prints the plan, then creates and updates what differs from the file. Works on any Kafka
+    cluster. Passwords cannot be read back, so existing users keep theirs unless you give
+    --update-passwords. \`kq export\` writes such a file.`,
   args: [{
     name: "FILE",
     doc: "YAML or JSON; - for standard input. Several files are merged",
@@ -73,6 +73,12 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Create Topic",
+    note:
+      "for a new topic; in general, those of the commands that list or change each section of the file",
+  },
+  noUndo: "save the current state first with kq export",
   examples: [
     "kq apply cluster.yaml",
     "kq apply cluster.yaml --prune --dry-run",

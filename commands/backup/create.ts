@@ -57,10 +57,10 @@ const WROTE = "wrote backup";
 const INTERVAL_MS = 5000;
 
 export default command({
-  details: "Saves records, topic settings, group offsets, ACLs, quotas and " +
-    "users of a running\ncluster, kq or Apache Kafka. Only records that the " +
-    "location lacks are uploaded, and an\ninterrupted backup continues where " +
-    "it was. No transaction is torn.",
+  details: `
+    Saves records, topic settings, group offsets, ACLs, quotas and users of a running cluster, kq or
+    Apache Kafka. Only records that the location lacks are uploaded, and an interrupted backup
+    continues where it was. No transaction is torn.`,
   args: [],
   flags: {
     to: {
@@ -112,6 +112,12 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Read Topic, DescribeConfigs Topic",
+    note:
+      "for the records of one topic; [a whole backup](../operate/backup.md#permissions) needs more",
+  },
+  noUndo: "kq backup prune deletes backups",
   examples: [
     "kq backup create --to /var/backups/kq",
     "kq backup create --to s3://backups/prod --key-file backup.key --follow",

@@ -23,8 +23,9 @@ import { sum } from "../../core/platform/base/sum.ts";
 const READS_AT_ONCE = 8;
 
 export default command({
-  details: "Lists complete backups, oldest first. A backup's size includes " +
-    "the data that it shares\nwith others. Exits with 4 if there is none.",
+  details: `
+    Lists complete backups, oldest first. A backup's size includes the data that it shares with
+    others. Exits with 4 if there is none.`,
   args: [],
   flags: {
     ...fromFlags,
@@ -40,6 +41,7 @@ export default command({
     ...backupIdFlags,
     ...outputFlags,
   },
+  permissions: null,
   examples: [
     "kq backup list --from /var/backups/kq",
     "kq backup list --from /var/backups/kq --topics",

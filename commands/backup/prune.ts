@@ -21,9 +21,10 @@ import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { topicPattern } from "../../core/tools/topics/topic_names.ts";
 
 export default command({
-  details: "Deletes the backups that no --keep flag keeps, and then the data " +
-    "that no backup needs.\nThe newest backup is always kept, and so is " +
-    "the last backup of each topic. It is safe\nwhile backups and restores are running.",
+  details: `
+    Deletes the backups that no --keep flag keeps, and then the data that no backup needs. The
+    newest backup is always kept, and so is the last backup of each topic. It is safe while backups
+    and restores are running.`,
   args: [],
   flags: {
     ...fromFlags,
@@ -54,6 +55,8 @@ export default command({
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
     ...outputFlags,
   },
+  permissions: null,
+  noUndo: "deleted backups do not come back",
   examples: [
     "kq backup prune --from /var/backups/kq --keep-within 24h --keep-daily 30 --yes",
   ],

@@ -132,13 +132,21 @@ const FLAGS = {
 type Flags = FlagValues<typeof FLAGS>;
 
 export default command({
-  details: "On kq, all offsets stay the same. On Apache Kafka, committed " +
-    "records get new offsets,\nand group offsets are translated. Users, " +
-    "quotas and ACLs are restored unless topics are\nchosen or renamed. If " +
-    "a restore is interrupted, run the same command again.\n\n" +
-    "The nodes, the caller and super users keep their current passwords. Audit events are\nrestored as __kq_audit-TIME, beside the cluster's own.",
+  details: `
+    On kq, all offsets stay the same. On Apache Kafka, committed records get new offsets, and group
+    offsets are translated. Users, quotas and ACLs are restored unless topics are chosen or renamed.
+    If a restore is interrupted, run the same command again.
+
+    The nodes, the caller and super users keep their current passwords. Audit events are restored as
+    __kq_audit-TIME, beside the cluster's own.`,
   args: [],
   flags: FLAGS,
+  permissions: {
+    needs: "Create Topic, Write Topic, Alter Topic, AlterConfigs Topic",
+    note:
+      "for the records of one topic; [a whole restore](../operate/backup.md#permissions) needs more",
+  },
+  noUndo: "clients may use the restored data at once",
   examples: [
     "kq backup restore --from /var/backups/kq",
     "kq backup restore --from /var/backups/kq -t orders --rename orders=orders-old --until -2h",

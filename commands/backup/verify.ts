@@ -17,8 +17,9 @@ import { fromFlags, Progress } from "./_backup.ts";
 import { MANIFESTS } from "../../core/tools/backup/format/repository.ts";
 
 export default command({
-  details: "Downloads a backup and checks all its checksums and offsets. It " +
-    "needs no cluster.\nExits with 1 if an object is missing, truncated or altered.",
+  details: `
+    Downloads a backup and checks all its checksums and offsets. It needs no cluster. Exits with 1
+    if an object is missing, truncated or altered.`,
   args: [],
   flags: {
     ...fromFlags,
@@ -29,6 +30,7 @@ export default command({
     },
     ...outputFlags,
   },
+  permissions: null,
   examples: [
     "kq backup verify --from /var/backups/kq",
     "kq backup verify --from /var/backups/kq --all",

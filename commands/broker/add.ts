@@ -1,6 +1,7 @@
 // kq broker add
 
 import { command } from "../../core/tools/cli/command.ts";
+import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
@@ -32,11 +33,10 @@ import { brokersArgument, withFurtherBrokers } from "./_node_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
 
 export default command({
-  details: "Reassigns replicas from the most loaded brokers to a new broker " +
-    "until it has an\n" +
-    "equal share; no other replicas move. The broker must be running. A " +
-    "drained broker\n" +
-    "becomes eligible for new topics again.",
+  details: `
+    Reassigns replicas from the most loaded brokers to a new broker until it has an equal share; no
+    other replicas move. The broker must be running. A drained broker becomes eligible for new
+    topics again.`,
   args: [brokersArgument],
   flags: {
     ...moveFlags,
@@ -44,6 +44,10 @@ export default command({
     ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic",
+    note: THROTTLE_PERMISSIONS,
   },
   examples: ["kq broker add 5 --dry-run", "kq broker add 5 --throttle 30MB/s"],
   finishesItself: true,

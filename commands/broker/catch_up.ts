@@ -48,11 +48,11 @@ const POLL_MS = 1000;
 const OUTAGE_MS = 60_000;
 
 export default command({
-  details:
-    "Shows the progress of a replaced or restarted broker, until its replicas are in sync.\n" +
-    "Run it before the broker starts to throttle from the beginning. When the command\n" +
-    "ends, also by Ctrl-C, it restores the earlier throttle settings.\n" +
-    "Partitions that are being reassigned are left to kq reassign status.",
+  details: `
+    Shows the progress of a replaced or restarted broker, until its replicas are in sync. Run it
+    before the broker starts to throttle from the beginning. When the command ends, also by Ctrl-C,
+    it restores the earlier throttle settings. Partitions that are being reassigned are left to kq
+    reassign status.`,
   args: [brokersArgument],
   flags: {
     ...throttleFlag(
@@ -67,6 +67,12 @@ export default command({
     ...listingFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Describe Cluster",
+    note:
+      "also Describe on the topics; --throttle needs AlterConfigs on them and on the cluster",
+  },
+  noUndo: "it removes its throttle when it ends",
   examples: ["kq broker catch-up 3", "kq broker catch-up 3 --throttle 30MB/s"],
   finishesItself: true,
   run: (context, { flags, args: [text] }) => {

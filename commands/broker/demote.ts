@@ -8,13 +8,14 @@ import { changeLeadership, leadershipFlags } from "./_leadership.ts";
 import { brokersArgument } from "./_node_brokers.ts";
 
 export default command({
-  details:
-    "Hands a broker's leaderships to other in-sync replicas, and puts it last in those\n" +
-    "partitions' replica lists, so that it does not take them back. No data moves. It can\n" +
-    "still lead new topics, and after a failover. If a partition has no other in-sync\n" +
-    "replica, nothing changes without --allow-partial.",
+  details: `
+    Hands a broker's leaderships to other in-sync replicas, and puts it last in those partitions'
+    replica lists, so that it does not take them back. No data moves. It can still lead new topics,
+    and after a failover. If a partition has no other in-sync replica, nothing changes without
+    --allow-partial.`,
   args: [brokersArgument],
   flags: leadershipFlags,
+  permissions: { needs: "Alter Cluster, Describe Topic" },
   examples: [
     "kq broker demote 3 --dry-run",
     "kq broker demote 3 --undo-file undo.sh",

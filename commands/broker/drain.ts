@@ -1,6 +1,7 @@
 // kq broker drain
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   connectionFlags,
@@ -48,12 +49,10 @@ import { runChange } from "../../core/tools/change/change.ts";
 const ROUNDS_MAX = 5;
 
 export default command({
-  details: "Empties a broker so that it can be decommissioned. Leadership " +
-    "moves to other brokers\n" +
-    "at once; then its replicas are reassigned to the least loaded brokers, " +
-    "and no other\n" +
-    "replicas move. New topics avoid it until kq broker add. Also works on a " +
-    "dead broker.",
+  details: `
+    Empties a broker so that it can be decommissioned. Leadership moves to other brokers at once;
+    then its replicas are reassigned to the least loaded brokers, and no other replicas move. New
+    topics avoid it until kq broker add. Also works on a dead broker.`,
   args: [{
     name: "ID",
     flag: "broker-id",
@@ -65,6 +64,10 @@ export default command({
     ...dryRunFlag,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Alter Cluster, AlterConfigs Cluster, Describe Topic *",
+    note: THROTTLE_PERMISSIONS,
   },
   examples: [
     "kq broker drain 4 --dry-run",

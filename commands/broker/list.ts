@@ -20,11 +20,15 @@ import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details: "Includes offline brokers that have replicas. Only kq brokers " +
-    "report their load,\n" +
-    "version, disks and certificates. Rates cover the last minute.",
+  details: `
+    Includes offline brokers that have replicas. Only kq brokers report their load, version, disks
+    and certificates. Rates cover the last minute.`,
   args: [],
   flags: { ...listingFlags, ...outputFlags, ...connectionFlags },
+  permissions: {
+    needs: "",
+    note: "load and disks need Describe on the cluster",
+  },
   examples: ["kq broker list", "kq broker list -o yaml"],
   run: async (context, { flags }) => {
     const nowMs = context.host.clock.wallMs();

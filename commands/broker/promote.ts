@@ -6,12 +6,13 @@ import { changeLeadership, leadershipFlags } from "./_leadership.ts";
 import { brokersArgument } from "./_node_brokers.ts";
 
 export default command({
-  details:
-    "Makes a broker the preferred leader of an equal share of the partitions, and elects\n" +
-    "it. No data moves. To restore exactly the leaders from before kq broker demote, use\n" +
-    "that command's --undo-file instead.",
+  details: `
+    Makes a broker the preferred leader of an equal share of the partitions, and elects it. No data
+    moves. To restore exactly the leaders from before kq broker demote, use that command's
+    --undo-file instead.`,
   args: [brokersArgument],
   flags: leadershipFlags,
+  permissions: { needs: "Alter Cluster, Describe Topic" },
   examples: [
     "kq broker promote 3 --dry-run",
     "kq broker promote 3 --undo-file undo.sh",

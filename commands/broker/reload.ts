@@ -45,13 +45,11 @@ interface Reloaded {
 }
 
 export default command({
-  details: "Makes brokers reload the keystores and truststores of their TLS " +
-    "listeners; kq brokers\n" +
-    "also do this automatically within a minute. New connections use the new " +
-    "certificates,\n" +
-    "and open connections are kept. A broker that cannot load its files " +
-    "reports the error\n" +
-    "and keeps its current certificates.",
+  details: `
+    Makes brokers reload the keystores and truststores of their TLS listeners; kq brokers also do
+    this automatically within a minute. New connections use the new certificates, and open
+    connections are kept. A broker that cannot load its files reports the error and keeps its
+    current certificates.`,
   args: [{
     name: "ID",
     doc: "A broker id (default: all)",
@@ -59,6 +57,8 @@ export default command({
     optional: true,
   }],
   flags: { ...dryRunFlags, ...outputFlags, ...connectionFlags },
+  permissions: { needs: "AlterConfigs Cluster" },
+  noUndo: "put the earlier files back, and reload again",
   examples: [
     "kq broker reload --command-config admin.properties",
     "kq broker reload 2",

@@ -64,14 +64,11 @@ import { BrokerSchemas } from "../../core/broker/features/validation/broker_sche
 import { checkSettings } from "../../core/broker/lifecycle/check_settings.ts";
 
 export default command({
-  details: "Without a configuration, starts one broker on 127.0.0.1:9092 " +
-    "with an embedded\n" +
-    `coordinator and its data in ${DEFAULT_DATA}. With process.roles, it ` +
-    "is a node of a\n" +
-    "KRaft-style cluster: a broker, a controller or both. With " +
-    "zookeeper.connect, it joins the\n" +
-    "cluster of that ensemble (kq or ZooKeeper). SIGTERM and Ctrl-C shut it " +
-    "down cleanly.",
+  details: `
+    Without a configuration, starts one broker on 127.0.0.1:9092 with an embedded coordinator and
+    its data in ${DEFAULT_DATA}. With process.roles, it is a node of a KRaft-style cluster: a
+    broker, a controller or both. With zookeeper.connect, it joins the cluster of that ensemble (kq
+    or ZooKeeper). SIGTERM and Ctrl-C shut it down cleanly.`,
   args: [{
     name: "FILE",
     doc: "A Kafka server.properties file",
@@ -105,6 +102,7 @@ export default command({
       doc: "Reject unsupported and questionable settings",
     },
   },
+  permissions: null,
   examples: [
     "kq broker start",
     "kq broker start --console",

@@ -28,17 +28,12 @@ import { replaceFileUnsynced } from "../../core/platform/host/replace_file.ts";
 const PASSWORD_BYTES = 24;
 
 export default command({
-  details: "Creates DIR with a CA (ca.crt, and the signing key ca.key), the " +
-    "brokers' private key\n" +
-    "and certificate (server.pem), the clients' (NAME.pem), and matching " +
-    "settings:\n" +
-    "server.properties for brokers, NAME.properties for Java and kq, " +
-    "NAME.conf for kcat and\n" +
-    "other librdkafka clients. If DIR already has a CA, issues certificates " +
-    "for --host and\n" +
-    "--client and replaces the old ones; a running broker loads a new " +
-    "server.pem within\n" +
-    "a minute.",
+  details: `
+    Creates DIR with a CA (ca.crt, and the signing key ca.key), the brokers' private key and
+    certificate (server.pem), the clients' (NAME.pem), and matching settings: server.properties for
+    brokers, NAME.properties for Java and kq, NAME.conf for kcat and other librdkafka clients. If
+    DIR already has a CA, issues certificates for --host and --client and replaces the old ones; a
+    running broker loads a new server.pem within a minute.`,
   args: [{ name: "DIR", doc: "Output directory" }],
   flags: {
     host: {
@@ -63,6 +58,8 @@ export default command({
     ...dryRunFlags,
     ...outputFlags,
   },
+  permissions: null,
+  noUndo: "it writes local files, so keep a copy of the folder",
   examples: [
     "kq certs create certs",
     "kq certs create certs --host kafka1.example.com --host 10.0.0.7 --client alice",

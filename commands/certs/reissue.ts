@@ -11,10 +11,10 @@ import { fromPem } from "../../core/platform/security/tls/key_store.ts";
 import { pemBlocks } from "../../core/platform/security/tls/pem.ts";
 
 export default command({
-  details:
-    "Prints the certificate as X.509 version 3, signed with SHA-2 by the same CA. Its key,\n" +
-    "subject and validity stay, so trust stores and ACLs need no change. The password of\n" +
-    "an encrypted CA key is read from KQ_CA_PASSWORD.",
+  details: `
+    Prints the certificate as X.509 version 3, signed with SHA-2 by the same CA. Its key, subject
+    and validity stay, so trust stores and ACLs need no change. The password of an encrypted CA key
+    is read from KQ_CA_PASSWORD.`,
   args: [{ name: "FILE", doc: "The certificate, in PEM" }],
   flags: {
     ca: {
@@ -36,6 +36,7 @@ export default command({
       doc: "A DNS name or IP address; replaces the alternative names",
     },
   },
+  permissions: null,
   examples: ["kq certs reissue alice.crt --ca ca.crt --ca-key ca.key"],
   run: async (context, { flags, args: [path] }) => {
     const read = (name: string) =>

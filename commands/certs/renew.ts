@@ -10,12 +10,15 @@ import { validityFlags } from "../../core/tools/site/certificate_authority.ts";
 import { siteArgument, SiteFolder } from "../../core/tools/site/site_folder.ts";
 
 export default command({
-  details:
-    "Writes a new tls.key and tls.crt to each node's folder in DIR. Copy them to the nodes,\n" +
-    "which load them within a minute, or at once after kq broker reload.\n\n" +
-    "A certificate keeps its names, and gets any new host of the node's advertised.listeners.",
+  details: `
+    Writes a new tls.key and tls.crt to each node's folder in DIR. Copy them to the nodes, which
+    load them within a minute, or at once after kq broker reload.
+
+    A certificate keeps its names, and gets any new host of the node's advertised.listeners.`,
   args: [siteArgument],
   flags: { ...validityFlags, ...dryRunFlags, ...outputFlags },
+  permissions: null,
+  noUndo: "it writes local files, so keep a copy of the folder",
   examples: ["kq certs renew site"],
   run: async (context, { flags, args: [path] }) => {
     const site = new SiteFolder(context, path);

@@ -13,12 +13,13 @@ import {
 } from "../../core/tools/site/site_folder.ts";
 
 export default command({
-  details:
-    "Replaces the CA without downtime, in three steps. After each, copy the folders to their\n" +
-    "nodes and run kq broker reload:\n\n" +
-    "  kq certs rotate-ca DIR            creates a CA; every ca.crt trusts both\n" +
-    "  kq certs renew DIR                once all clients have the new DIR/ca.crt\n" +
-    "  kq certs rotate-ca DIR --finish   deletes the old CA",
+  details: `
+    Replaces the CA without downtime, in three steps. After each, copy the folders to their nodes
+    and run kq broker reload:
+
+      kq certs rotate-ca DIR            creates a CA; every ca.crt trusts both
+      kq certs renew DIR                once all clients have the new DIR/ca.crt
+      kq certs rotate-ca DIR --finish   deletes the old CA`,
   args: [siteArgument],
   flags: {
     finish: {
@@ -27,6 +28,8 @@ export default command({
     },
     ...dryRunFlags,
   },
+  permissions: null,
+  noUndo: "it writes local files, so keep a copy of the folder",
   examples: ["kq certs rotate-ca site", "kq certs rotate-ca site --finish"],
   run: async (context, { flags, args: [path] }) => {
     const { host: { disk }, note } = context;

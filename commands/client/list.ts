@@ -20,10 +20,10 @@ const COLUMNS =
 const WIDE_COLUMNS = "listener ageMs requestCount bytesIn bytesOut";
 
 export default command({
-  details:
-    "Prints one row for each connection that has sent a request, including those between\n" +
-    "brokers. Needs kq brokers and the Describe permission on the cluster.\n" +
-    "kq topic producers shows which clients write to a topic.",
+  details: `
+    Prints one row for each connection that has sent a request, including those between brokers.
+    Needs kq brokers and the Describe permission on the cluster. kq topic producers shows which
+    clients write to a topic.`,
   args: [],
   flags: {
     sample: {
@@ -34,6 +34,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Cluster" },
   examples: ["kq client list", "kq client list --sample 10s -o json"],
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {

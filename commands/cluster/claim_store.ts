@@ -21,12 +21,12 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 const CLAIM = exchange(claimTieredStoreRequest, claimTieredStoreResponse);
 
 export default command({
-  details:
-    "Brokers stop tiering if remote.log.storage.url is empty, is an old " +
-    "copy, or was last\nwritten by another cluster, and after a move or a copy of all their data. This command\n" +
-    "accepts the store as it is. Any other cluster that uses it stops " +
-    "tiering, and this\ncluster's retention applies to the objects of its own topics. If the store also has\n" +
-    "other topics, as after a restore from a backup, the command lists them and exits with 3.",
+  details: `
+    Brokers stop tiering if remote.log.storage.url is empty, is an old copy, or was last written by
+    another cluster, and after a move or a copy of all their data. This command accepts the store as
+    it is. Any other cluster that uses it stops tiering, and this cluster's retention applies to the
+    objects of its own topics. If the store also has other topics, as after a restore from a backup,
+    the command lists them and exits with 3.`,
   args: [],
   flags: {
     force: {
@@ -38,6 +38,8 @@ export default command({
     ...dryRunFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "the other cluster must claim the location again",
   examples: ["kq cluster claim-store --dry-run"],
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {

@@ -24,17 +24,21 @@ import {
 import { describesCluster } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details:
-    "Exits with 1, and prints why, if an acks=all write, an offset commit or a metadata\n" +
-    "change would fail, a broker or a voter is offline or unreachable, a partition is\n" +
-    "under-replicated, an internal topic still needs replicas to survive a restart,\n" +
-    "or a broker reports lost records or a bad replica. Also prints how\n" +
-    "many more failures of nodes, and of racks or machines, the cluster survives.",
+  details: `
+    Exits with 1, and prints why, if an acks=all write, an offset commit or a metadata change would
+    fail, a broker or a voter is offline or unreachable, a partition is under-replicated, an
+    internal topic still needs replicas to survive a restart, or a broker reports lost records or a
+    bad replica. Also prints how many more failures of nodes, and of racks or machines, the cluster
+    survives.`,
   args: [],
   flags: {
     json: { kind: "switch", doc: "Same as -o json" },
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Topic *",
+    note: "for the full check, also Describe on the cluster",
   },
   examples: ["kq cluster health", "kq cluster health --json"],
   run: async (context, { flags }) => {

@@ -36,6 +36,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "" },
   examples: ["kq cluster info", "kq cluster info --apis -o csv"],
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {

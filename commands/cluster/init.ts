@@ -42,12 +42,13 @@ const NEW_CLUSTER_FLAGS = [
 ] as const;
 
 export default command({
-  details:
-    "Writes a folder for each node, with its server.properties, certificate and secrets. TLS,\n" +
-    "SCRAM, ACLs, the audit log and metrics are on. Copy the folder to its machine, and run\n" +
-    "kq broker start with the file. DIR also gets the CA, an administrator's profile, the\n" +
-    "credentials for backups, and a file for kq apply. No existing file is changed.\n\n" +
-    "A node uses the ports 9092, 9093 and 9404, or else PORT and the two above it.",
+  details: `
+    Writes a folder for each node, with its server.properties, certificate and secrets. TLS, SCRAM,
+    ACLs, the audit log and metrics are on. Copy the folder to its machine, and run kq broker start
+    with the file. DIR also gets the CA, an administrator's profile, the credentials for backups,
+    and a file for kq apply. No existing file is changed.
+
+    A node uses the ports 9092, 9093 and 9404, or else PORT and the two above it.`,
   args: [{
     name: "HOST",
     doc:
@@ -102,6 +103,8 @@ export default command({
     ...dryRunFlags,
     ...outputFlags,
   },
+  permissions: null,
+  noUndo: "it writes local files, so keep a copy of the folder",
   examples: [
     "kq cluster init kq1 kq2 kq3 --out site",
     "kq cluster init kq1 kq2 kq3 --registry --tiered-storage s3://bucket/tiered-1",

@@ -13,10 +13,10 @@ import { command } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 
 export default command({
-  details:
-    "The cluster records each loss of acknowledged records. kq cluster health fails until\n" +
-    "you acknowledge the loss or delete its topic; a restart does not clear it. An\n" +
-    "acknowledgement removes only the report, and cannot be undone. Requires kq brokers.",
+  details: `
+    The cluster records each loss of acknowledged records. kq cluster health fails until you
+    acknowledge the loss or delete its topic; a restart does not clear it. An acknowledgement
+    removes only the report, and cannot be undone. Requires kq brokers.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -31,6 +31,10 @@ export default command({
     },
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Cluster",
+    note: "Alter on the cluster to acknowledge",
   },
   examples: ["kq cluster losses", "kq cluster losses orders --acknowledge"],
   run: (context, { flags, args }) =>

@@ -26,11 +26,11 @@ import {
 import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 
 export default command({
-  details:
-    "Rebuilds the metadata of an empty or outdated coordinator from the brokers. Run it once,\n" +
-    "on the machine of any broker, with that broker's configuration. It shows what this\n" +
-    "broker would restore and begins the recovery. Running brokers then restart by\n" +
-    "themselves; start the others. Each adds its copy of the metadata and its logs.",
+  details: `
+    Rebuilds the metadata of an empty or outdated coordinator from the brokers. Run it once, on the
+    machine of any broker, with that broker's configuration. It shows what this broker would restore
+    and begins the recovery. Running brokers then restart by themselves; start the others. Each adds
+    its copy of the metadata and its logs.`,
   args: [{
     name: "FILE",
     doc: "The broker's server.properties",
@@ -48,6 +48,8 @@ export default command({
     yes: { kind: "switch", short: "y", doc: "Do not ask" },
     ...outputFlags,
   },
+  permissions: null,
+  noUndo: "it replaces the metadata; kq coordinator backup saves that first",
   examples: [
     "kq cluster recover server.properties --dry-run",
     "kq cluster recover server.properties --yes",

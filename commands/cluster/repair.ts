@@ -17,12 +17,17 @@ import { withAdmin } from "../../core/tools/connection/connect.ts";
 const SETTING = "auto.repair.mode";
 
 export default command({
-  details:
-    "Without MODE, shows what the controller is repairing, or why it waits. With MODE, sets\n" +
-    `${SETTING} for the cluster: on, off, paused (start no further step) or dry-run\n` +
-    "(only show and log the next step).",
+  details: `
+    Without MODE, shows what the controller is repairing, or why it waits. With MODE, sets
+    ${SETTING} for the cluster: on, off, paused (start no further step) or dry-run (only show and
+    log the next step).`,
   args: [{ name: "MODE", doc: REPAIR_MODES.join(", "), optional: true }],
   flags: { ...dryRunFlags, ...outputFlags, ...connectionFlags },
+  permissions: {
+    needs: "Describe Cluster",
+    note: "AlterConfigs on it to set the mode",
+  },
+  noUndo: "replicas that it has moved stay on their new brokers",
   examples: [
     "kq cluster repair",
     "kq cluster repair dry-run",

@@ -18,13 +18,13 @@ import {
 } from "../../core/tools/health/cluster_health.ts";
 
 export default command({
-  details: "Prints the order for a rolling restart, and the partitions that " +
-    "each restart would\n" +
-    "affect now. The controller comes last, so that it fails over only once. " +
-    "Between\n" +
-    "restarts, run kq wait cluster --healthy. Changes nothing.\n\n" +
-    "Exits with 3 if a restart would make partitions or the metadata quorum unavailable,\n" +
-    "or could make a replica the leader that is known to be corrupt.",
+  details: `
+    Prints the order for a rolling restart, and the partitions that each restart would affect now.
+    The controller comes last, so that it fails over only once. Between restarts, run kq wait
+    cluster --healthy. Changes nothing.
+
+    Exits with 3 if a restart would make partitions or the metadata quorum unavailable, or could
+    make a replica the leader that is known to be corrupt.`,
   args: [],
   flags: {
     yes: {
@@ -34,6 +34,10 @@ export default command({
     },
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Topic *",
+    note: "for the full check, also Describe on the cluster",
   },
   examples: ["kq cluster restart-order", "kq cluster restart-order -o name"],
   run: async (context, { flags }) => {

@@ -22,13 +22,11 @@ import { runLocalCluster } from "./_local_cluster.ts";
 const DEFAULT_DATA = "./kq-cluster";
 
 export default command({
-  details: "Each broker and coordinator runs in its own process. Prints " +
-    "`ready on HOST:PORT,…`\n" +
-    "when clients can connect. A process that crashes is restarted; one that " +
-    "you stop\n" +
-    "(kill PID) stays down until you start it with its configuration file. " +
-    "SIGTERM and\n" +
-    "Ctrl-C stop them all. The same command restarts the same cluster.",
+  details: `
+    Each broker and coordinator runs in its own process. Prints \`ready on HOST:PORT,…\` when
+    clients can connect. A process that crashes is restarted; one that you stop (kill PID) stays
+    down until you start it with its configuration file. SIGTERM and Ctrl-C stop them all. The same
+    command restarts the same cluster.`,
   args: [],
   flags: {
     brokers: {
@@ -72,6 +70,7 @@ export default command({
     ...applyFlags,
     ...faultFlags,
   },
+  permissions: null,
   examples: [
     "kq cluster start",
     "kq cluster start --console",

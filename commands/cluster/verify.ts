@@ -18,12 +18,12 @@ import { parseThrottle } from "../../core/tools/reassignment/throttle.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details:
-    "Reads every committed batch of each in-sync replica, checks its checksum, and compares\n" +
-    "it with the other replicas. No records cross the network. Without --repair, a bad\n" +
-    "replica is only reported, also by kq cluster health. Exits with 1 unless all replicas\n" +
-    "are equal or being rebuilt. Compacted replicas are equal if each key has the same last\n" +
-    "value and each transaction the same outcome.",
+  details: `
+    Reads every committed batch of each in-sync replica, checks its checksum, and compares it with
+    the other replicas. No records cross the network. Without --repair, a bad replica is only
+    reported, also by kq cluster health. Exits with 1 unless all replicas are equal or being
+    rebuilt. Compacted replicas are equal if each key has the same last value and each transaction
+    the same outcome.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -44,6 +44,10 @@ export default command({
     ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Read Topic",
+    note: "Alter on the cluster to repair a replica",
   },
   examples: ["kq cluster verify", "kq cluster verify orders:0 --repair"],
   run: (context, { flags, args }) => {

@@ -31,11 +31,11 @@ import { partitionKey } from "../../core/client/metadata.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 
 export default command({
-  details:
-    "Compacts every replica now, regardless of the dirty ratio, keeping the last record of\n" +
-    "each key. Exits with 1 if a replica is offline, or if min.compaction.lag.ms or an open\n" +
-    "transaction holds records back. Compaction continues if this command is interrupted.\n" +
-    "Records without a key, from before the topic was compacted, are deleted. Requires kq brokers.",
+  details: `
+    Compacts every replica now, regardless of the dirty ratio, keeping the last record of each key.
+    Exits with 1 if a replica is offline, or if min.compaction.lag.ms or an open transaction holds
+    records back. Compaction continues if this command is interrupted. Records without a key, from
+    before the topic was compacted, are deleted. Requires kq brokers.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -53,6 +53,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Topic" },
+  noUndo: "deleted records come back only from a backup",
   examples: ["kq compact customers", "kq compact customers:0,2 -o json"],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {

@@ -29,11 +29,10 @@ import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details: "Shows each partition's dirty ratio, the result of the last " +
-    "compaction since its\n" +
-    "broker started, and why the log cleaner skips it, if it does. Requires " +
-    "kq\n" +
-    "brokers. For named topics, it also explains why duplicate keys may remain.",
+  details: `
+    Shows each partition's dirty ratio, the result of the last compaction since its broker started,
+    and why the log cleaner skips it, if it does. Requires kq brokers. For named topics, it also
+    explains why duplicate keys may remain.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -50,6 +49,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Topic" },
   examples: [
     "kq compact status",
     "kq compact status customers -o json",

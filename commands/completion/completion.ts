@@ -28,11 +28,10 @@ const LISTS: Record<NameKind, (admin: Admin) => Promise<string[]>> = {
 };
 
 export default command({
-  details: "Completes commands, flags, flag values, and the names of topics, " +
-    "groups, users and\n" +
-    "transactional ids. Names come from the cluster on the command line, " +
-    "which must\n" +
-    `respond within ${RESPONSE_TIMEOUT_MS} ms unless the line has --timeout.`,
+  details: `
+    Completes commands, flags, flag values, and the names of topics, groups, users and transactional
+    ids. Names come from the cluster on the command line, which must respond within
+    ${RESPONSE_TIMEOUT_MS} ms unless the line has --timeout.`,
   args: [{ name: "SHELL", doc: SHELLS.join(", ") }],
   flags: {
     line: {
@@ -46,6 +45,7 @@ export default command({
       doc: "The end of --line that bash will replace",
     },
   },
+  permissions: null,
   examples: [
     'eval "$(kq completion bash)"',
     "source <(kq completion zsh)",

@@ -38,7 +38,8 @@ const TABLES = {
 const SCOPES = Object.keys(TABLES) as (keyof typeof TABLES)[];
 
 export default command({
-  details: "Lists kq's built-in settings; needs no cluster.",
+  details: `
+    Lists kq's built-in settings; needs no cluster.`,
   args: [
     { name: "SCOPE", doc: SCOPES.join(", "), optional: true },
     { name: "KEY", doc: "Only these settings", optional: true, many: true },
@@ -53,6 +54,7 @@ export default command({
     used: { kind: "switch", doc: "Omit settings that have no effect in kq" },
     ...outputFlags,
   },
+  permissions: null,
   examples: [
     "kq config defaults topic",
     "kq config defaults broker log.segment.bytes -o json",

@@ -23,8 +23,8 @@ import {
 import { sourceName } from "./_view.ts";
 
 export default command({
-  details: "By default shows only the settings that differ from their " +
-    "defaults; --all shows all.",
+  details: `
+    By default shows only the settings that differ from their defaults; --all shows all.`,
   args: [
     ...ENTITY_ARGUMENTS,
     { name: "KEY", doc: "Only these settings", optional: true, many: true },
@@ -37,6 +37,10 @@ export default command({
     },
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "DescribeConfigs Topic",
+    note: "on the group or cluster for their settings",
   },
   examples: [
     "kq config get topic orders",

@@ -23,9 +23,10 @@ const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
 };
 
 export default command({
-  details: "Shows the old and new value with its source, and lists the " +
-    "brokers and topics that override it. KEY+=VALUE appends to a list, and " +
-    "KEY-=VALUE removes from it. Times and sizes take units: 30m (minutes), 12h, 7d, 5MB, 1GiB.",
+  details: `
+    Shows the old and new value with its source, and lists the brokers and topics that override it.
+    KEY+=VALUE appends to a list, and KEY-=VALUE removes from it. Times and sizes take units: 30m
+    (minutes), 12h, 7d, 5MB, 1GiB.`,
   args: [
     ...ENTITY_ARGUMENTS,
     {
@@ -47,6 +48,10 @@ export default command({
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "AlterConfigs Topic",
+    note: "on the group or cluster for their settings",
   },
   examples: [
     "kq config set topic orders retention.ms=7d max.message.bytes=5MB",

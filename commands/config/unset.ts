@@ -14,7 +14,8 @@ import { undoFlags } from "../../core/tools/change/change.ts";
 import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 
 export default command({
-  details: "Shows the old and new value with its source.",
+  details: `
+    Shows the old and new value with its source.`,
   args: [
     ...ENTITY_ARGUMENTS,
     {
@@ -30,6 +31,10 @@ export default command({
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "AlterConfigs Topic",
+    note: "on the group or cluster for their settings",
   },
   examples: ["kq config unset topic orders retention.ms"],
   run: (context, { flags, args: [type, name, ...keys] }) => {

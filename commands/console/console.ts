@@ -24,9 +24,9 @@ import { startHttpServer } from "../../core/platform/http/http_server.ts";
 import { serve } from "../../core/tools/servers/run_server.ts";
 
 export default command({
-  details:
-    "Listens on 127.0.0.1 only. It has no login: every user of this machine can use it with\n" +
-    "the credentials that you give here.",
+  details: `
+    Listens on 127.0.0.1 only. It has no login: every user of this machine can use it with the
+    credentials that you give here.`,
   args: [],
   flags: {
     port: {
@@ -44,6 +44,10 @@ export default command({
     },
     ...registryFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "",
+    note: "each page needs those of the commands that it runs",
   },
   examples: [
     "kq console -b kafka:9092",

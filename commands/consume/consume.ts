@@ -9,27 +9,26 @@ import { type ReadJob, readJob } from "./_read_job.ts";
 import { readDirectly } from "./_direct_consume.ts";
 
 export default withBackupSource(command({
-  details: "In a format, %t is the topic, %p partition, %o offset, %d " +
-    "timestamp, %k key,\n" +
-    "%v value, %h{%k=%v } headers, %e leader epoch, %K and %V sizes. " +
-    "Modifiers:\n" +
-    "%v{hex}, {base64}, {json}; %V{big32} and so on; %d{strftime[%F %T]}.\n\n" +
-    "A condition compares key, value, header.NAME, their JSON fields " +
-    "(value.items[0].sku),\n" +
-    "partition, offset or timestamp with == != < <= > >= contains, combined " +
-    "by and, or, not.\n" +
-    'Quote a number to compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not.\n\n' +
-    "With --group, offsets are committed after their records are written, " +
-    "so\n" +
-    "that each is printed at least once. TOPIC:N reads for a group without " +
-    "joining it.\n" +
-    "A group.id in --command-config acts as --group, except on a terminal, with a start offset,\n" +
-    "--last, --count or a search, or if another program has members in the group.\n" +
-    "With enable.auto.commit=false, the command neither joins nor commits.\n\n" +
-    "--last compares the last N records of each partition. With a search or an offset range,\n" +
-    "it compares all records that match.\n\n" +
-    "With --share, a new group starts at the end. --from-beginning sets the group's\n" +
-    "share.auto.offset.reset=earliest, and --until-end waits until the group has no lag.",
+  details: `
+    In a format, %t is the topic, %p partition, %o offset, %d timestamp, %k key, %v value, %h{%k=%v
+    } headers, %e leader epoch, %K and %V sizes. Modifiers: %v{hex}, {base64}, {json}; %V{big32} and
+    so on; %d{strftime[%F %T]}.
+
+    A condition compares key, value, header.NAME, their JSON fields (value.items[0].sku), partition,
+    offset or timestamp with == != < <= > >= contains, combined by and, or, not. Quote a number to
+    compare it as text: key == 1.1 also matches 1.10, key == "1.1" does not.
+
+    With --group, offsets are committed after their records are written, so that each is printed at
+    least once. TOPIC:N reads for a group without joining it. A group.id in --command-config acts as
+    --group, except on a terminal, with a start offset, --last, --count or a search, or if another
+    program has members in the group. With enable.auto.commit=false, the command neither joins nor
+    commits.
+
+    --last compares the last N records of each partition. With a search or an offset range, it
+    compares all records that match.
+
+    With --share, a new group starts at the end. --from-beginning sets the group's
+    share.auto.offset.reset=earliest, and --until-end waits until the group has no lag.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -37,6 +36,10 @@ export default withBackupSource(command({
     many: true,
   }],
   flags: FLAGS,
+  permissions: {
+    needs: "Read Topic",
+    note: "also Read on a group that it joins, and on `_schemas` to decode",
+  },
   examples: [
     "kq consume orders --last 10",
     "kq consume orders --count",

@@ -10,13 +10,11 @@ import { filesFolder } from "../../core/ensemble/storage/verify_files.ts";
 import { HostError } from "../../core/platform/host/host.ts";
 
 export default command({
-  details: "Backs up the state of a coordinator (kq or ZooKeeper) from its " +
-    "files; run it on the\n" +
-    "server's machine. The server may be running: the backup is a consistent " +
-    "point-in-time\n" +
-    "state, and is verified by replaying it. A backup of one in-sync server " +
-    "is enough to\n" +
-    "restore the whole ensemble.",
+  details: `
+    Backs up the state of a coordinator (kq or ZooKeeper) from its files; run it on the server's
+    machine. The server may be running: the backup is a consistent point-in-time state, and is
+    verified by replaying it. A backup of one in-sync server is enough to restore the whole
+    ensemble.`,
   args: [
     { name: "DIR", doc: "The server's data directory" },
     { name: "BACKUP", doc: "The backup directory to create" },
@@ -29,6 +27,7 @@ export default command({
     },
     ...outputFlags,
   },
+  permissions: null,
   examples: [
     "kq coordinator backup /var/lib/zookeeper /backup/zk-monday",
   ],

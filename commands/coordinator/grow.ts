@@ -20,13 +20,11 @@ import {
 import { serversArgument } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
-  details: "Plans adding servers to an ensemble without downtime: each is " +
-    "started with all the\n" +
-    "others in its configuration, then added, one at a time. --execute adds " +
-    "those that are\n" +
-    "already running, and needs reconfigEnabled. --static plans without " +
-    "reconfigEnabled,\n" +
-    "using a rolling restart for each server.",
+  details: `
+    Plans adding servers to an ensemble without downtime: each is started with all the others in its
+    configuration, then added, one at a time. --execute adds those that are already running, and
+    needs reconfigEnabled. --static plans without reconfigEnabled, using a rolling restart for each
+    server.`,
   args: [serversArgument],
   flags: {
     server: {
@@ -37,6 +35,8 @@ export default command({
     },
     ...changeFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator shrink removes servers",
   examples: [
     "kq coordinator grow zk1:2181 --server '4=zk4:2888:3888;2181' --server '5=zk5:2888:3888;2181'",
   ],

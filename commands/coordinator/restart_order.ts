@@ -10,12 +10,14 @@ import {
 } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
-  details: "Plans a rolling restart: observers, then followers, then the " +
-    "leader, so that there\n" +
-    "is only one election. Between restarts, run kq wait coordinator. Changes nothing.\n\n" +
-    "Exits with 3 if a restart would lose the quorum now.",
+  details: `
+    Plans a rolling restart: observers, then followers, then the leader, so that there is only one
+    election. Between restarts, run kq wait coordinator. Changes nothing.
+
+    Exits with 3 if a restart would lose the quorum now.`,
   args: [serversArgument],
   flags: { ...serversFlags, ...outputFlags },
+  permissions: null,
   examples: ["kq coordinator restart-order zk1:2181,zk2:2181,zk3:2181"],
   run: async (context, { flags, args }) => {
     const status = await ensembleOf(context, args[0], flags);

@@ -13,11 +13,10 @@ import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "Restores a backup into the data directory of a stopped server. " +
-    "Stop all servers of\n" +
-    "the ensemble first, and restore all of them, each with its own --id: a " +
-    "server that\n" +
-    "keeps newer data would replicate it to the others.",
+  details: `
+    Restores a backup into the data directory of a stopped server. Stop all servers of the ensemble
+    first, and restore all of them, each with its own --id: a server that keeps newer data would
+    replicate it to the others.`,
   args: [
     { name: "BACKUP", doc: "A directory created by kq coordinator backup" },
     { name: "DIR", doc: "The server's data directory" },
@@ -41,6 +40,8 @@ export default command({
     },
     ...dryRunFlags,
   },
+  permissions: null,
+  noUndo: "copy the data directory before you change it",
   examples: [
     "kq coordinator restore /backup/zk-monday /var/lib/zookeeper --id 1",
     "kq coordinator restore /backup/zk-monday kq-coordinator --replace",

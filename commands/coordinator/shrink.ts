@@ -14,13 +14,12 @@ import {
 import { serversArgument } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
-  details: "Plans removing servers from an ensemble without downtime: each " +
-    "is removed and then\n" +
-    "stopped, one at a time, the leader last. --execute removes them, and " +
-    "needs\n" +
-    "reconfigEnabled. --static plans without it, using a rolling restart for " +
-    "each server.\n\n" +
-    "Exits with 3 if the remaining servers would have no quorum.",
+  details: `
+    Plans removing servers from an ensemble without downtime: each is removed and then stopped, one
+    at a time, the leader last. --execute removes them, and needs reconfigEnabled. --static plans
+    without it, using a rolling restart for each server.
+
+    Exits with 3 if the remaining servers would have no quorum.`,
   args: [serversArgument],
   flags: {
     remove: {
@@ -33,6 +32,8 @@ export default command({
     },
     ...changeFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator grow adds servers",
   examples: ["kq coordinator shrink zk1:2181 --remove 4 --remove 5"],
   run: async (context, { flags, args }) => {
     if (flags.remove.length === 0) {

@@ -122,13 +122,11 @@ const ownFlags = {
 } as const satisfies FlagRows;
 
 export default command({
-  details: "Serves ZooKeeper clients, and can form an ensemble with " +
-    "ZooKeeper 3.8 servers.\n" +
-    "Reads a zoo.cfg; every setting can also be given as a flag or a " +
-    "KEY=VALUE argument.\n" +
-    "Without any, starts one server on 127.0.0.1:2181 with its data in " +
-    `${DEFAULT_DATA}.\n` +
-    "SIGTERM and Ctrl-C shut it down cleanly.",
+  details: `
+    Serves ZooKeeper clients, and can form an ensemble with ZooKeeper 3.8 servers. Reads a zoo.cfg;
+    every setting can also be given as a flag or a KEY=VALUE argument. Without any, starts one
+    server on 127.0.0.1:2181 with its data in ${DEFAULT_DATA}. SIGTERM and Ctrl-C shut it down
+    cleanly.`,
   args: [{
     name: "FILE|KEY=VALUE",
     doc: "A zoo.cfg, and settings that override it",
@@ -136,6 +134,7 @@ export default command({
     many: true,
   }],
   flags: { ...ownFlags, ...keyFlags },
+  permissions: null,
   examples: [
     "kq coordinator start",
     "kq coordinator start zoo.cfg snapCount=50000",

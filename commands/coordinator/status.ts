@@ -19,14 +19,15 @@ import {
 } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
-  details: "Queries every server (kq or ZooKeeper) with four-letter words. " +
-    "Values that a server\n" +
-    "does not report (4lw.commands.whitelist) show as -. Servers whose " +
-    "client addresses\n" +
-    "are known to the others are queried too.\n\n" +
-    "Exits with 0 if the ensemble has a quorum, otherwise with 1.",
+  details: `
+    Queries every server (kq or ZooKeeper) with four-letter words. Values that a server does not
+    report (4lw.commands.whitelist) show as -. Servers whose client addresses are known to the
+    others are queried too.
+
+    Exits with 0 if the ensemble has a quorum, otherwise with 1.`,
   args: [serversArgument],
   flags: { ...serversFlags, ...outputFlags },
+  permissions: null,
   examples: [
     "kq coordinator status",
     "kq coordinator status zk1:2181,zk2:2181,zk3:2181 -o json",

@@ -13,15 +13,14 @@ import {
 } from "../../core/ensemble/storage/verify_files.ts";
 
 export default command({
-  details: "Checks the files of a coordinator (kq or ZooKeeper): the " +
-    "checksum of every snapshot\n" +
-    "and log entry, that no transaction is missing, that the tree matches " +
-    "the recorded\n" +
-    "digest, and the epochs. Changes nothing. While the server is running, " +
-    "the newest log\n" +
-    "may look torn.\n\n" +
-    "Two servers with the same zxid and digest have the same tree.\n\n" +
-    "Exits with 0 if no faults are found, otherwise with 1.",
+  details: `
+    Checks the files of a coordinator (kq or ZooKeeper): the checksum of every snapshot and log
+    entry, that no transaction is missing, that the tree matches the recorded digest, and the
+    epochs. Changes nothing. While the server is running, the newest log may look torn.
+
+    Two servers with the same zxid and digest have the same tree.
+
+    Exits with 0 if no faults are found, otherwise with 1.`,
   args: [{
     name: "DIR",
     doc: "A data directory, its version-2 directory, or a backup",
@@ -35,6 +34,7 @@ export default command({
     },
     ...outputFlags,
   },
+  permissions: null,
   examples: [
     "kq coordinator verify /var/lib/zookeeper",
     "kq coordinator verify kq-coordinator -o json",

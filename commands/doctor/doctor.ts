@@ -46,13 +46,13 @@ const checkFlag = {
 } as const;
 
 export default command({
-  details: "Prints one line per finding: the problem, its impact, and the " +
-    "fix. Works with any Kafka\n" +
-    "cluster. With FILE, checks that configuration and this machine, and " +
-    "checks a cluster\n" +
-    "only if a flag specifies one. Changes nothing.\n\n" +
-    "Exits with 1 if there are findings, or a check fails or sees only a part of the cluster,\n" +
-    "and with 7 if no broker responds.",
+  details: `
+    Prints one line per finding: the problem, its impact, and the fix. Works with any Kafka cluster.
+    With FILE, checks that configuration and this machine, and checks a cluster only if a flag
+    specifies one. Changes nothing.
+
+    Exits with 1 if there are findings, or a check fails or sees only a part of the cluster, and
+    with 7 if no broker responds.`,
   args: [{
     name: "FILE",
     doc: "A server.properties, or a zoo.cfg",
@@ -72,6 +72,11 @@ export default command({
     ...partialFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs:
+      "Describe Cluster, DescribeConfigs Cluster, Read Topic *, DescribeConfigs Topic *, Describe Group *",
+    note: "it skips the checks that lack one, and exits with 1",
   },
   examples: [
     "kq doctor",

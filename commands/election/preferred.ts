@@ -24,9 +24,9 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 export default command({
-  details: "Makes the preferred (first) replica of each partition the " +
-    "leader, if it is in the\n" +
-    "ISR. No records are lost, and clients switch to the new leader.",
+  details: `
+    Makes the preferred (first) replica of each partition the leader, if it is in the ISR. No
+    records are lost, and clients switch to the new leader.`,
   args: electionArguments,
   flags: {
     ...electionFlags,
@@ -34,6 +34,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster, Describe Topic" },
+  noUndo: "Kafka elects only the preferred replica on request",
   examples: ["kq election preferred", "kq election preferred orders:0,2"],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {

@@ -25,11 +25,10 @@ import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 
 export default command({
-  details: "Elects an out-of-sync replica as leader if no in-sync replica is " +
-    "online. Records that\n" +
-    "only the offline replicas have are lost permanently. Shows the new " +
-    "leaders' log end\n" +
-    "offsets. Asks for confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Elects an out-of-sync replica as leader if no in-sync replica is online. Records that only the
+    offline replicas have are lost permanently. Shows the new leaders' log end offsets. Asks for
+    confirmation on a terminal; otherwise needs --yes.`,
   args: electionArguments,
   flags: {
     ...electionFlags,
@@ -42,6 +41,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster, Describe Topic @t2" },
+  noUndo: "the other replicas truncate their logs to match the new leader",
   examples: ["kq election unclean orders:7 --dry-run"],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {

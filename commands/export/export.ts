@@ -12,9 +12,9 @@ import { toYaml } from "../../core/tools/cli/formats/rows.ts";
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details:
-    "Leaves out topics whose names start with an underscore. Passwords cannot be read: each\n" +
-    "user refers to an environment variable instead.",
+  details: `
+    Leaves out topics whose names start with an underscore. Passwords cannot be read: each user
+    refers to an environment variable instead.`,
   args: [],
   flags: {
     only: {
@@ -34,6 +34,11 @@ export default command({
     },
     ...listingFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "DescribeConfigs Topic, Describe Topic",
+    note:
+      "for topics; in general, those of the commands that list each section",
   },
   examples: ["kq export > cluster.yaml", "kq export --only topics -o json"],
   run: async (context, { flags }) => {

@@ -72,6 +72,8 @@ export function brokerCommand(action: BrokerAction): AnyCommand {
       ...dryRunFlags,
       ...connectionFlags,
     },
+    permissions: { needs: "Alter Cluster" },
+    noUndo: "it is meant for test clusters",
     examples: [`kq fault ${action} 1${isTimed ? " --for 5s" : ""}`],
     run: async (context, { flags, args: [id] }) => {
       if (!/^\d{1,9}$/.test(id)) {

@@ -16,9 +16,9 @@ import { printFaults, withFaultAdmin } from "./_faults.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details:
-    "Needs brokers that were started with --faults. The first rule that matches a request\n" +
-    "applies. Requests between brokers match only if --client-id names them (broker-2).",
+  details: `
+    Needs brokers that were started with --faults. The first rule that matches a request applies.
+    Requests between brokers match only if --client-id names them (broker-2).`,
   args: [],
   flags: {
     error: {
@@ -62,6 +62,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "it is meant for test clusters",
   examples: [
     "kq fault add --api Produce --drop --when after --count 1",
     "kq fault add --api Fetch --topic orders --error NOT_LEADER_OR_FOLLOWER --count 3",

@@ -18,6 +18,8 @@ export default command({
     optional: true,
   }],
   flags: { ...dryRunFlags, ...connectionFlags },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "it is meant for test clusters",
   examples: ["kq fault clear"],
   run: (context, { flags, args: [id] }) =>
     withFaultAdmin(context, flags, async (admin) => {

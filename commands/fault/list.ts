@@ -11,6 +11,7 @@ import { printFaults, withFaultAdmin } from "./_faults.ts";
 export default command({
   args: [],
   flags: { ...outputFlags, ...connectionFlags },
+  permissions: { needs: "Alter Cluster" },
   examples: ["kq fault list -o json"],
   run: async (context, { flags }) => {
     const faults = await withFaultAdmin(

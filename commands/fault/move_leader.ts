@@ -12,7 +12,8 @@ import { withFaultAdmin } from "./_faults.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "The new leader also becomes the preferred replica.",
+  details: `
+    The new leader also becomes the preferred replica.`,
   args: [{ name: "TOPIC:PARTITION", doc: "Such as orders:0" }],
   flags: {
     to: {
@@ -24,6 +25,8 @@ export default command({
     ...dryRunFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "it is meant for test clusters",
   examples: ["kq fault move-leader orders:0 --to 2"],
   run: (context, { flags, args: [spec] }) => {
     const { topic, partitions } = parseTopicSpec(spec);

@@ -10,11 +10,13 @@ import { withFaultAdmin } from "./_faults.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details:
-    "Members of a classic group rejoin at their next heartbeat. Members of a KIP-848 group\n" +
-    "are fenced: they lose their partitions and rejoin.",
+  details: `
+    Members of a classic group rejoin at their next heartbeat. Members of a KIP-848 group are
+    fenced: they lose their partitions and rejoin.`,
   args: [{ name: "GROUP", doc: "A consumer group with members" }],
   flags: { ...dryRunFlags, ...connectionFlags },
+  permissions: { needs: "Alter Cluster, Describe Group" },
+  noUndo: "it is meant for test clusters",
   examples: ["kq fault rebalance billing"],
   run: (context, { flags, args: [group] }) =>
     withFaultAdmin(context, flags, async (admin) => {

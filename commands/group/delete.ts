@@ -38,9 +38,9 @@ import {
 import { hiddenByAcls } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details: "Deletes consumer groups and their offsets. A group with members " +
-    "cannot be deleted.\n" +
-    "Asks for confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Deletes consumer groups and their offsets. A group with members cannot be deleted. Asks for
+    confirmation on a terminal; otherwise needs --yes.`,
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -60,6 +60,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Delete Group" },
   examples: [
     "kq group delete billing --yes",
     "kq group delete -r 'test-.*' --dry-run",

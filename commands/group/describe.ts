@@ -53,15 +53,13 @@ import { groupLags } from "../../core/tools/groups/group_lags.ts";
 const SAMPLE_MS = 1000;
 
 export default command({
-  details: "The lag in seconds is the age of the oldest unread record. The " +
-    "time to drain is\n" +
-    "estimated from the commit and produce rates during a short sample; " +
-    "members that\n" +
-    `commit every 5 s need --sample 10s. "?" means that nothing was ` +
-    "committed during\n" +
-    `the sample, and "never" that the lag is not shrinking. For a share group, COMMITTED is the\n` +
-    "start offset, and the lag counts the records that are not finished yet. Its retried,\n" +
-    "dead-lettered, discarded and expired records are totals since its offsets were last reset.",
+  details: `
+    The lag in seconds is the age of the oldest unread record. The time to drain is estimated from
+    the commit and produce rates during a short sample; members that commit every 5 s need --sample
+    10s. "?" means that nothing was committed during the sample, and "never" that the lag is not
+    shrinking. For a share group, COMMITTED is the start offset, and the lag counts the records that
+    are not finished yet. Its retried, dead-lettered, discarded and expired records are totals since
+    its offsets were last reset.`,
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -81,6 +79,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group, Describe Topic" },
   examples: [
     "kq group describe billing",
     "kq group describe --all-groups --state -o json",

@@ -74,6 +74,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group" },
   examples: [
     "kq group list",
     "kq group list --topic orders",

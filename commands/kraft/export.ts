@@ -36,11 +36,11 @@ const TIMEOUT_MS = 120_000;
 const HINT_MS = 10_000;
 
 export default command({
-  details:
-    "Prepares a stopped kq node so that Apache Kafka starts on its data in KRaft mode. Stop\n" +
-    "all nodes, then run it on each of them, and on all voters at the same time: they form\n" +
-    "their quorum once more to agree on the metadata. If it is interrupted, run it again.\n" +
-    "kq broker start adopts the data again.",
+  details: `
+    Prepares a stopped kq node so that Apache Kafka starts on its data in KRaft mode. Stop all
+    nodes, then run it on each of them, and on all voters at the same time: they form their quorum
+    once more to agree on the metadata. If it is interrupted, run it again. kq broker start adopts
+    the data again.`,
   args: [{ name: "FILE", doc: "The node's server.properties", optional: true }],
   flags: {
     ...brokerConfigFlags,
@@ -63,6 +63,8 @@ export default command({
       doc: "How long to wait for the other voters (default 2m)",
     },
   },
+  permissions: null,
+  noUndo: "copy the data directory before you change it",
   examples: [
     "kq kraft export server.properties",
     "kq kraft export server.properties --release-version 4.4",

@@ -27,11 +27,13 @@ import { voterFindings } from "../../core/tools/health/voters.ts";
 const REMOVE_VOTER = exchange(removeRaftVoterRequest, removeRaftVoterResponse);
 
 export default command({
-  details:
-    "Removes a controller from a dynamic quorum. Do this before you stop a node for good.\n" +
-    "With controller.quorum.auto.join.enable=true, it becomes a voter again at its next start.",
+  details: `
+    Removes a controller from a dynamic quorum. Do this before you stop a node for good. With
+    controller.quorum.auto.join.enable=true, it becomes a voter again at its next start.`,
   args: [{ name: "ID", doc: "The controller's node.id" }],
   flags: { ...dryRunFlags, ...connectionFlags },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "the node must join the quorum as a new voter",
   examples: ["kq kraft remove-voter 5"],
   run: async (context, { flags, args: [id] }) => {
     if (!/^\d{1,10}$/.test(id) || Number(id) >= 2 ** 31) {

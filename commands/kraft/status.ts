@@ -16,12 +16,14 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { formatAddress } from "../../core/platform/config/broker/kraft_settings.ts";
 
 export default command({
-  details:
-    "Has every voter compare the digest of its metadata with the leader's. A voter that\n" +
-    "differs sets its metadata aside and copies the leader's.\n\n" +
-    "Exits with 0 if the quorum has a leader, all other voters equal it, and nothing is set aside.",
+  details: `
+    Has every voter compare the digest of its metadata with the leader's. A voter that differs sets
+    its metadata aside and copies the leader's.
+
+    Exits with 0 if the quorum has a leader, all other voters equal it, and nothing is set aside.`,
   args: [],
   flags: { ...outputFlags, ...connectionFlags },
+  permissions: { needs: "Describe Cluster" },
   examples: ["kq kraft status", "kq kraft status -o json"],
   run: async (context, { flags }) => {
     const report = await withAdmin(

@@ -32,6 +32,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Cluster" },
   examples: ["kq log dirs", "kq log dirs orders -o json"],
   run: async (context, { flags, args }) => {
     const specs = args.map((text) => parseTopicSpec(text));

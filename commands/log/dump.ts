@@ -17,10 +17,9 @@ import type { DumpRow } from "../../core/log/verify/dump_rows.ts";
 import { timeOf } from "../../core/platform/record/record.ts";
 
 export default command({
-  details: "Reads .log, .index, .timeindex, .txnindex, .snapshot and " +
-    "checkpoint files written\n" +
-    "by kq or Apache Kafka. The file name decides the format. Changes " +
-    "nothing.",
+  details: `
+    Reads .log, .index, .timeindex, .txnindex, .snapshot and checkpoint files written by kq or
+    Apache Kafka. The file name decides the format. Changes nothing.`,
   args: [{
     name: "PATH",
     doc: "A file, or a partition directory",
@@ -54,6 +53,7 @@ export default command({
       doc: "Output format",
     },
   },
+  permissions: null,
   examples: [
     "kq log dump kq-data/orders-0",
     "kq log dump kq-data/orders-0/00000000000000000000.log -r -o ndjson",

@@ -18,11 +18,11 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { purgeSetAsideLogs, type SetAsideLogs } from "./_set_aside_logs.ts";
 
 export default command({
-  details:
-    "Deletes the logs of a topic that brokers have set aside, such as *-stray folders. They may\n" +
-    "hold the last copy of records: kq log dump reads them, and kq cluster recover restores a\n" +
-    "missing topic. The topic's replicas and the trash stay. Asks for confirmation on a\n" +
-    "terminal; otherwise needs --yes. Requires kq brokers.",
+  details: `
+    Deletes the logs of a topic that brokers have set aside, such as *-stray folders. They may hold
+    the last copy of records: kq log dump reads them, and kq cluster recover restores a missing
+    topic. The topic's replicas and the trash stay. Asks for confirmation on a terminal; otherwise
+    needs --yes. Requires kq brokers.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -36,6 +36,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Delete Topic" },
+  noUndo: "deleted records come back only from a backup",
   examples: ["kq log purge orders --dry-run"],
   run: (context, { flags, args }) => {
     const topics = topicNames(args);

@@ -28,22 +28,19 @@ const RENAME_WAIT_MS = 1000;
 const POLL_MS = 20;
 
 export default command({
-  details: "Checks every batch, and that indexes, snapshots and checkpoints " +
-    "match the log.\n" +
-    "Reports how to fix each fault, and how much the next start must " +
-    "recover. Changes\n" +
-    "nothing; stop the broker first, or the newest files may look torn.\n" +
-    "A gap between segments is only a warning, because compaction leaves gaps too.\n\n" +
-    "--repair rebuilds what can be derived from the log, completes or " +
-    "removes the files\n" +
-    "of interrupted operations, and marks the directory as cleanly shut down " +
-    "if no faults\n" +
-    "remain. It truncates a .log only with --truncate-tail, and only where " +
-    "crash recovery\n" +
-    "would: at offsets that were never flushed.\n\n" +
-    "Exits with 0 if no faults remain, with 1 if some do, and with 3 if " +
-    "--repair finds the\n" +
-    "directory in use by a broker.",
+  details: `
+    Checks every batch, and that indexes, snapshots and checkpoints match the log. Reports how to
+    fix each fault, and how much the next start must recover. Changes nothing; stop the broker
+    first, or the newest files may look torn. A gap between segments is only a warning, because
+    compaction leaves gaps too.
+
+    --repair rebuilds what can be derived from the log, completes or removes the files of
+    interrupted operations, and marks the directory as cleanly shut down if no faults remain. It
+    truncates a .log only with --truncate-tail, and only where crash recovery would: at offsets that
+    were never flushed.
+
+    Exits with 0 if no faults remain, with 1 if some do, and with 3 if --repair finds the directory
+    in use by a broker.`,
   args: [{
     name: "PATH",
     doc: "A partition directory, or a whole log directory",
@@ -66,6 +63,8 @@ export default command({
     },
     ...outputFlags,
   },
+  permissions: null,
+  noUndo: "copy the data directory before you change it",
   examples: [
     "kq log verify kq-data",
     "kq log verify kq-data/orders-0 -o json",

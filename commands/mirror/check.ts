@@ -1,6 +1,7 @@
 // kq mirror check
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import {
   outputFlags,
   type OutputFormat,
@@ -53,12 +54,12 @@ const PARTITIONS: RowShape = {
 type FlowItem = Item & { readonly flow: string };
 
 export default command({
-  details:
-    "Compares the keys, values, headers and timestamps of committed records. Then lists the\n" +
-    "source's topics, groups, ACLs, users, quotas and schemas as equal, behind, excluded or\n" +
-    "not transferable. Exits with 1 if an item that the flow is set to copy is missing,\n" +
-    "different or not compared, and warns about other items.\n" +
-    "Formats other than tables print the partitions, or with --items the items.",
+  details: `
+    Compares the keys, values, headers and timestamps of committed records. Then lists the source's
+    topics, groups, ACLs, users, quotas and schemas as equal, behind, excluded or not transferable.
+    Exits with 1 if an item that the flow is set to copy is missing, different or not compared, and
+    warns about other items. Formats other than tables print the partitions, or with --items the
+    items.`,
   args: [fileArgument],
   flags: {
     items: {
@@ -84,6 +85,16 @@ export default command({
     },
     ...lookFlags,
     ...outputFlags,
+  },
+  permissions: {
+    needs: [
+      on("Topic", "Read DescribeConfigs"),
+      "Describe Group",
+      on("Topic target:@t", "Read DescribeConfigs"),
+      "Describe Group target:@g",
+    ].join(", "),
+    note:
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
   },
   examples: [
     "kq mirror check mm2.properties",

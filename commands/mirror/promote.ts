@@ -1,6 +1,7 @@
 // kq mirror promote
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   type FlagRows,
@@ -60,15 +61,27 @@ const promoteFlags = {
 } as const satisfies FlagRows;
 
 export default command({
-  details:
-    "Fails over: mirror topics stop following their source, and accept writes from clients.\n" +
-    "If the source responds, first copies the remaining records and group offsets, or exits\n" +
-    "with 3 and promotes nothing. Shows the records that are lost, the most that groups will\n" +
-    "reprocess, and what else differs, as kq mirror check does. Exits with 1 after the\n" +
-    "promotion if the target lacks a topic or another item that the flow is set to copy.\n" +
-    "Asks for confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Fails over: mirror topics stop following their source, and accept writes from clients. If the
+    source responds, first copies the remaining records and group offsets, or exits with 3 and
+    promotes nothing. Shows the records that are lost, the most that groups will reprocess, and what
+    else differs, as kq mirror check does. Exits with 1 after the promotion if the target lacks a
+    topic or another item that the flow is set to copy. Asks for confirmation on a terminal;
+    otherwise needs --yes.`,
   args: [fileArgument],
   flags: promoteFlags,
+  permissions: {
+    needs: [
+      on("Topic", "Read DescribeConfigs"),
+      "Describe Group",
+      on("Topic target:@t", "Read Write Alter AlterConfigs"),
+      on("Topic target:kq-mirror.*", "Read Write"),
+      "Read Group target:@g",
+    ].join(", "),
+    note:
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
+  },
+  noUndo: "kq mirror return fails back",
   examples: [
     "kq mirror promote mm2.properties --dry-run",
     "kq mirror promote --from east:9092 --to west:9092 -t orders --yes",

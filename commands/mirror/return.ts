@@ -1,6 +1,7 @@
 // kq mirror return
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import {
   type FlagRows,
@@ -58,14 +59,25 @@ const returnFlags = {
 const HINTS_MAX = 10;
 
 export default command({
-  details: "Fails back after kq mirror promote, with the same file or flags. " +
-    "The source receives\n" +
-    "the records and group offsets of the promoted topics, which become " +
-    "mirror topics again.\n" +
-    "Shows the records that are lost, and what else differs. Asks for confirmation on a\n" +
-    "terminal; otherwise needs --yes. --copy-only asks only if records are lost.\nIf interrupted, run it again.",
+  details: `
+    Fails back after kq mirror promote, with the same file or flags. The source receives the records
+    and group offsets of the promoted topics, which become mirror topics again. Shows the records
+    that are lost, and what else differs. Asks for confirmation on a terminal; otherwise needs
+    --yes. --copy-only asks only if records are lost. If interrupted, run it again.`,
   args: [fileArgument],
   flags: returnFlags,
+  permissions: {
+    needs: [
+      on("Topic", "Read Write Alter AlterConfigs Delete"),
+      "Read Group",
+      on("Topic target:@t", "Read Write Alter AlterConfigs"),
+      on("Topic target:kq-mirror.*", "Read Write"),
+      "Read Group target:@g",
+    ].join(", "),
+    note:
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
+  },
+  noUndo: "kq mirror promote fails over again",
   examples: [
     "kq mirror return mm2.properties --copy-only",
     "kq mirror return --from east:9092 --to west:9092 --yes",

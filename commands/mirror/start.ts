@@ -3,6 +3,7 @@
 import { withLog } from "../../core/tools/servers/server_monitoring.ts";
 import { speedUpCrc32c } from "../../core/platform/base/crc32c.ts";
 import { command } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import { printable } from "../../core/tools/cli/formats/rows.ts";
 import { processorCrc32c } from "../../core/platform/host/linux/crc32c.ts";
 import { Link } from "../../core/tools/mirror/link.ts";
@@ -11,9 +12,9 @@ import { fileArgument, flowFlags, flowsOf, wayFlags } from "./_mirror.ts";
 import { paceOf } from "../../core/tools/mirror/rate_flag.ts";
 
 export default command({
-  details: "Mirrors topics and groups, with their settings, until stopped. " +
-    "Instances with the\n" +
-    "same flows share the topics and take over from each other.",
+  details: `
+    Mirrors topics and groups, with their settings, until stopped. Instances with the same flows
+    share the topics and take over from each other.`,
   args: [fileArgument],
   flags: {
     ...flowFlags,
@@ -23,6 +24,22 @@ export default command({
       value: "TIME",
       doc: "Timeout for a cluster's response before retrying (default 10s)",
     },
+  },
+  permissions: {
+    needs: [
+      on("Topic", "Read DescribeConfigs"),
+      "Describe Group",
+      on(
+        "Topic target:source.checkpoints.internal",
+        "Create Read Write DescribeConfigs",
+      ),
+      on("Topic target:@t", "Create Read Write Alter AlterConfigs"),
+      on("Topic target:kq-mirror.*", "Create Read Write DescribeConfigs"),
+      "Read Group target:@g",
+      "Read Group target:kq-mirror.*",
+    ].join(", "),
+    note:
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
   },
   examples: [
     "kq mirror start mm2.properties",

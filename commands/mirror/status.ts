@@ -1,6 +1,7 @@
 // kq mirror status
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
 import {
@@ -44,11 +45,9 @@ const SHAPE: RowShape = {
 };
 
 export default command({
-  details: "Queries the clusters, not a mirror process. Exits with 1 if a " +
-    "topic is stopped or lags\n" +
-    "more than --max-lag, with 4 if there are no topics, and with 7 if a " +
-    "cluster is\n" +
-    "unreachable.",
+  details: `
+    Queries the clusters, not a mirror process. Exits with 1 if a topic is stopped or lags more than
+    --max-lag, with 4 if there are no topics, and with 7 if a cluster is unreachable.`,
   args: [fileArgument],
   flags: {
     "max-lag": {
@@ -58,6 +57,16 @@ export default command({
     },
     ...lookFlags,
     ...outputFlags,
+  },
+  permissions: {
+    needs: [
+      on("Topic", "Read DescribeConfigs"),
+      on("Topic target:@t", "Read DescribeConfigs"),
+      "Read Topic target:kq-mirror.*",
+      "Describe Group target:kq-mirror.*",
+    ].join(", "),
+    note:
+      "between kq clusters; [group settings and other flows](../operate/mirror.md#permissions) need more",
   },
   examples: [
     "kq mirror status mm2.properties --max-lag 30s",

@@ -17,9 +17,9 @@ import {
 import { planGiven } from "../../core/tools/offsets/offset_file.ts";
 
 export default command({
-  details: "Copies committed offsets from one group to another. Shows the " +
-    "old and new offsets,\n" +
-    "and changes nothing without --execute.",
+  details: `
+    Copies committed offsets from one group to another. Shows the old and new offsets, and changes
+    nothing without --execute.`,
   args: [],
   flags: {
     from: { kind: "text", value: "GROUP", doc: "The group to copy from" },
@@ -34,6 +34,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group, Read Group @g2, Read Topic" },
   examples: ["kq offset copy --from billing --to billing-2 --execute"],
   run: async (context, { flags }) => {
     const { from, to } = flags;

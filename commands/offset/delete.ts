@@ -42,11 +42,10 @@ interface Deletion extends GroupOffset {
 }
 
 export default command({
-  details: "Deletes a group's committed offsets for topics that no member " +
-    "consumes. If the group\n" +
-    "consumes them again, it starts at auto.offset.reset. Asks for " +
-    "confirmation on a\n" +
-    "terminal; otherwise needs --yes.",
+  details: `
+    Deletes a group's committed offsets for topics that no member consumes. If the group consumes
+    them again, it starts at auto.offset.reset. Asks for confirmation on a terminal; otherwise needs
+    --yes.`,
   args: [GROUPS_ARGUMENT],
   flags: {
     ...selectionFlags,
@@ -65,6 +64,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Delete Group, Read Topic" },
   examples: [
     "kq offset delete billing --topic orders --yes",
     "kq offset delete -r 'test-.*' --all-topics --dry-run",

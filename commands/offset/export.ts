@@ -16,9 +16,9 @@ import {
 import { offsetCsv } from "../../core/tools/offsets/offset_csv.ts";
 
 export default command({
-  details: "Prints GROUP,TOPIC,PARTITION,OFFSET lines, or " +
-    "TOPIC,PARTITION,OFFSET for a single\n" +
-    "group. kq offset import and Kafka's --from-file read this format.",
+  details: `
+    Prints GROUP,TOPIC,PARTITION,OFFSET lines, or TOPIC,PARTITION,OFFSET for a single group. kq
+    offset import and Kafka's --from-file read this format.`,
   args: [GROUPS_ARGUMENT],
   flags: {
     ...selectionFlags,
@@ -29,6 +29,7 @@ export default command({
     ...listingFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group, Describe Topic" },
   examples: [
     "kq offset export billing > offsets.csv",
     "kq offset export --all-groups > offsets.csv",

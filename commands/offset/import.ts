@@ -16,10 +16,10 @@ import {
 } from "../../core/tools/offsets/offset_file.ts";
 
 export default command({
-  details: "Imports offsets written by kq offset export or Kafka's --export. " +
-    "Shows the old and\n" +
-    "new offsets, and changes nothing without --execute. Under a header line, a column\n" +
-    "metadata-base64 sets the metadata of each offset.",
+  details: `
+    Imports offsets written by kq offset export or Kafka's --export. Shows the old and new offsets,
+    and changes nothing without --execute. Under a header line, a column metadata-base64 sets the
+    metadata of each offset.`,
   args: [
     { name: "FILE", doc: "A CSV file; - is standard input" },
     {
@@ -39,6 +39,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Read Group, Read Topic" },
   examples: [
     "kq offset import offsets.csv billing --execute",
     "kq offset export a | kq offset import - b",

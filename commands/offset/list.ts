@@ -17,7 +17,8 @@ import {
 } from "./_committed.ts";
 
 export default command({
-  details: "For a share group, shows its start offsets.",
+  details: `
+    For a share group, shows its start offsets.`,
   args: [GROUPS_ARGUMENT],
   flags: {
     ...selectionFlags,
@@ -25,6 +26,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group, Describe Topic" },
   examples: [
     "kq offset list billing",
     "kq offset list --all-groups --topic orders -o ndjson",

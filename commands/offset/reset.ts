@@ -38,12 +38,11 @@ import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { byTopic } from "../../core/platform/base/by_topic.ts";
 
 export default command({
-  details: "Resets the offsets of groups that have no members. Shows the old " +
-    "and new offsets and\n" +
-    "their difference, and changes nothing without --execute. An " +
-    "out-of-range offset is\n" +
-    "clamped to the start or end of the partition, with a warning.\n" +
-    "For a share group it sets the start offsets, and discards what was acknowledged after them.",
+  details: `
+    Resets the offsets of groups that have no members. Shows the old and new offsets and their
+    difference, and changes nothing without --execute. An out-of-range offset is clamped to the
+    start or end of the partition, with a warning. For a share group it sets the start offsets, and
+    discards what was acknowledged after them.`,
   args: [{
     name: "GROUP",
     doc: "A group; with --regex, a pattern",
@@ -68,6 +67,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Read Group, Read Topic" },
   examples: [
     "kq offset reset billing --topic orders --to-earliest",
     "kq offset reset billing --all-topics --by-duration 1h --execute",

@@ -21,9 +21,9 @@ import {
 import { partitionsOf } from "../../core/tools/topics/topic_partitions.ts";
 
 export default command({
-  details: "Sets a group's offset in the given partitions. Shows the old and " +
-    "new offsets, and\n" +
-    "changes nothing without --execute.",
+  details: `
+    Sets a group's offset in the given partitions. Shows the old and new offsets, and changes
+    nothing without --execute.`,
   args: [
     { name: "GROUP", flag: "group", doc: "A group" },
     {
@@ -38,6 +38,7 @@ export default command({
     },
   ],
   flags: { ...changeFlags, ...outputFlags, ...connectionFlags },
+  permissions: { needs: "Read Group, Read Topic" },
   examples: [
     "kq offset seek billing orders:0 2 --execute",
     "kq offset seek billing orders @-1h",

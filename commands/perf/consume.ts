@@ -15,9 +15,9 @@ import { perfConfig, perfTopic, REPORT_INTERVAL_MS } from "./_flags.ts";
 import { lookingUp } from "../../core/tools/connection/wait_reporter.ts";
 
 export default command({
-  details: "Consumes all partitions without a group, and prints results in " +
-    "the format of\n" +
-    "kafka-consumer-perf-test.",
+  details: `
+    Consumes all partitions without a group, and prints results in the format of
+    kafka-consumer-perf-test.`,
   args: [{
     name: "TOPIC",
     doc: "The topic; KEY=VALUE arguments are client settings",
@@ -52,6 +52,7 @@ export default command({
     "hide-header": { kind: "switch", doc: "Omit the header line" },
     ...connectionFlags,
   },
+  permissions: { needs: "Read Topic" },
   examples: ["kq perf consume orders -n 1000000"],
   finishesItself: true,
   run: async (context, { flags, args }) => {

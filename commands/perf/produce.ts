@@ -22,7 +22,8 @@ import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { anyRecordSize } from "../../core/client/producer/producer_settings.ts";
 
 export default command({
-  details: "Prints results in the format of kafka-producer-perf-test.",
+  details: `
+    Prints results in the format of kafka-producer-perf-test.`,
   args: [{
     name: "TOPIC",
     doc: "The topic; KEY=VALUE arguments are client settings",
@@ -61,6 +62,8 @@ export default command({
     ...dryRunFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Write Topic" },
+  noUndo: "consumers may read the records at once",
   examples: [
     "kq perf produce orders -n 1000000 -s 100",
     "kq perf produce orders --record-size 1000 -X batch.size=131072 -X linger.ms=5",

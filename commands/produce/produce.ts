@@ -146,11 +146,10 @@ const FLAGS = {
 } as const;
 
 export default command({
-  details: "Reads standard input or files, then prints to stderr how many " +
-    "records went to each\n" +
-    "partition. If a record fails, prints its line number and exits with 1. " +
-    "With\n" +
-    "--transactional-id, a failure or Ctrl-C aborts the open transaction.",
+  details: `
+    Reads standard input or files, then prints to stderr how many records went to each partition. If
+    a record fails, prints its line number and exits with 1. With --transactional-id, a failure or
+    Ctrl-C aborts the open transaction.`,
   args: [
     {
       name: "TOPIC",
@@ -165,6 +164,11 @@ export default command({
     },
   ],
   flags: FLAGS,
+  permissions: {
+    needs: "Write Topic",
+    note: "in a transaction, also Write on its id",
+  },
+  noUndo: "consumers may read the records at once",
   examples: [
     "printf 'a\\nb\\n' | kq produce orders",
     "printf 'k1:v1\\n' | kq produce orders -k : -H source=shell -z zstd",

@@ -27,15 +27,16 @@ import { TextSearch } from "../../core/tools/cli/formats/text_search.ts";
 const RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
 export default command({
-  details:
-    "Writes the record of each dead letter to its source partition again, where every group of\n" +
-    "that topic receives it. The record is read from the source topic, with its headers.\n\n" +
-    "Any producer can write a dead letter's headers, so its source must be a topic that its share\n" +
-    "group reads. If the record is gone there, the dead letter's copy is sent only with --source\n" +
-    "or --to.\n\n" +
-    "The group kq-redrive records which dead letters were sent, so a second run skips them.\n" +
-    "Filters see the record's key, value and headers, and the dead letter's headers, offset and\n" +
-    "timestamp.",
+  details: `
+    Writes the record of each dead letter to its source partition again, where every group of that
+    topic receives it. The record is read from the source topic, with its headers.
+
+    Any producer can write a dead letter's headers, so its source must be a topic that its share
+    group reads. If the record is gone there, the dead letter's copy is sent only with --source or
+    --to.
+
+    The group kq-redrive records which dead letters were sent, so a second run skips them. Filters
+    see the record's key, value and headers, and the dead letter's headers, offset and timestamp.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -95,6 +96,12 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Read Topic, Read Group @p",
+    note:
+      "the topic is the dead-letter topic; also Read and Write on the source topics, Describe on the share groups, and DescribeConfigs on those that --group does not name",
+  },
+  noUndo: "consumers may read the records at once",
   examples: [
     "kq queue redrive dlq.emails --dry-run",
     "kq queue redrive dlq.emails --group mailers --where 'timestamp > -2h'",

@@ -21,14 +21,16 @@ const NOT_FOUND = 127;
 const BACKOFF_MAX = "share.failure.backoff.max.ms";
 
 export default command({
-  details:
-    "Joins a share group and runs COMMAND once per record, with the value on standard input.\n" +
-    "Exit code 0 accepts the record, 65 rejects it, and any other releases it for another\n" +
-    "attempt. Locks are renewed while a job runs. While jobs keep failing, the worker slows down.\n" +
-    "It exits with 1 if a failed record was discarded because the group has no dead-letter topic.\n\n" +
-    "The job's environment has KQ_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP,\n" +
-    "_DELIVERY_COUNT, _KEY and _HEADERS (a JSON object).\n\n" +
-    "SIGTERM waits for the running jobs; a second signal stops them.",
+  details: `
+    Joins a share group and runs COMMAND once per record, with the value on standard input. Exit
+    code 0 accepts the record, 65 rejects it, and any other releases it for another attempt. Locks
+    are renewed while a job runs. While jobs keep failing, the worker slows down. It exits with 1 if
+    a failed record was discarded because the group has no dead-letter topic.
+
+    The job's environment has KQ_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP, _DELIVERY_COUNT,
+    _KEY and _HEADERS (a JSON object).
+
+    SIGTERM waits for the running jobs; a second signal stops them.`,
   args: [
     { name: "TOPIC", flag: "topic", doc: "The topic" },
     {
@@ -86,6 +88,10 @@ export default command({
       doc: "The job's standard input, as in kq consume (default '%v')",
     },
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Read Group, Read Topic",
+    note: "DescribeConfigs on the group lets it report discarded records",
   },
   examples: [
     "kq queue work emails --group mailers --concurrency 8 -- ./send-email",

@@ -16,9 +16,11 @@ import {
 } from "./_quota.ts";
 
 export default command({
-  details: "Lists all quotas, or those of one entity.",
+  details: `
+    Lists all quotas, or those of one entity.`,
   args: [],
   flags: { ...entityFlags, ...outputFlags, ...connectionFlags },
+  permissions: { needs: "DescribeConfigs Cluster" },
   examples: ["kq quota list", "kq quota list --user alice -o json"],
   run: (context, { flags }) => {
     const entity = entityOf(flags);

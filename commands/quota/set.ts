@@ -21,12 +21,10 @@ import {
 import { undoFlags } from "../../core/tools/change/change.ts";
 
 export default command({
-  details: "Sets per-broker client quotas: produce and consume in bytes per " +
-    "second, requests in\n" +
-    "percent of CPU time, mutations in partitions created or deleted per " +
-    "second, and\n" +
-    "connections per second from an address. A client over its quota is " +
-    "throttled.",
+  details: `
+    Sets per-broker client quotas: produce and consume in bytes per second, requests in percent of
+    CPU time, mutations in partitions created or deleted per second, and connections per second from
+    an address. A client over its quota is throttled.`,
   args: [{
     name: "QUOTA=VALUE",
     doc: "produce, consume, requests, mutations, connections",
@@ -39,6 +37,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "AlterConfigs Cluster" },
   examples: [
     "kq quota set --user alice produce=10MB/s consume=20MB/s",
     "kq quota set --client-defaults requests=50",

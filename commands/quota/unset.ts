@@ -16,7 +16,8 @@ import {
 import { undoFlags } from "../../core/tools/change/change.ts";
 
 export default command({
-  details: "Removes the given quotas of an entity, or all of them.",
+  details: `
+    Removes the given quotas of an entity, or all of them.`,
   args: [{
     name: "QUOTA",
     doc: "produce, consume, requests, mutations, connections",
@@ -24,6 +25,7 @@ export default command({
     many: true,
   }],
   flags: { ...entityFlags, ...dryRunFlags, ...undoFlags, ...connectionFlags },
+  permissions: { needs: "AlterConfigs Cluster" },
   examples: [
     "kq quota unset --user alice produce",
     "kq quota unset --client-defaults",

@@ -1,6 +1,7 @@
 // kq reassign cancel
 
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -44,11 +45,11 @@ import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import type { Undo } from "../../core/tools/change/undo.ts";
 
 export default command({
-  details: "Cancels reassignments: partitions return to their original " +
-    "replicas, and the new\n" +
-    "replicas are deleted, unless they may have the only copy.\nReassignments that have already completed are not " +
-    "undone.\nMoves between a broker's log directories are canceled too. With --all, that covers\n" +
-    "only online brokers and directories; with FILE, an offline one is an error.",
+  details: `
+    Cancels reassignments: partitions return to their original replicas, and the new replicas are
+    deleted, unless they may have the only copy. Reassignments that have already completed are not
+    undone. Moves between a broker's log directories are canceled too. With --all, that covers only
+    online brokers and directories; with FILE, an offline one is an error.`,
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -67,6 +68,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster", note: THROTTLE_PERMISSIONS },
   examples: ["kq reassign cancel plan.json", "kq reassign cancel --all"],
   run: async (context, { flags, args: [path] }) => {
     if ((path === undefined) !== flags.all) {

@@ -1,6 +1,7 @@
 // kq reassign execute
 
 import { command } from "../../core/tools/cli/command.ts";
+import { THROTTLE_PERMISSIONS } from "../../core/tools/cli/permissions.ts";
 import {
   connectionFlags,
   dryRunFlags,
@@ -21,11 +22,10 @@ import { runChange } from "../../core/tools/change/change.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 
 export default command({
-  details: "Executes a reassignment plan and waits for it to complete. " +
-    "Validates the whole plan\n" +
-    "first, and changes nothing if any part is invalid. If this command is " +
-    "interrupted, the\n" +
-    "reassignment continues; its throttle is removed when it completes.",
+  details: `
+    Executes a reassignment plan and waits for it to complete. Validates the whole plan first, and
+    changes nothing if any part is invalid. If this command is interrupted, the reassignment
+    continues; its throttle is removed when it completes.`,
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -50,6 +50,10 @@ export default command({
     ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Alter Cluster, Describe Topic",
+    note: THROTTLE_PERMISSIONS,
   },
   examples: [
     "kq reassign execute plan.json --throttle 30MB/s",

@@ -37,14 +37,11 @@ import { formatReassignments } from "../../core/tools/reassignment/reassignment_
 import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 
 export default command({
-  details: "Plans the fewest replica moves that balance replicas and " +
-    "leaders, spread replicas\n" +
-    "across racks and do not overfill disks. Changes nothing. Replicas stay " +
-    "on their current\n" +
-    "brokers where possible. With only --replication-factor, replicas are " +
-    "added or removed\n" +
-    "and none move. Execute the plan with kq reassign execute or " +
-    "kafka-reassign-partitions.",
+  details: `
+    Plans the fewest replica moves that balance replicas and leaders, spread replicas across racks
+    and do not overfill disks. Changes nothing. Replicas stay on their current brokers where
+    possible. With only --replication-factor, replicas are added or removed and none move. Execute
+    the plan with kq reassign execute or kafka-reassign-partitions.`,
   args: [],
   flags: {
     topics: {
@@ -92,6 +89,7 @@ export default command({
     ...listingFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Cluster, Describe Topic" },
   examples: [
     "kq reassign plan --topics 'orders.*' --replication-factor 3 -o plan.json",
     "kq reassign plan --brokers 1,2,3,4 -o table",

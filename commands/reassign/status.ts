@@ -30,11 +30,10 @@ import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
 const SAMPLE_MS = 1000;
 
 export default command({
-  details: "Shows the partitions being reassigned: how much of each has been " +
-    "replicated, at\n" +
-    "what rate, and the reason if one is stalled. For moves between a broker's log\n" +
-    "directories, use kq reassign verify FILE or kq log dirs. For a replaced broker, use\n" +
-    "kq broker catch-up.",
+  details: `
+    Shows the partitions being reassigned: how much of each has been replicated, at what rate, and
+    the reason if one is stalled. For moves between a broker's log directories, use kq reassign
+    verify FILE or kq log dirs. For a replaced broker, use kq broker catch-up.`,
   args: [],
   flags: {
     watch: {
@@ -49,6 +48,10 @@ export default command({
     ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Cluster",
+    note: "progress needs Describe on the topics",
   },
   examples: ["kq reassign status", "kq reassign status --watch"],
   run: (context, { flags }) =>

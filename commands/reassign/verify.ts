@@ -31,12 +31,11 @@ const STATE_NAMES = {
 } as const satisfies Record<Position, string>;
 
 export default command({
-  details: "Checks whether each partition has the replicas that the plan " +
-    "assigns. Exits with 0 if\n" +
-    "all do, with 3 while some are in progress, and otherwise with 1. " +
-    "Removes the throttles\n" +
-    "of completed reassignments, as kafka-reassign-partitions does. Log directories are\n" +
-    "checked too; the state is unknown if such a directory or its broker is offline.",
+  details: `
+    Checks whether each partition has the replicas that the plan assigns. Exits with 0 if all do,
+    with 3 while some are in progress, and otherwise with 1. Removes the throttles of completed
+    reassignments, as kafka-reassign-partitions does. Log directories are checked too; the state is
+    unknown if such a directory or its broker is offline.`,
   args: [{
     name: "FILE",
     flag: "reassignment-json-file",
@@ -52,6 +51,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Alter Cluster, Describe Topic" },
   examples: ["kq reassign verify plan.json"],
   run: async (context, { flags, args: [path] }) => {
     const plan = parseReassignments(

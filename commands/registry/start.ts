@@ -32,9 +32,9 @@ import { JobTurn } from "../../core/platform/host/turns.ts";
 import { sendMetrics } from "../../core/platform/monitor/prometheus.ts";
 
 export default command({
-  details:
-    "Stores schemas in the topic _schemas of any Kafka cluster. If it connects with SASL,\n" +
-    "clients authenticate as users of the cluster, and changes require the cluster's ACLs.",
+  details: `
+    Stores schemas in the topic _schemas of any Kafka cluster. If it connects with SASL, clients
+    authenticate as users of the cluster, and changes require the cluster's ACLs.`,
   args: [],
   flags: {
     listen: {
@@ -55,6 +55,10 @@ export default command({
       doc: "Do not authenticate clients: all have the server's permissions",
     },
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Create Topic _schemas, Read Topic _schemas, Write Topic _schemas",
+    note: "for the server's own user",
   },
   examples: ["kq registry start"],
   finishesItself: true,

@@ -21,10 +21,10 @@ const NOT_FOUND = 127;
 const SIGNAL_EXIT_CODES = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
 
 export default command({
-  details:
-    "Starts a cluster on free ports, and runs the command with the address in\n" +
-    "KAFKA_BOOTSTRAP_SERVERS, SPRING_KAFKA_BOOTSTRAP_SERVERS and KQ_BOOTSTRAP_SERVER. Forwards\n" +
-    "signals, exits with the command's exit code, and deletes the cluster's data.",
+  details: `
+    Starts a cluster on free ports, and runs the command with the address in
+    KAFKA_BOOTSTRAP_SERVERS, SPRING_KAFKA_BOOTSTRAP_SERVERS and KQ_BOOTSTRAP_SERVER. Forwards
+    signals, exits with the command's exit code, and deletes the cluster's data.`,
   args: [{
     name: "COMMAND",
     doc: "The command, after --",
@@ -55,6 +55,7 @@ export default command({
     ...applyFlags,
     ...faultFlags,
   },
+  permissions: null,
   examples: [
     "kq run -- pytest",
     "kq run --brokers 3 --faults -- go test ./...",

@@ -24,6 +24,11 @@ export default command({
     ...outputFlags,
     ...apiFlags,
   },
+  permissions: {
+    needs: "Read Topic _schemas, Write Topic _schemas",
+    note: "through a registry's REST API, as in the routes below",
+  },
+  noUndo: "note the current level before you set another",
   examples: ["kq schema compat orders-value --set FULL"],
   run: async (context, { flags, args: [subject] }) => {
     const path = subject === undefined

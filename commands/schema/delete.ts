@@ -6,8 +6,8 @@ import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details:
-    "After a soft deletion, consumers still find the schemas by their ids.",
+  details: `
+    After a soft deletion, consumers still find the schemas by their ids.`,
   args: [SUBJECT, {
     name: "VERSION",
     doc: "The version (default: all)",
@@ -21,6 +21,11 @@ export default command({
     ...dryRunFlags,
     ...apiFlags,
   },
+  permissions: {
+    needs: "Read Topic _schemas, Write Topic _schemas",
+    note: "through a registry's REST API, as in the routes below",
+  },
+  noUndo: "save the schema first with kq schema get",
   examples: ["kq schema delete orders-value 1"],
   run: async (context, { flags, args: [subject, version] }) => {
     const path = version === undefined

@@ -17,6 +17,7 @@ export default command({
     optional: true,
   }],
   flags: { ...outputFlags, ...apiFlags },
+  permissions: { needs: "Read Topic _schemas" },
   examples: ["kq schema get orders-value"],
   run: async (context, { flags, args: [subject, version = "latest"] }) => {
     const found = await callApi<

@@ -11,8 +11,8 @@ const COLUMNS = ["subject", "version", "id", "type"].map((field) => ({
 }));
 
 export default command({
-  details:
-    "Lists the latest version of each subject. JSON and YAML include the schemas.",
+  details: `
+    Lists the latest version of each subject. JSON and YAML include the schemas.`,
   args: [{
     ...SUBJECT,
     doc: "List this subject's versions instead",
@@ -26,6 +26,7 @@ export default command({
     ...outputFlags,
     ...apiFlags,
   },
+  permissions: { needs: "Read Topic _schemas" },
   examples: ["kq schema list", "kq schema list -o name"],
   run: async (context, { flags, args: [subject] }) => {
     const query = `?deleted=${flags.deleted}`;

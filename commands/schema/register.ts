@@ -11,10 +11,15 @@ import {
 import { dryRunFlags } from "../../core/tools/cli/args/flags.ts";
 
 export default command({
-  details:
-    "Prints the schema's id. Exits with 3 if the schema is invalid or incompatible.",
+  details: `
+    Prints the schema's id. Exits with 3 if the schema is invalid or incompatible.`,
   ...schemaFileSyntax,
   flags: { ...dryRunFlags, ...schemaFileSyntax.flags },
+  permissions: {
+    needs: "Read Topic _schemas, Write Topic _schemas",
+    note: "through a registry's REST API, as in the routes below",
+  },
+  noUndo: "records may use the new schema at once",
   examples: ["kq schema register orders-value order.avsc"],
   run: async (context, { flags, args: [subject, path] }) => {
     if (flags["dry-run"]) {

@@ -17,11 +17,10 @@ import { newSqlContext } from "../../core/processing/sql/engine/apply.ts";
 import { SqlError } from "../../core/processing/sql/sql_error.ts";
 
 export default command({
-  details: "Needs no broker: rows from INSERT pass synchronously through the " +
-    "test's queries, and\n" +
-    "ASSERT checks the output. --@test: NAME starts a test; " +
-    "--@expected.error: declares\n" +
-    "that a statement in it must fail.",
+  details: `
+    Needs no broker: rows from INSERT pass synchronously through the test's queries, and ASSERT
+    checks the output. --@test: NAME starts a test; --@expected.error: declares that a statement in
+    it must fail.`,
   args: [{ name: "FILE", doc: "Test files", many: true }],
   flags: {
     output: {
@@ -33,6 +32,7 @@ export default command({
       doc: "Output format",
     },
   },
+  permissions: null,
   examples: ["kq sql test orders.sql"],
   run: async (context, { flags, args: files }) => {
     const { clock, random } = context.host;

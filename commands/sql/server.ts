@@ -3,6 +3,7 @@
 import { withDeadline } from "../../core/platform/host/deadline.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
+import { on } from "../../core/tools/cli/permissions.ts";
 import { clientConfig } from "../../core/tools/cli/connection.ts";
 import {
   connectionFlags,
@@ -91,14 +92,21 @@ const FLAGS = {
 type Flags = FlagValues<typeof FLAGS>;
 
 export default command({
-  details: "Serves the ksqlDB REST API and works with ksqlDB clients. " +
-    "Streams, tables and queries\n" +
-    "are stored in the cluster, so a restarted server resumes them. If the " +
-    "server\n" +
-    "authenticates to the cluster, its clients must too, and their own ACLs " +
-    "apply.",
+  details: `
+    Serves the ksqlDB REST API and works with ksqlDB clients. Streams, tables and queries are stored
+    in the cluster, so a restarted server resumes them. If the server authenticates to the cluster,
+    its clients must too, and their own ACLs apply.`,
   args: [],
   flags: FLAGS,
+  permissions: {
+    needs: [
+      "Read Topic",
+      "Write Topic @out",
+      on("Topic _confluent-ksql-s*", "Create Read Write"),
+      "Read Group _confluent-ksql-s*",
+    ].join(", "),
+    note: "for the server's own user; `s` stands for its service id",
+  },
   examples: ["kq sql server", "kq sql server --listen 0.0.0.0:8088"],
   finishesItself: true,
   run: async (context, { flags }) => {

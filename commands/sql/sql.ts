@@ -122,14 +122,12 @@ const FLAGS = {
 } as const;
 
 export default withBackupSource(command({
-  details: "Without STATEMENTS, reads them from standard input, " +
-    "interactively on a terminal.\n" +
-    "A topic's columns are inferred from its records unless CREATE STREAM or " +
-    "CREATE\n" +
-    "TABLE declares them; inferred columns are printed to standard error. " +
-    "FROM 'x.csv',\n" +
-    "'x.ndjson', 'x.parquet' and 'kq-data/orders-0' read files and a stopped broker's log.\n" +
-    "With a URL as the last argument, statements are sent to that SQL server.",
+  details: `
+    Without STATEMENTS, reads them from standard input, interactively on a terminal. A topic's
+    columns are inferred from its records unless CREATE STREAM or CREATE TABLE declares them;
+    inferred columns are printed to standard error. FROM 'x.csv', 'x.ndjson', 'x.parquet' and
+    'kq-data/orders-0' read files and a stopped broker's log. With a URL as the last argument,
+    statements are sent to that SQL server.`,
   args: [{
     name: "STATEMENTS",
     doc: "One or more statements, separated by ;",
@@ -137,6 +135,7 @@ export default withBackupSource(command({
     many: true,
   }],
   flags: FLAGS,
+  permissions: { needs: "Read Topic", note: "see the statements below" },
   examples: [
     'kq sql "select region, count(*) from orders group by region" --until-end',
     "kq sql \"select id, amount from orders where region = 'eu'\" -o ndjson",

@@ -6,11 +6,12 @@ import { printDocument } from "../../core/tools/cli/formats/rows.ts";
 import { loadProgram } from "./_program.ts";
 
 export default command({
-  details: "FILE is a TypeScript or JavaScript module whose default export " +
-    "is a topology. Its\n" +
-    "internal topics match those of Kafka Streams for the same operators.",
+  details: `
+    FILE is a TypeScript or JavaScript module whose default export is a topology. Its internal
+    topics match those of Kafka Streams for the same operators.`,
   args: [{ name: "FILE", doc: "The application" }],
   flags: outputFlags,
+  permissions: null,
   examples: [
     "kq streams describe words.ts",
     "kq streams describe words.ts -o json",

@@ -36,13 +36,11 @@ import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "Resets an application: its group's offsets go to the start of " +
-    "the input topics, and its\n" +
-    "internal topics (changelog and repartition) are deleted. Shows the new " +
-    "offsets, and\n" +
-    "changes nothing without --execute. Stop all instances first; they " +
-    "detect that their\n" +
-    "local state is stale and rebuild it.",
+  details: `
+    Resets an application: its group's offsets go to the start of the input topics, and its internal
+    topics (changelog and repartition) are deleted. Shows the new offsets, and changes nothing
+    without --execute. Stop all instances first; they detect that their local state is stale and
+    rebuild it.`,
   args: [{ name: "APP", doc: "The application id", flag: "application-id" }],
   flags: {
     "input-topics": {
@@ -78,6 +76,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Read Group, Read Topic, Delete Topic @g-*" },
+  noUndo: "it deletes the application's state",
   examples: [
     "kq streams reset words",
     "kq streams reset words --execute",

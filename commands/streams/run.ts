@@ -44,15 +44,12 @@ const STABLE_MS = 60_000;
 const COMMON_NAMES = ["app", "index", "main"];
 
 export default command({
-  details: "FILE is a TypeScript or JavaScript module whose default export " +
-    "is a topology. It may\n" +
-    "export `config` with settings, which -b and --override take precedence " +
-    "over;\n" +
-    "`application.id` defaults to the file name. It may export `hooks` " +
-    "(onBadRecord, onError)\n" +
-    "to handle bad records and failures. All instances of an application " +
-    "share the work.\n" +
-    "SIGTERM and Ctrl-C commit and stop.",
+  details: `
+    FILE is a TypeScript or JavaScript module whose default export is a topology. It may export
+    \`config\` with settings, which -b and --override take precedence over; \`application.id\`
+    defaults to the file name. It may export \`hooks\` (onBadRecord, onError) to handle bad records
+    and failures. All instances of an application share the work. SIGTERM and Ctrl-C commit and
+    stop.`,
   args: [{ name: "FILE", doc: "The application" }],
   flags: {
     instances: {
@@ -75,6 +72,10 @@ export default command({
         "use the next ports",
     },
     ...connectionFlags,
+  },
+  permissions: {
+    needs:
+      "Read Group, Read Topic, Write Topic @out, Create Topic @g-*, Read Topic @g-*, Write Topic @g-*",
   },
   examples: [
     "kq streams run words.ts",

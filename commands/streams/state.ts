@@ -32,11 +32,10 @@ import { waitLimits } from "../../core/tools/connection/wait_reporter.ts";
 const SUFFIX_BYTES = { none: 0, time: 12, session: 16 } as const;
 
 export default command({
-  details: "Shows a state store's contents, or the value of one key, from " +
-    "its changelog: all\n" +
-    "committed state, across all instances. --key and --value set the data " +
-    "types; by default\n" +
-    "strings and integers are detected from the bytes.",
+  details: `
+    Shows a state store's contents, or the value of one key, from its changelog: all committed
+    state, across all instances. --key and --value set the data types; by default strings and
+    integers are detected from the bytes.`,
   args: [
     { name: "APP", doc: "The application id" },
     { name: "STORE", doc: "The store name" },
@@ -64,6 +63,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Read Topic @g-*" },
   examples: [
     "kq streams state words counts",
     "kq streams state words counts hello -o json",

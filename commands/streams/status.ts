@@ -24,12 +24,15 @@ import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 export default command({
-  details: "Prints a row for each active task and standby replica. A task's " +
-    "lag is the number of\n" +
-    "uncommitted records in its partitions; a standby's lag is as of the " +
-    "last rebalance.",
+  details: `
+    Prints a row for each active task and standby replica. A task's lag is the number of uncommitted
+    records in its partitions; a standby's lag is as of the last rebalance.`,
   args: [{ name: "APP", doc: "The application id" }],
   flags: { ...outputFlags, ...connectionFlags },
+  permissions: {
+    needs: "Describe Group",
+    note: "Describe on the topics for the lag",
+  },
   examples: ["kq streams status words", "kq streams status words -o json"],
   run: (context, { flags, args: [application] }) =>
     withAdmin(context, flags, async (admin) => {

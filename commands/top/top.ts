@@ -42,14 +42,12 @@ const CTRL_C = "\x03";
 const CTRL_Z = "\x1a";
 
 export default command({
-  details: "Shows records/s by broker, topic and group, and lag trends, for " +
-    "any Kafka cluster. For\n" +
-    "kq brokers it also shows bytes/s, utilization and request latency.\n\n" +
-    "Keys: a, b, t, g, r select the view, s the sort order; / filters, i " +
-    "shows internal topics,\n" +
-    "arrows scroll, q quits. Piped tables and -o ndjson print continuously; " +
-    "other formats\n" +
-    "print once.",
+  details: `
+    Shows records/s by broker, topic and group, and lag trends, for any Kafka cluster. For kq
+    brokers it also shows bytes/s, utilization and request latency.
+
+    Keys: a, b, t, g, r select the view, s the sort order; / filters, i shows internal topics,
+    arrows scroll, q quits. Piped tables and -o ndjson print continuously; other formats print once.`,
   args: [],
   flags: {
     once: { kind: "switch", doc: "Print the rates of one interval and exit" },
@@ -77,6 +75,10 @@ export default command({
     ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Describe Topic",
+    note: "the brokers' load needs Describe on the cluster",
   },
   examples: [
     "kq top",

@@ -91,6 +91,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "AlterConfigs Topic", note: "Alter for --partitions" },
   examples: [
     "kq topic alter orders --partitions 6",
     "kq topic alter orders --config retention.ms=3600000",

@@ -67,6 +67,8 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Create Topic" },
+  noUndo: "kq topic delete deletes the topic, with any new records",
   examples: [
     "kq topic create orders --partitions 3",
     "kq topic create prices -p 6 -r 3 --config cleanup.policy=compact",

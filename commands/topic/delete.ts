@@ -49,10 +49,9 @@ import { offsetsOf } from "../../core/tools/inventory/groups.ts";
 import { throwFirst } from "../../core/client/results.ts";
 
 export default command({
-  details: "Asks for confirmation on a terminal; otherwise needs --yes.\n" +
-    "On kq brokers the topic stays in the trash for log.trash.retention.ms " +
-    "(24 hours), and\n" +
-    "kq topic undelete restores it.",
+  details: `
+    Asks for confirmation on a terminal; otherwise needs --yes. On kq brokers the topic stays in the
+    trash for log.trash.retention.ms (24 hours), and kq topic undelete restores it.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -81,6 +80,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Delete Topic" },
   examples: [
     "kq topic delete orders --yes",
     "kq topic delete -r 'test-.*' --dry-run",

@@ -71,6 +71,10 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Describe Topic",
+    note: "settings need DescribeConfigs",
+  },
   examples: [
     "kq topic describe orders",
     "kq topic describe --under-replicated -o json",

@@ -44,9 +44,9 @@ const DELETED_FIELDS = [
 const DATE_MAX_MS = 8.64e15;
 
 export default command({
-  details:
-    "The last write is the newest timestamp of a topic's records, which producers may set.\n" +
-    "It needs kq, or Apache Kafka 3.0 or later.",
+  details: `
+    The last write is the newest timestamp of a topic's records, which producers may set. It needs
+    kq, or Apache Kafka 3.0 or later.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -77,6 +77,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Topic" },
   examples: [
     "kq topic list",
     "kq topic list --sort size",

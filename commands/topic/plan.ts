@@ -33,15 +33,11 @@ const SESSION_TIMEOUT_MS = 18_000;
 const REPLICATION_FACTOR = 3;
 
 export default command({
-  details: "Measures the throughput of one partition with a temporary topic, " +
-    "or uses\n" +
-    "--produce-rate and --consume-rate. With both of those, --broker-count " +
-    "and\n" +
-    "--replication-factor, no cluster is needed. The measurement uses one " +
-    "producer\n" +
-    "and one consumer on this machine; partitions on the same broker share " +
-    "its disk\n" +
-    "and network.",
+  details: `
+    Measures the throughput of one partition with a temporary topic, or uses --produce-rate and
+    --consume-rate. With both of those, --broker-count and --replication-factor, no cluster is
+    needed. The measurement uses one producer and one consumer on this machine; partitions on the
+    same broker share its disk and network.`,
   args: [],
   flags: {
     "target-throughput": {
@@ -94,6 +90,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: null,
   examples: [
     "kq topic plan --target-throughput 200MB/s",
     "kq topic plan -t 1GB/s --produce-rate 50MB/s --consume-rate 80MB/s -o json",

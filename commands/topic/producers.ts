@@ -34,13 +34,17 @@ interface Writer {
 }
 
 export default command({
-  details:
-    "Every Kafka cluster reports the ids of idempotent and transactional producers, until\n" +
-    "producer.id.expiration.ms (1 day) after their last record. kq brokers also report each\n" +
-    "producer that is still connected, with its client id, user and address; that needs\n" +
-    "the Describe permission on the cluster.",
+  details: `
+    Every Kafka cluster reports the ids of idempotent and transactional producers, until
+    producer.id.expiration.ms (1 day) after their last record. kq brokers also report each producer
+    that is still connected, with its client id, user and address; that needs the Describe
+    permission on the cluster.`,
   args: [{ name: "TOPIC", flag: "topic", doc: "A topic" }],
   flags: { ...partialFlags, ...outputFlags, ...connectionFlags },
+  permissions: {
+    needs: "Read Topic",
+    note: "client ids and addresses need Describe on the cluster",
+  },
   examples: ["kq topic producers orders"],
   run: (context, { flags, args: [topic] }) =>
     withAdmin(context, flags, async (admin) => {

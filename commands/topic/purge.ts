@@ -43,11 +43,12 @@ import { holdsClusterState } from "../../core/tools/topics/name_patterns.ts";
 import { isInternalTopic } from "../../core/replication/metadata/topic_name.ts";
 
 export default command({
-  details: "Deletes the records before an offset; the topic is kept. Prints " +
-    "how it interpreted a\n" +
-    "time. Asks for confirmation on a terminal; otherwise needs --yes.\n\n" +
-    "A time means the offset of the first record at or after it. If timestamps are out of\n" +
-    "order, older records after that offset are kept.",
+  details: `
+    Deletes the records before an offset; the topic is kept. Prints how it interpreted a time. Asks
+    for confirmation on a terminal; otherwise needs --yes.
+
+    A time means the offset of the first record at or after it. If timestamps are out of order,
+    older records after that offset are kept.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -79,6 +80,11 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Delete Topic",
+    note: "with --compacted, also AlterConfigs",
+  },
+  noUndo: "deleted records come back only from a backup",
   examples: [
     "kq topic purge orders --before @-7d --yes",
     "kq topic purge orders:0,2 --all --dry-run",

@@ -15,9 +15,9 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 
 export default command({
-  details:
-    "Restores a deleted topic from the trash, with its records, settings and committed\n" +
-    "offsets. kq topic list --deleted shows what is there.",
+  details: `
+    Restores a deleted topic from the trash, with its records, settings and committed offsets. kq
+    topic list --deleted shows what is there.`,
   args: [{ name: "TOPIC", doc: "The name that the topic had" }],
   flags: {
     as: { kind: "text", value: "NEW", doc: "Restore it under this name" },
@@ -34,6 +34,11 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: {
+    needs: "Delete Topic, Create Topic",
+    note: "with --as, also Read on the old name and Write on the new one",
+  },
+  noUndo: "kq topic delete deletes the topic, with any new records",
   examples: [
     "kq topic undelete orders",
     "kq topic undelete orders --as orders-old",

@@ -76,19 +76,22 @@ interface Plan extends TopicPartition {
 }
 
 export default command({
-  details: "Aborts a transaction in one partition, so that read_committed " +
-    "consumers can advance;\n" +
-    "they never see its records. Meant for transactions found by `kq txn " +
-    "find-hanging`:\n" +
-    "it fails if a transaction coordinator still tracks the transaction. " +
-    "Asks for\n" +
-    "confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Aborts a transaction in one partition, so that read_committed consumers can advance; they never
+    see its records. Meant for transactions found by \`kq txn find-hanging\`: it fails if a
+    transaction coordinator still tracks the transaction. Asks for confirmation on a terminal;
+    otherwise needs --yes.`,
   args: [{
     name: "TOPIC:PARTITION",
     doc: "The partition, such as orders:0",
     optional: true,
   }],
   flags: FLAGS,
+  permissions: {
+    needs: "Alter Cluster, Read Topic",
+    note: "without --force, also Describe on all transactional ids",
+  },
+  noUndo: "an aborted transaction cannot be committed",
   examples: [
     "kq txn abort orders:0 --start-offset 41 --yes",
     "kq txn abort orders:0 --producer-id 7 --producer-epoch 2 --coordinator-epoch 0",

@@ -16,9 +16,9 @@ import { checkListing } from "../../core/tools/access/visibility.ts";
 import { selectNames } from "../../core/tools/topics/name_patterns.ts";
 
 export default command({
-  details: "Shows the state of transactional ids. The partitions listed are " +
-    "in the open\n" +
-    "transaction, or are waiting for its commit or abort marker.",
+  details: `
+    Shows the state of transactional ids. The partitions listed are in the open transaction, or are
+    waiting for its commit or abort marker.`,
   args: [{
     name: "TRANSACTIONAL-ID",
     doc: "A transactional id; with --regex, a pattern",
@@ -41,6 +41,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe TransactionalId" },
   examples: [
     "kq txn describe billing-7",
     "kq txn describe -r 'billing-.*' -o json",

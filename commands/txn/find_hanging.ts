@@ -32,11 +32,10 @@ import { incompleteIfHidden } from "../../core/tools/access/visibility.ts";
 const MINUTE_MS = 60_000;
 
 export default command({
-  details: "Finds transactions that are open in a partition, have been idle " +
-    "for longer than\n" +
-    "the maximum transaction timeout, and that no transaction coordinator " +
-    "will end.\n" +
-    "They block read_committed consumers until `kq txn abort` aborts them.",
+  details: `
+    Finds transactions that are open in a partition, have been idle for longer than the maximum
+    transaction timeout, and that no transaction coordinator will end. They block read_committed
+    consumers until \`kq txn abort\` aborts them.`,
   args: [],
   flags: {
     broker: {
@@ -66,6 +65,10 @@ export default command({
     ...listingFlags,
     ...outputFlags,
     ...connectionFlags,
+  },
+  permissions: {
+    needs: "Read Topic",
+    note: "and Describe on all transactional ids",
   },
   examples: [
     "kq txn find-hanging",

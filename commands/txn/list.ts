@@ -16,7 +16,8 @@ import { checkListing } from "../../core/tools/access/visibility.ts";
 import { selectNames } from "../../core/tools/topics/name_patterns.ts";
 
 export default command({
-  details: "Lists the transactional ids of all transaction coordinators.",
+  details: `
+    Lists the transactional ids of all transaction coordinators.`,
   args: [{
     name: "TRANSACTIONAL-ID",
     doc: "Only these transactional ids; with --regex, patterns",
@@ -51,6 +52,7 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe TransactionalId" },
   examples: [
     "kq txn list",
     "kq txn list --state Ongoing --min-duration 10m -o name",

@@ -17,11 +17,10 @@ import {
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "Creates a SCRAM user and prints the password once; only a hash " +
-    "is stored. If the\n" +
-    "cluster requires authentication, create its first user before the first " +
-    "broker\n" +
-    "starts, with --zookeeper or --data.",
+  details: `
+    Creates a SCRAM user and prints the password once; only a hash is stored. If the cluster
+    requires authentication, create its first user before the first broker starts, with --zookeeper
+    or --data.`,
   args: [{ name: "USER", doc: "A user name" }],
   flags: {
     ...passwordFlags,
@@ -33,6 +32,8 @@ export default command({
     ...outputFlags,
     ...userFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "kq user delete deletes the user",
   examples: [
     "kq user create alice",
     "kq user create admin --data kq-data",

@@ -9,10 +9,10 @@ import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
 import { forceFlag, protectNodeUser, userFlags, withUsers } from "./_users.ts";
 
 export default command({
-  details:
-    "Deletes users' SCRAM credentials. Their quotas and ACLs are kept, and their\n" +
-    "delegation tokens work until they expire: add deny ACLs to end all access.\n" +
-    "Asks for confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Deletes users' SCRAM credentials. Their quotas and ACLs are kept, and their delegation tokens
+    work until they expire: add deny ACLs to end all access. Asks for confirmation on a terminal;
+    otherwise needs --yes.`,
   args: [{ name: "USER", doc: "An existing user", many: true }],
   flags: {
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
@@ -25,6 +25,8 @@ export default command({
     ...outputFlags,
     ...userFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "a password cannot be read back",
   examples: ["kq user delete alice --yes"],
   run: (context, { flags, args }) =>
     withUsers(context, flags, async (users) => {

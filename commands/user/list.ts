@@ -6,10 +6,11 @@ import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { userFlags, withUsers } from "./_users.ts";
 
 export default command({
-  details: "Lists SCRAM users. PLAIN users are defined in the brokers' " +
-    "configuration files.",
+  details: `
+    Lists SCRAM users. PLAIN users are defined in the brokers' configuration files.`,
   args: [],
   flags: { ...outputFlags, ...userFlags },
+  permissions: { needs: "Describe Cluster" },
   examples: ["kq user list", "kq user list -o json"],
   run: (context, { flags }) =>
     withUsers(context, flags, async (users) => {

@@ -18,12 +18,12 @@ import {
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 
 export default command({
-  details: "Sets a new password and prints it once. New connections need it " +
-    "immediately; open\n" +
-    "connections stay until connections.max.reauth.ms requires " +
-    "re-authentication.\n\n" +
-    "With the profile that kq cluster init wrote, it also replaces the password in the\n" +
-    "bootstrap.checkpoint files of that folder.",
+  details: `
+    Sets a new password and prints it once. New connections need it immediately; open connections
+    stay until connections.max.reauth.ms requires re-authentication.
+
+    With the profile that kq cluster init wrote, it also replaces the password in the
+    bootstrap.checkpoint files of that folder.`,
   args: [{ name: "USER", doc: "An existing user" }],
   flags: {
     ...passwordFlags,
@@ -32,6 +32,8 @@ export default command({
     ...outputFlags,
     ...userFlags,
   },
+  permissions: { needs: "Alter Cluster" },
+  noUndo: "a password cannot be read back",
   examples: [
     "kq user rotate alice",
     "kq user rotate alice --password-file - < secret.txt",

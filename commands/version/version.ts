@@ -17,6 +17,7 @@ export default command({
     },
     ...outputFlags,
   },
+  permissions: null,
   examples: ["kq version", "kq version -o json"],
   run: async ({ out }, { flags }) => {
     const { version, kind, commit } = buildInfo();

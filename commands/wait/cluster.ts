@@ -14,7 +14,8 @@ import { healthWarnings } from "../../core/tools/health/health_checks.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({
-  details: "Waits until the cluster responds and has a controller.",
+  details: `
+    Waits until the cluster responds and has a controller.`,
   args: [],
   flags: {
     healthy: {
@@ -35,6 +36,7 @@ export default command({
     ...waitFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "", note: "with --healthy, as kq cluster health" },
   examples: [
     "kq wait cluster --healthy",
     "kq wait cluster --brokers 3 --for 1m",

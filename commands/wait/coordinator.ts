@@ -17,11 +17,12 @@ import { waitFlags, waitUntil } from "./_waiting.ts";
 const SERVING = ["leader", "follower", "observer", "standalone"];
 
 export default command({
-  details:
-    "Waits until these servers (kq or ZooKeeper), and the others whose client addresses\n" +
-    "they know, serve clients as members of a quorum.",
+  details: `
+    Waits until these servers (kq or ZooKeeper), and the others whose client addresses they know,
+    serve clients as members of a quorum.`,
   args: [serversArgument],
   flags: { ...waitFlags, ...serversFlags },
+  permissions: null,
   examples: ["kq wait coordinator zk1:2181,zk2:2181,zk3:2181 --for 2m"],
   run: (context, { flags, args }) =>
     waitUntil(context, flags, async () => {

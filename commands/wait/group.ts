@@ -23,10 +23,10 @@ import { noteIfHidden } from "../../core/tools/access/visibility.ts";
 import { groupLags } from "../../core/tools/groups/group_lags.ts";
 
 export default command({
-  details: "A group that does not exist counts as empty, but not as stable " +
-    "or caught up.\n" +
-    "--lag covers all partitions of the group's topics. If its consumers assign themselves\n" +
-    "only some, pass --allow-partial.",
+  details: `
+    A group that does not exist counts as empty, but not as stable or caught up. --lag covers all
+    partitions of the group's topics. If its consumers assign themselves only some, pass
+    --allow-partial.`,
   args: [{ name: "GROUP", flag: "group", doc: "A group", many: true }],
   flags: {
     lag: {
@@ -51,6 +51,7 @@ export default command({
     ...waitFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Group, Describe Topic" },
   examples: [
     "kq wait group billing --lag 0 --for 10m",
     "kq wait group billing --stable && kq wait group old-billing --empty",

@@ -9,8 +9,8 @@ import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({
-  details:
-    "Waits until the topics exist and each of their partitions has a leader.",
+  details: `
+    Waits until the topics exist and each of their partitions has a leader.`,
   args: [{ name: "TOPIC", flag: "topic", doc: "A topic", many: true }],
   flags: {
     partitions: {
@@ -23,6 +23,7 @@ export default command({
     ...waitFlags,
     ...connectionFlags,
   },
+  permissions: { needs: "Describe Topic" },
   examples: ["kq wait topic orders", "kq wait topic orders --deleted --for 1m"],
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {

@@ -17,10 +17,9 @@ import { validateAcl } from "./_dry_run.ts";
 const ANY_VERSION = -1;
 
 export default command({
-  details: "Permissions are the letters cdrwa: create and delete (children), " +
-    "read, write (data)\n" +
-    "and admin (this ACL). `auth::cdrwa` means the identity given with " +
-    "--auth.",
+  details: `
+    Permissions are the letters cdrwa: create and delete (children), read, write (data) and admin
+    (this ACL). \`auth::cdrwa\` means the identity given with --auth.`,
   args: [{ name: "PATH", doc: "A znode" }],
   flags: {
     set: {
@@ -39,6 +38,8 @@ export default command({
     ...outputFlags,
     ...zkFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator backup saves the znodes first",
   examples: [
     "kq zk acl /brokers/ids",
     "kq zk acl /app --set auth::cdrwa --set world:anyone:r --auth ann:secret",

@@ -60,7 +60,8 @@ const FLAGS = {
 } as const;
 
 export default command({
-  details: "Prints the path of the created znode.",
+  details: `
+    Prints the path of the created znode.`,
   args: [
     { name: "PATH", doc: "A znode" },
     {
@@ -71,6 +72,8 @@ export default command({
     },
   ],
   flags: FLAGS,
+  permissions: null,
+  noUndo: "kq coordinator backup saves the znodes first",
   examples: [
     "kq zk create /app/config '{}' --parents",
     "kq zk create /app/lock- --sequential --ephemeral",

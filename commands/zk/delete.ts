@@ -24,7 +24,8 @@ import { validateWrite } from "./_dry_run.ts";
 const ANY_VERSION = -1;
 
 export default command({
-  details: "Asks for confirmation on a terminal; otherwise needs --yes.",
+  details: `
+    Asks for confirmation on a terminal; otherwise needs --yes.`,
   args: [{ name: "PATH", doc: "A znode", many: true }],
   flags: {
     recursive: {
@@ -47,6 +48,8 @@ export default command({
     ...outputFlags,
     ...zkFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator backup saves the znodes first",
   examples: [
     "kq zk delete /app/lock --yes",
     "kq zk delete -r /old --dry-run",

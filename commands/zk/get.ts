@@ -14,11 +14,12 @@ import {
 const NEWLINE = new TextEncoder().encode("\n");
 
 export default command({
-  details: "Prints the raw data, followed by a newline on a terminal. The " +
-    "other output formats\n" +
-    "include the znode's metadata.",
+  details: `
+    Prints the raw data, followed by a newline on a terminal. The other output formats include the
+    znode's metadata.`,
   args: [{ name: "PATH", doc: "A znode" }],
   flags: { ...outputFlags, ...zkFlags },
+  permissions: null,
   examples: ["kq zk get /cluster/id", "kq zk get /brokers/ids/1 -o json"],
   run: (context, { flags, args }) => {
     const path = checkPath(args[0]);

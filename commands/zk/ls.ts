@@ -16,10 +16,11 @@ import {
 } from "../../core/tools/zookeeper/zk.ts";
 
 export default command({
-  details:
-    "With -o wide, csv or a JSON format, also shows each child's metadata.",
+  details: `
+    With -o wide, csv or a JSON format, also shows each child's metadata.`,
   args: [{ name: "PATH", doc: "A znode (default /)", optional: true }],
   flags: { ...outputFlags, ...zkFlags },
+  permissions: null,
   examples: [
     "kq zk ls /brokers/ids",
     "kq zk ls /brokers/topics -o json -z zk1:2181,zk2:2181/kafka",

@@ -19,10 +19,10 @@ import { validateAcl } from "./_dry_run.ts";
 const ANY_VERSION = -1;
 
 export default command({
-  details:
-    "Gives a cluster's existing znodes the ACLs of zookeeper.set.acl=true, like Kafka's\n" +
-    "zookeeper-security-migration. Authenticate as the brokers do (KAFKA_OPTS or\n" +
-    "--zk-tls-config-file): the znodes will belong to that identity. Include the chroot in -z.",
+  details: `
+    Gives a cluster's existing znodes the ACLs of zookeeper.set.acl=true, like Kafka's
+    zookeeper-security-migration. Authenticate as the brokers do (KAFKA_OPTS or
+    --zk-tls-config-file): the znodes will belong to that identity. Include the chroot in -z.`,
   args: [],
   flags: {
     undo: { kind: "switch", doc: "Open the znodes to anyone again" },
@@ -30,6 +30,8 @@ export default command({
     ...outputFlags,
     ...zkFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator backup saves the znodes first",
   examples: ["kq zk secure -z zk1:2181/kafka"],
   run: (context, { flags }) =>
     withZooKeeper(context, flags, async (client) => {

@@ -16,7 +16,8 @@ import { validateWrite } from "./_dry_run.ts";
 const ANY_VERSION = -1;
 
 export default command({
-  details: "Without DATA, reads the data from standard input.",
+  details: `
+    Without DATA, reads the data from standard input.`,
   args: [
     { name: "PATH", doc: "A znode" },
     {
@@ -37,6 +38,8 @@ export default command({
     ...outputFlags,
     ...zkFlags,
   },
+  permissions: null,
+  noUndo: "kq coordinator backup saves the znodes first",
   examples: [
     "kq zk set /app/mode maintenance",
     "kq zk set /app/config --version 7 < config.json",

@@ -14,6 +14,7 @@ import {
 export default command({
   args: [{ name: "PATH", doc: "A znode" }],
   flags: { ...outputFlags, ...zkFlags },
+  permissions: null,
   examples: ["kq zk stat /controller", "kq zk stat /brokers/ids/1 -o json"],
   run: (context, { flags, args }) => {
     const path = checkPath(args[0]);

@@ -17,8 +17,8 @@ import {
 import { type VisitedZnode, walk } from "./_znode_walk.ts";
 
 export default command({
-  details: "Prints one line per znode, with its data size and whether it is " +
-    "ephemeral.",
+  details: `
+    Prints one line per znode, with its data size and whether it is ephemeral.`,
   args: [{ name: "PATH", doc: "A znode (default /)", optional: true }],
   flags: {
     depth: {
@@ -30,6 +30,7 @@ export default command({
     ...outputFlags,
     ...zkFlags,
   },
+  permissions: null,
   examples: ["kq zk tree /brokers --depth 2", "kq zk tree / -o ndjson"],
   run: (context, { flags, args }) => {
     const path = checkPath(args[0] ?? "/");

@@ -27,11 +27,9 @@ const LOOK_MS = 1000;
 const SILENCE: ZnodeEvent["type"][] = ["deleted", "childrenChanged"];
 
 export default command({
-  details: "Prints each event until stopped: created, dataChanged, deleted " +
-    "and childrenChanged.\n" +
-    "With -r, also watches all descendants, and reports a change of children " +
-    "as an\n" +
-    "event on the child.",
+  details: `
+    Prints each event until stopped: created, dataChanged, deleted and childrenChanged. With -r,
+    also watches all descendants, and reports a change of children as an event on the child.`,
   args: [{ name: "PATH", doc: "A znode; it need not exist yet" }],
   flags: {
     recursive: {
@@ -60,6 +58,7 @@ export default command({
     },
     ...zkFlags,
   },
+  permissions: null,
   examples: [
     "kq zk watch /controller",
     "kq zk watch -r /brokers -o ndjson --data",

@@ -49,7 +49,7 @@ export async function commandsPage(): Promise<string> {
     ) => [
       `## kq ${name}`,
       `${escapeText(summary)}.`,
-      ["```text", usage, ...details === undefined ? [] : ["", details], "```"]
+      ["```text", usage, ...details === "" ? [] : ["", details], "```"]
         .join("\n"),
       rowTable([...args, ...flags.filter((row) => !isCommon(row))]),
       `[Common flags](#common-flags): ${

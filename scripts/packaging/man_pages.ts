@@ -77,10 +77,10 @@ function overview(table: CommandTable): Sections {
 }
 
 function sectionsOf(entry: CommandEntry, command: AnyCommand): Sections {
-  const { usage, args, flags } = helpParts(entry.name, command);
+  const { usage, details, args, flags } = helpParts(entry.name, command);
   return {
     SYNOPSIS: roff(usage),
-    DESCRIPTION: (command.details ?? "").split("\n\n")
+    DESCRIPTION: details.split("\n\n")
       .map((text) => / {2}/.test(text) ? asItIs(text) : roff(text))
       .join("\n.PP\n"),
     ARGUMENTS: terms(args),

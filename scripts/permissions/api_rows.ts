@@ -1,9 +1,9 @@
 // The permissions of each API of a broker listener.
 
-import type { PermissionRow } from "./needs.ts";
+import type { Permissions } from "../../core/tools/cli/permissions.ts";
 
 /** The test builds a request from the API's schema, about one topic, group and transactional id of a tenant. */
-interface ApiRow extends PermissionRow {
+interface ApiRow extends Permissions {
   /** Overrides for generated fields of the request. */
   readonly fields?: object;
   /** The newest if omitted. */
@@ -212,7 +212,7 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
 };
 
 /** The APIs of a controller listener, where ClusterAction also allows all the others. */
-export const CONTROLLER_ROWS: Readonly<Record<string, PermissionRow>> = {
+export const CONTROLLER_ROWS: Readonly<Record<string, Permissions>> = {
   AddRaftVoter: { needs: "Alter Cluster" },
   ApiVersions: { needs: "" },
   DescribeCluster: { needs: "Alter Cluster" },

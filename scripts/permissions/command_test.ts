@@ -7,40 +7,50 @@ import {
 } from "../../core/testing/fixtures/tenant_world.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import {
-  COMMAND_ROWS,
-  type CommandRow,
-  CONSOLE_CALL_ROWS,
-} from "./command_rows.ts";
+  COMMAND_CASES,
+  CONSOLE_CASES,
+  type PermissionCase,
+} from "./command_cases.ts";
 import { COMMAND_SCENES, SCENE_PREFIX, withDenials } from "./command_scenes.ts";
 import { runInConsole, withConsole } from "./console_scene.ts";
 import { ALLOWED_CALLS } from "../../core/broker/features/console/allowed_calls.ts";
 import type { CommandResult } from "../../core/testing/fixtures/command_world.ts";
-import { checkRow, unmatchedRows } from "./needs.ts";
+import { checkRow } from "./needs.ts";
 import { writeFileUnsynced } from "../../core/platform/host/replace_file.ts";
 import { encodeUtf8 } from "../../core/platform/base/bytes.ts";
+import { COMMAND_PERMISSIONS } from "./command_permissions.ts";
+import type { Permissions } from "../../core/tools/cli/permissions.ts";
 
 await loadLazyModules();
 
-Deno.test("every command has a row in the permission table", () => {
-  const example =
-    '{ needs: "Describe Topic", args: "@t" }, or null if it sends no request to a broker';
+type Row = PermissionCase & Permissions;
+
+const SAMPLE_ARGUMENTS: Readonly<Record<string, string>> = {
+  TOPIC: "@t",
+  GROUP: "@g",
+  ID: "1",
+};
+
+Deno.test("every command declares its permissions", () =>
   deepEqual(
-    unmatchedRows(
-      commands.map(({ name }) => name),
-      COMMAND_ROWS,
-      "command_rows.ts",
-      example,
+    commands.map(({ name }) => name).filter((name) =>
+      COMMAND_PERMISSIONS[name] === undefined
     ),
     [],
-  );
-});
+  ));
+
+Deno.test("every case belongs to a command that declares permissions", () =>
+  deepEqual(
+    Object.keys(COMMAND_CASES).filter((name) => !COMMAND_PERMISSIONS[name]),
+    [],
+  ));
 
 /** Runs a command as alice, with these words after its name. */
 type Run = (words: string[], stdin: string) => Promise<CommandResult>;
 
 async function prepare(
   world: TenantWorld,
-  row: CommandRow,
+  row: Row,
   prefix: string,
   run: Run,
 ) {
@@ -73,7 +83,7 @@ async function prepare(
   return { prefix, attempt };
 }
 
-async function check(world: TenantWorld, row: CommandRow, run: Run) {
+async function check(world: TenantWorld, row: Row, run: Run) {
   writeFileUnsynced(
     world.cluster.host(1).disk,
     "/int.avsc",
@@ -86,8 +96,16 @@ async function check(world: TenantWorld, row: CommandRow, run: Run) {
   );
 }
 
-for (const [name, row] of Object.entries(COMMAND_ROWS)) {
-  if (row === null) continue;
+for (const { name, load } of commands) {
+  const { permissions, args, flags } = (await load()).default;
+  if (!permissions) continue;
+  const row: Row = {
+    ...permissions,
+    args: args.filter(({ optional }) => !optional).map(({ name }) =>
+      SAMPLE_ARGUMENTS[name] ?? name
+    ),
+    ...COMMAND_CASES[name],
+  };
   Deno.test(`kq ${name} needs exactly its documented permissions`, async () => {
     const attempt = COMMAND_SCENES[name];
     if (attempt !== undefined) {
@@ -98,13 +116,20 @@ for (const [name, row] of Object.entries(COMMAND_ROWS)) {
       );
     }
     // The grants name single topics and groups, so others may be hidden.
-    const { flags } = (await commands.find((each) =>
-      each.name === name
-    )!.load()).default;
     const more = "allow-hidden" in flags ? ["--allow-hidden"] : [];
-    await withTenants(row.brokerCount ?? 1, {}, (world) =>
-      check(world, row, (words, stdin) =>
-        world.kq("alice", [...name.split(" "), ...words, ...more], { stdin })));
+    await withTenants(
+      row.brokerCount ?? 1,
+      {},
+      (world) =>
+        check(
+          world,
+          row,
+          (words, stdin) =>
+            world.kq("alice", [...name.split(" "), ...words, ...more], {
+              stdin,
+            }),
+        ),
+    );
   });
 }
 
@@ -113,7 +138,11 @@ for (const name of ALLOWED_CALLS.keys()) {
     withConsole((world, https) =>
       check(
         world,
-        { ...COMMAND_ROWS[name]!, ...CONSOLE_CALL_ROWS[name] },
+        {
+          ...COMMAND_PERMISSIONS[name]!,
+          ...COMMAND_CASES[name],
+          ...CONSOLE_CASES[name],
+        },
         (words, stdin) => runInConsole(https, name, words, stdin),
       )
     ));

@@ -1,10 +1,10 @@
 // The permissions of SQL statements at a server, and of the schema registry's routes.
 
 import type { Statement } from "../../core/processing/sql/text/syntax.ts";
-import type { PermissionRow } from "./needs.ts";
+import type { Permissions } from "../../core/tools/cli/permissions.ts";
 
 /** The stream `s` is on the tenant's topic, and `other` on `_source`, which stands for any source. */
-interface StatementRow extends PermissionRow {
+interface StatementRow extends Permissions {
   readonly title: string;
   readonly example: string;
   /** Statements that a super user runs first. */
@@ -126,7 +126,7 @@ const OWN_SUBJECT = {
 };
 
 /** Routes other than GET, which needs no permission. `SUBJECT` is a subject of the tenant's topic. */
-export const REGISTRY_ROWS: Readonly<Record<string, PermissionRow>> = {
+export const REGISTRY_ROWS: Readonly<Record<string, Permissions>> = {
   "POST /subjects/SUBJECT": { needs: "" },
   "POST /compatibility/subjects/SUBJECT/versions": { needs: "" },
   "POST /subjects/SUBJECT/versions": OWN_SUBJECT,
@@ -140,7 +140,7 @@ export const REGISTRY_ROWS: Readonly<Record<string, PermissionRow>> = {
   "DELETE /mode/SUBJECT": { needs: ANY_SUBJECT },
 };
 
-interface RouteRow extends PermissionRow {
+interface RouteRow extends Permissions {
   readonly before?: string;
   readonly body?: string;
   readonly query?: string;
@@ -181,7 +181,7 @@ export const SQL_ROUTE_ROWS: Readonly<Record<string, RouteRow>> = {
   "GET /is_valid_property/auto.offset.reset": { needs: "" },
 };
 
-interface BrokerRouteRow extends PermissionRow {
+interface BrokerRouteRow extends Permissions {
   /** True if it needs no user. */
   readonly isOpen?: boolean;
   readonly body?: object;

@@ -8,18 +8,10 @@ import {
   type Grant,
   tenantGrants,
 } from "../../core/testing/fixtures/tenant_world.ts";
+import type { Permissions } from "../../core/tools/cli/permissions.ts";
 
-/**
- * The permissions that a row needs, such as "Read Group, Read Topic"; "" for none. A third
- * word is a resource that no tenant owns, as in "Read Topic _schemas", or with `@` another of its own.
- */
-export type Needs = string;
-
-export interface PermissionRow {
-  readonly needs: Needs;
-  /** For the manual: what the test does not cover, or what the permissions mean. */
-  readonly note?: string;
-}
+/** In the name of a resource, `@` stands for the tenant's prefix. */
+export type Needs = Permissions["needs"];
 
 /** Each resource of a test is named by its prefix and this. */
 const SUFFIXES: Partial<Record<ResourceType, string>> = {

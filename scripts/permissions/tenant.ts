@@ -3,7 +3,7 @@
 import { notEqual } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Grant } from "../../core/testing/fixtures/tenant_world.ts";
-import { COMMAND_ROWS, type CommandRow } from "./command_rows.ts";
+import { COMMAND_PERMISSIONS } from "./command_permissions.ts";
 import { grantsOf, type Needs } from "./needs.ts";
 import type { SecuredCluster } from "./secured_cluster.ts";
 
@@ -24,7 +24,7 @@ function aclOf(user: string, [operation, type, name]: Grant): string {
 }
 
 export function needsOf(command: string): Needs {
-  return (COMMAND_ROWS[command] as CommandRow).needs;
+  return COMMAND_PERMISSIONS[command]!.needs;
 }
 
 /** In its texts, `@` stands for its prefix, and `%` for that of the other tenant. */

@@ -7,6 +7,7 @@ import type { Host, Process } from "../../platform/host/host.ts";
 import type { ArgumentRow, FlagRows, FlagValues } from "./args/flags.ts";
 import type { Output } from "./output.ts";
 import type { Call } from "../../platform/base/command_call.ts";
+import type { Permissions } from "./permissions.ts";
 
 /** The context that a command receives besides its flags. */
 export interface CommandContext {
@@ -46,10 +47,17 @@ export interface CommandContext {
 
 /** A command's rows and its function. */
 interface Command<T extends FlagRows = FlagRows> {
-  /** More than the table's summary, for the command's own help. */
+  /**
+   * Paragraphs for the command's help, separated by empty lines. The help wraps them, except
+   * those that are indented further than the first.
+   */
   readonly details?: string;
   readonly args: readonly ArgumentRow[];
   readonly flags: T;
+  /** The ACLs that it needs; `null` if it sends no request to a broker. Only Kafka's scripts omit it. */
+  readonly permissions?: Permissions | null;
+  /** For a changing command without `--undo-file`: why it has no undo, or what to do instead. */
+  readonly noUndo?: string;
   /** Complete command lines that can be typed as they are. */
   readonly examples: readonly string[];
   /** True if the command shuts down cleanly by itself when interrupted; others are abandoned. */
@@ -107,8 +115,6 @@ export interface CommandEntry {
   readonly name: string;
   /** A one-line description. */
   readonly summary: string;
-  /** For a changing command without `--undo-file`: why it has no undo, or what to do instead. */
-  readonly noUndo?: string;
   readonly load: () => Promise<{ readonly default: AnyCommand }>;
 }
 

@@ -2,19 +2,18 @@
 
 import type { AnyCommand, CommandEntry, CommandTable } from "../command.ts";
 import { allFlags, type FlagRow } from "./flags.ts";
+import { describePermissions } from "../permissions.ts";
+import { wrapParagraphs } from "./paragraphs.ts";
 
 /** The help of one command. */
 export function commandHelp(
-  { name, summary, noUndo }: CommandEntry,
+  { name, summary }: CommandEntry,
   command: AnyCommand,
   table: CommandTable = [],
 ): string {
-  const { usage, args, flags } = helpParts(name, command);
+  const { usage, details, args, flags } = helpParts(name, command);
   const sections = [summary, `Usage:\n  ${usage}`];
-  if (command.details !== undefined) sections.push(command.details);
-  if (noUndo !== undefined) {
-    sections.push(`This command has no undo: ${noUndo}.`);
-  }
+  if (details !== "") sections.push(details);
   if (args.length > 0) sections.push(`Arguments:\n${twoColumns(args)}`);
   sections.push(`Flags:\n${twoColumns(flags)}`);
   const title = command.examples.length === 1 ? "Example" : "Examples";
@@ -41,6 +40,7 @@ export function helpParts(name: string, command: AnyCommand) {
   const flags = allFlags(command.flags);
   return {
     usage: ["kq", name, ...words, "[flags]"].join(" "),
+    details: detailsOf(command),
     args: command.args.map(({ name, doc, flag }) =>
       [name, flag === undefined ? doc : `${doc} (also --${flag})`] as const
     ),
@@ -48,6 +48,16 @@ export function helpParts(name: string, command: AnyCommand) {
       [flagHeading(flag, row), flagText(row)] as const
     ),
   };
+}
+
+function detailsOf({ details, noUndo, permissions }: AnyCommand): string {
+  const needs = permissions &&
+    describePermissions(permissions).replaceAll(/\[(.*?)\]\(.*?\)/g, "$1");
+  return [
+    details,
+    noUndo && `This command has no undo: ${noUndo}.`,
+    needs && `Permissions: ${needs}.`,
+  ].flatMap((text) => text ? [wrapParagraphs(text)] : []).join("\n\n");
 }
 
 /** The help of all commands, or of those that begin with a word. */
