@@ -9,21 +9,35 @@ import {
 import { withSharedLimits } from "../../platform/config/broker/machine_brokers.ts";
 import type { ClusterImage } from "../../replication/metadata/cluster_image.ts";
 import { listenerTexts } from "./listener_overrides.ts";
+import {
+  type MemoryBudgets,
+  memoryBudgets,
+  withMemoryBudgets,
+} from "../../platform/config/broker/memory_budgets.ts";
 
 /** The broker's configuration: its static settings plus the cluster's dynamic ones. */
 export class Configuration {
+  readonly budgets: MemoryBudgets;
   #layers: BrokerConfigLayers;
   #config: BrokerConfig;
   #texts: ReadonlyMap<string, string>;
 
-  /** @param fixed The settings from the file and the command line. */
-  constructor(fixed: ReadonlyMap<string, string>, config: BrokerConfig) {
+  /**
+   * @param fixed The settings from the file and the command line.
+   * @param systemBytes The memory that the system allows the node.
+   */
+  constructor(
+    fixed: ReadonlyMap<string, string>,
+    config: BrokerConfig,
+    systemBytes?: number,
+  ) {
+    this.budgets = memoryBudgets(config, systemBytes);
     this.#layers = { fixed, clusterWide: new Map(), thisBroker: new Map() };
-    this.#config = withSharedLimits(config);
+    this.#config = this.#enforced(config);
     this.#texts = fixed;
   }
 
-  /** With this broker's share of the limits of its machine. */
+  /** With this broker's share of the limits of its machine, and the defaults that its memory allows. */
   get config(): BrokerConfig {
     return this.#config;
   }
@@ -52,9 +66,22 @@ export class Configuration {
       isSame(thisBroker, before.thisBroker)
     ) return false;
     this.#layers = { fixed, clusterWide, thisBroker };
-    this.#config = withSharedLimits(effectiveBrokerConfig(this.#layers));
+    this.#config = this.#enforced(effectiveBrokerConfig(this.#layers));
     this.#texts = listenerTexts(this.#layers, this.#config);
     return true;
+  }
+
+  /** Whether the operator has chosen a setting's value. */
+  isSet(key: string): boolean {
+    return Object.values(this.#layers).some((layer) => layer.has(key));
+  }
+
+  #enforced(config: BrokerConfig): BrokerConfig {
+    return withMemoryBudgets(
+      withSharedLimits(config),
+      this.budgets,
+      (key) => this.isSet(key),
+    );
   }
 }
 

@@ -90,6 +90,7 @@ const NOT_SHOWN_THERE = [
   "log.dirs.min.free.bytes",
   "log.retention.change.delay.ms",
   "log.trash.retention.ms",
+  "memory.limit.bytes",
   "metadata.recovery.timeout.ms",
   "mirror.promoted.offsets",
   "mirror.source",

@@ -390,7 +390,9 @@ export const brokerRowsUsed = {
     default: 128 * MIB,
     importance: "medium",
     dynamic: "cluster-wide",
-    doc: "Total memory for the log cleaners' key-to-offset maps.",
+    doc:
+      "Total memory for the log cleaners' key-to-offset maps. If it is not set, " +
+      "it follows from `memory.limit.bytes`.",
   },
   "log.cleaner.delete.retention.ms": {
     type: "long",
@@ -791,6 +793,15 @@ export const brokerRowsUsed = {
     importance: "medium",
     doc: "Maximum partitions in a DescribeTopicPartitions response.",
   },
+  "memory.limit.bytes": {
+    type: "long",
+    default: -1,
+    min: -1,
+    importance: "medium",
+    doc:
+      "The memory of this node, from which its budgets follow. With -1, it is the " +
+      "limit of the node's cgroup, or the machine's memory. Specific to kq.",
+  },
   "message.max.bytes": {
     type: "int",
     default: 1_048_588,
@@ -933,14 +944,15 @@ export const brokerRowsUsed = {
     dynamic: "cluster-wide",
     doc: "How many producer ids a broker keeps, summed over its partitions. " +
       "Beyond that, the oldest idle ids of the partitions with the most ids " +
-      "expire early. Specific to kq.",
+      "expire early. If it is not set, `memory.limit.bytes` may lower it. Specific to kq.",
   },
   "queued.max.request.bytes": {
     type: "long",
     default: -1,
     importance: "medium",
-    doc: "Bytes of queued requests at which the broker stops reading; -1 for " +
-      "no limit.",
+    doc:
+      "Bytes of queued requests at which the broker stops reading. With -1, " +
+      "it follows from `memory.limit.bytes`, up to 256 MiB.",
   },
   "queued.max.requests": {
     type: "int",

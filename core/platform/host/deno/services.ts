@@ -3,6 +3,7 @@
 import { MIB } from "../../base/units.ts";
 import { HostError } from "../host.ts";
 import type { Post, WorkerHandlers, WorkerThread } from "../threads.ts";
+import { denoMemory } from "./memory.ts";
 
 const HEAP_BYTES = { min: 128 * MIB, max: 4096 * MIB };
 
@@ -10,10 +11,7 @@ const workerThreads = () => process.getBuiltinModule("node:worker_threads");
 
 /** A quarter of the memory of the container or the machine. */
 export function serviceHeapBytes(): number {
-  const memoryBytes = Math.min(
-    process.constrainedMemory() || Infinity,
-    Deno.systemMemoryInfo().total,
-  );
+  const memoryBytes = denoMemory.limitBytes();
   return Math.min(Math.max(memoryBytes / 4, HEAP_BYTES.min), HEAP_BYTES.max);
 }
 

@@ -1,0 +1,100 @@
+// Divides a node's memory limit among everything that grows with its clients. Pure.
+//
+// The runtime, its threads and the metadata take a fixed part. Each budget is a share of
+// the rest, up to the size that a machine with plenty of memory uses.
+
+import { GIB, KIB, MIB } from "../../base/units.ts";
+import type { BrokerConfig } from "./broker_config.ts";
+
+const FIXED_BYTES = 192 * MIB;
+const SPARE_MIN_BYTES = 32 * MIB;
+/** The most that one producer id takes. */
+const PRODUCER_ID_BYTES = 160;
+/** Each kind of worker thread gets one thread for this much spare memory. */
+const BYTES_PER_THREAD = 128 * MIB;
+/** A TLS connection in use, with the smallest buffers. */
+const TLS_CONNECTION_BYTES = 80 * KIB;
+
+/** The budgets of one broker. */
+export interface MemoryBudgets {
+  /** The broker's share of the node's limit; `Infinity` if that is unknown. */
+  readonly limitBytes: number;
+  /** Requests, from their first bytes to their responses. */
+  readonly requestBytes: number;
+  /** The largest request. One request at a time may exceed `requestBytes`. */
+  readonly requestMaxBytes: number;
+  /** Responses that sockets have not taken. */
+  readonly responseBytes: number;
+  /** What TLS connections buffer beyond their minimum, on all threads. */
+  readonly tlsBytes: number;
+  readonly tlsConnectionCount: number;
+  /** Records that wait for the disks, in all log directories. */
+  readonly queuedWriteBytes: number;
+  /** The key maps of all log cleaner threads. */
+  readonly cleanerBytes: number;
+  readonly remoteCacheBytes: number;
+  readonly producerIdCount: number;
+  /** Worker threads of each kind. */
+  readonly threadCount: number;
+}
+
+/** @param systemBytes The limit of the process's cgroup, or the machine's memory. */
+export function memoryBudgets(
+  config: Pick<BrokerConfig, "memory.limit.bytes" | "brokers.per.machine">,
+  systemBytes: number = Infinity,
+): MemoryBudgets {
+  const setBytes = config["memory.limit.bytes"];
+  const limitBytes = Math.floor(
+    (setBytes > 0 ? setBytes : systemBytes) / config["brokers.per.machine"],
+  );
+  const spareBytes = Math.max(limitBytes - FIXED_BYTES, SPARE_MIN_BYTES);
+  const share = (divisor: number, max = Infinity) =>
+    Math.min(Math.floor(spareBytes / divisor), max);
+  // The other budgets stop growing, so producer ids get more of a larger node.
+  const producerBytes = Math.max(share(4), share(2) - 80 * MIB);
+  return {
+    limitBytes,
+    requestBytes: share(8, 256 * MIB),
+    requestMaxBytes: share(3),
+    responseBytes: share(10, 256 * MIB),
+    tlsBytes: share(10),
+    tlsConnectionCount: share(TLS_CONNECTION_BYTES),
+    queuedWriteBytes: share(16),
+    cleanerBytes: share(8, 2 * GIB),
+    remoteCacheBytes: share(5),
+    producerIdCount: Math.floor(producerBytes / PRODUCER_ID_BYTES),
+    threadCount: Math.max(1, share(BYTES_PER_THREAD)),
+  };
+}
+
+/** The defaults that a budget lowers. */
+const LOWERED = [
+  ["num.io.threads", "threadCount"],
+  ["num.network.threads", "threadCount"],
+  ["producer.id.max.count", "producerIdCount"],
+  ["remote.log.reader.cache.bytes", "remoteCacheBytes"],
+  ["socket.request.max.bytes", "requestMaxBytes"],
+] as const satisfies readonly [keyof BrokerConfig, keyof MemoryBudgets][];
+
+/**
+ * Replaces defaults with the values that follow from the budgets.
+ *
+ * @param isSet Whether the operator has chosen a setting's value, which then stays.
+ */
+export function withMemoryBudgets(
+  config: BrokerConfig,
+  budgets: MemoryBudgets,
+  isSet: (key: string) => boolean,
+): BrokerConfig {
+  if (budgets.limitBytes === Infinity) return config;
+  const derived: (readonly [keyof BrokerConfig, number])[] = [
+    ["log.cleaner.dedupe.buffer.size", budgets.cleanerBytes],
+    ...LOWERED.map(([key, budget]) =>
+      [key, Math.min(config[key], budgets[budget])] as const
+    ),
+  ];
+  return {
+    ...config,
+    ...Object.fromEntries(derived.filter(([key]) => !isSet(key))),
+  };
+}
