@@ -8,7 +8,8 @@
 //   3. Among plans that move equally many replicas, the one with the best byte balance
 //      wins. If the goal asks for balanced bytes, large replicas are swapped with small
 //      ones.
-//   4. Leaders are spread by the order of the lists, which moves nothing.
+//   4. Leaders are spread by the order of the lists, which moves nothing. A preferred
+//      leader that keeps its replica gives way only to a broker that is being balanced.
 
 import { BARRED } from "./chains.ts";
 import { evenOut } from "./even_out.ts";
@@ -75,7 +76,15 @@ export function planReassignment(
     return goal.even === "all" || now.length !== before.length ||
       now.some((broker) => !before.includes(broker));
   }).sort((a, b) => a - b);
-  orderLeaders(layout, changed);
+  orderLeaders(
+    layout,
+    changed,
+    goal.even !== "all"
+      ? numbersOf(layout, goal.even)
+      : goal.keepsLeaders
+      ? []
+      : [...layout.brokers.keys()],
+  );
   return planOf(layout, before);
 }
 
@@ -126,8 +135,9 @@ function removeReplicas(
   /** The replica to remove first: the least useful one, from where most are. */
   const worst = (brokers: readonly number[]) =>
     brokers.toSorted((a, b) =>
-      Number(idOf(a) === leader) - Number(idOf(b) === leader) ||
       Number(isr.includes(idOf(a))) - Number(isr.includes(idOf(b))) ||
+      Number(a === partition.before[0]) - Number(b === partition.before[0]) ||
+      Number(idOf(a) === leader) - Number(idOf(b) === leader) ||
       crowd(b) - crowd(a) ||
       layout.onNode(index, b) - layout.onNode(index, a) ||
       layout.held[b] - layout.held[a] || b - a

@@ -9,6 +9,8 @@ export interface PlannedBroker {
   readonly node?: string;
   /** An offline broker keeps its replicas, and gets no new ones. */
   readonly isLive: boolean;
+  /** It becomes the preferred leader only of a partition that has no other replica. */
+  readonly isInMaintenance?: boolean;
   /** The free space on its disks; `Infinity` if unknown. */
   readonly spaceBytes: number;
 }
@@ -37,6 +39,8 @@ export interface MoveGoal {
    * An empty list (`[]`) means that only necessary moves are made.
    */
   readonly even: "all" | readonly number[];
+  /** True if `even: "all"` must not balance the preferred leaders as well. */
+  readonly keepsLeaders?: boolean;
   /** True if additional replicas may move, until brokers hold about the same number of bytes. */
   readonly evenBytes?: boolean;
 }
