@@ -1,7 +1,7 @@
 // Auto-creates missing topics that a client has requested.
 //
-// The request does not wait for the creation: the response says that the topic has no
-// leader yet, and the client retries.
+// The request does not wait for the creation: the response says that the topic is not
+// available yet, and the client retries.
 
 import { stackOf } from "../../platform/base/logger.ts";
 import {
@@ -22,6 +22,12 @@ interface AutoCreator extends TopicMaker {
   readonly partitions: Pick<Partitions, "creation">;
 }
 
+/**
+ * KRaft reports a topic that is being created as unknown. Clients of these Metadata versions,
+ * such as KafkaJS, retry only LEADER_NOT_AVAILABLE, so they get that in every kind of cluster.
+ */
+const STRICT_VERSIONS = { min: 4, max: 8 };
+
 /** Creates missing topics for one broker. */
 export class AutoCreation {
   readonly #broker: AutoCreator;
@@ -29,6 +35,8 @@ export class AutoCreation {
   readonly #creating = new Set<string>();
   /** Topics that a restore is about to create, with the end of their pause. */
   readonly #pausedUntilMs = new Map<string, number>();
+  /** The reason for which creations currently fail. It is logged once, although clients retry. */
+  #rejection: string | null = null;
 
   constructor(broker: AutoCreator) {
     this.#broker = broker;
@@ -37,13 +45,16 @@ export class AutoCreation {
   /**
    * Starts to create a missing topic, if that is allowed.
    *
-   * @param mayCreate Whether the client allows auto-creation.
+   * @param request Whether the client allows auto-creation, and its version of Metadata.
    * @param takeQuota Counts the new partitions; `false` postpones the creation to a retry.
    * @returns The error code that the client gets for the topic now.
    */
   start(
     name: string,
-    mayCreate: boolean,
+    { mayCreate, apiVersion }: {
+      readonly mayCreate: boolean;
+      readonly apiVersion: number;
+    },
     actor: AuditActor,
     takeQuota: (partitionCount: number) => boolean,
   ): number {
@@ -56,7 +67,10 @@ export class AutoCreation {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (this.#isPaused(name)) return ErrorCode.LEADER_NOT_AVAILABLE;
-    if (cluster.image.brokers.size < config["default.replication.factor"]) {
+    if (
+      !this.#isKraftStyle &&
+      cluster.image.brokers.size < config["default.replication.factor"]
+    ) {
       return ErrorCode.INVALID_REPLICATION_FACTOR;
     }
     const names = [...cluster.image.topics.keys(), ...this.#creating];
@@ -67,7 +81,15 @@ export class AutoCreation {
       this.#creating.add(name);
       this.#create(name, actor).finally(() => this.#creating.delete(name));
     }
-    return ErrorCode.LEADER_NOT_AVAILABLE;
+    const isRetried = apiVersion < STRICT_VERSIONS.min ||
+      apiVersion > STRICT_VERSIONS.max;
+    return this.#isKraftStyle && isRetried
+      ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      : ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  get #isKraftStyle(): boolean {
+    return this.#broker.config["process.roles"].length > 0;
   }
 
   /** Does not create these topics for a time. Clients retry meanwhile. */
@@ -98,12 +120,17 @@ export class AutoCreation {
         partitionCount: config["num.partitions"],
         replicationFactor: config["default.replication.factor"],
       }, actor);
+      this.#rejection = null;
     } catch (error) {
       if (!(error instanceof KafkaError)) {
         logger(
           `Cannot create the topic "${name}" on demand: ${stackOf(error)}`,
         );
-      } else if (error.errorName !== "TOPIC_ALREADY_EXISTS") {
+      } else if (
+        error.errorName !== "TOPIC_ALREADY_EXISTS" &&
+        error.message !== this.#rejection
+      ) {
+        this.#rejection = error.message;
         logger(`Cannot create the topic "${name}" on demand: ${error.message}`);
       }
     }

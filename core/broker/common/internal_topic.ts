@@ -18,6 +18,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { AUDIT_TOPIC } from "../../platform/base/audit_event.ts";
 import { BROKER_ITSELF, logAudit } from "../../platform/base/audit.ts";
 import type { AuditActor } from "../../platform/base/audit_event.ts";
+import { openBrokers } from "../../replication/metadata/cordoned_brokers.ts";
 
 /** The parts of a broker that topic creation needs. */
 export interface TopicMaker {
@@ -174,7 +175,10 @@ export class InternalTopic {
         partitionCount: plan.partitionCount,
         replicationFactor: Math.min(
           plan.replicationFactorMax,
-          cluster.image.brokers.size,
+          Math.max(
+            1,
+            openBrokers(cluster.image, plan.replicationFactorMax).length,
+          ),
         ),
         config: new Map(Object.entries(plan.config)),
       });

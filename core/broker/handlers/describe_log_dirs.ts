@@ -74,6 +74,7 @@ function describe(
   return {
     errorCode: ErrorCode.NONE,
     logDir: path,
+    isCordoned: logDirs.isCordoned(path),
     topics: topicsIn(directory, isWanted, logDirs.moves),
     ...spaceOf(host, path, config["brokers.per.machine"]),
   };

@@ -7,7 +7,7 @@
 //   ids                     –       those (v12 and later)
 //
 // A missing topic is auto-created if both the broker and the client allow it. The first
-// response is then LEADER_NOT_AVAILABLE, and the client retries.
+// response is then an error that the client retries; see `auto_create.ts`.
 //
 // Source: Kafka protocol guide; KIP-361 (auto-creation by the client's leave),
 // KIP-430 (authorized operations), KIP-516 (topic ids).
@@ -175,7 +175,7 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
       wanted,
       autoCreation.start(
         name,
-        mayCreate,
+        { mayCreate, apiVersion: view.context.apiVersion },
         actorOf(view.context.connection, view.context.clientId),
         (count) => takeMutationQuota(view.context, count),
       ),

@@ -39,6 +39,11 @@ import {
 import { endpointBetweenBrokers } from "../../replication/replicas/peer_brokers.ts";
 import { assert } from "../../platform/base/assert.ts";
 import type { LinkSecurity } from "../../platform/rpc/client.ts";
+import {
+  CORDONED_KEY,
+  cordonProblem,
+} from "../../platform/config/broker/cordoned_directories.ts";
+import { readFencedBrokers } from "../common/fenced_brokers.ts";
 
 /**
  * A broker that was killed is registered until its session expires; a server counts
@@ -96,6 +101,13 @@ export async function joinCluster(
     controlTimeoutMs: () =>
       instance.configuration.config["controller.socket.timeout.ms"],
     rack: config["broker.rack"],
+    directories: {
+      paths: dataDirectories(config),
+      cordoned: instance.options.config[CORDONED_KEY],
+    },
+    offlineBrokers: instance.options.quorum?.kind === "controllers"
+      ? (image) => readFencedBrokers(znodes, image)
+      : undefined,
     jmxPort,
     logger: instance.loggerOf("controller"),
     uncleanElectionDefault: () =>
@@ -150,6 +162,8 @@ export async function joinCluster(
         await beginRecovery(recovery, cluster.clusterId, [cluster.brokerId]);
         throw new RestartForRecovery();
       }
+      const problem = cordonProblem(instance.configuration.config);
+      if (problem !== null) logger(problem);
       instance.http.phase = "joining";
       // Nothing expires by time before it is known which logs this broker leads.
       for (const log of logDirs.logs()) log.leaderClock = () => null;

@@ -28,6 +28,7 @@ import {
   expireProducers,
   limitProducers,
 } from "../producers/producer_expiry.ts";
+import { isCordonedDirectory } from "../../platform/config/broker/cordoned_directories.ts";
 
 const PRODUCER_CHECK_MS = 600_000;
 const PRODUCER_LIMIT_CHECK_MS = 10_000;
@@ -117,6 +118,7 @@ export class LogDirs {
         (options.currentConfig?.() ?? options.config)[
           "replica.alter.log.dirs.io.max.bytes.per.second"
         ],
+      isCordoned: (path) => this.isCordoned(path),
       onMoved: (log) => options.onLogMoved?.(log),
       report: options.report ?? (() => {}),
     });
@@ -193,6 +195,11 @@ export class LogDirs {
     );
   }
 
+  /** Whether `cordoned.log.dirs` keeps new logs out of a directory. */
+  isCordoned(path: string): boolean {
+    return isCordonedDirectory(this.#now["cordoned.log.dirs"], path);
+  }
+
   /** Whether the file system of some directory ignores case, as macOS does by default. */
   get ignoresCase(): boolean {
     return this.#directories.some((directory) => directory.ignoresCase);
@@ -237,7 +244,7 @@ export class LogDirs {
 
   /**
    * Creates the log of a new partition, in the directory that has the fewest, if possible
-   * one that neither hangs nor is full.
+   * one that is not cordoned, hanging or full.
    *
    * @param options `isNew: false` for a partition that may have had a log before: it may
    * be in a directory that cannot be read.
@@ -268,10 +275,13 @@ export class LogDirs {
         "No log directory is online.",
       );
     }
-    const responding = online.filter(({ writer }) => !writer?.isStalled);
+    const uncordoned = online.filter(({ path }) => !this.isCordoned(path));
+    // A replica that is already assigned to this broker needs a log in any case.
+    const allowed = uncordoned.length > 0 ? uncordoned : online;
+    const responding = allowed.filter(({ writer }) => !writer?.isStalled);
     const usable = responding.filter(({ freeSpace }) => !freeSpace.isLow);
     const candidates = [usable, responding].find((each) => each.length > 0) ??
-      online;
+      allowed;
     const directory = this.moves.wantedFor(options) ??
       candidates.reduce((fewest, each) =>
         each.logs.size < fewest.logs.size ? each : fewest

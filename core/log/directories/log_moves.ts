@@ -33,6 +33,7 @@ interface LogMovesOptions {
   readonly offline: Set<string>;
   /** The current `replica.alter.log.dirs.io.max.bytes.per.second`. */
   readonly bytesPerSecond: () => number;
+  readonly isCordoned: (path: string) => boolean;
   /** Called in the event loop tick in which a moved log replaces the old one. */
   readonly onMoved: (log: PartitionLog) => void;
   /** Reports failures and what startup found, one line each. */
@@ -64,7 +65,10 @@ export class LogMoves {
   wantedFor(partition: TopicPartition): LogDirectory | undefined {
     const name = partitionName(partition.topic, partition.partition);
     const directory = this.#wanted.get(name);
-    return directory?.state.isOnline === true ? directory : undefined;
+    return directory?.state.isOnline === true &&
+        !this.#options.isCordoned(directory.path)
+      ? directory
+      : undefined;
   }
 
   /**
@@ -72,7 +76,8 @@ export class LogMoves {
    * remembers the directory for a log that does not exist yet.
    *
    * @param path As written in `log.dirs`.
-   * @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, INVALID_TOPIC_EXCEPTION.
+   * @throws {KafkaError} LOG_DIR_NOT_FOUND, KAFKA_STORAGE_ERROR, INVALID_TOPIC_EXCEPTION,
+   * INVALID_REPLICA_ASSIGNMENT.
    */
   move(partition: TopicPartition, path: string): void {
     const name = partitionName(partition.topic, partition.partition);
@@ -87,6 +92,13 @@ export class LogMoves {
     }
     to.state.assertOnline();
     const log = this.#options.logs.get(name);
+    // Naming the current directory cancels a move, which a cordon must not prevent.
+    if (log?.directoryPath !== to.path && this.#options.isCordoned(to.path)) {
+      throw new KafkaError(
+        "INVALID_REPLICA_ASSIGNMENT",
+        `"${path}" is in cordoned.log.dirs.`,
+      );
+    }
     if (log === undefined) {
       this.#wanted.set(name, to);
       return;

@@ -91,12 +91,13 @@ export class BrokerZnode {
   }
 
   get #content() {
-    const { rack = null, features = {}, jmxPort } = this.#options;
+    const { rack = null, features = {}, jmxPort, directories } = this.#options;
     return {
       endpoints: this.#endpoints,
       rack,
       features,
       jmxPort,
+      directories,
       isKq: true,
       start: this.#start,
     };

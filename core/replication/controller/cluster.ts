@@ -19,11 +19,13 @@ import type { ZnodeClient } from "../../platform/coordination/znode_client.ts";
 import type { Host } from "../../platform/host/host.ts";
 import type { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type {
+  BrokerDirectories,
   BrokerEndpoint,
   BrokerImage,
   ClusterImage,
   ConfigOverrides,
   FeatureRange,
+  RegisteredBroker,
 } from "../metadata/cluster_image.ts";
 import type { ControllerUpdate } from "../metadata/controller_updates.ts";
 import type { IsrProposal } from "./isr/decide_isr_change.ts";
@@ -49,6 +51,11 @@ export interface ClusterOptions {
   /** The advertised addresses, each with its listener. */
   readonly endpoints: readonly BrokerEndpoint[];
   readonly rack?: string | null;
+  readonly directories?: BrokerDirectories;
+  /** Reads the registered brokers that an image lacks. They count for placement, as in KRaft; none if omitted. */
+  readonly offlineBrokers?: (
+    image: ClusterImage,
+  ) => Promise<readonly RegisteredBroker[]>;
   /** Published for tools that find brokers by their znodes. */
   readonly jmxPort?: number;
   readonly features?: Readonly<Record<string, FeatureRange>>;

@@ -141,6 +141,7 @@ class ClusterMember implements ClusterMembership {
       onFailure,
     });
     const seen = {
+      offlineBrokers: options.offlineBrokers,
       znodes,
       image: () => this.image,
       waitFor: (

@@ -463,12 +463,11 @@ export class Controller {
       const changes = urgent.length > 0 ? urgent : this.#balance.decide(
         image,
         fenced,
-        (change) =>
-          isLeftAlone(image.topics.get(change.topic)!) ||
-          this.handovers.isReady(change.topic, change),
+        (change) => this.handovers.isReady(change.topic, change),
         ({ topic, index, partitionEpoch }) =>
+          !isLeftAlone(image.topics.get(topic)!) &&
           !this.handovers.hasResigned(topic, index, partitionEpoch),
-      ).filter(({ topic }) => !isLeftAlone(image.topics.get(topic)!));
+      );
       for (const { topic, index, state } of changes) {
         assertNextState(partitionOf(image, topic, index)!, state);
       }

@@ -26,8 +26,20 @@ export interface BrokerImage {
   readonly isKq?: boolean;
   /** Missing if the broker does not report it: Apache Kafka and older kq. */
   readonly start?: BrokerStart;
+  /** Missing for Apache Kafka and older kq. */
+  readonly directories?: BrokerDirectories;
   /** Supported features by name, as registered. */
   readonly features: Readonly<Record<string, FeatureRange>>;
+}
+
+/** A broker that is live, or offline but still registered in a KRaft-style cluster. */
+export type RegisteredBroker = Omit<BrokerImage, "epoch">;
+
+/** The log directories in a broker's configuration file. */
+export interface BrokerDirectories {
+  readonly paths: readonly string[];
+  /** `cordoned.log.dirs`; a dynamic setting overrides it. */
+  readonly cordoned: readonly string[];
 }
 
 /** What a broker reports about its data when it registers; see `broker_start.ts`. */

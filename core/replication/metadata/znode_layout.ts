@@ -14,11 +14,12 @@
 // Source: observed in a ZooKeeper that Apache Kafka 3.9.1 uses.
 
 import { decodeUtf8, encodeUtf8 } from "../../platform/base/bytes.ts";
-import type {
-  BrokerEndpoint,
-  BrokerStart,
-  FeatureRange,
-  RecoveryState,
+import {
+  type BrokerDirectories,
+  type BrokerEndpoint,
+  type BrokerStart,
+  type FeatureRange,
+  type RecoveryState,
 } from "./cluster_image.ts";
 
 export const BROKER_IDS = "/brokers/ids";
@@ -106,6 +107,7 @@ export interface BrokerRegistration {
   /** Whether it runs kq; other brokers ignore this field. */
   readonly isKq?: boolean;
   readonly start?: BrokerStart;
+  readonly directories?: BrokerDirectories;
   readonly jmxPort?: number;
 }
 
@@ -113,7 +115,7 @@ export function encodeBroker(
   registration: BrokerRegistration,
   timestampMs: number,
 ): Uint8Array {
-  const { endpoints, rack, features, start } = registration;
+  const { endpoints, rack, features, start, directories } = registration;
   const plain = endpoints.find((each) => each.securityProtocol === "PLAINTEXT");
   return encodeJson({
     features: Object.fromEntries(
@@ -132,6 +134,7 @@ export function encodeBroker(
     version: 5,
     timestamp: String(timestampMs),
     ...(registration.isKq === true ? { kq: 1 } : {}),
+    ...(directories && { kq_log_dirs: directories }),
     ...(start && {
       kq_start: {
         intact_since: start.intactSince,
@@ -168,6 +171,17 @@ export function parseBroker(
     ...(json.kq_start === undefined
       ? {}
       : { start: parseStart(json.kq_start) }),
+    ...(json.kq_log_dirs === undefined
+      ? {}
+      : { directories: parseDirectories(json.kq_log_dirs) }),
+  };
+}
+
+function parseDirectories(json: unknown): BrokerDirectories {
+  const { paths, cordoned } = objectOf(json);
+  return {
+    paths: arrayOf(paths).map(String),
+    cordoned: arrayOf(cordoned).map(String),
   };
 }
 

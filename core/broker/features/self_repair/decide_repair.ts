@@ -38,6 +38,7 @@ export interface LiveBroker {
   /** See `PlannedBroker.node`. */
   readonly node?: string;
   readonly isCordoned: boolean;
+  readonly isInMaintenance?: boolean;
   readonly totalBytes: number;
   readonly freeBytes: number;
 }
@@ -352,11 +353,12 @@ function fillBrokers(input: RepairInput): RepairDecision | null {
 }
 
 function electFilled(
-  { partitions, filling, balancesLeaders }: RepairInput,
+  { live, partitions, filling, balancesLeaders }: RepairInput,
 ): RepairElection | null {
   if (filling.length === 0 || !balancesLeaders) return null;
   const due = partitions.filter(({ replicas, leader }) =>
-    leader !== replicas[0] && replicas.some((id) => filling.includes(id))
+    leader !== replicas[0] && replicas.some((id) => filling.includes(id)) &&
+    !liveOf(live, [replicas[0]])[0]?.isInMaintenance
   );
   return due.length === 0 ? null : {
     kind: "election",
@@ -382,9 +384,10 @@ function plan(
         place: each.domain,
         node: each.node,
         isLive: !each.isCordoned,
+        isInMaintenance: each.isInMaintenance,
         spaceBytes: spaceOf(each, share),
       })),
-      { holders, even, replicationFactor: null },
+      { holders, even, replicationFactor: null, keepsLeaders: true },
     ).moves;
   } catch (error) {
     if (error instanceof PlanError) return [];

@@ -28,6 +28,7 @@ import {
 import type { PeerBrokers } from "../../../replication/replicas/peer_brokers.ts";
 import type { BrokerView } from "../../api/broker.ts";
 import type { LiveBroker, RepairInput } from "./decide_repair.ts";
+import { brokersInMaintenance } from "../../../replication/metadata/maintenance.ts";
 
 const DESCRIBE_LOG_DIRS = exchange(
   describeLogDirsRequest,
@@ -72,6 +73,7 @@ export async function surveyBrokers(
         domain: places.of.get(id)!,
         node: places.nodeOf.get(id),
         isCordoned: totalBytes === 0 || isCordoned(image, id),
+        isInMaintenance: brokersInMaintenance(image).has(id),
         totalBytes,
         freeBytes,
       };

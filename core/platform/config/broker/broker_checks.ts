@@ -111,8 +111,8 @@ function checkDirectories(directories: readonly string[]): void {
   }
 }
 
-// Enough to see that `./a/` and `a` are one directory; links are not followed.
-function normalPath(path: string): string {
+/** Enough to see that `./a/` and `a` are one directory; links are not followed. */
+export function normalPath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {
     if (part === "" || part === ".") continue;

@@ -165,6 +165,14 @@ export const brokerRowsUsed = {
     importance: "medium",
     doc: "Timeout for the controller's requests to brokers.",
   },
+  "cordoned.log.dirs": {
+    type: "list",
+    default: [],
+    importance: "medium",
+    dynamic: "per-broker",
+    doc:
+      "The entries of `log.dirs` that get no new replicas, or `*` for all. A broker whose directories are all cordoned is not assigned new replicas.",
+  },
   "default.replication.factor": {
     type: "int",
     default: 1,

@@ -1,4 +1,4 @@
-// Broker settings for comparing replicas, and for a cluster that repairs itself.
+// Broker settings for comparing replicas, for maintenance, and for a cluster that repairs itself.
 
 import { DAY_MS, MIB, MINUTE_MS } from "../../base/units.ts";
 import type { ConfigRows } from "../row.ts";
@@ -32,6 +32,14 @@ export const brokerRowsRepair = {
     dynamic: "cluster-wide",
     doc:
       "With `on`, the controller recreates a dead broker's replicas, spreads replicas over failure domains, moves replicas off a filling disk and fills a new broker. `dry-run` only logs the next step, and `paused` starts no further step. Specific to kq.",
+  },
+  "maintenance.brokers": {
+    type: "list",
+    default: [],
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc:
+      "The ids of the brokers in maintenance, which lead only partitions that have no other in-sync replica. `kq broker demote --maintenance` adds an id, and `kq broker promote` removes it. Takes effect only as a dynamic setting of all brokers. Specific to kq.",
   },
   "replica.check.bytes.per.second": {
     type: "long",

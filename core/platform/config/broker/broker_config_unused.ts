@@ -220,7 +220,6 @@ export const brokerRowsUnused = {
   "zookeeper.ssl.ocsp.enable": unused("boolean", false, "low"),
   "zookeeper.ssl.protocol": unused("string", "TLSv1.2", "low"),
   // Kafka 4.4 changes these at run time.
-  "cordoned.log.dirs": unused("list", "", "medium", { dynamic: "per-broker" }),
   "group.consumer.assignment.interval.ms": unused(
     "int",
     1000,

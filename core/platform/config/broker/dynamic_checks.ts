@@ -14,6 +14,7 @@ import {
 import { ConfigError } from "../config_error.ts";
 import { parseValue } from "../value.ts";
 import { baseKey, isChangeableForListener } from "./listener_keys.ts";
+import { CORDONED_KEY, cordonProblem } from "./cordoned_directories.ts";
 
 /** Where dynamic broker configuration is written. */
 export type DynamicScope = "cluster-wide" | "per-broker";
@@ -67,6 +68,12 @@ export function checkDynamicConfig(
   const wanted = effectiveBrokerConfig(after);
   checkSteps(now, wanted);
   checkBrokerConfig(wanted);
+  const problem = cordonProblem(wanted);
+  if (
+    problem !== null && now[CORDONED_KEY].join() !== wanted[CORDONED_KEY].join()
+  ) {
+    throw new ConfigError(problem, { key: CORDONED_KEY });
+  }
 }
 
 function checkKey(scope: DynamicScope, key: string, text: string): void {
@@ -103,6 +110,15 @@ function checkKey(scope: DynamicScope, key: string, text: string): void {
       `${key}: expected no change while this broker runs, because its ` +
         "listeners are bound only at startup. Set it in server.properties" +
         (key === "listeners" ? "; advertised.listeners can change" : ""),
+      { key },
+    );
+  }
+  if (
+    key === "maintenance.brokers" &&
+    (scope === "per-broker" || !/^\s*(\d+\s*(,\s*|$))*$/.test(text))
+  ) {
+    throw new ConfigError(
+      `${key}: expected broker ids, set for all brokers at once; use kq broker demote ID --maintenance`,
       { key },
     );
   }

@@ -84,6 +84,9 @@ export function brokerOverrides(config: BrokerConfig, index: number): string[] {
     "listeners": shifted("listeners"),
     "advertised.listeners": shifted("advertised.listeners") ?? "",
     "log.dirs": dataDirectories(config).map(inside).join(),
+    "cordoned.log.dirs": config["cordoned.log.dirs"].map((entry) =>
+      entry === "*" ? entry : inside(entry)
+    ).join() || null,
     "metadata.log.dir": metadataDirectory ? inside(metadataDirectory) : null,
     "jmx.port": jmxPort === null ? null : portOf(jmxPort, index),
     // The first broker serves these for the whole machine.

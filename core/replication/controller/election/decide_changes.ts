@@ -10,6 +10,7 @@ import { decideLeader, type LeaderState } from "./election.ts";
 import { hasStaleBrokerEpoch } from "../../metadata/broker_epoch.ts";
 import { isIntactSince, UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { effectiveMinIsr } from "../../metadata/eligible_replicas.ts";
+import { brokersInMaintenance } from "../../metadata/maintenance.ts";
 
 /** A partition's next state. */
 export interface PartitionChange {
@@ -37,6 +38,7 @@ export function decideChanges(
 ): PartitionChange[] {
   const liveBrokers = new Set(image.brokers.keys());
   const { fenced = NONE } = rules;
+  const maintenance = brokersInMaintenance(image);
   const newlyLed: PartitionChange[] = [];
   const rest: PartitionChange[] = [];
   for (const topic of rules.topics ?? image.topics.values()) {
@@ -50,6 +52,7 @@ export function decideChanges(
       const isFormer = (id: number) =>
         hasStaleBrokerEpoch(partition, image.brokers.get(id)!);
       const state = decideLeader(partition, {
+        maintenance,
         hasRestarted: isFormer,
         isIntact: ({ id, epoch }) =>
           isIntactSince(image.brokers.get(id)!, epoch),

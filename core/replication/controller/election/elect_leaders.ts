@@ -25,6 +25,10 @@ import type { RecoveryChange, UncleanRecovery } from "./unclean_recovery.ts";
 import { type ControllerEpoch, writeFenced } from "../fenced_writes.ts";
 import { encodeState, statePath } from "../../metadata/znode_layout.ts";
 import type { Handovers, Resignation } from "./handovers.ts";
+import {
+  brokersInMaintenance,
+  electionOrder,
+} from "../../metadata/maintenance.ts";
 
 const TIMEOUT_MS = 60_000;
 const HANDOVER_TRIES_MAX = 100;
@@ -163,12 +167,18 @@ function decide(
 
 function preferredLeader(
   partition: PartitionImage,
-  { brokers }: ClusterImage,
+  image: ClusterImage,
 ): LeaderState {
   const { replicas, leader, isr, leaderEpoch } = partition;
   const preferred = replicas[0];
   if (leader === preferred) throw notNeeded();
-  if (!mayLeadAsPreferred(partition, brokers)) {
+  if (brokersInMaintenance(image).has(preferred)) {
+    throw new KafkaError(
+      "PREFERRED_LEADER_NOT_AVAILABLE",
+      `Broker ${preferred}, the preferred leader, is in maintenance; kq broker promote ${preferred} ends that.`,
+    );
+  }
+  if (!mayLeadAsPreferred(partition, image.brokers)) {
     throw new KafkaError(
       "PREFERRED_LEADER_NOT_AVAILABLE",
       `Broker ${preferred}, the preferred leader, is offline or not in the ` +
@@ -185,13 +195,14 @@ function preferredLeader(
 
 function successorLeader(
   partition: PartitionImage,
-  { brokers }: ClusterImage,
+  image: ClusterImage,
   { leaderEpoch, successors }: Resignation,
 ): LeaderState {
   if (leaderEpoch !== partition.leaderEpoch) throw notNeeded();
-  const leader = partition.replicas.find((id) =>
-    successors.includes(id) && mayLead(id, partition, brokers)
-  );
+  const leader = electionOrder(partition.replicas, brokersInMaintenance(image))
+    .find((id) =>
+      successors.includes(id) && mayLead(id, partition, image.brokers)
+    );
   if (leader === undefined) {
     throw new KafkaError(
       "ELIGIBLE_LEADERS_NOT_AVAILABLE",

@@ -6,6 +6,8 @@
 //   2. ISR members that restarted without losing data
 //   3. ELR members that have not lost data
 //
+// Within each group, brokers in maintenance come last.
+//
 // If there is none, the partition goes offline and `unclean_recovery.ts` compares the
 // logs. Logs on Apache Kafka cannot be compared, so a partition with such a replica
 // follows Kafka's ZooKeeper-mode rule instead: any ISR member, then any replica if
@@ -25,6 +27,7 @@ import {
   nextElr,
   validElr,
 } from "../../metadata/eligible_replicas.ts";
+import { electionOrder } from "../../metadata/maintenance.ts";
 
 /** The part of a partition's state that elections change. */
 export interface LeaderState extends RecoveryState {
@@ -35,6 +38,8 @@ export interface LeaderState extends RecoveryState {
 
 interface ElectionContext {
   readonly liveBrokers: ReadonlySet<number>;
+  /** The brokers in maintenance. Default: none. */
+  readonly maintenance?: ReadonlySet<number>;
   /** Whether a live ISR member has registered again since it joined. Default: never. */
   readonly hasRestarted?: (brokerId: number) => boolean;
   /** Whether a live broker has all that it had under that broker epoch. Default: always. */
@@ -88,11 +93,11 @@ export function recoveredState(
 /** The first live replica leads, and all live replicas start in the ISR. */
 function decideFirstLeader(
   { replicas }: PartitionImage,
-  { liveBrokers }: ElectionContext,
+  { liveBrokers, maintenance }: ElectionContext,
 ): LeaderState | null {
   const isr = replicas.filter((id) => liveBrokers.has(id));
   if (isr.length === 0) return null;
-  return { leader: isr[0], leaderEpoch: 0, isr };
+  return { leader: electionOrder(isr, maintenance)[0], leaderEpoch: 0, isr };
 }
 
 interface Choice extends Omit<LeaderState, "leaderEpoch"> {
@@ -106,7 +111,8 @@ function decideNextLeader(
 ): Choice {
   const { liveBrokers, isUncleanAllowed, minIsr = null } = context;
   const { hasRestarted = () => false, isIntact = () => true } = context;
-  const { leader, isr, replicas } = partition;
+  const { leader, isr } = partition;
+  const replicas = electionOrder(partition.replicas, context.maintenance);
   const pick = (ids: readonly number[]) =>
     ids.includes(leader) ? leader : replicas.find((id) => ids.includes(id));
   const pickIntact = (members: readonly ReplicaEpoch[]) =>

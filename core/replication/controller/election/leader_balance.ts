@@ -3,11 +3,13 @@
 import type { Clock } from "../../../platform/host/host.ts";
 import type { ClusterImage } from "../../metadata/cluster_image.ts";
 import {
+  decideDemotions,
   decidePreferred,
   dueBrokers,
   unbalancedBrokers,
 } from "./preferred_leaders.ts";
 import type { PartitionChange } from "./decide_changes.ts";
+import { brokersInMaintenance } from "../../metadata/maintenance.ts";
 
 export interface BalanceSettings {
   readonly isEnabled: boolean;
@@ -18,8 +20,8 @@ export interface BalanceSettings {
 }
 
 /**
- * Decides when to move leadership back to the preferred leaders. The partitions are
- * chosen in preferred_leaders.ts.
+ * Decides when to move leadership back to the preferred leaders, or off brokers in
+ * maintenance. The partitions are chosen in preferred_leaders.ts.
  */
 export class LeaderBalance {
   readonly #clock: Clock;
@@ -43,7 +45,11 @@ export class LeaderBalance {
     isAllowed: (change: PartitionChange) => boolean = () => true,
   ): PartitionChange[] {
     const { isEnabled, everyMs, percentage } = this.#settings();
-    if (!isEnabled) return [];
+    const maintenance = brokersInMaintenance(image);
+    const demotions = decideDemotions(image, maintenance, fenced).filter(
+      isAllowed,
+    ).filter(isReady);
+    if (demotions.length > 0 || !isEnabled) return demotions;
     const nowMs = this.#clock.monotonicMs();
     const due = dueBrokers(image, this.#restored);
     if (nowMs >= this.#lookedMs + everyMs) {
@@ -51,8 +57,11 @@ export class LeaderBalance {
       due.push(...unbalancedBrokers(image, percentage));
     }
     for (const { id, epoch } of due) this.#restored.set(id, epoch);
+    // They are due again when their maintenance ends.
+    for (const id of maintenance) this.#restored.delete(id);
     const ids = new Set(due.map(({ id }) => id))
-      .union(this.#waiting.intersection(image.brokers)).difference(fenced);
+      .union(this.#waiting.intersection(image.brokers)).difference(fenced)
+      .difference(maintenance);
     const { ready = [], waiting = [] } = Object.groupBy(
       ids.size === 0 ? [] : decidePreferred(image, ids).filter(isAllowed),
       (change) => isReady(change) ? "ready" : "waiting",

@@ -88,26 +88,55 @@ export function decidePreferred(
   const changes: PartitionChange[] = [];
   for (const { name, partitions } of topics.values()) {
     for (const partition of partitions) {
-      const { index, replicas: [preferred], leader, isr } = partition;
-      const { leaderEpoch, partitionEpoch, isrEpochs } = partition;
+      const { replicas: [preferred], leader, isr, partitionEpoch } = partition;
       if (leader === preferred || !brokerIds.has(preferred)) continue;
       if (partitionEpoch === -1 || !isr.includes(preferred)) continue;
       if (brokers.has(preferred) && !mayLeadAsPreferred(partition, brokers)) {
         continue;
       }
-      changes.push({
-        topic: name,
-        index,
-        state: {
-          leader: preferred,
-          leaderEpoch: leaderEpoch + 1,
-          isr,
-          ...recoveryOf(partition),
-          ...(isrEpochs && { isrEpochs }),
-        },
-        partitionEpoch,
-      });
+      changes.push(leaderChange(name, partition, preferred));
     }
   }
   return changes;
+}
+
+/** Moves leadership off the brokers in maintenance, where another replica is in sync. */
+export function decideDemotions(
+  { topics, brokers }: ClusterImage,
+  maintenance: ReadonlySet<number>,
+  fenced: ReadonlySet<number>,
+): PartitionChange[] {
+  if (maintenance.size === 0) return [];
+  const changes: PartitionChange[] = [];
+  for (const { name, partitions } of topics.values()) {
+    for (const partition of partitions) {
+      if (!maintenance.has(partition.leader)) continue;
+      const next = partition.replicas.find((id) =>
+        !maintenance.has(id) && !fenced.has(id) &&
+        mayLead(id, partition, brokers)
+      );
+      if (next !== undefined) changes.push(leaderChange(name, partition, next));
+    }
+  }
+  return changes;
+}
+
+function leaderChange(
+  topic: string,
+  partition: PartitionImage,
+  leader: number,
+): PartitionChange {
+  const { index, isr, leaderEpoch, partitionEpoch, isrEpochs } = partition;
+  return {
+    topic,
+    index,
+    state: {
+      leader,
+      leaderEpoch: leaderEpoch + 1,
+      isr,
+      ...recoveryOf(partition),
+      ...(isrEpochs && { isrEpochs }),
+    },
+    partitionEpoch,
+  };
 }

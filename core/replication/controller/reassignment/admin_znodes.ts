@@ -38,6 +38,7 @@ import {
 } from "./admin_znode_layout.ts";
 import { LayoutError } from "../../metadata/znode_layout.ts";
 import type { Handovers } from "../election/handovers.ts";
+import { brokersInMaintenance } from "../../metadata/maintenance.ts";
 
 interface ToolNotesOptions {
   readonly znodes: ZnodeClient;
@@ -121,9 +122,10 @@ export class AdminZnodes {
       note.content.map(({ topic, partition }) => `${partition} ${topic}`),
     );
     const live = new Set(image.brokers.keys());
-    const changes = decidePreferred(image, live).filter(({ topic, index }) =>
-      asked.has(`${index} ${topic}`)
-    );
+    const changes = decidePreferred(
+      image,
+      live.difference(brokersInMaintenance(image)),
+    ).filter(({ topic, index }) => asked.has(`${index} ${topic}`));
     const ready = changes.filter((change) =>
       this.#options.handovers.isReady(change.topic, change)
     );
@@ -139,7 +141,7 @@ export class AdminZnodes {
     image: ClusterImage,
   ): ReassignmentStep | null {
     try {
-      return decideStep(found, replicas, image.brokers);
+      return decideStep(found, replicas, image);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       this.#options.logger(

@@ -17,6 +17,7 @@ import {
 import { UNKNOWN_EPOCH } from "../../metadata/broker_start.ts";
 import { originOf, targetOf } from "../../metadata/reassigning_replicas.ts";
 import type { LeaderState } from "../election/election.ts";
+import { electionOrder } from "../../metadata/maintenance.ts";
 
 /** A partition's replicas, and which of them are being added or removed. */
 export interface Placement {
@@ -109,6 +110,7 @@ export function beginReassignment(
 export function completeReassignment(
   partition: PartitionImage,
   liveBrokers: ReadonlySet<number>,
+  maintenance?: ReadonlySet<number>,
 ): ReassignmentStep | null {
   // Only an election decides which replica of an offline partition is complete.
   if (!isReassigning(partition) || partition.leader === NO_LEADER) return null;
@@ -117,8 +119,8 @@ export function completeReassignment(
   if (target.length === 0 || !target.every((id) => isr.includes(id))) {
     return null;
   }
-  const leader = [partition.leader, ...target].find((id) =>
-    target.includes(id) && liveBrokers.has(id)
+  const leader = [partition.leader, ...electionOrder(target, maintenance)].find(
+    (id) => target.includes(id) && liveBrokers.has(id),
   );
   if (leader === undefined) return null;
   const stays = (id: number) => target.includes(id);

@@ -7,8 +7,8 @@
 // by it.
 
 import type {
-  BrokerImage,
   PartitionImage,
+  RegisteredBroker,
   TopicImage,
 } from "../../metadata/cluster_image.ts";
 import { placesOf } from "../../metadata/failure_domains.ts";
@@ -30,7 +30,7 @@ export function decideReplicationFactor(
   { partitions }: TopicImage,
   replicationFactor: number,
   { brokers, countMax }: {
-    readonly brokers: readonly BrokerImage[];
+    readonly brokers: readonly RegisteredBroker[];
     readonly countMax: number;
   },
 ): ReplicaTarget[] {
@@ -60,8 +60,8 @@ export function decideReplicationFactor(
 export function decideDomainSpread(
   { partitions }: TopicImage,
   { live, open, countMax }: {
-    readonly live: readonly BrokerImage[];
-    readonly open: readonly BrokerImage[];
+    readonly live: readonly RegisteredBroker[];
+    readonly open: readonly RegisteredBroker[];
     readonly countMax: number;
   },
 ): ReplicaTarget[] {
@@ -121,7 +121,7 @@ class Spread {
   extend(
     before: readonly number[],
     count: number,
-    brokers: readonly BrokerImage[],
+    brokers: readonly RegisteredBroker[],
   ): number[] {
     const places = placesOf(brokers);
     const replicas = [...before];
@@ -130,7 +130,7 @@ class Spread {
         replicas.filter((other) => keys.get(other) === keys.get(id)).length;
       const free = brokers.filter(({ id }) => !replicas.includes(id));
       if (free.length === 0) break;
-      const cost = ({ id }: BrokerImage) =>
+      const cost = ({ id }: RegisteredBroker) =>
         (this.#held.get(id) ?? 0) +
         sharing(id, places.nodeOf) * NODE_TAKEN +
         sharing(id, places.of) * PLACE_TAKEN;

@@ -8,11 +8,12 @@ import { type Clock, sleep } from "../../../platform/host/host.ts";
 import type { ZnodeClient } from "../../../platform/coordination/znode_client.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
-import type { ReplicaMove } from "../cluster.ts";
+import type { ClusterOptions, ReplicaMove } from "../cluster.ts";
 import {
   type ClusterImage,
   type PartitionImage,
   partitionOf,
+  type RegisteredBroker,
 } from "../../metadata/cluster_image.ts";
 import {
   beginReassignment,
@@ -26,6 +27,7 @@ import type { ControllerEpoch } from "../fenced_writes.ts";
 import { deleteTopicPath } from "../../metadata/znode_layout.ts";
 import { BUSY_BACKOFF_MS } from "../../../platform/base/backoff.ts";
 import type { Handovers } from "../election/handovers.ts";
+import { rejectCordoned } from "../topics/topic_checks.ts";
 
 /** The leaders and ISRs of the same partitions may change concurrently. */
 const TRIES_MAX = 50;
@@ -42,6 +44,7 @@ interface MoveAdminOptions {
   readonly asController: <T>(
     run: (controllerEpoch: ControllerEpoch) => Promise<T>,
   ) => Promise<T>;
+  readonly offlineBrokers?: ClusterOptions["offlineBrokers"];
   readonly throttles: ReassignmentThrottles;
   /** Resolves to whether `test` came true of the image within `timeoutMs`. */
   readonly waitFor: (
@@ -56,6 +59,8 @@ type Rejections = readonly (KafkaError | null)[];
 interface TopicMoves {
   readonly topic: string;
   readonly moves: readonly ReplicaMove[];
+  /** The offline brokers that may be given replicas. */
+  readonly offline: readonly RegisteredBroker[];
 }
 
 /** The decisions on them. */
@@ -70,7 +75,8 @@ export async function moveReplicas(
   moves: ReadonlyMap<string, readonly ReplicaMove[]>,
   bytesPerSecond: number | null,
 ): Promise<ReadonlyMap<string, Rejections>> {
-  const all = [...moves].map(([topic, moves]) => ({ topic, moves }));
+  const offline = await options.offlineBrokers?.(options.image()) ?? [];
+  const all = [...moves].map(([topic, moves]) => ({ topic, moves, offline }));
   await prepareHandovers(options, all);
   const begun = await options.asController(async (controllerEpoch) => {
     if (bytesPerSecond !== null) {
@@ -162,7 +168,7 @@ async function begin(
   const isGoing = await znodes.exists(deleteTopicPath(topic)) !== null;
   let decided: Decided;
   const isWritten = await tryToWrite(clock, async () => {
-    decided = decideAll(isGoing ? null : image(), wanted);
+    decided = decideAll(image(), wanted, isGoing);
     const { steps } = decided;
     // Waits only if the leader has changed, or its handover has expired, since `prepareHandovers`.
     await handovers.untilReady(topic, steps);
@@ -174,16 +180,16 @@ async function begin(
   return { rejections: moves.map(() => rejection), steps: [] };
 }
 
-/** @param image `null` if the topic is being deleted. */
 function decideAll(
-  image: ClusterImage | null,
-  { topic, moves }: TopicMoves,
+  image: ClusterImage,
+  { topic, moves, offline }: TopicMoves,
+  isDeleted: boolean = false,
 ): Decided {
   const steps: ReassignmentStep[] = [];
   const rejections = moves.map(({ index, replicas }) => {
-    const found = image && partitionOf(image, topic, index);
+    const found = isDeleted ? null : partitionOf(image, topic, index);
     try {
-      steps.push(decideStep(found, replicas, image?.brokers ?? new Map()));
+      steps.push(decideStep(found, replicas, image, offline));
       return null;
     } catch (error) {
       if (error instanceof KafkaError) return error;
@@ -240,11 +246,22 @@ function changedByOthers(what: string): KafkaError {
 export function decideStep(
   partition: PartitionImage | null,
   replicas: readonly number[] | null,
-  brokers: ClusterImage["brokers"],
+  image: ClusterImage,
+  offline: readonly RegisteredBroker[] = [],
 ): ReassignmentStep {
+  const { brokers } = image;
   const origin = partition === null ? [] : originOf(partition);
-  if (replicas !== null) checkReplicas(replicas, origin, [...brokers.keys()]);
-  else if (partition === null || !isReassigning(partition)) {
+  if (replicas !== null) {
+    const registered = [...brokers.values(), ...offline];
+    checkReplicas(replicas, [...origin, ...offline.map(({ id }) => id)], [
+      ...brokers.keys(),
+    ]);
+    for (const broker of registered) {
+      if (
+        replicas.includes(broker.id) && !partition?.replicas.includes(broker.id)
+      ) rejectCordoned(image, broker);
+    }
+  } else if (partition === null || !isReassigning(partition)) {
     throw new KafkaError(
       "NO_REASSIGNMENT_IN_PROGRESS",
       "No partition reassignment is in progress.",
@@ -263,10 +280,10 @@ export function decideStep(
   );
 }
 
-/** Existing replicas may be on offline brokers. */
+/** @param mayBeOffline The existing replicas, and the registered brokers of a KRaft-style cluster. */
 function checkReplicas(
   replicas: readonly number[],
-  origin: readonly number[],
+  mayBeOffline: readonly number[],
   brokers: readonly number[],
 ): void {
   const reject = (text: string) => {
@@ -283,7 +300,7 @@ function checkReplicas(
   if (replicas.some((id) => id < 0)) {
     reject(`Invalid broker id in replica list: ${replicas}`);
   }
-  const added = replicas.filter((id) => !origin.includes(id));
+  const added = replicas.filter((id) => !mayBeOffline.includes(id));
   if (added.some((id) => !brokers.includes(id))) {
     reject(
       `Replica assignment has brokers that are not alive. Replica list: ${added}, live broker list: ${brokers}`,

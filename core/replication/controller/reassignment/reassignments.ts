@@ -19,6 +19,10 @@ import { writeMoves } from "./reassignment_writes.ts";
 import { openBrokers } from "../../metadata/cordoned_brokers.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
 import type { Handovers } from "../election/handovers.ts";
+import {
+  brokersInMaintenance,
+  electionOrder,
+} from "../../metadata/maintenance.ts";
 
 /** How many partitions get additional replicas at the same time. */
 const RAISED_AT_ONCE = 5;
@@ -72,6 +76,7 @@ export class Reassignments {
   ): Promise<void> {
     const { znodes, wantedReplicas, handovers } = this.#options;
     const live = new Set(image.brokers.keys());
+    const maintenance = brokersInMaintenance(image);
     const steps = new Map<string, ReassignmentStep[]>();
     for (const name of this.#moving) {
       const topic = image.topics.get(name);
@@ -79,7 +84,9 @@ export class Reassignments {
       else if (!isLeftAlone(topic)) {
         steps.set(
           name,
-          topic.partitions.map((each) => completeReassignment(each, live))
+          topic.partitions.map((each) =>
+            completeReassignment(each, live, maintenance)
+          )
             .filter((step) => step !== null).filter((step) =>
               handovers.isReady(name, step)
             ),
@@ -116,14 +123,14 @@ export class Reassignments {
     );
     const countMax = RAISED_AT_ONCE - inFlight.length;
     const increases = decideReplicationFactor(topic, factor, {
-      brokers: openBrokers(image, factor, this.#options.isDiskFull),
+      brokers: openBrokers(image, factor, this.#options),
       countMax,
     });
     const raises = increases.length > 0
       ? increases
       : decideDomainSpread(topic, {
         live: [...brokers.values()],
-        open: openBrokers(image, 0, this.#options.isDiskFull),
+        open: openBrokers(image, 0, this.#options),
         countMax,
       });
     if (raises.length === 0) {
@@ -141,7 +148,11 @@ export class Reassignments {
       );
     }
     return raises.map(({ partition, target }) =>
-      beginReassignment(partition, target, (id) => brokers.get(id)?.epoch)
+      beginReassignment(
+        partition,
+        electionOrder(target, brokersInMaintenance(image)),
+        (id) => brokers.get(id)?.epoch,
+      )
     );
   }
 }

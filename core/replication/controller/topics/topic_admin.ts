@@ -9,6 +9,7 @@ import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import { isZkError } from "../../../platform/wire/zookeeper/errors.ts";
 import { randomStart } from "./assignment.ts";
 import type {
+  ClusterOptions,
   ConfigChange,
   CreatedTopic,
   CreatePartitionsOptions,
@@ -41,6 +42,7 @@ import {
   parseTopic,
   topicPath,
 } from "../../metadata/znode_layout.ts";
+import type { PlacementFacts } from "../../metadata/cordoned_brokers.ts";
 
 /** New topics that are written in one round of the event loop. */
 const NEW_TOPICS_PER_BATCH = 32;
@@ -52,6 +54,7 @@ interface TopicAdminOptions {
   readonly znodes: ZnodeClient;
   readonly image: () => ClusterImage;
   readonly isDiskFull: (brokerId: number) => boolean;
+  readonly offlineBrokers: ClusterOptions["offlineBrokers"];
   /** Number of the last configuration change that the image shows. */
   readonly configChangeSeen: () => number;
   /** Resolves to whether `test` came true of the image within `timeoutMs`. */
@@ -80,14 +83,14 @@ export class TopicAdmin {
     const { name, validateOnly = false, config = new Map() } = options;
     const { host } = this.#options;
     await this.#seeDeletion(name);
-    const image = this.#options.image();
+    const { image, facts } = await this.#placement();
     checkNewTopicName(name, image);
     const start = randomStart(Math.max(1, image.brokers.size), host.random);
     const assignments = assignNewTopic(
       options,
       image,
       start,
-      this.#options.isDiskFull,
+      facts,
     );
     const topicId = validateOnly
       ? ZERO_UUID
@@ -107,6 +110,19 @@ export class TopicAdmin {
       `Topic '${name}' is created, but not all of its partitions have a leader yet.`,
     );
     return created;
+  }
+
+  /** The current image, with exactly the registered brokers that it lacks. */
+  async #placement(): Promise<{ image: ClusterImage; facts: PlacementFacts }> {
+    const { offlineBrokers, isDiskFull } = this.#options;
+    for (;;) {
+      const before = this.#options.image();
+      const offline = await offlineBrokers?.(before);
+      const image = this.#options.image();
+      if (image.brokers === before.brokers) {
+        return { image, facts: { offline, isDiskFull } };
+      }
+    }
   }
 
   /** A topic that another broker has just deleted may still be in this one's image. */
@@ -178,13 +194,13 @@ export class TopicAdmin {
     options: CreatePartitionsOptions,
   ): Promise<{ readonly assignments: Assignments }> {
     const { name, validateOnly = false } = options;
-    const image = this.#options.image();
+    const { image, facts } = await this.#placement();
     const topic = this.#topic({ name }, image);
     const assignments = assignAddedPartitions(
       topic,
       options,
       image,
-      this.#options.isDiskFull,
+      facts,
     );
     if (validateOnly) return { assignments };
     await this.#addAssignments(topic, assignments);
@@ -192,7 +208,8 @@ export class TopicAdmin {
     await this.#await(
       (now) => {
         const next = now.topics.get(topic.name);
-        return next?.topicId === topic.topicId && hasLeaders(next, count);
+        return next?.topicId === topic.topicId &&
+          hasLeaders(next, count, topic.partitions.length);
       },
       options.timeoutMs,
       `Partitions are added to topic '${name}', but not all of them have a leader yet.`,
@@ -329,9 +346,16 @@ export class TopicAdmin {
   }
 }
 
-function hasLeaders(topic: TopicImage | undefined, count: number): boolean {
+/** Partitions before `firstNew` may be offline. */
+function hasLeaders(
+  topic: TopicImage | undefined,
+  count: number,
+  firstNew: number = 0,
+): boolean {
   return topic !== undefined && topic.partitions.length >= count &&
-    topic.partitions.every((partition) => partition.leader !== NO_LEADER);
+    topic.partitions.slice(firstNew).every((partition) =>
+      partition.leader !== NO_LEADER
+    );
 }
 
 function concurrentChange(name: string): string {

@@ -8,9 +8,19 @@ import type {
   CreatePartitionsOptions,
   CreateTopicOptions,
 } from "../cluster.ts";
-import type { ClusterImage, TopicImage } from "../../metadata/cluster_image.ts";
-import { openBrokers } from "../../metadata/cordoned_brokers.ts";
+import type {
+  ClusterImage,
+  RegisteredBroker,
+  TopicImage,
+} from "../../metadata/cluster_image.ts";
+import {
+  isFullyCordoned,
+  openBrokers,
+  type PlacementFacts,
+} from "../../metadata/cordoned_brokers.ts";
 import { collidingNames, topicNameProblem } from "../../metadata/topic_name.ts";
+import { brokersInMaintenance } from "../../metadata/maintenance.ts";
+import { brokerList } from "../../metadata/replica_logs.ts";
 
 /** Replicas by partition. */
 export type Assignments = readonly (readonly number[])[];
@@ -59,11 +69,11 @@ export function assignNewTopic(
   options: CreateTopicOptions,
   image: ClusterImage,
   start: AssignmentStart,
-  isDiskFull?: (brokerId: number) => boolean,
+  facts: PlacementFacts = {},
 ): Assignments {
   const { assignments } = options;
   if (assignments !== undefined && assignments.size > 0) {
-    return checkAssignments(assignments, image);
+    return checkAssignments(assignments, image, facts);
   }
   const partitionCount = options.partitionCount ?? 0;
   const replicationFactor = options.replicationFactor ?? 0;
@@ -73,29 +83,56 @@ export function assignNewTopic(
       "Number of partitions must be larger than 0.",
     );
   }
-  checkReplicationFactor(replicationFactor, image.brokers.size);
-  const places = placesOf(openBrokers(image, replicationFactor, isDiskFull));
-  return assignReplicas(places, { partitionCount, replicationFactor }, start);
+  const places = placesOf(chooseBrokers(image, replicationFactor, facts));
+  return withUsableLeaders(
+    assignReplicas(places, { partitionCount, replicationFactor }, start),
+    image,
+  );
 }
 
-function checkReplicationFactor(wanted: number, brokerCount: number): void {
+/** Puts the brokers in maintenance, and then the offline ones, at the end of each replica list. */
+function withUsableLeaders(
+  rows: Assignments,
+  image: ClusterImage,
+): Assignments {
+  const maintenance = brokersInMaintenance(image);
+  const rank = (id: number): number =>
+    image.brokers.has(id) ? Number(maintenance.has(id)) : 2;
+  return rows.map((row) => row.toSorted((a, b) => rank(a) - rank(b)));
+}
+
+/** @throws {KafkaError} INVALID_REPLICATION_FACTOR. */
+function chooseBrokers(
+  image: ClusterImage,
+  wanted: number,
+  facts: PlacementFacts,
+): RegisteredBroker[] {
   if (wanted <= 0) {
     throw new KafkaError(
       "INVALID_REPLICATION_FACTOR",
       "Replication factor must be larger than 0.",
     );
   }
-  if (wanted > brokerCount) {
-    throw new KafkaError(
-      "INVALID_REPLICATION_FACTOR",
-      `Replication factor: ${wanted} larger than available brokers: ${brokerCount}.`,
-    );
-  }
+  const brokers = openBrokers(image, wanted, facts);
+  if (wanted <= brokers.length) return brokers;
+  const cordoned = [...image.brokers.values(), ...facts.offline ?? []].filter((
+    broker,
+  ) => isFullyCordoned(image, broker)).map(({ id }) => id);
+  throw new KafkaError(
+    "INVALID_REPLICATION_FACTOR",
+    `Replication factor: ${wanted} larger than available brokers: ${brokers.length}.` +
+      (cordoned.length === 0
+        ? ""
+        : ` All log directories of ${
+          brokerList(cordoned)
+        } are in cordoned.log.dirs.`),
+  );
 }
 
 function checkAssignments(
   assignments: ReadonlyMap<number, readonly number[]>,
   image: ClusterImage,
+  facts: PlacementFacts,
 ): Assignments {
   const indexes = [...assignments.keys()].sort((a, b) => a - b);
   if (indexes.some((index, place) => index !== place)) {
@@ -111,11 +148,15 @@ function checkAssignments(
       "All partitions should have the same number of replicas",
     );
   }
-  checkReplicas(rows, image);
+  checkReplicas(rows, image, facts);
   return rows;
 }
 
-function checkReplicas(rows: Assignments, image: ClusterImage): void {
+function checkReplicas(
+  rows: Assignments,
+  image: ClusterImage,
+  { offline = [] }: PlacementFacts,
+): void {
   for (const row of rows) {
     if (row.length === 0) {
       throw new KafkaError(
@@ -132,13 +173,43 @@ function checkReplicas(rows: Assignments, image: ClusterImage): void {
       );
     }
   }
-  const unknown = new Set(rows.flat().filter((id) => !image.brokers.has(id)));
+  const registered = new Map(
+    [...image.brokers.values(), ...offline].map((
+      broker,
+    ) => [broker.id, broker]),
+  );
+  const ids = new Set(rows.flat());
+  const unknown = ids.difference(registered);
   if (unknown.size > 0) {
     throw new KafkaError(
       "INVALID_REPLICA_ASSIGNMENT",
       `Unknown broker(s) in replica assignment: ${[...unknown].join(", ")}.`,
     );
   }
+  for (const id of ids) rejectCordoned(image, registered.get(id)!);
+  const leaderless = rows.find((row) =>
+    !row.some((id) => image.brokers.has(id))
+  );
+  if (leaderless !== undefined) {
+    throw new KafkaError(
+      "INVALID_REPLICA_ASSIGNMENT",
+      `All brokers of the replica assignment ${
+        leaderless.join(", ")
+      } are offline; a new partition needs a live replica.`,
+    );
+  }
+}
+
+/** @throws {KafkaError} INVALID_REPLICA_ASSIGNMENT if a broker has no log directory for a new replica. */
+export function rejectCordoned(
+  image: ClusterImage,
+  broker: RegisteredBroker,
+): void {
+  if (!isFullyCordoned(image, broker)) return;
+  throw new KafkaError(
+    "INVALID_REPLICA_ASSIGNMENT",
+    `Broker ${broker.id} accepts no new replica, because all its log directories are in cordoned.log.dirs.`,
+  );
 }
 
 /**
@@ -151,7 +222,7 @@ export function assignAddedPartitions(
   topic: TopicImage,
   options: CreatePartitionsOptions,
   image: ClusterImage,
-  isDiskFull?: (brokerId: number) => boolean,
+  facts: PlacementFacts = {},
 ): Assignments {
   const present = topic.partitions.length;
   const added = options.totalCount - present;
@@ -175,17 +246,24 @@ export function assignAddedPartitions(
   }
   const first = topic.partitions[0].replicas;
   if (options.assignments) {
-    return checkAdded(options.assignments, { added, first, present }, image);
+    return checkAdded(
+      options.assignments,
+      { added, first, present },
+      image,
+      facts,
+    );
   }
-  checkReplicationFactor(first.length, image.brokers.size);
   // Continues from the placement of the topic's first partition.
-  const brokers = openBrokers(image, first.length, isDiskFull);
+  const brokers = chooseBrokers(image, first.length, facts);
   const ids = brokers.map(({ id }) => id).sort((a, b) => a - b);
   const at = ids.findIndex((id) => id >= first[0]);
   const place = Math.max(0, at);
   const start = { brokerIndex: place, shift: place, partitionIndex: present };
   const wanted = { partitionCount: added, replicationFactor: first.length };
-  return assignReplicas(placesOf(brokers), wanted, start);
+  return withUsableLeaders(
+    assignReplicas(placesOf(brokers), wanted, start),
+    image,
+  );
 }
 
 function isBeingReassigned(
@@ -203,6 +281,7 @@ function checkAdded(
     present: number;
   },
   image: ClusterImage,
+  facts: PlacementFacts,
 ): Assignments {
   if (rows.length !== added) {
     throw new KafkaError(
@@ -210,7 +289,7 @@ function checkAdded(
       `Increasing the number of partitions by ${added} but ${rows.length} assignments provided.`,
     );
   }
-  checkReplicas(rows, image);
+  checkReplicas(rows, image, facts);
   const odd = rows.findIndex((row) => row.length !== first.length);
   if (odd >= 0) {
     throw new KafkaError(

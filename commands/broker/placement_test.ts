@@ -1,0 +1,63 @@
+// Where new replicas go while a broker is offline or cordoned.
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { withThreeNodes } from "../../core/testing/fixtures/three_nodes.ts";
+
+Deno.test("an offline broker counts for placement, and gets its replicas when it returns", () =>
+  withThreeNodes(async ({ world, kq, settled }) => {
+    await kq("topic create grown");
+    await kq("topic create single --replica-assignment 3");
+    await world.stop(3);
+    await world.untilSettled();
+    await kq("topic create new --partitions 6");
+    await kq("topic create pair --partitions 6 --replication-factor 2");
+    await kq("topic create manual --replica-assignment 3:1");
+    await kq("topic alter grown single --partitions 3");
+    await kq("produce new", { stdin: "a\n" });
+    for (const { replicas, isr } of await settled("new")) {
+      deepEqual([replicas[2], isr.toSorted()], [3, [1, 2]]);
+    }
+    ok((await settled("pair")).every(({ replicas }) => !replicas.includes(3)));
+    match(
+      (await kq("topic create none --replica-assignment 3", { exitCode: 1 }))
+        .stderr,
+      /are offline/,
+    );
+    match(
+      (await kq("topic create four --replication-factor 4", { exitCode: 1 }))
+        .stderr,
+      /available brokers: 3/,
+    );
+    match(
+      (await kq("produce manual --timeout 2s", { stdin: "a\n", exitCode: 1 }))
+        .stderr,
+      /NOT_ENOUGH_REPLICAS|min.insync/,
+    );
+
+    world.warnings.length = 0;
+    await world.start([3]);
+    for (const topic of ["new", "grown", "manual"]) {
+      ok((await settled(topic)).every(({ isr }) => isr.includes(3)), topic);
+    }
+    deepEqual(world.warnings, []);
+    await kq("cluster health");
+  }));
+
+Deno.test("cordoned log directories get no new replicas", () =>
+  withThreeNodes(async ({ world, kq, settled }) => {
+    match(
+      (await kq("topic create all", { exitCode: 1 })).stderr,
+      /broker 3 are in cordoned.log.dirs/,
+    );
+    await kq("topic create manual --replica-assignment 3", { exitCode: 1 });
+    await kq("config set broker 3 cordoned.log.dirs=/elsewhere", {
+      exitCode: 1,
+    });
+    await kq("config set broker 3 cordoned.log.dirs=/data/a/");
+    await kq("topic create all --partitions 4");
+    equal((await settled("all")).length, 4);
+    deepEqual(
+      world.broker(3).logDirs.directories.map(({ logs }) => logs.size),
+      [0, 4],
+    );
+  }, (id) => ({ "cordoned.log.dirs": id === 3 ? "*" : "" })));

@@ -1,0 +1,29 @@
+// Brokers in maintenance lead only the partitions that have no other in-sync replica.
+//
+// Their ids are one cluster-wide setting, which can also change while they are offline.
+
+import type { ClusterImage } from "./cluster_image.ts";
+
+export const MAINTENANCE_KEY = "maintenance.brokers";
+
+/** The broker ids in a value of `maintenance.brokers`. */
+export function parseMaintenance(text: string | null | undefined): Set<number> {
+  return new Set(text?.match(/\d+/g)?.map(Number));
+}
+
+export function brokersInMaintenance(
+  { brokerDefaultConfig }: Pick<ClusterImage, "brokerDefaultConfig">,
+): Set<number> {
+  return parseMaintenance(brokerDefaultConfig.get(MAINTENANCE_KEY));
+}
+
+/** Replicas in the order in which they are elected: those in maintenance come last. */
+export function electionOrder(
+  replicas: readonly number[],
+  maintenance?: ReadonlySet<number>,
+): readonly number[] {
+  if (!maintenance?.size) return replicas;
+  return replicas.toSorted((a, b) =>
+    Number(maintenance.has(a)) - Number(maintenance.has(b))
+  );
+}
