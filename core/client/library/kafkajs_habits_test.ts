@@ -51,6 +51,10 @@ Deno.test("toString decodes keys, values and headers, and slice still copies", (
     zero,
   ]);
   deepEqual([`${value!.slice()}`, `${value!.subarray(0)}`], ["0", "0"]);
+  deepEqual(
+    [`${value!.filter(Boolean)}`, `${value!.map((byte) => byte + 1)}`],
+    ["0", "1"],
+  );
   deepEqual([`${key}`, value!.toString(), String(headers[0].value)], [
     "0",
     "0",

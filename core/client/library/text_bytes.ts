@@ -26,6 +26,18 @@ class TextBytes extends Uint8Array {
     return textBytes(super.slice(start, end));
   }
 
+  override filter(
+    ...args: Parameters<Uint8Array["filter"]>
+  ): Uint8Array<ArrayBuffer> {
+    return textBytes(super.filter(...args));
+  }
+
+  override map(
+    ...args: Parameters<Uint8Array["map"]>
+  ): Uint8Array<ArrayBuffer> {
+    return textBytes(super.map(...args));
+  }
+
   override subarray(start?: number, end?: number): Uint8Array<ArrayBuffer> {
     return textBytes(super.subarray(start, end));
   }
