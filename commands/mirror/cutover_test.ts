@@ -80,7 +80,7 @@ Deno.test("promote changes no state if it cannot copy a record", () =>
     deepEqual(await states(world), ["promoted", "promoted"]);
   }));
 
-Deno.test("promote stops for a topic that is newer than the mirror, and completes an interrupted promotion", () =>
+Deno.test("promote names a topic that is newer than the mirror, and completes an interrupted promotion", () =>
   withSites({}, async (world) => {
     const { a, b } = world;
     await a.write("t", ["first"]);
@@ -89,22 +89,23 @@ Deno.test("promote stops for a topic that is newer than the mirror, and complete
     for (const topic of ["new", "t"]) await a.write(topic, ["second"]);
     match(
       (await world.mirror("promote --dry-run", 0)).stderr,
-      /without --dry-run, this command will fail: new has no mirror topic/,
+      /missing: topic new/,
     );
-    for (const flag of ["--force", "--topics t"]) {
-      const { stderr } = await world.mirror(`promote --dry-run ${flag}`);
-      doesNotMatch(stderr, /will fail/);
-    }
-    match(
-      (await world.mirror("promote --yes", 3)).stderr,
-      /nothing was promoted: new has no mirror topic/,
-    );
+    await world.mirror("promote --yes --strict", 3);
     deepEqual(await states(world), ["waiting", "closed"]);
-    await world.mirror("promote --yes --topics t");
+    match(
+      (await world.mirror("promote --yes", 1)).stderr,
+      /missing: topic new/,
+    );
+    deepEqual(await states(world), ["waiting", "promoted"]);
+    world.start();
+    await world.sleep(5000);
+    await world.mirror("promote --yes");
+    deepEqual(await b.read("new"), ["second"]);
     deepEqual(await b.read("t"), ["first", "second"]);
   }));
 
-Deno.test("promote stops for a topic that was deleted after a rehearsal, until it is mirrored again", () =>
+Deno.test("promote --strict stops for a topic that was deleted after a rehearsal, until it is mirrored again", () =>
   withSites({}, async (world) => {
     const { a, b } = world;
     for (const topic of ["rehearsed", "t"]) {
@@ -116,8 +117,8 @@ Deno.test("promote stops for a topic that was deleted after a rehearsal, until i
     await b.read("rehearsed", "--group g");
     await b.kq("topic delete rehearsed --yes");
     match(
-      (await world.mirror("promote --yes", 3)).stderr,
-      /nothing was promoted: rehearsed has no mirror topic/,
+      (await world.mirror("promote --yes --strict", 3)).stderr,
+      /nothing was promoted: topic rehearsed is missing/,
     );
     await mirrorOnce(world);
     await world.mirror("promote --yes");

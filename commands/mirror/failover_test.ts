@@ -25,11 +25,11 @@ testBothWays(
     await world.mirror("return --yes", 3);
     await mirror.stop();
     await a.write("t", values("lost", 2));
-    const planned = await world.mirror("promote --force", 2);
+    const planned = await world.mirror("promote --force --dry-run");
     deepEqual([planned.rows[0].lost, planned.rows[0].readAgainAtMost], [2, 0]);
     a.kill();
     await world.mirror("status --timeout 1s", 7);
-    const promoted = await world.mirror("promote --yes --timeout 1s");
+    const promoted = await world.mirror("promote --force --timeout 1s");
     deepEqual(
       [promoted.rows[0].mayLoseMore, promoted.rows[0].readAgainByGroup],
       [true, { g: 1, slow: 3 }],

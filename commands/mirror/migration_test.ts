@@ -360,6 +360,23 @@ Deno.test("a failover needs neither the quotas that it does not copy, nor permis
   });
 });
 
+Deno.test("check fails while the source hides the groups that the flow copies", () =>
+  withSites({
+    a: {
+      "authorizer.class.name": SECURED["authorizer.class.name"],
+      "allow.everyone.if.no.acl.found": "true",
+    },
+  }, async (world) => {
+    await world.a.write("t", values("v", 2));
+    await world.a.read("t", "--group g -n 1");
+    await world.a.kq("acl add User:billing read --group *");
+    world.start();
+    await world.caughtUp();
+    match((await world.mirror("check", 1)).stderr, /not compared: group/);
+    await world.mirror("check --allow-hidden");
+    await world.mirror("promote --yes");
+  }));
+
 Deno.test("only an empty topic takes over an inherited cleanup policy and minimum ISR", () =>
   withSites({
     b: { "log.cleanup.policy": "compact", "min.insync.replicas": 2 },

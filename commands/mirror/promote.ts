@@ -43,7 +43,6 @@ import type { Item } from "../../core/tools/mirror/compare/item.ts";
 import { isPromoted } from "../../core/tools/mirror/topic_state.ts";
 import { promotionWarnings } from "../../core/tools/mirror/failover/warnings.ts";
 import { TopicStoppedError } from "../../core/tools/mirror/topic_errors.ts";
-import { selectionOf } from "../../core/tools/mirror/membership.ts";
 
 const promoteFlags = {
   ...askingFlags,
@@ -54,7 +53,8 @@ const promoteFlags = {
   },
   force: {
     kind: "switch",
-    doc: "Do not copy the remaining records first (loses them)",
+    doc:
+      "Do not copy the remaining records first (loses them); in a script, it also confirms",
   },
   ...lookFlags,
   ...outputFlags,
@@ -147,24 +147,14 @@ async function promote(
   }
   context.note(warningOf(promotion, link.flow.source.alias));
   const question = `Promote these mirror topics on ${target}?`;
-  const obstacle = flags.force || promotion.sourceError !== null
-    ? null
-    : newTopicObstacle(survey);
   if (flags["dry-run"]) {
-    // Only a warning, because earlier releases exit with 0 here.
-    if (obstacle !== null) {
-      context.note(
-        printable(
-          `warning: without --dry-run, this command will fail: ${obstacle}`,
-        ),
-      );
-    }
     const names = costs.map(({ mirrored }) => mirrored.copyName);
     await requireOnTopics(link.target, "Alter", names);
     return await requireOnTopics(link.target, "Write", names);
   }
-  if (obstacle !== null) throw notPromoted(obstacle);
-  await requireConfirmation(context, flags.yes, question);
+  // In Kafka's tools and in kq's other commands, --force means --yes.
+  const yes = flags.yes || (flags.force && context.process.caller !== "person");
+  await requireConfirmation(context, yes, question);
   await catchUp(context, promotion, completed, flags.strict);
   let failures: CutoverFailure[] = [];
   const active = await promotion.run(async () => {
@@ -200,21 +190,6 @@ function notPromoted(why: string): ExitError {
     ExitCode.REFUSED,
     printable(`nothing was promoted: ${why}`),
   );
-}
-
-/** The reason to promote nothing, if a mirror with the same selection has yet to create a mirror topic. */
-function newTopicObstacle({ link: { flow }, topics }: Surveyed): string | null {
-  const selection = selectionOf(flow);
-  // A mirror with another selection may have left topics out on purpose.
-  if (!topics.some(({ ledger, topic }) => ledger.owner(topic) === selection)) {
-    return null;
-  }
-  const pending = topics.find((each) =>
-    each.allows("mirror") && each.original !== null && each.copy === null &&
-    each.ledger.note(each.topic).stopped === undefined
-  );
-  if (pending === undefined) return null;
-  return `${pending.topic} has no mirror topic on ${flow.target.alias} yet; run kq mirror start, or choose the other topics with --topics`;
 }
 
 async function catchUp(

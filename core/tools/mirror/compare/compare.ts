@@ -4,7 +4,11 @@ import type { Comparison, Item } from "./item.ts";
 import { type Kind, KINDS, type PerKind } from "../../inventory/inventory.ts";
 import { compareTopics } from "./topics.ts";
 import { compareRanges } from "./ranges.ts";
-import { compareGroupSettings, compareOffsets } from "./groups.ts";
+import {
+  compareGroupSettings,
+  compareOffsets,
+  copiesOffsets,
+} from "./groups.ts";
 import { compareAcls, compareQuotas, compareUsers } from "./access.ts";
 import { compareSchemas } from "./schemas.ts";
 import { isDenied } from "../../inventory/read_errors.ts";
@@ -47,8 +51,9 @@ export async function compareClusters(comparison: Comparison): Promise<Item[]> {
         status: "not compared",
         isHidden: isDenied(error),
         isWarning: COMPARERS[kind].isCopied?.(comparison) === false ||
-          // Permissions on the topics are enough to check a mirror of topics.
+          // Permissions on the topics and groups are enough to check a mirror of those.
           (isDenied(error) && kind !== "records" &&
+            !(kind === "offsets" && copiesOffsets(comparison)) &&
             !copiesAllAccess(comparison)),
         detail: isDenied(error)
           ? `this user is not authorized: it needs ${KINDS[kind].needs}`

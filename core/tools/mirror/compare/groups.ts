@@ -12,6 +12,7 @@ import {
   overdue,
   warning,
 } from "./item.ts";
+import { intervalMs } from "../flow_config.ts";
 import { isOwnGroup } from "../names.ts";
 import { EVERYTHING, KINDS } from "../../inventory/inventory.ts";
 import {
@@ -164,8 +165,15 @@ async function unlistedItems(
     status: "not compared",
     detail,
     isHidden,
-    isWarning: isHidden && !copiesAllAccess(comparison),
+    isWarning: isHidden && !copiesOffsets(comparison) &&
+      !copiesAllAccess(comparison),
   }];
+}
+
+/** Whether a running mirror saves group offsets on the target. */
+export function copiesOffsets({ flow: { config } }: Comparison): boolean {
+  return intervalMs(config, "sync.group.offsets") !== null ||
+    intervalMs(config, "emit.checkpoints") !== null;
 }
 
 /** Compares a group's offsets in one topic; `null` if they are equal. */
