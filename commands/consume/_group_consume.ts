@@ -43,6 +43,7 @@ import { exitCodeOfRead } from "./_partial_result.ts";
 import { TransferProgress } from "../../core/tools/records/transfer_progress.ts";
 import { useNativeCodecs } from "../../core/tools/records/native_codecs.ts";
 import { ChunkCursor, IN_PLACE } from "./_chunk_cursor.ts";
+import { subscriptionMark } from "./_other_members.ts";
 
 export interface GroupReading {
   readonly config: Map<string, string>;
@@ -90,6 +91,7 @@ export async function readAsGroup(
   }
   const consumer = createGroupConsumer(context.host, config, undefined, {
     commitsStart: request.from.kind === "latest",
+    userData: subscriptionMark(config),
     ...IN_PLACE,
   });
   const wake = () => consumer.wakeup();

@@ -19,7 +19,7 @@ import {
 import { checkParquetFlags } from "../../core/tools/cli/args/parquet_flags.ts";
 import { awaitOpenTransactions } from "../../core/tools/transactions/open_transactions.ts";
 import { withAdminOf } from "../../core/tools/connection/connect.ts";
-import { hasName } from "../../core/tools/inventory/read_errors.ts";
+import { hasOtherMembers } from "./_other_members.ts";
 import { readMode } from "./_read_mode.ts";
 import { countPrinter } from "./_summaries.ts";
 import { type ConsumeFlags, startText, summaryFlag } from "./_flags.ts";
@@ -86,8 +86,10 @@ export async function readJob(
     isShare: flags.share,
     start: startText(flags) ?? (readsTails ? `-${flags.last}` : undefined),
     hasEnd,
-    isTerminal: context.process.stdoutIsTerminal,
-    hasOtherMembers: (group) => hasOtherMembers(context, config, group),
+    isForPerson: () =>
+      context.process.stdoutIsTerminal || context.process.caller === "person",
+    hasOtherMembers: (group) =>
+      withAdminOf(context, config, (admin) => hasOtherMembers(admin, group)),
     survey: summary ??
       (flags.output === "parquet"
         ? "-o parquet"
@@ -147,22 +149,6 @@ export async function readJob(
     decoder,
     awaitTransactions,
   };
-}
-
-/** Members with the default client id of commands are other runs of `kq consume`, possibly killed ones. */
-async function hasOtherMembers(
-  context: CommandContext,
-  config: Map<string, string>,
-  group: string,
-): Promise<boolean> {
-  const [{ error, value }] = await withAdminOf(
-    context,
-    config,
-    (admin) => admin.describeGroups([group]),
-  );
-  if (hasName(error, "GROUP_ID_NOT_FOUND")) return false;
-  if (error !== null) throw error;
-  return value!.members.some(({ clientId }) => clientId !== "kq");
 }
 
 async function searchOf(

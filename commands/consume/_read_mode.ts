@@ -15,7 +15,8 @@ interface ReadRequest {
   readonly hasEnd: boolean;
   /** A feature in use that does not print each record at once, such as `--count`. */
   readonly survey: string | null;
-  readonly isTerminal: boolean;
+  /** Whether a person typed the command, or its output goes to a terminal. */
+  readonly isForPerson: () => boolean;
   /** Whether another program has live members in the group. */
   readonly hasOtherMembers: (group: string) => Promise<boolean>;
 }
@@ -47,7 +48,7 @@ export async function readMode(
     config.get("enable.auto.commit")?.trim() ?? "",
   );
   const isLook = source === "file" &&
-    (request.isTerminal || request.start !== undefined || survey !== null);
+    (request.start !== undefined || survey !== null || request.isForPerson());
   const mayJoin = group !== undefined && (isShare || !isCommitOff && !isLook);
   const isInUse = mayJoin && !isShare && source === "file" &&
     await request.hasOtherMembers(group);

@@ -20,7 +20,8 @@ export default withBackupSource(command({
 
     With --group, offsets are committed after their records are written, so that each is printed at
     least once. TOPIC:N reads for a group without joining it. A group.id in --command-config acts as
-    --group, except on a terminal, with a start offset, --last, --count or a search, or if another
+    --group, except in a typed command, with output
+    to a terminal, with a start offset, --last, --count or a search, or if another
     program has members in the group. With enable.auto.commit=false, the command neither joins nor
     commits.
 

@@ -1,6 +1,7 @@
 // Looking at a topic: with an application's client file, counting, and the newest records.
 
 import { equal, match } from "node:assert/strict";
+import { createGroupConsumer } from "../../core/client/group_consumer.ts";
 import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
 
@@ -70,26 +71,47 @@ Deno.test("a job commits for the group in its client file, unless another progra
     await cluster.kq("produce t", "a\nb\nc\n");
     const job = () =>
       cluster.attempt("consume t -n 1 --timeout=1m", {
-        settings: ["group.id=job"],
+        settings: ["group.id=job", "client.id=export"],
       });
     match(
       (await job()).stderr,
       /reading as group job from the client file, and committing/,
     );
-    for (const [clientId, offset] of [["application", 1], ["kq", 2]]) {
+    const application = createGroupConsumer(cluster.terminal.host, {
+      "bootstrap.servers": "b1:9092",
+      "group.id": "job",
+      "client.id": "export",
+    });
+    application.subscribe(["other"]);
+    await application.poll(5000);
+    match((await job()).stderr, /another program has live members/);
+    await application.close();
+    for (const [clientId, value] of [["export", "b\n"], ["kq", "c\n"]]) {
       const stop = cluster.startInBackground(
         `consume other -g job -X client.id=${clientId}`,
       );
-      await cluster.sleep(5000);
+      await cluster.sleep(1000);
       const { stdout, stderr } = await job();
       await stop();
-      equal(stdout, "b\n", stderr);
-      equal(stderr.includes("another program"), clientId !== "kq");
-      match(
-        await cluster.kq("offset export job"),
-        new RegExp(`^t,0,${offset}$`, "m"),
-      );
+      equal(stdout, value, stderr);
     }
+    match(await cluster.kq("offset export job"), /^t,0,3$/m);
+  }));
+
+Deno.test("a typed pipeline does not commit for the group in a client file", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.fill("t");
+    await cluster.kq("offset seek app t:0 1 --execute");
+    const process = new FakeProcess();
+    process.caller = "person";
+    const settings = ["group.id=app"];
+    const { stdout, stderr } = await cluster.attempt("consume t:0 -n 1", {
+      settings,
+      process,
+    });
+    equal(stdout, "b\n");
+    match(stderr, /--group joins it and commits/);
+    equal(await cluster.kq("offset export app"), "t,0,1\n");
   }));
 
 Deno.test("--count and --last cover the whole topic", () =>

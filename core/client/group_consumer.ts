@@ -128,7 +128,7 @@ export function createGroupConsumer(
   config: ConfigTexts,
   assignors?: readonly GroupAssignor[],
   overrides:
-    & Partial<Pick<GroupSettings, "commitsStart">>
+    & Partial<Pick<GroupSettings, "commitsStart" | "userData">>
     & ConsumerOverrides = {},
 ): GroupConsumer {
   const { readRecord, isBulk, ...ofGroup } = overrides;

@@ -103,7 +103,7 @@ export async function sendJoin(
     protocolType: CONSUMER_PROTOCOL_TYPE,
     protocols: plan.assignors.map((assignor) => ({
       name: assignor.name,
-      metadata: subscriptionFor(assignor, plan),
+      metadata: subscriptionFor(assignor, call),
     })),
   }, options());
   const joinError = errorOfCode(joined.errorCode);
@@ -142,14 +142,14 @@ export async function sendJoin(
 
 function subscriptionFor(
   assignor: GroupAssignor,
-  plan: JoinPlan,
+  { plan, settings }: JoinCall,
 ): Uint8Array {
   return encodeSubscription({
     topics: plan.topics,
     userData: assignor.userData({
       partitions: plan.lastPartitions,
       generationId: plan.lastGenerationId,
-    }),
+    }) ?? settings.userData ?? null,
     ownedPartitions: plan.ownedPartitions,
     generationId: plan.lastGenerationId,
     rackId: plan.rack === "" ? null : plan.rack,

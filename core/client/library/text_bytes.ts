@@ -27,15 +27,17 @@ class TextBytes extends Uint8Array {
   }
 
   override filter(
-    ...args: Parameters<Uint8Array["filter"]>
+    keeps: (byte: number, index: number, bytes: this) => unknown,
+    thisArg?: unknown,
   ): Uint8Array<ArrayBuffer> {
-    return textBytes(super.filter(...args));
+    return textBytes(super.filter(keeps, thisArg));
   }
 
   override map(
-    ...args: Parameters<Uint8Array["map"]>
+    change: (byte: number, index: number, bytes: this) => number,
+    thisArg?: unknown,
   ): Uint8Array<ArrayBuffer> {
-    return textBytes(super.map(...args));
+    return textBytes(super.map(change, thisArg));
   }
 
   override subarray(start?: number, end?: number): Uint8Array<ArrayBuffer> {

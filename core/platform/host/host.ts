@@ -390,6 +390,12 @@ export interface ChildProcess {
   signal(name: SignalName | "SIGKILL"): void;
 }
 
+/**
+ * Who started a command: a `person` at a shell's prompt, or a `script`. A script's command in the
+ * `background` is stopped if it reads the terminal.
+ */
+export type Caller = "person" | "script" | "background";
+
 /** What a command has besides the host: its standard streams, environment and signals. */
 export interface Process {
   readonly id: number;
@@ -400,6 +406,8 @@ export interface Process {
   readonly stdinIsTerminal: boolean;
   readonly stdoutIsTerminal: boolean;
   readonly stderrIsTerminal: boolean;
+  /** A script, if it is absent. */
+  readonly caller?: Caller;
   /** @returns Bytes read, `null` at the end. */
   readStdin(target: Uint8Array): Promise<number | null>;
   /** @throws {HostError} `closed` if the reader has gone (a broken pipe). */

@@ -1,6 +1,7 @@
 // A process for tests of commands: standard streams in memory.
 
 import {
+  type Caller,
   type ChildProcess,
   HostError,
   type Process,
@@ -26,6 +27,7 @@ export class FakeProcess implements Process {
   readonly stdinIsTerminal: boolean;
   readonly stdoutIsTerminal: boolean;
   stderrIsTerminal = false;
+  caller: Caller = "script";
   readonly #env: { readonly [name: string]: string };
   readonly #stdin: Uint8Array;
   readonly #stdinStaysOpen: boolean;

@@ -8,6 +8,7 @@ import type {
   CommandEntry,
   CommandTable,
 } from "./command.ts";
+import { readReply } from "./confirmation.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
@@ -315,8 +316,5 @@ function printError(process: Process, line: string): void {
 async function confirm(process: Process, question: string): Promise<boolean> {
   if (!process.stdinIsTerminal) return false;
   process.writeStderr(new TextEncoder().encode(`${question} [y/N] `));
-  const response = new Uint8Array(256);
-  const size = await process.readStdin(response);
-  const text = new TextDecoder().decode(response.subarray(0, size ?? 0));
-  return /^y(es)?$/i.test(text.trim());
+  return await readReply(process) === true;
 }

@@ -5,7 +5,7 @@ import type { Admin } from "../../client/admin.ts";
 import type { ConfigChanges } from "../../client/admin/types.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { byTopic } from "../../platform/base/by_topic.ts";
-import { requireConfirmation } from "../cli/confirmation.ts";
+import { offerToCancel } from "../cli/confirmation.ts";
 import { boundsOf } from "../groups/groups.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 import { bestEffort } from "../change/best_effort.ts";
@@ -102,15 +102,13 @@ export async function confirmRetention(
     readonly typed?: readonly string[];
   },
 ): Promise<void> {
-  const { stdinIsTerminal, stderrIsTerminal } = context.process;
-  if (yes || !stdinIsTerminal || !stderrIsTerminal) return;
+  if (yes) return;
   const [item, count] = typed.flatMap((text) => text.split(","))
     .map((item) => /^(?:log\.)?retention\.ms=(\d{1,3})$/.exec(item.trim()))
     .find((match) => Number(match?.[1]) > 1) ?? [];
   if (item === undefined && !deletesRecords) return;
-  await requireConfirmation(
+  await offerToCancel(
     context,
-    false,
     item === undefined
       ? "No undo restores deleted records. Continue?"
       : `${item} deletes records after ${count} milliseconds; for days, write ${count}d. Continue?`,
