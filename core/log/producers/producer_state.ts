@@ -13,6 +13,7 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   checkCoordinatorEpoch,
   checkEpoch,
+  checkFirstSequence,
   checkSequence,
   lastSequenceOf,
   needsMarker,
@@ -207,6 +208,7 @@ export class ProducerState {
       if (batch.isTransactional && verification !== undefined) {
         this.#checkVerified(entry, batch, verification);
       }
+      if (origin === "client") checkFirstSequence(batch, this.#name);
       return null;
     }
     const isRecords = batch.marker === null;
