@@ -110,7 +110,11 @@ function checkRead(
   first: FoundBatch | null,
   sizeBytes: number,
 ): CheckedHeaders | null {
-  if (offset >= integrity.recentOffset) return null;
+  // A recent batch is trusted, unless the search has found a gap before it.
+  if (
+    offset >= integrity.recentOffset && first !== null &&
+    first.baseOffset <= offset
+  ) return null;
   const segment = segments.at(index)!;
   if (skipsColdHeaders && segment.log.isReadingCold()) return null;
   const segmentEndOffset = segments.endOffset(index, logEndOffset);

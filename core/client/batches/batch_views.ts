@@ -18,6 +18,7 @@ import {
   batchesIn,
   recordsOfBatch,
 } from "../../platform/record/record_stream.ts";
+import { checkOffsetOrder } from "./offset_order.ts";
 
 /** The whole batches in the bytes; each message from before Kafka 0.11 counts as one. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
@@ -31,6 +32,21 @@ export function splitBatches(bytes: Uint8Array): Uint8Array[] {
           compression: compressionOf(readMessage(bytes, span.position)),
         }),
   );
+}
+
+/**
+ * As `splitBatches`, for a fetch response whose offsets decide where the next fetch starts.
+ *
+ * @throws {KafkaError} CORRUPT_MESSAGE if batches overlap.
+ */
+export function splitFetched(bytes: Uint8Array): Uint8Array[] {
+  let endOffset = -1;
+  for (const span of batchesIn(bytes)) {
+    if (span.magic !== 2) continue;
+    checkOffsetOrder(bytes, span, endOffset);
+    endOffset = batchLastOffset(bytes, span.position) + 1;
+  }
+  return splitBatches(bytes);
 }
 
 /** Joins batches, without a copy if they still lie side by side as they were fetched. */

@@ -29,6 +29,7 @@ import {
 } from "../../platform/record/record_stream.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { partitionKey, type TopicPartition } from "../metadata.ts";
+import { checkOffsetOrder } from "../batches/offset_order.ts";
 
 /** Records of one partition, and of one batch, in the order of their offsets. */
 export interface RecordChunk extends TopicPartition {
@@ -78,6 +79,8 @@ export class FetchedData implements TopicPartition {
   readonly #abortedProducers = new Set<number>();
   readonly #onTransactional: FetchedDataOptions["onTransactional"];
   #position = 0;
+  /** The end offset of the batch before `#position`. */
+  #previousEndOffset = -1;
   #nextOffset: number;
   #leaderEpoch = -1;
   /** What is left of the batch that was decoded last. */
@@ -169,6 +172,14 @@ export class FetchedData implements TopicPartition {
     let timestampType: TimestampType = "CreateTime";
     try {
       if (span.magic === 2) {
+        if (this.#decoding.checkCrc) {
+          checkOffsetOrder(
+            bytes,
+            span,
+            this.#previousEndOffset,
+            this.#nextOffset,
+          );
+        }
         const header = readBatchHeader(bytes, at);
         endOffset = header.lastOffset + 1;
         leaderEpoch = batchPartitionLeaderEpoch(bytes, at);
@@ -188,6 +199,7 @@ export class FetchedData implements TopicPartition {
       throw this.#located(error);
     }
     this.#position = at + span.sizeBytes;
+    this.#previousEndOffset = endOffset;
     const first = records.findIndex((r) => r.offset >= this.#nextOffset);
     if (first < 0) {
       this.#nextOffset = Math.max(this.#nextOffset, endOffset);

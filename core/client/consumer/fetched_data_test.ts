@@ -8,6 +8,7 @@ import {
   setBaseOffset,
 } from "../../platform/record/record_batch.ts";
 import { FetchedData } from "./fetched_data.ts";
+import { splitFetched } from "../batches/batch_views.ts";
 
 const PLACE = { topic: "t", partition: 3 };
 
@@ -175,4 +176,18 @@ Deno.test("FetchedData.take() reports a corrupt batch's position each time, afte
     });
   }
   strictEqual(fetched.nextOffset, 2);
+});
+
+Deno.test("FetchedData.take() fails at a batch with a corrupt base offset, and skips nothing", () => {
+  for (const corruptOffset of [0, 8, 11, 16_394]) {
+    const batches = [0, 10, 20].map((baseOffset) =>
+      encodeBatch({ records: records(10, baseOffset), baseOffset })
+    );
+    setBaseOffset(batches[1], 0, corruptOffset);
+    const fetched = data(concatBytes(batches));
+    strictEqual(fetched.take(100)!.records.length, 10);
+    throws(() => fetched.take(100), /t-3 at offset 10: .* are out of order/);
+    strictEqual(fetched.nextOffset, 10);
+    throws(() => splitFetched(fetched.bytes), /out of order/);
+  }
 });

@@ -8,7 +8,7 @@ import type { PartitionMetadata } from "../../../client/metadata.ts";
 import {
   joinBatches,
   seamOf,
-  splitBatches,
+  splitFetched,
 } from "../../../client/batches/batch_views.ts";
 import {
   batchBaseOffset,
@@ -127,7 +127,7 @@ export class PartitionCopy {
   /** Adds the records of a fetch at `state.endOffset`. */
   append(bytes: Uint8Array, highWatermark: number): void {
     const { state, target } = this;
-    const fetched = splitBatches(bytes);
+    const fetched = splitFetched(bytes);
     const batches = fetched.filter((batch) =>
       batchLastOffset(batch) >= state.endOffset &&
       batchBaseOffset(batch) < target.endOffset

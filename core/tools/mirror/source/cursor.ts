@@ -17,7 +17,7 @@ import {
   isSameSeam,
   type Seam,
   seamOf,
-  splitBatches,
+  splitFetched,
 } from "../../../client/batches/batch_views.ts";
 import { readableEndOf } from "../../../client/batches/fetch_batches.ts";
 import type { Piece, Track } from "./track.ts";
@@ -68,7 +68,7 @@ export class Cursor<T extends Track> {
     }
     const { track } = this, from = this.#next;
     const bytes = data.records ?? NO_BYTES;
-    const batches = splitBatches(bytes);
+    const batches = splitFetched(bytes);
     if (batches.length === 0) {
       this.#maxBytes = Math.max(this.#maxBytes, sizeOfCutBatch(bytes) ?? 0);
     } else if (this.isInDoubt) this.#checkSeam(batches[0]);
