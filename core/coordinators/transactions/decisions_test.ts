@@ -1,7 +1,7 @@
 // Tables of what a coordinator decides: from a state and a request to the next state
 // and a response, or to a rejection.
 
-import { deepStrictEqual, strictEqual } from "node:assert/strict";
+import { deepStrictEqual, strictEqual, throws } from "node:assert/strict";
 import { ErrorCode, KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { addPartitions, verifyPartitions } from "./add_partitions.ts";
 import { endTransaction } from "./end_transaction.ts";
@@ -579,4 +579,32 @@ Deno.test("a producer whose transaction was aborted by another stays fenced", ()
     strictEqual(end(done, [5, 8], false, version, null), "PRODUCER_FENCED");
     strictEqual(end(done, [5, 8], true, version, null), "PRODUCER_FENCED");
   }
+});
+
+Deno.test("an old producer continues through InitProducerId after a timeout, unless it was replaced", () => {
+  const open = stateOf("Ongoing", { startTimeMs: 0, timeoutMs: 1 });
+  const aborted = complete(timeOut(open, NOW, null) as TransactionState, NOW);
+  const init = (
+    state: TransactionState,
+    producerId: number,
+    producerEpoch: number,
+  ): TransactionState => {
+    const request = {
+      transactionalId: open.transactionalId,
+      transactionTimeoutMs: 1,
+      producerId,
+      producerEpoch,
+    };
+    return (initProducerId(state, request, NOW, null) as {
+      next: TransactionState;
+    }).next;
+  };
+  const { producerId, producerEpoch } = open;
+  strictEqual(
+    init(aborted, producerId, producerEpoch).producerEpoch,
+    producerEpoch + 1,
+  );
+  throws(() => init(init(aborted, -1, -1), producerId, producerEpoch), {
+    errorName: "PRODUCER_FENCED",
+  });
 });

@@ -7,7 +7,6 @@ import {
   EPOCH_PER_TRANSACTION,
   isExhausted,
   isPrepared,
-  NO_PRODUCER_EPOCH,
   NO_PRODUCER_ID,
   noPartitions,
   PRODUCER_EPOCH_MAX,
@@ -114,7 +113,7 @@ export function complete(
 /**
  * The next state of a transaction that has timed out; `null` if it has not. A producer
  * that takes a new epoch from the response may still request the abort and continue; any
- * other is fenced.
+ * other continues through InitProducerId.
  */
 export function timeOut(
   state: TransactionState,
@@ -124,7 +123,7 @@ export function timeOut(
   const { status, startTimeMs, timeoutMs, clientVersion } = state;
   if (status !== "Ongoing" || startTimeMs + timeoutMs >= nowMs) return null;
   if (clientVersion < EPOCH_PER_TRANSACTION) {
-    return prepareFence(state, NO_PRODUCER_EPOCH, nowMs);
+    return prepareFence(state, state.producerEpoch, nowMs);
   }
   return prepareEnd(state, {
     isCommit: false,
