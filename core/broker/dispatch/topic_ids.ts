@@ -102,10 +102,11 @@ const MAPPINGS = new Map<number, TopicIdMapping>([
     addIds: ({ groups }: OffsetFetchResponse, image) => {
       for (const group of groups) {
         // When all offsets of a group are fetched, those of a deleted topic have no topic
-        // id.
-        group.topics = group.topics.filter(({ name }) =>
-          image.topics.has(name) || name.startsWith(UNKNOWN_PREFIX)
-        );
+        // id. Unknown ids come last, as in Kafka.
+        group.topics = [
+          ...group.topics.filter(({ name }) => image.topics.has(name)),
+          ...group.topics.filter(({ name }) => name.startsWith(UNKNOWN_PREFIX)),
+        ];
         for (const topic of group.topics) addId(topic, topic.partitions, image);
       }
     },

@@ -308,6 +308,7 @@ Deno.test("a recreated topic is consumed from its own beginning", () =>
       ErrorCode.UNKNOWN_TOPIC_ID,
       ErrorCode.UNKNOWN_TOPIC_ID,
     ]);
+    await world.sleep(1000);
     deepEqual((await member.heartbeat()).assignment, {
       topicPartitions: [{ topicId, partitions: [0] }],
     });

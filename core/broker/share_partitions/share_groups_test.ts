@@ -186,7 +186,12 @@ Deno.test("members share partitions, are described, and time out", () =>
       name: "wide",
       totalCount: 5,
     });
+    // The new partition waits for the assignment interval, and takes one epoch.
+    const { memberEpoch } = await a.heartbeat();
+    deepEqual(await assigned(a), [0, 1, 2, 3]);
+    await world.sleep(1000);
     deepEqual(await assigned(a), [0, 1, 2, 3, 4]);
+    equal((await a.heartbeat()).memberEpoch, memberEpoch + 1);
     equal((await a.heartbeat([], 0)).errorCode, ErrorCode.INVALID_REQUEST);
   }, { broker: { "group.share.max.size": 2 } }));
 

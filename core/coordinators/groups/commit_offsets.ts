@@ -51,7 +51,7 @@ export function commitOffsets(
   request: CommitRequest,
   now: Now,
 ): GroupDecision<PartitionCodes> {
-  checkCommitter(state.groups.get(request.groupId), request.by, now);
+  checkCommitter(state.groups.get(request.groupId), request, now);
   return offsetsOf(request, now);
 }
 
@@ -72,19 +72,17 @@ export function commitInTransaction(
   { transaction, ...request }: TransactionalCommitRequest,
   now: Now,
 ): GroupDecision<PartitionCodes> {
-  const { by, groupId } = request;
-  const group = state.groups.get(groupId);
-  const isUnknownGeneration = group === undefined &&
-    by.generationIdOrMemberEpoch >= 0;
-  const code = isUnknownGeneration
-    ? ErrorCode.ILLEGAL_GENERATION
-    : group?.checkCommit({ ...by, isTransactional: true }, now) ?? 0;
+  const { by, groupId, topics } = request;
+  const code = state.groups.get(groupId)
+    ?.checkCommit({ ...by, isTransactional: true }, now, topics) ??
+    (by.generationIdOrMemberEpoch < 0
+      ? ErrorCode.NONE
+      : ErrorCode.GROUP_ID_NOT_FOUND);
   if (code !== ErrorCode.NONE) {
-    // Producers know only the group errors that predate member epochs.
+    const isUnknownToClient = by.apiVersion < TXN_MEMBER_EPOCH_SINCE &&
+      (code === ErrorCode.STALE_MEMBER_EPOCH || !state.groups.has(groupId));
     throw KafkaError.ofCode(
-      code === ErrorCode.STALE_MEMBER_EPOCH
-        ? ErrorCode.ILLEGAL_GENERATION
-        : code,
+      isUnknownToClient ? ErrorCode.ILLEGAL_GENERATION : code,
     );
   }
   const decided = offsetsOf({ ...request, retentionMs: -1 }, now);
@@ -134,10 +132,12 @@ function expiryOf(retentionMs: Int64, now: Now): Int64 {
 
 /** First version of OffsetCommit that knows KIP-848 consumer groups. */
 const MEMBER_EPOCH_SINCE = 9;
+/** First version of TxnOffsetCommit that knows STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND. */
+const TXN_MEMBER_EPOCH_SINCE = 6;
 
 function checkCommitter(
   group: Group | undefined,
-  by: Committer,
+  { by, topics }: CommitRequest,
   now: Now,
 ): void {
   // A non-member may commit for a group that does not exist, which creates it.
@@ -147,7 +147,7 @@ function checkCommitter(
       : by.apiVersion >= MEMBER_EPOCH_SINCE
       ? ErrorCode.GROUP_ID_NOT_FOUND
       : ErrorCode.ILLEGAL_GENERATION
-    : group.checkCommit(by, now);
+    : group.checkCommit(by, now, topics);
   if (code !== ErrorCode.NONE) throw KafkaError.ofCode(code);
 }
 

@@ -13,7 +13,7 @@ import type { ShardState } from "./shard_state.ts";
 /**
  * Decides the deletion of single offsets.
  *
- * @throws {KafkaError} GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
+ * @throws {KafkaError} INVALID_GROUP_ID, GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
  */
 export function deleteOffsets(
   state: ShardState,
@@ -24,6 +24,10 @@ export function deleteOffsets(
   }[],
 ): GroupDecision<PartitionCodes> {
   const group = state.groups.get(groupId);
+  // Old clients commit with an empty group id, and those offsets can be deleted.
+  if (group === undefined && groupId === "") {
+    throw new KafkaError("INVALID_GROUP_ID");
+  }
   const code = group?.checkOffsetDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND;
   if (code !== ErrorCode.NONE) throw KafkaError.ofCode(code);
   const deleted = new Map<string, CoordinatorRecord>();

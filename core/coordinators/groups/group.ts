@@ -4,6 +4,15 @@
 import type { Now } from "../shards/shard_content.ts";
 import type { CoordinatorRecord } from "./coordinator_record.ts";
 
+/** The epoch of a new consumer or share group, and of its empty target assignment. */
+export const INITIAL_GROUP_EPOCH = 1;
+
+/** The partitions of a topic in a commit. */
+export interface CommittedTopic {
+  readonly name: string;
+  readonly partitions: readonly { readonly partition: number }[];
+}
+
 /** The client that commits. */
 export interface Committer {
   /** `""` for one that is not a member. */
@@ -50,7 +59,11 @@ export interface Group {
    *
    * @returns An error code, 0 for yes.
    */
-  checkCommit(by: Committer, now: Now): number;
+  checkCommit(
+    by: Committer,
+    now: Now,
+    topics: readonly CommittedTopic[],
+  ): number;
   /** Whether the client may read offsets. @returns An error code, 0 for yes. */
   checkFetch(by: OffsetReader): number;
   /** Whether offsets may be deleted manually at all. @returns An error code, 0 for yes. */

@@ -104,10 +104,8 @@ export class GroupCoordinator {
       groupConfig: (groupId) => this.groupConfig(groupId),
       view: topics,
       shardOf: (groupId) => this.shardOf(groupId),
-      rebalanceClassic: (shard, group) => {
-        group.beginSessions(shard.now());
-        rebalanceClassic(this, shard, group);
-      },
+      beginClassic: (shard, group, options) =>
+        this.#beginClassic(shard, group, options),
       logger,
     });
     this.share = new ShareGroups({
@@ -186,6 +184,11 @@ export class GroupCoordinator {
     return this.#deletions.unmarkedIn(shard) !== undefined;
   }
 
+  /** Whether this broker coordinates a group, but has not loaded it yet. */
+  isLoading(groupId: string): boolean {
+    return this.findShard(this.partitionOf(groupId))?.isLoading === true;
+  }
+
   /** Returns a partition's shard, if this broker has it, ready or not. */
   findShard(partition: number): GroupShard | undefined {
     return this.#shards.find(partition);
@@ -243,16 +246,25 @@ export class GroupCoordinator {
    */
   #begin(shard: GroupShard): void {
     this.#deletions.loaded(shard);
-    const now = shard.now();
     const sizeMax = this.config["group.max.size"];
     for (const group of [...shard.state.activeGroups.values()]) {
       if (!(group instanceof ClassicGroup)) continue;
-      group.beginSessions(now);
-      if (group.members.size > sizeMax) rebalanceClassic(this, shard, group);
-      else classicTimeout(this, shard, group.groupId);
+      this.#beginClassic(shard, group, {
+        mustRebalance: group.members.size > sizeMax,
+      });
     }
     this.consumer.begin(shard);
     this.share.begin(shard);
+  }
+
+  #beginClassic(
+    shard: GroupShard,
+    group: ClassicGroup,
+    { mustRebalance }: { readonly mustRebalance: boolean },
+  ): void {
+    group.beginSessions(shard.now());
+    if (mustRebalance) rebalanceClassic(this, shard, group);
+    else classicTimeout(this, shard, group.groupId);
   }
 
   #compression(): CompressionName {

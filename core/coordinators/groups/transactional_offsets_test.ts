@@ -11,6 +11,7 @@ import {
   type TestCoordinatorOptions,
   testJoin,
   testSync,
+  withTestCoordinator,
 } from "../../testing/fixtures/group_fixture.ts";
 import { loadShard } from "../shards/load_shard.ts";
 import { type SimHost, simHost } from "../../testing/sim/host.ts";
@@ -538,4 +539,17 @@ Deno.test("after any transactions and admin operations, offsets match the log, r
     }),
     { numRuns: 150 },
   );
+});
+
+Deno.test("a member of an unknown group gets GROUP_ID_NOT_FOUND from version 6 on", async () => {
+  await withTestCoordinator(async (test) => {
+    const errors = [[5, "ILLEGAL_GENERATION"], [
+      6,
+      "GROUP_ID_NOT_FOUND",
+    ]] as const;
+    for (const [apiVersion, errorName] of errors) {
+      const by = { memberId: "m", generationIdOrMemberEpoch: 1, apiVersion };
+      await rejects(hold(test, 1, { offset: 1, by }), { errorName });
+    }
+  });
 });

@@ -30,7 +30,6 @@ import {
 } from "../producers/producer_expiry.ts";
 import { isCordonedDirectory } from "../../platform/config/broker/cordoned_directories.ts";
 
-const PRODUCER_CHECK_MS = 600_000;
 const PRODUCER_LIMIT_CHECK_MS = 10_000;
 const SPACE_CHECK_MS = 1000;
 const MANIFEST_INTERVAL_MS = 5000;
@@ -512,7 +511,11 @@ export class LogDirs {
       return Promise.resolve();
     });
     const { host: { clock }, report = () => {} } = this.#options;
-    this.#every("producers", PRODUCER_CHECK_MS, () => this.#expireProducers());
+    this.#every(
+      "producers",
+      this.#now["producer.id.expiration.check.interval.ms"],
+      () => this.#expireProducers(),
+    );
     this.#every(
       "producer limit",
       PRODUCER_LIMIT_CHECK_MS,

@@ -119,6 +119,9 @@ const NOT_SHOWN_THERE = [
   // Kafka 4.4 has these.
   "cordoned.log.dirs",
   "group.consumer.assignment.interval.ms",
+  "group.consumer.max.assignment.interval.ms",
+  "group.consumer.min.assignment.interval.ms",
+  "producer.id.expiration.check.interval.ms",
   "group.consumer.assignor.offload.enable",
   "group.coordinator.cached.buffer.max.bytes",
   "remote.log.manager.follower.thread.pool.size",

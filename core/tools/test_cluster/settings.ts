@@ -67,6 +67,7 @@ export async function setUpCluster(
   const defaults: Record<string, string> = {
     "security.inter.broker.protocol": protocol,
     "group.initial.rebalance.delay.ms": "0",
+    "group.consumer.assignment.interval.ms": "0",
     "group.consumer.heartbeat.interval.ms": "500",
     "group.consumer.min.heartbeat.interval.ms": "100",
     "default.replication.factor": replicas,

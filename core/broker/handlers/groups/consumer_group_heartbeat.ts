@@ -3,7 +3,7 @@
 //
 // Source: KIP-848.
 
-import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
@@ -25,10 +25,12 @@ export const consumerGroupHeartbeat = serve(
       }
       const served = config["group.coordinator.rebalance.protocols"];
       if (!served.includes("consumer")) {
-        throw new KafkaError(
-          "UNSUPPORTED_VERSION",
-          "This broker serves classic groups only: group.coordinator.rebalance.protocols has no `consumer`.",
-        );
+        return {
+          errorCode: ErrorCode.UNSUPPORTED_VERSION,
+          memberEpoch: 0,
+          heartbeatIntervalMs: 0,
+          throttleTimeMs: 0,
+        };
       }
       const { authorizer } = context;
       return groups.consumer.heartbeat(

@@ -1,7 +1,7 @@
 // DeleteGroups (key 42): deletes empty groups and their offsets.
 
 import { deleteGroup } from "../../../coordinators/groups/delete_offsets.ts";
-import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
+import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import {
   deleteGroupsRequest,
   deleteGroupsResponse,
@@ -26,7 +26,11 @@ export const deleteGroups = serve(deleteGroupsRequest, deleteGroupsResponse, {
         return { groupId, errorCode: ErrorCode.NONE };
       } catch (error) {
         const action = `delete the group "${groupId}"`;
-        return { groupId, ...rejectionOf(error, broker, action) };
+        const { errorCode, errorMessage } = rejectionOf(error, broker, action);
+        // As in Kafka, a message is sent only if it says more than the code.
+        return errorMessage === KafkaError.ofCode(errorCode).message
+          ? { groupId, errorCode }
+          : { groupId, errorCode, errorMessage };
       }
     };
     const names = [...new Set(groupsNames)];

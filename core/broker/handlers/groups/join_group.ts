@@ -8,9 +8,16 @@ import {
 } from "../../../platform/wire/kafka/messages/join_group.ts";
 import { type HandlerContext, serve } from "../../api/context.ts";
 import { callerOf } from "./group_caller.ts";
+import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 
 /** First version that may leave the protocol's name out. */
 const NO_PROTOCOL_NAME_SINCE = 7;
+
+/** Of the failures outside a classic group, only these repeat the member id, as in Kafka. */
+const ECHOES_MEMBER_ID: ReadonlySet<number> = new Set([
+  ErrorCode.INVALID_GROUP_ID,
+  ErrorCode.INVALID_SESSION_TIMEOUT,
+]);
 
 export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
   requires: [["Read", "Group", ({ groupId }) => groupId]],
@@ -20,7 +27,13 @@ export const joinGroup = serve(joinGroupRequest, joinGroupResponse, {
       context,
     ),
   failure: ({ errorCode }, request, context) =>
-    named(rejectedJoin(errorCode, request?.memberId ?? ""), context),
+    named(
+      rejectedJoin(
+        errorCode,
+        ECHOES_MEMBER_ID.has(errorCode) ? request?.memberId ?? "" : "",
+      ),
+      context,
+    ),
 });
 
 /** Old versions use `""` for no name. */

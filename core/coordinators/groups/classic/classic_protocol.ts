@@ -98,6 +98,10 @@ export function syncGroup(
   request: SyncGroupRequest,
 ): SyncResponse | Promise<SyncResponse> {
   checkGroupId(request.groupId);
+  // A rebalance in progress is not stored, so the member has to rejoin anyway.
+  if (coordinator.isLoading(request.groupId)) {
+    return rejectedSync(ErrorCode.REBALANCE_IN_PROGRESS);
+  }
   const shard = coordinator.shardOf(request.groupId);
   const newer = newerGroup(shard, request.groupId);
   if (newer !== null) {
@@ -138,6 +142,8 @@ export function heartbeatGroup(
   request: HeartbeatRequest,
 ): number {
   checkGroupId(request.groupId);
+  // Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here. Sessions start after the load.
+  if (coordinator.isLoading(request.groupId)) return ErrorCode.NONE;
   const shard = coordinator.shardOf(request.groupId);
   const newer = newerGroup(shard, request.groupId);
   if (newer !== null) {
@@ -192,11 +198,19 @@ function groupToJoin(
 ): ClassicGroup | null {
   const group = classicGroup(shard, groupId);
   if (group !== null || !mayCreate) return group;
-  const ended = shard.state.groups.get(groupId);
-  if (ended !== undefined) shard.append(ended.tombstones());
-  const created = new ClassicGroup(groupId);
-  shard.state.groups.set(groupId, created);
-  return created;
+  shard.append([...shard.state.groups.get(groupId)?.tombstones() ?? [], {
+    kind: "groupMetadata",
+    key: { group: groupId },
+    value: {
+      protocolType: "",
+      generation: 0,
+      protocol: null,
+      leader: null,
+      currentStateTimestamp: shard.now().wallMs,
+      members: [],
+    },
+  }]);
+  return classicGroup(shard, groupId);
 }
 
 /** `null` if there is none, or it is a KIP-848 consumer group. */

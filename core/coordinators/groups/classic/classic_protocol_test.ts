@@ -1,7 +1,13 @@
 // Classic groups step by step: which members join, lead, or are rejected with which code,
 // and when.
 
-import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
+import {
+  deepStrictEqual,
+  ok,
+  rejects,
+  strictEqual,
+  throws,
+} from "node:assert/strict";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import {
@@ -14,7 +20,8 @@ import {
 } from "../../../testing/fixtures/group_fixture.ts";
 import { simHost } from "../../../testing/sim/host.ts";
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { leaveGroup } from "./classic_protocol.ts";
+import { heartbeatGroup, leaveGroup, syncGroup } from "./classic_protocol.ts";
+import { rejectedSync } from "./classic_group.ts";
 
 Deno.test("a single member leads, and gets what it assigns itself", async () => {
   await withCoordinator(async (test) => {
@@ -291,7 +298,9 @@ Deno.test("a failed write is rolled back: a static member's new id", async () =>
 Deno.test("a response waits until its content is durable", async () => {
   let release = () => {};
   await withCoordinator(async (test, { host }) => {
-    const joined = await testJoin(test);
+    const joining = testJoin(test);
+    release();
+    const joined = await joining;
     let hasResponse = false;
     const syncing = testSync(test, joined, { [joined.memberId]: "x" })
       .then((response) => {
@@ -369,5 +378,42 @@ Deno.test("waiting requests are redirected when the partition moves to another b
     test.coordinator.resign(0);
     strictEqual((await waiting).errorCode, ErrorCode.NOT_COORDINATOR);
     await rejects(testJoin(test), { errorName: "NOT_COORDINATOR" });
+  });
+});
+
+Deno.test("while groups are loading, members get only errors that their clients expect", async () => {
+  const sim = simHost(706);
+  await sim.run(async () => {
+    const before = await openTestCoordinator(sim.host);
+    const joined = await testJoin(before);
+    await testSync(before, joined, {});
+    before.coordinator.close();
+    await before.logDirs.close({ brokerEpoch: 1 });
+    const member = {
+      groupId: "g",
+      memberId: joined.memberId,
+      groupInstanceId: null,
+      generationId: 1,
+    };
+    const after = await openTestCoordinator(sim.host, {
+      onLoading: (coordinator) => {
+        strictEqual(heartbeatGroup(coordinator, member), ErrorCode.NONE);
+        deepStrictEqual(
+          syncGroup(coordinator, {
+            ...member,
+            protocolType: null,
+            protocolName: null,
+            assignments: [],
+          }),
+          rejectedSync(ErrorCode.REBALANCE_IN_PROGRESS),
+        );
+        throws(() => leaveGroup(coordinator, "g", [member]), {
+          errorName: "COORDINATOR_LOAD_IN_PROGRESS",
+        });
+      },
+    });
+    strictEqual(beat(after, joined.memberId, 1), ErrorCode.NONE);
+    after.coordinator.close();
+    await after.logDirs.close({ brokerEpoch: 1 });
   });
 });

@@ -1,7 +1,7 @@
 // Whether a heartbeat comes from a member of the group, or one that may become a
 // member.
 //
-// Source: KIP-848; observed on Kafka 3.9.
+// Source: KIP-848; observed on Kafka 4.4.
 
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
@@ -51,8 +51,7 @@ export function admit(
   const holder = instanceId === null ? null : group.staticMember(instanceId);
   if (holder !== null) return replace(group, holder, memberId);
   if (there !== undefined) {
-    // Perhaps it has not seen the response to its first heartbeat.
-    checkEpoch(there, memberEpoch, owned);
+    // It was fenced and has abandoned its partitions, or its first response was lost.
     return { member: there, isNew: false, replaced: null, records: [] };
   }
   if (group.members.size >= sizeMax) {

@@ -6,10 +6,12 @@ import type { Group } from "../group.ts";
 import { assignmentOf, NOTHING } from "./assignment.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import {
+  type AssignmentEpochs,
   type ConsumerMember,
   MemberState,
   newMember,
 } from "./consumer_member.ts";
+import { NO_ASSIGNMENT_TIMESTAMP } from "../assignment_interval.ts";
 
 /** Applies a record to the groups of a shard; those of other kinds change nothing. */
 export function applyConsumerRecord(
@@ -28,6 +30,8 @@ export function applyConsumerRecord(
       // Its tombstone is written only together with the group's.
       if (group !== null) {
         group.targetEpoch = record.value?.assignmentEpoch ?? -1;
+        group.targetTimestampMs = record.value?.assignmentTimestamp ??
+          NO_ASSIGNMENT_TIMESTAMP;
       }
       return;
     }
@@ -126,6 +130,7 @@ function applyCurrent(
       state: value.state,
       assigned: assignmentOf(value.assignedPartitions),
       pendingRevocation: assignmentOf(value.partitionsPendingRevocation),
+      assignmentEpochs: assignmentEpochsOf(value),
     });
   } else if (group.members.has(memberId)) {
     group.putMember({
@@ -137,6 +142,25 @@ function applyCurrent(
       pendingRevocation: NOTHING,
     });
   }
+}
+
+function assignmentEpochsOf(
+  value: NonNullable<RecordOf<"consumerGroupCurrentMemberAssignment">["value"]>,
+): AssignmentEpochs {
+  const byTopic = new Map<string, Map<number, number>>();
+  const owned = [
+    ...value.assignedPartitions,
+    ...value.partitionsPendingRevocation,
+  ];
+  for (const { topicId, partitions, assignmentEpochs } of owned) {
+    if (assignmentEpochs?.length !== partitions.length) continue;
+    const epochs = byTopic.get(topicId) ?? new Map<number, number>();
+    byTopic.set(topicId, epochs);
+    partitions.forEach((partition, index) =>
+      epochs.set(partition, assignmentEpochs[index])
+    );
+  }
+  return byTopic;
 }
 
 function memberOf(group: ConsumerGroup, memberId: string): ConsumerMember {

@@ -104,7 +104,7 @@ export function filter(
   return kept;
 }
 
-function includes(
+export function includes(
   assignment: Assignment,
   topicId: string,
   partition: number,

@@ -161,7 +161,7 @@ onBroker(
     const group = await describe(client);
     deepEqual(
       [group.groupState, group.groupEpoch, group.assignorName],
-      ["Stable", 1, "uniform"],
+      ["Stable", 2, "uniform"],
     );
     deepEqual(group.members[0].assignment, group.members[0].targetAssignment);
     deepEqual(group.members[0].subscribedTopicRegex, "t.*");
@@ -196,7 +196,7 @@ onBroker(
     const { members } = await describe(client);
     deepEqual(members.map(({ memberId }) => memberId), ["m2"]);
     deepEqual(members[0].assignment.topicPartitions[0].partitions, [0, 1]);
-    const rejected = await beat(client, "m1", { memberEpoch: 1 });
+    const rejected = await beat(client, "m1", { memberEpoch: 2 });
     equal(rejected.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   },
 );
@@ -211,10 +211,11 @@ onBroker(
       subscribedTopicNames: ["t"],
       topicPartitions: [],
     });
+    await sleep(host.clock, 1000);
     let m2 = await join(client, "m2");
     let rejectedAfterMs = -1;
     for (let atMs = 0; atMs <= 20_000 && rejectedAfterMs < 0; atMs += 2000) {
-      const m1 = await beat(client, "m1", { memberEpoch: 1 });
+      const m1 = await beat(client, "m1", { memberEpoch: 2 });
       if (m1.errorCode !== ErrorCode.NONE) rejectedAfterMs = atMs;
       m2 = await beat(client, "m2", { memberEpoch: m2.memberEpoch });
       await sleep(host.clock, 2000);
@@ -230,10 +231,10 @@ onBroker("new partitions reach the members", async (broker, client, host) => {
   await join(client, "m1");
   await broker.createTopic("t2", { partitionCount: 1 });
   await until(host, async () => {
-    const { assignment } = await beat(client, "m1", { memberEpoch: 1 });
+    const { assignment } = await beat(client, "m1", { memberEpoch: 2 });
     return assignment?.topicPartitions.length === 2;
   });
-  equal((await describe(client)).groupEpoch, 2);
+  equal((await describe(client)).groupEpoch, 3);
 });
 
 onBroker(

@@ -5,7 +5,7 @@ import type { HeartbeatRequest } from "../../../platform/wire/kafka/messages/hea
 import type { JoinGroupRequest } from "../../../platform/wire/kafka/messages/join_group.ts";
 import type { SyncGroupRequest } from "../../../platform/wire/kafka/messages/sync_group.ts";
 import {
-  type ClassicGroup,
+  ClassicGroup,
   rejectedJoin,
   rejectedSync,
 } from "../classic/classic_group.ts";
@@ -14,9 +14,14 @@ import type { JoinResponse, SyncResponse } from "../classic/classic_member.ts";
 import type { Caller } from "../caller.ts";
 import type { GroupShard } from "../group_content.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
-import { type ConsumerSettings, rulesOf } from "./consumer_settings.ts";
+import {
+  type ConsumerSettings,
+  mayMigrate,
+  rulesOf,
+} from "./consumer_settings.ts";
 import {
   canSync,
+  checkProtocols,
   classicLeavers,
   classicMemberOf,
   decideClassicJoin,
@@ -24,8 +29,10 @@ import {
 } from "./decide_classic_member.ts";
 import { formatAssignment } from "./embedded_protocol.ts";
 import { randomMemberId } from "./random_member_id.ts";
-import { removal, removed } from "./remove_members.ts";
+import { removal, removed, shouldDowngrade } from "./remove_members.ts";
 import type { SessionWatch } from "./session_watch.ts";
+import { downgradeRecords } from "./migrate.ts";
+import { assert } from "../../../platform/base/assert.ts";
 
 /** First version of JoinGroup in which a new member gets its id and joins again. */
 const MEMBER_ID_SINCE = 4;
@@ -63,6 +70,7 @@ export class ClassicMembers {
     request: JoinGroupRequest,
     { apiVersion, clientId, clientHost }: Caller,
   ): JoinResponse | Promise<JoinResponse> {
+    this.#checkPolicy(group, request);
     const settings = this.#settings;
     const rules = rulesOf(settings, group.groupId);
     const isNewcomer = request.memberId === "";
@@ -72,36 +80,77 @@ export class ClassicMembers {
         randomMemberId(settings.host)
       }`
       : request.memberId;
+    checkProtocols(group, request);
     if (
       isNewcomer && request.groupInstanceId === null &&
       apiVersion >= MEMBER_ID_SINCE
     ) return rejectedJoin(ErrorCode.MEMBER_ID_REQUIRED, memberId);
-    const response = shard.run(() => {
-      const { records, member } = decideClassicJoin(
-        group,
-        { ...request, memberId },
-        { rules, sender, isNewcomer },
-      );
-      return {
-        records,
-        response: {
-          errorCode: ErrorCode.NONE,
-          generationId: member.memberEpoch,
-          protocolType: CONSUMER_PROTOCOL_TYPE,
-          protocolName: request.protocols[0].name,
-          // The coordinator computes the assignment.
-          leader: "",
-          memberId,
-          members: [],
-        },
-      };
-    });
+    const { records, member } = decideClassicJoin(group, {
+      ...request,
+      memberId,
+    }, { rules, sender, isNewcomer });
+    const { targetEpoch } = group;
+    const isKnownInstance = member.instanceId !== null &&
+      group.staticMember(member.instanceId) !== null;
+    shard.append(records);
     group.checkedTopics = rules.view.topics;
     // It must send SyncGroup in time.
-    this.#watch.noteActivity(shard, group, group.members.get(memberId)!, {
+    this.#watch.noteActivity(shard, group, member, {
       rebalanceTimeout: "restart",
     });
-    return response;
+    if (isKnownInstance) this.#maybeDowngrade(shard, group, targetEpoch);
+    const response = {
+      errorCode: ErrorCode.NONE,
+      generationId: member.memberEpoch,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
+      protocolName: request.protocols[0].name,
+      // The coordinator computes the assignment.
+      leader: "",
+      memberId,
+      members: [],
+    };
+    return shard.run(() => ({ records: [], response }));
+  }
+
+  /**
+   * Classic members that the group already has may rejoin under any policy.
+   *
+   * @throws {KafkaError} INCONSISTENT_GROUP_PROTOCOL.
+   */
+  #checkPolicy(
+    group: ConsumerGroup,
+    { memberId, groupInstanceId }: JoinGroupRequest,
+  ): void {
+    const settings = this.#settings;
+    if (mayMigrate(settings, "upgrade") || mayMigrate(settings, "downgrade")) {
+      return;
+    }
+    const known = groupInstanceId === null
+      ? group.members.get(memberId)
+      : group.staticMember(groupInstanceId);
+    if (!known?.classic) throw new KafkaError("INCONSISTENT_GROUP_PROTOCOL");
+  }
+
+  /** Converts the group if a static member has replaced its last KIP-848 member. */
+  #maybeDowngrade(
+    shard: GroupShard,
+    group: ConsumerGroup,
+    targetEpochBefore: number,
+  ): void {
+    const settings = this.#settings;
+    const leaving = new Set<string>();
+    if (!shouldDowngrade(settings, group, leaving)) return;
+    const mustRebalance = group.groupEpoch > targetEpochBefore ||
+      group.stateName !== "Stable";
+    shard.append(
+      downgradeRecords(group, leaving, rulesOf(settings, group.groupId)),
+    );
+    const classicGroup = shard.state.groups.get(group.groupId);
+    assert(
+      classicGroup instanceof ClassicGroup,
+      "A downgraded group is classic",
+    );
+    settings.beginClassic(shard, classicGroup, { mustRebalance });
   }
 
   /**
@@ -139,7 +188,10 @@ export class ClassicMembers {
         view: this.#settings.view(),
       }),
     };
-    const rebalanceTimeout = mustRejoin(group, member) ? "restart" : "cancel";
+    const rules = rulesOf(this.#settings, group.groupId);
+    const rebalanceTimeout = mustRejoin(group, member, rules)
+      ? "restart"
+      : "cancel";
     this.#watch.noteActivity(shard, group, member, { rebalanceTimeout });
     return shard.run(() => ({ records: [], response }));
   }
@@ -155,7 +207,8 @@ export class ClassicMembers {
     request: HeartbeatRequest,
   ): number {
     const { member } = classicMemberOf(group, request);
-    const isCalled = mustRejoin(group, member);
+    const rules = rulesOf(this.#settings, group.groupId);
+    const isCalled = mustRejoin(group, member, rules);
     this.#watch.noteActivity(shard, group, member, {
       rebalanceTimeout: isCalled ? "start" : "unchanged",
     });

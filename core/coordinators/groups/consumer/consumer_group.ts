@@ -8,9 +8,20 @@
 
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import type { Committer, Group, OffsetExpiry, OffsetReader } from "../group.ts";
-import { type Assignment, NOTHING } from "./assignment.ts";
-import { type ConsumerMember, isReconciled } from "./consumer_member.ts";
+import {
+  type CommittedTopic,
+  type Committer,
+  type Group,
+  INITIAL_GROUP_EPOCH,
+  type OffsetExpiry,
+  type OffsetReader,
+} from "../group.ts";
+import { type Assignment, includes, NOTHING } from "./assignment.ts";
+import {
+  assignmentEpochOf,
+  type ConsumerMember,
+  isReconciled,
+} from "./consumer_member.ts";
 import {
   groupMetadataRecord,
   memberTombstones,
@@ -19,6 +30,8 @@ import {
 } from "./consumer_records.ts";
 import { MemberDeadlines } from "./member_deadlines.ts";
 import { SubscribedTopic } from "./consumer_records.ts";
+import { NO_ASSIGNMENT_TIMESTAMP } from "../assignment_interval.ts";
+import type { Now } from "../../shards/shard_content.ts";
 
 /** States as reported to clients. */
 type ConsumerGroupState =
@@ -34,10 +47,11 @@ export class ConsumerGroup implements Group {
   readonly type = "consumer";
   readonly protocolType = "consumer";
   readonly groupId: string;
-  /** 0 until the first member has joined. */
-  groupEpoch = 0;
+  groupEpoch = INITIAL_GROUP_EPOCH;
   /** The epoch of the target. */
-  targetEpoch = 0;
+  targetEpoch = INITIAL_GROUP_EPOCH;
+  /** When the assignor computed the target. */
+  targetTimestampMs = NO_ASSIGNMENT_TIMESTAMP;
   /** By name. */
   topics: ReadonlyMap<string, SubscribedTopic> = new Map();
   /**
@@ -101,7 +115,11 @@ export class ConsumerGroup implements Group {
     return this.topics.has(topic);
   }
 
-  checkCommit(by: Committer): number {
+  checkCommit(
+    by: Committer,
+    _now: Now,
+    topics: readonly CommittedTopic[],
+  ): number {
     const { memberId, generationIdOrMemberEpoch: epoch, apiVersion } = by;
     // Tools commit for a group without members.
     if (epoch < 0 && this.isEmpty) return 0;
@@ -115,7 +133,24 @@ export class ConsumerGroup implements Group {
       member.classic === null && !by.isTransactional &&
       apiVersion < COMMIT_WITH_EPOCH_SINCE
     ) return ErrorCode.UNSUPPORTED_VERSION;
-    return checkEpoch(member, epoch);
+    // A commit can cross the heartbeat that advances the member's epoch (KIP-1251).
+    const isStillOwner = epoch < member.memberEpoch &&
+      topics.every((topic) => this.#hasOwnedSince(member, topic, epoch));
+    return isStillOwner ? 0 : checkEpoch(member, epoch);
+  }
+
+  #hasOwnedSince(
+    member: ConsumerMember,
+    { name, partitions }: CommittedTopic,
+    epoch: number,
+  ): boolean {
+    const topicId = this.topics.get(name)?.topicId;
+    return partitions.every(({ partition }) =>
+      topicId !== undefined &&
+      (includes(member.assigned, topicId, partition) ||
+        includes(member.pendingRevocation, topicId, partition)) &&
+      assignmentEpochOf(member, topicId, partition) <= epoch
+    );
   }
 
   checkFetch({ memberId, memberEpoch }: OffsetReader): number {

@@ -7,6 +7,8 @@ import type { Committer } from "../group.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import { newMember } from "./consumer_member.ts";
 
+const NOW = { monotonicMs: 0, wallMs: 0 };
+const TOPICS = [{ name: "t", partitions: [{ partition: 0 }] }];
 const CLASSIC = { sessionTimeoutMs: 10_000, supportedProtocols: [] };
 
 /** A group in which `m` uses the KIP-848 consumer protocol, and `c` the classic one. */
@@ -49,11 +51,15 @@ Deno.test("checkCommit() accepts members in their epoch, and producers that name
     [{ ...STRANGER, ...inTransaction, generationIdOrMemberEpoch: 0 }, unknown],
   ];
   for (const [by, code] of cases) {
-    strictEqual(newGroup().checkCommit(by), code, JSON.stringify(by));
+    strictEqual(
+      newGroup().checkCommit(by, NOW, TOPICS),
+      code,
+      JSON.stringify(by),
+    );
   }
   const empty = new ConsumerGroup("g");
-  strictEqual(empty.checkCommit(STRANGER), 0, "a tool");
-  strictEqual(empty.checkCommit(MEMBER), unknown);
+  strictEqual(empty.checkCommit(STRANGER, NOW, TOPICS), 0, "a tool");
+  strictEqual(empty.checkCommit(MEMBER, NOW, TOPICS), unknown);
 });
 
 Deno.test("checkFetch() checks the epoch of a client that claims to be a member", () => {

@@ -28,6 +28,13 @@ import { randomMemberId } from "./random_member_id.ts";
 import { removal, removed } from "./remove_members.ts";
 import { SessionWatch } from "./session_watch.ts";
 import { notePatternAccess } from "./pattern_access.ts";
+import { groupMetadataRecord, targetEpochRecord } from "./consumer_records.ts";
+
+interface GroupToJoin {
+  readonly group: ConsumerGroup;
+  /** They create the group, if it is new. */
+  readonly records: readonly CoordinatorRecord[];
+}
 
 export class ConsumerGroups {
   /** Members of the classic protocol in KIP-848 consumer groups. */
@@ -160,33 +167,53 @@ export class ConsumerGroups {
   #groupToJoin(
     state: ShardState,
     { groupId, memberEpoch }: ConsumerGroupHeartbeatRequest,
-  ): { group: ConsumerGroup; records: readonly CoordinatorRecord[] } {
+  ): GroupToJoin {
     const group = state.groups.get(groupId);
     if (memberEpoch === JOINING_EPOCH) {
-      if (group === undefined) {
-        return { group: new ConsumerGroup(groupId), records: [] };
-      }
-      if (group instanceof ClassicGroup) {
-        const made = this.#fromClassic(group);
-        if (made !== null) return made;
-      }
+      if (group === undefined) return newGroup(groupId, []);
+      if (group instanceof ClassicGroup) return this.#fromClassic(group);
     }
     return { group: knownGroup(state, groupId), records: [] };
   }
 
-  /** null if the classic group cannot be converted. */
-  #fromClassic(classicGroup: ClassicGroup) {
-    const { groupId, isEmpty, protocolType } = classicGroup;
-    if (isEmpty) {
-      // A group that only has offsets has no record to tombstone.
-      const records = protocolType === "" ? [] : classicGroup.tombstones();
-      return { group: new ConsumerGroup(groupId), records };
+  /** @throws {KafkaError} GROUP_ID_NOT_FOUND if the classic group cannot be converted. */
+  #fromClassic(classicGroup: ClassicGroup): GroupToJoin {
+    const { groupId, isEmpty, members } = classicGroup;
+    if (isEmpty) return newGroup(groupId, classicGroup.tombstones());
+    const reject = (reason: string): never => {
+      throw new KafkaError(
+        "GROUP_ID_NOT_FOUND",
+        `Cannot convert the classic group "${groupId}" to the KIP-848 consumer protocol: ${reason}. ` +
+          "Use another group, or stop its members first.",
+      );
+    };
+    if (!mayMigrate(this.#settings, "upgrade")) {
+      reject("group.consumer.migration.policy does not allow it");
     }
-    if (!mayMigrate(this.#settings, "upgrade")) return null;
     const { sizeMax, view } = rulesOf(this.#settings, groupId);
-    if (classicGroup.members.size > sizeMax) return null;
-    return upgrade(classicGroup, view);
+    if (members.size > sizeMax) {
+      reject("it has more members than group.consumer.max.size");
+    }
+    return upgrade(classicGroup, view) ??
+      reject(
+        "its members are not consumers, or use a custom assignor, as Kafka Streams does",
+      );
   }
+}
+
+function newGroup(
+  groupId: string,
+  tombstones: readonly CoordinatorRecord[],
+): GroupToJoin {
+  const group = new ConsumerGroup(groupId);
+  return {
+    group,
+    records: [
+      ...tombstones,
+      groupMetadataRecord(groupId, group.groupEpoch),
+      targetEpochRecord(groupId, group.targetEpoch),
+    ],
+  };
 }
 
 /** @throws {KafkaError} GROUP_ID_NOT_FOUND. */

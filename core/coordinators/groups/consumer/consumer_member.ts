@@ -58,6 +58,23 @@ export interface ConsumerMember {
   readonly assigned: Assignment;
   /** The partitions that it owns and must revoke. */
   readonly pendingRevocation: Assignment;
+  /** Read it with `assignmentEpochOf`. */
+  readonly assignmentEpochs: AssignmentEpochs;
+}
+
+/** The member epoch in which each owned partition was assigned, by topic id and partition (KIP-1251). */
+export type AssignmentEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>;
+
+export const NO_ASSIGNMENT_EPOCHS: AssignmentEpochs = new Map();
+
+/** The epoch since which a member has owned a partition; its current epoch if none is stored. */
+export function assignmentEpochOf(
+  member: ConsumerMember,
+  topicId: string,
+  partition: number,
+): number {
+  return member.assignmentEpochs.get(topicId)?.get(partition) ??
+    Math.max(0, member.memberEpoch);
 }
 
 /** A member in its initial state. */
@@ -78,6 +95,7 @@ export function newMember(memberId: string): ConsumerMember {
     state: MemberState.STABLE,
     assigned: NOTHING,
     pendingRevocation: NOTHING,
+    assignmentEpochs: NO_ASSIGNMENT_EPOCHS,
   };
 }
 
@@ -96,7 +114,15 @@ export function hasSameSubscription(
   b: ConsumerMember,
 ): boolean {
   return (a.subscribedTopicRegex ?? "") === (b.subscribedTopicRegex ?? "") &&
-    a.subscribedTopicNames.length === b.subscribedTopicNames.length &&
+    hasSameTopicNames(a, b);
+}
+
+/** Whether both subscribe to the same topics by name. */
+export function hasSameTopicNames(
+  a: ConsumerMember,
+  b: ConsumerMember,
+): boolean {
+  return a.subscribedTopicNames.length === b.subscribedTopicNames.length &&
     a.subscribedTopicNames.every((name, index) =>
       b.subscribedTopicNames[index] === name
     );

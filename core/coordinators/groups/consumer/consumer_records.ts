@@ -5,7 +5,8 @@
 
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { type Assignment, topicPartitionsOf } from "./assignment.ts";
-import type { ConsumerMember } from "./consumer_member.ts";
+import { assignmentEpochOf, type ConsumerMember } from "./consumer_member.ts";
+import { NO_ASSIGNMENT_TIMESTAMP } from "../assignment_interval.ts";
 
 /** A topic that some member subscribes to, as of the group's epoch. */
 export interface SubscribedTopic {
@@ -74,13 +75,14 @@ export function memberRecord(
 export function targetEpochRecord(
   groupId: string,
   assignmentEpoch: number | null,
+  assignmentTimestamp: number = NO_ASSIGNMENT_TIMESTAMP,
 ): CoordinatorRecord {
   return {
     kind: "consumerGroupTargetAssignmentMetadata",
     key: { groupId },
     value: assignmentEpoch === null
       ? null
-      : { assignmentEpoch, assignmentTimestamp: 0 },
+      : { assignmentEpoch, assignmentTimestamp },
   };
 }
 
@@ -117,14 +119,15 @@ export function currentRecord(
   };
 }
 
-/** Kafka 4.4 logs an error for a record without assignment epochs; 3.9 ignores them. */
 function currentPartitionsOf(
-  { memberEpoch }: ConsumerMember,
+  member: ConsumerMember,
   assignment: Assignment,
 ) {
   return topicPartitionsOf(assignment).map((topic) => ({
     ...topic,
-    assignmentEpochs: topic.partitions.map(() => Math.max(0, memberEpoch)),
+    assignmentEpochs: topic.partitions.map((partition) =>
+      assignmentEpochOf(member, topic.topicId, partition)
+    ),
   }));
 }
 

@@ -6,7 +6,7 @@ import type { Host } from "../../../platform/host/host.ts";
 import { serverAssignors } from "../assignors/server_assignors.ts";
 import type { ClassicGroup } from "../classic/classic_group.ts";
 import type { GroupShard } from "../group_content.ts";
-import type { ConsumerRules } from "./decide_heartbeat.ts";
+import type { ConsumerRules } from "./settle.ts";
 import type { TopicsView } from "./topics_view.ts";
 
 export interface ConsumerSettings {
@@ -22,22 +22,29 @@ export interface ConsumerSettings {
    * @throws {KafkaError} NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS…
    */
   readonly shardOf: (groupId: string) => GroupShard;
-  /** Makes the members of a group that has just become a classic one rejoin. */
-  readonly rebalanceClassic: (shard: GroupShard, group: ClassicGroup) => void;
+  /** Starts the sessions of a group that has just become a classic one. */
+  readonly beginClassic: (
+    shard: GroupShard,
+    group: ClassicGroup,
+    options: { readonly mustRebalance: boolean },
+  ) => void;
   readonly logger: (line: string) => void;
 }
 
 /** The current rules for decisions. */
 export function rulesOf(
-  { config, groupConfig, view }: ConsumerSettings,
+  { host, config, groupConfig, view }: ConsumerSettings,
   groupId: string,
 ): ConsumerRules {
   const current = config();
+  const ofGroup = groupConfig(groupId);
   return {
     view: view(),
     assignors: serverAssignors(current["group.consumer.assignors"]),
-    heartbeatIntervalMs: groupConfig(groupId)["consumer.heartbeat.interval.ms"],
+    assignmentIntervalMs: ofGroup["consumer.assignment.interval.ms"],
+    heartbeatIntervalMs: ofGroup["consumer.heartbeat.interval.ms"],
     sizeMax: current["group.consumer.max.size"],
+    wallMs: host.clock.wallMs(),
   };
 }
 

@@ -4,18 +4,17 @@
 // step, and its assignment is what it owns after that step.
 //
 // Source: KIP-848, "Supporting Online Consumer Group Upgrade"; observed on Kafka
-// 4.1.
+// 4.4.
 
 import { ErrorCode, KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { JoinGroupRequest } from "../../../platform/wire/kafka/messages/join_group.ts";
 import { CONSUMER_PROTOCOL_TYPE } from "../classic/subscription.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import { isSame } from "./assignment.ts";
+import { filter, without } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
   type ClassicSide,
   type ConsumerMember,
-  hasSameSubscription,
   MemberState,
   newMember,
 } from "./consumer_member.ts";
@@ -26,7 +25,8 @@ import {
   targetRecord,
 } from "./consumer_records.ts";
 import { knownMember, knownStaticMember } from "./admit_member.ts";
-import { type ConsumerRules, type Sender, settle } from "./decide_heartbeat.ts";
+import type { Sender } from "./decide_heartbeat.ts";
+import { assignmentWaitMs, type ConsumerRules, settle } from "./settle.ts";
 import { byTopicId, parseSubscription } from "./embedded_protocol.ts";
 
 interface ClassicJoinDecision {
@@ -38,7 +38,7 @@ interface ClassicJoinDecision {
 /**
  * Decides a JoinGroup.
  *
- * @param request Has a member id, a new one if necessary.
+ * @param request Has passed `checkProtocols`, and has a member id, a new one if necessary.
  * @param isNewcomer Whether the member joined without an id.
  * @throws {KafkaError} INCONSISTENT_GROUP_PROTOCOL, GROUP_MAX_SIZE_REACHED,
  * UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
@@ -53,7 +53,10 @@ export function decideClassicJoin(
   },
 ): ClassicJoinDecision {
   const { groupId } = group;
-  const subscription = subscriptionOf(group, request);
+  const subscription = parseSubscription(request.protocols[0].metadata);
+  if (subscription === null) {
+    throw new KafkaError("INCONSISTENT_GROUP_PROTOCOL");
+  }
   const admitted = admit(group, request, {
     isNewcomer,
     sizeMax: rules.sizeMax,
@@ -69,7 +72,6 @@ export function decideClassicJoin(
       : request.rebalanceTimeoutMs,
     subscribedTopicNames: [...new Set(subscription.topics)].sort(),
     subscribedTopicRegex: null,
-    serverAssignor: null,
     classic: {
       sessionTimeoutMs: request.sessionTimeoutMs,
       // The request's bytes are views of the connection's buffer.
@@ -90,14 +92,13 @@ export function decideClassicJoin(
       currentRecord(groupId, wanted),
     );
   }
-  const member = settle(group, wanted, {
-    rules,
-    owned: byTopicId(subscription.ownedPartitions, rules.view),
+  const settled = settle(group, {
+    before,
+    after: wanted,
     replaced: admitted.replaced,
-    isChanged: !hasSameSubscription(before, wanted),
-    records,
-  });
-  return { records, member };
+    owned: byTopicId(subscription.ownedPartitions, rules.view),
+  }, rules);
+  return { records: [...records, ...settled.records], member: settled.member };
 }
 
 /**
@@ -134,24 +135,24 @@ export function classicMemberOf(
 
 /** Whether a member may receive the assignment from its join; otherwise it rejoins. */
 export function canSync(group: ConsumerGroup, member: ConsumerMember): boolean {
-  return member.memberEpoch >= group.groupEpoch ||
+  return member.memberEpoch >= group.targetEpoch ||
     member.state === MemberState.UNREVOKED_PARTITIONS;
 }
 
-/** Whether a live member must rejoin: the group waits for it, or partitions that it waits for are now free. */
+/** Whether a live member must rejoin: the group waits for it, or all partitions that it waits for are now free. */
 export function mustRejoin(
   group: ConsumerGroup,
   member: ConsumerMember,
+  rules: ConsumerRules,
 ): boolean {
-  switch (member.state) {
-    case MemberState.UNREVOKED_PARTITIONS:
-      return true;
-    case MemberState.UNRELEASED_PARTITIONS:
-      return member.memberEpoch < group.groupEpoch ||
-        hasWhatItWaitsFor(group, member);
-    default:
-      return member.memberEpoch < group.groupEpoch;
-  }
+  // A join computes the next target: there may be no KIP-848 member whose heartbeat does.
+  const epoch = assignmentWaitMs(group, rules) === 0
+    ? group.groupEpoch
+    : group.targetEpoch;
+  return member.memberEpoch < epoch ||
+    member.state === MemberState.UNREVOKED_PARTITIONS ||
+    (member.state === MemberState.UNRELEASED_PARTITIONS &&
+      hasWhatItWaitsFor(group, member));
 }
 
 /** Members that a LeaveGroup names, and the error code of each. */
@@ -186,29 +187,28 @@ function hasWhatItWaitsFor(
   group: ConsumerGroup,
   member: ConsumerMember,
 ): boolean {
-  const target = group.target(member.memberId);
-  if (isSame(target, member.assigned)) return true;
-  for (const [topicId, partitions] of target) {
-    for (const partition of partitions) {
-      // Its own partitions also count as held.
-      if (!group.isHeld(topicId, partition)) return true;
-    }
-  }
-  return false;
+  const missing = without(group.target(member.memberId), member.assigned);
+  return filter(
+    missing,
+    (topicId, partition) => group.isHeld(topicId, partition),
+  ).size === 0;
 }
 
-function subscriptionOf(group: ConsumerGroup, request: JoinGroupRequest) {
+/** @throws {KafkaError} INCONSISTENT_GROUP_PROTOCOL unless the classic members would share a protocol. */
+export function checkProtocols(
+  group: ConsumerGroup,
+  request: JoinGroupRequest,
+): void {
   const { protocolType, protocols } = request;
   const isCommon = (name: string) =>
     [...group.members.values()].every(({ memberId, classic }) =>
       classic === null || memberId === request.memberId ||
       classic.supportedProtocols.some((each) => each.name === name)
     );
-  const subscription = protocolType === CONSUMER_PROTOCOL_TYPE &&
-      protocols.some(({ name }) => isCommon(name))
-    ? parseSubscription(protocols[0].metadata)
-    : null;
-  if (subscription !== null) return subscription;
+  if (
+    protocolType === CONSUMER_PROTOCOL_TYPE &&
+    protocols.some(({ name }) => isCommon(name))
+  ) return;
   throw new KafkaError(
     "INCONSISTENT_GROUP_PROTOCOL",
     `Member ${request.memberId} does not share the protocol of group "${group.groupId}".`,

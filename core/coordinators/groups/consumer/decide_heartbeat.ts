@@ -4,22 +4,15 @@
 //
 // Pure: state and request → records and response.
 //
-// Source: KIP-848; observed on Kafka 3.9 and 4.1.
+// Source: KIP-848; observed on Kafka 4.4.
 
 import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
-import type { ServerAssignor } from "../assignors/server_assignor.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { admit } from "./admit_member.ts";
-import {
-  type Assignment,
-  assignmentOf,
-  isSame,
-  NOTHING,
-  topicPartitionsOf,
-} from "./assignment.ts";
+import { assignmentOf, isSame, topicPartitionsOf } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import {
   type ConsumerMember,
@@ -32,19 +25,7 @@ import {
   targetRecord,
 } from "./consumer_records.ts";
 import { checkRegex } from "./heartbeat_checks.ts";
-import { nextEpoch, nextTarget } from "./next_target.ts";
-import { reconcile } from "./reconcile.ts";
-import type { TopicsView } from "./topics_view.ts";
-import { assert } from "../../../platform/base/assert.ts";
-
-/** The inputs from the broker's configuration and the cluster. */
-export interface ConsumerRules {
-  readonly view: TopicsView;
-  /** At least one; the default first. */
-  readonly assignors: readonly ServerAssignor[];
-  readonly heartbeatIntervalMs: number;
-  readonly sizeMax: number;
-}
+import { type ConsumerRules, settle } from "./settle.ts";
 
 /** The sender of a request. */
 export interface Sender {
@@ -90,17 +71,15 @@ export function decideHeartbeat(
       currentRecord(groupId, wanted),
     );
   }
-  const moved = settle(group, wanted, {
+  const { member: before, replaced } = admitted;
+  const settled = settle(
+    group,
+    { before, after: wanted, replaced, owned },
     rules,
-    owned,
-    replaced: admitted.replaced,
-    // A member without a subscription changes nothing; a group begins with epoch 1.
-    isChanged: group.groupEpoch === 0 ||
-      !hasSameSubscription(admitted.member, wanted),
-    records,
-  });
+  );
+  const moved = settled.member;
   return {
-    records,
+    records: [...records, ...settled.records],
     member: moved,
     hasMoved: moved !== wanted,
     response: {
@@ -109,79 +88,16 @@ export function decideHeartbeat(
       errorMessage: null,
       memberId: moved.memberId,
       memberEpoch: moved.memberEpoch,
-      heartbeatIntervalMs: rules.heartbeatIntervalMs,
+      // The member comes back once its assignment can be computed.
+      heartbeatIntervalMs: settled.isTargetOutdated
+        ? Math.min(rules.heartbeatIntervalMs, rules.assignmentIntervalMs)
+        : rules.heartbeatIntervalMs,
       assignment:
         isWhole(request) || !isSame(admitted.member.assigned, moved.assigned)
           ? { topicPartitions: topicPartitionsOf(moved.assigned) }
           : null,
     },
   };
-}
-
-/**
- * Advances the group and the member after a change: the group's epoch, its target, and
- * the member's step.
- *
- * @param member The member after the decisions so far; the rest of the group is
- * unchanged.
- * @returns The member after its step; the same object if it took none.
- */
-export function settle(
-  group: ConsumerGroup,
-  member: ConsumerMember,
-  { rules, owned, replaced, isChanged, records }: {
-    readonly rules: Pick<ConsumerRules, "view" | "assignors">;
-    readonly owned: Assignment | null;
-    /** A static member's previous member id. */
-    readonly replaced: string | null;
-    readonly isChanged: boolean;
-    /** Collects the resulting records. */
-    readonly records: CoordinatorRecord[];
-  },
-): ConsumerMember {
-  const { groupId } = group;
-  const { view, assignors } = rules;
-  const { memberId } = member;
-  const members = () => [
-    ...[...group.members.values()].filter((each) =>
-      each.memberId !== memberId && each.memberId !== replaced
-    ),
-    member,
-  ];
-  const before = (id: string) =>
-    group.targets.get(id === memberId ? replaced ?? id : id);
-  const epoch = isChanged || group.checkedTopics !== view.topics
-    ? nextEpoch(group, members(), { view, isChanged })
-    : { groupEpoch: group.groupEpoch, topics: group.topics, records: [] };
-  records.push(...epoch.records);
-  let targetEpoch = group.targetEpoch;
-  let target = before(memberId) ?? NOTHING;
-  // Also if a member has left, and the target for that has not been computed yet.
-  if (epoch.groupEpoch > targetEpoch) {
-    const next = nextTarget({
-      groupId,
-      members: members(),
-      before,
-      epoch,
-      assignors,
-      view,
-    });
-    records.push(...next.records);
-    targetEpoch = epoch.groupEpoch;
-    target = next.targets.get(memberId)!;
-  }
-  assert(
-    targetEpoch >= group.targetEpoch && epoch.groupEpoch >= group.groupEpoch,
-    "The group epoch and the target assignment epoch never decrease",
-  );
-  const moved = reconcile(member, {
-    targetEpoch,
-    target,
-    owned,
-    isHeld: (topicId, partition) => group.isHeld(topicId, partition),
-  });
-  if (moved !== member) records.push(currentRecord(groupId, moved));
-  return moved;
 }
 
 /** The member with a request's changes applied; the same object if nothing changes. */

@@ -41,6 +41,8 @@ function newGroup() {
         assignors: serverAssignors([]),
         heartbeatIntervalMs: 1,
         sizeMax: 10,
+        assignmentIntervalMs: 0,
+        wallMs: 1,
       },
       sender: { clientId: "c", clientHost: "/h" },
     });
@@ -53,7 +55,7 @@ function newGroup() {
 Deno.test("a full heartbeat gets a full response, any other only the changes", () => {
   const { beat } = newGroup();
   beat(SUBSCRIBED);
-  const all = { ...SUBSCRIBED, memberEpoch: 1, topicPartitions: OWNED };
+  const all = { ...SUBSCRIBED, memberEpoch: 2, topicPartitions: OWNED };
   const pattern = { subscribedTopicNames: null, subscribedTopicRegex: "t" };
   const cases: [Partial<ConsumerGroupHeartbeatRequest>, isReported: boolean][] =
     [
@@ -70,7 +72,7 @@ Deno.test("a full heartbeat gets a full response, any other only the changes", (
       isReported ? { topicPartitions: OWNED } : null,
       JSON.stringify(fields),
     );
-    strictEqual(hasMoved, fields === pattern);
+    strictEqual(hasMoved, false);
   }
 });
 
@@ -79,14 +81,14 @@ Deno.test("a member that has left temporarily is not revived by an old heartbeat
   beat({ ...SUBSCRIBED, instanceId: "i" });
   const group = groups.get("g") as ConsumerGroup;
   const member = group.members.get("m")!;
-  const departed = { ...member, memberEpoch: -2, previousMemberEpoch: 1 };
+  const departed = { ...member, memberEpoch: -2, previousMemberEpoch: 2 };
   applyConsumerRecord(groups, currentRecord("g", departed));
   throws(
     () =>
       beat({
         ...BLANK_HEARTBEAT,
         memberId: "m",
-        memberEpoch: 1,
+        memberEpoch: 2,
         instanceId: "i",
         topicPartitions: OWNED,
       }),

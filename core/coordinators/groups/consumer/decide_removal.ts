@@ -4,10 +4,18 @@ import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka
 import type { CoordinatorRecord } from "../coordinator_record.ts";
 import { NOTHING } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
-import { MemberState, STATIC_LEAVE_EPOCH } from "./consumer_member.ts";
-import { currentRecord, memberTombstones } from "./consumer_records.ts";
+import {
+  MemberState,
+  NO_ASSIGNMENT_EPOCHS,
+  STATIC_LEAVE_EPOCH,
+} from "./consumer_member.ts";
+import {
+  currentRecord,
+  memberTombstones,
+  targetEpochRecord,
+} from "./consumer_records.ts";
 import { knownMember, knownStaticMember } from "./admit_member.ts";
-import { nextEpoch } from "./next_target.ts";
+import { nextEpoch, subscriptionsOf } from "./next_target.ts";
 import type { TopicsView } from "./topics_view.ts";
 
 /** How a member leaves, and what that requires. */
@@ -45,6 +53,7 @@ export function decideLeave(
         previousMemberEpoch: member.memberEpoch,
         state: MemberState.STABLE,
         pendingRevocation: NOTHING,
+        assignmentEpochs: NO_ASSIGNMENT_EPOCHS,
       }),
     ],
   };
@@ -59,11 +68,17 @@ export function decideRemoval(
   const left = [...group.members.values()].filter(({ memberId }) =>
     !memberIds.has(memberId)
   );
+  const { groupEpoch, records } = nextEpoch(group, left, {
+    subscriptions: subscriptionsOf(group, view),
+    isChanged: true,
+  });
   return [
     ...Array.from(
       memberIds,
       (memberId) => memberTombstones(group.groupId, memberId),
     ).flat(),
-    ...nextEpoch(group, left, { view, isChanged: true }).records,
+    ...records,
+    // The target assignment of an empty group is up to date.
+    ...left.length === 0 ? [targetEpochRecord(group.groupId, groupEpoch)] : [],
   ];
 }

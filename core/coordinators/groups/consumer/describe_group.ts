@@ -2,7 +2,7 @@
 
 import type { ConsumerGroupDescribeResponse } from "../../../platform/wire/kafka/messages/consumer_group_describe.ts";
 import type { ServerAssignor } from "../assignors/server_assignor.ts";
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, together } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer_group.ts";
 import type { ConsumerMember } from "./consumer_member.ts";
 import { preferredAssignor } from "./next_target.ts";
@@ -68,7 +68,6 @@ function describeMember(
   member: ConsumerMember,
   view: TopicsView,
 ): DescribedMember {
-  const regex = member.subscribedTopicRegex;
   return {
     memberId: member.memberId,
     instanceId: member.instanceId,
@@ -77,8 +76,11 @@ function describeMember(
     clientId: member.clientId,
     clientHost: member.clientHost,
     subscribedTopicNames: [...member.subscribedTopicNames],
-    subscribedTopicRegex: regex === "" ? null : regex,
-    assignment: describeAssignment(member.assigned, view),
+    subscribedTopicRegex: member.subscribedTopicRegex ?? "",
+    assignment: describeAssignment(
+      together(member.assigned, member.pendingRevocation),
+      view,
+    ),
     targetAssignment: describeAssignment(group.target(member.memberId), view),
     memberType: member.classic === null ? CONSUMER_TYPE : CLASSIC_TYPE,
   };

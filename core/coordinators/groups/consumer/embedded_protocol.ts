@@ -37,7 +37,10 @@ export function parseSubscription(
   );
 }
 
-/** The assigned partitions of existing topics; null if the bytes are not an assignment. */
+/**
+ * The assigned partitions of existing topics. null if the bytes are not an assignment, or
+ * have user data, which a server-side assignor cannot provide.
+ */
 export function parseAssignment(
   bytes: Uint8Array,
   view: TopicsView,
@@ -49,7 +52,8 @@ export function parseAssignment(
     (reader, version): ConsumerProtocolAssignment =>
       codecFor(consumerProtocolAssignment, version).decode(reader),
   );
-  return found && byTopicId(found.assignedPartitions, view);
+  if (found === null || found.userData?.length) return null;
+  return byTopicId(found.assignedPartitions, view);
 }
 
 /** Encodes an assignment in the version of the member's subscription. */

@@ -1,6 +1,6 @@
 // Validates a heartbeat on its own, independent of the group's state.
 //
-// Source: KIP-848, "ConsumerGroupHeartbeat API"; observed on Kafka 3.9 and 4.1.
+// Source: KIP-848, "ConsumerGroupHeartbeat API"; observed on Kafka 4.4.
 
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../platform/wire/kafka/messages/consumer_group_heartbeat.ts";
@@ -26,14 +26,14 @@ export function checkHeartbeat(
   },
 ): void {
   const { memberEpoch } = request;
-  rejectIf(request.groupId === "", "The group id must not be empty.");
-  rejectIf(request.instanceId === "", "The instance id must not be empty.");
-  rejectIf(request.rackId === "", "The rack id must not be empty.");
+  rejectIf(request.groupId === "", "GroupId can't be empty.");
+  rejectIf(request.instanceId === "", "InstanceId can't be empty.");
+  rejectIf(request.rackId === "", "RackId can't be empty.");
   rejectIf(
     request.memberId === "" &&
       (apiVersion >= MEMBER_NAMES_ITSELF_SINCE ||
         memberEpoch !== JOINING_EPOCH),
-    "The member id must not be empty.",
+    "MemberId can't be empty.",
   );
   rejectIf(
     memberEpoch < STATIC_LEAVE_EPOCH,

@@ -23,11 +23,14 @@ import { checkHeartbeat } from "./heartbeat_checks.ts";
 import type { TopicsView } from "./topics_view.ts";
 
 const SENDER: Sender = { clientId: "c", clientHost: "/127.0.0.1" };
+const NOW = { monotonicMs: 0, wallMs: 0 };
 
 class World {
   readonly groups = new Map<string, Group>();
   view: TopicsView;
   sizeMax = 100;
+  assignmentIntervalMs = 0;
+  wallMs = 1_000_000;
   /** All records so far, as they would decode from bytes. */
   readonly log: CoordinatorRecord[] = [];
 
@@ -47,6 +50,8 @@ class World {
       assignors: serverAssignors([]),
       heartbeatIntervalMs: 5000,
       sizeMax: this.sizeMax,
+      assignmentIntervalMs: this.assignmentIntervalMs,
+      wallMs: this.wallMs,
     };
   }
 
@@ -156,7 +161,7 @@ Deno.test("the first member gets everything at once", () => {
     errorCode: 0,
     errorMessage: null,
     memberId: "a",
-    memberEpoch: 1,
+    memberEpoch: 2,
     heartbeatIntervalMs: 5000,
     assignment: {
       topicPartitions: [{
@@ -172,7 +177,7 @@ Deno.test("a heartbeat that changes nothing stores nothing and returns no assign
   const world = new World({ t: 3 });
   world.join("a");
   const before = world.log.length;
-  const response = world.beat({ memberId: "a", memberEpoch: 1 })!;
+  const response = world.beat({ memberId: "a", memberEpoch: 2 })!;
   strictEqual(world.log.length, before);
   strictEqual(response.assignment, null);
 });
@@ -184,16 +189,16 @@ Deno.test("a partition moves only after its owner has released it", () => {
   a.beat();
   b.beat();
   // Member a still owns everything: b is in the new epoch and waits.
-  deepStrictEqual([b.epoch, partitionsOf(b)], [2, []]);
+  deepStrictEqual([b.epoch, partitionsOf(b)], [3, []]);
   strictEqual(world.group.stateName, "Reconciling");
 
   a.beat();
-  deepStrictEqual([a.epoch, partitionsOf(a)], [1, [0, 1]]);
+  deepStrictEqual([a.epoch, partitionsOf(a)], [2, [0, 1]]);
   b.beat();
   deepStrictEqual(partitionsOf(b), [], "a has not said that it let go");
 
   a.beat();
-  deepStrictEqual(a.epoch, 2);
+  deepStrictEqual(a.epoch, 3);
   b.beat();
   deepStrictEqual(partitionsOf(b), [2, 3]);
   strictEqual(world.group.stateName, "Stable");
@@ -207,13 +212,13 @@ Deno.test("a leaving member's partitions go to the others", () => {
   world.beat({ memberId: "a", memberEpoch: -1 });
   strictEqual(world.group.stateName, "Assigning");
   b.beat();
-  deepStrictEqual([b.epoch, partitionsOf(b)], [3, [0, 1, 2, 3]]);
+  deepStrictEqual([b.epoch, partitionsOf(b)], [4, [0, 1, 2, 3]]);
 
   world.expire("b");
   strictEqual(world.group.stateName, "Empty");
-  strictEqual(world.group.groupEpoch, 4);
+  strictEqual(world.group.groupEpoch, 5);
   throws(
-    () => world.beat({ memberId: "b", memberEpoch: 3 }),
+    () => world.beat({ memberId: "b", memberEpoch: 4 }),
     rejection("UNKNOWN_MEMBER_ID"),
   );
 });
@@ -224,14 +229,14 @@ Deno.test("an epoch that is not the member's fences it", () => {
   a.beat();
   const b = new Client(world, "b");
   for (const client of [b, a, a]) client.beat();
-  strictEqual(a.epoch, 2);
+  strictEqual(a.epoch, 3);
   const all = asTopics(
     new Map([[world.view.topics.get("t")!.topicId, [0, 1]]]),
   );
   const cases: [number, typeof all | null][] = [
-    [3, null],
-    [1, null], // an epoch behind without reporting its partitions
-    [1, all], // … or owning more than it is known to own
+    [4, null],
+    [2, null], // an epoch behind without reporting its partitions
+    [2, all], // … or owning more than it is known to own
   ];
   for (const [memberEpoch, topicPartitions] of cases) {
     throws(
@@ -242,12 +247,15 @@ Deno.test("an epoch that is not the member's fences it", () => {
   // It has not seen the last response, and gets it again.
   const response = world.beat({
     memberId: "a",
-    memberEpoch: 1,
+    memberEpoch: 2,
     topicPartitions: asTopics(a.owned),
   })!;
-  strictEqual(response.memberEpoch, 2);
-  // It cannot rejoin under its id before its session has expired.
-  throws(() => world.join("a"), rejection("FENCED_MEMBER_EPOCH"));
+  strictEqual(response.memberEpoch, 3);
+  // A fenced member rejoins under its id, and gets its partitions back.
+  const rejoined = world.join("a");
+  deepStrictEqual([rejoined.memberEpoch, rejoined.assignment], [3, {
+    topicPartitions: asTopics(a.owned),
+  }]);
 });
 
 Deno.test("a static member that has left temporarily keeps its partitions for its successor", () => {
@@ -283,7 +291,7 @@ Deno.test("a static member that has left temporarily keeps its partitions for it
     rejection("FENCED_INSTANCE_ID"),
   );
   throws(
-    () => world.beat({ memberId: "x", memberEpoch: 1, instanceId: "j" }),
+    () => world.beat({ memberId: "x", memberEpoch: 2, instanceId: "j" }),
     rejection("UNKNOWN_MEMBER_ID"),
   );
 });
@@ -294,17 +302,17 @@ Deno.test("a topic change advances the group at the next heartbeat", () => {
   a.beat({ subscribedTopicRegex: "t.*" });
   world.view = testTopics({ t: 3, t2: 1, other: 5 });
   a.beat();
-  strictEqual(a.epoch, 2);
+  strictEqual(a.epoch, 3);
   deepStrictEqual([partitionsOf(a), partitionsOf(a, "t2")], [[0, 1, 2], [0]]);
   // A topic without subscribers changes nothing.
   world.view = testTopics({ t: 3, t2: 1, other: 6 });
   a.beat();
-  strictEqual(a.epoch, 2);
+  strictEqual(a.epoch, 3);
   // A recreated topic of the same name is a different topic.
   world.view = testTopics({ t: 3, t2: 1 }, "B");
   a.beat();
   a.beat();
-  strictEqual(a.epoch, 3);
+  strictEqual(a.epoch, 4);
   deepStrictEqual(partitionsOf(a), [0, 1, 2]);
 });
 
@@ -354,7 +362,7 @@ Deno.test("a full group admits no new member, and keeps its current ones", () =>
   world.sizeMax = 1;
   world.join("a");
   throws(() => world.join("b"), rejection("GROUP_MAX_SIZE_REACHED"));
-  strictEqual(world.join("a").memberEpoch, 1);
+  strictEqual(world.join("a").memberEpoch, 2);
 });
 
 Deno.test("invalid requests are rejected", () => {
@@ -393,27 +401,101 @@ Deno.test("invalid requests are rejected", () => {
   }
 });
 
-Deno.test("commits are valid only in the member's own epoch", () => {
+Deno.test("a commit needs a member and a valid epoch", () => {
   const world = new World({ t: 1 });
   world.join("a");
   const check = (memberId: string, epoch: number, apiVersion = 9) =>
-    world.group.checkCommit({
-      memberId,
-      groupInstanceId: null,
-      generationIdOrMemberEpoch: epoch,
-      apiVersion,
-    });
+    world.group.checkCommit(
+      {
+        memberId,
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: epoch,
+        apiVersion,
+      },
+      NOW,
+      [{ name: "t", partitions: [{ partition: 0 }] }],
+    );
   const codes = [
-    check("a", 1),
+    check("a", 2),
     check("a", 0),
-    check("b", 1),
+    check("b", 2),
     check("", -1),
-    check("a", 1, 8),
+    check("a", 2, 8),
   ];
   deepStrictEqual(codes, [0, 113, 25, 25, 35]);
   world.expire("a");
   strictEqual(check("", -1), 0);
   strictEqual(world.group.checkFetch({ memberId: null, memberEpoch: -1 }), 0);
+});
+
+Deno.test("a commit with an earlier epoch is valid for the partitions that the member has owned since", () => {
+  const world = new World({ t: 2 });
+  const [a, b] = [new Client(world, "a"), new Client(world, "b")];
+  const check = (epoch: number, ...partitions: number[]) =>
+    world.group.checkCommit(
+      {
+        memberId: "a",
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: epoch,
+        apiVersion: 9,
+      },
+      NOW,
+      [{
+        name: "t",
+        partitions: partitions.map((partition) => ({ partition })),
+      }],
+    );
+  for (const client of [a, b, a, a, b]) client.beat();
+  deepStrictEqual([a.epoch, partitionsOf(a)], [3, [0]]);
+  deepStrictEqual([check(2, 0), check(2, 0, 1), check(1, 0), check(4, 0)], [
+    0,
+    113,
+    113,
+    113,
+  ]);
+  world.expire("b");
+  a.beat();
+  // Member b may have committed for partition 1 in between.
+  deepStrictEqual([check(2, 0), check(3, 1), check(4, 1)], [0, 113, 0]);
+});
+
+Deno.test("changes within the assignment interval share one target assignment", () => {
+  const world = new World({ t: 3 });
+  world.assignmentIntervalMs = 1000;
+  const a = new Client(world, "a");
+  a.beat();
+  world.wallMs += 400;
+  for (const memberId of ["b", "c"]) {
+    const { memberEpoch, heartbeatIntervalMs } = world.join(memberId);
+    deepStrictEqual([memberEpoch, heartbeatIntervalMs], [2, 1000]);
+  }
+  strictEqual(world.group.stateName, "Assigning");
+  world.wallMs += 600;
+  a.beat();
+  deepStrictEqual([world.group.targetEpoch, partitionsOf(a)], [4, [0]]);
+  a.beat();
+  a.beat({ subscribedTopicNames: [] });
+  deepStrictEqual(
+    [world.group.targetEpoch, partitionsOf(a)],
+    [4, []],
+    "unsubscribing does not wait",
+  );
+  world.expire("a", "b", "c");
+  strictEqual(
+    world.join("d").assignment!.topicPartitions.length,
+    1,
+    "an empty group does not wait",
+  );
+});
+
+Deno.test("a static member that returns with another assignor starts a new epoch", () => {
+  const world = new World({ t: 2 });
+  world.join("a", { instanceId: "i", serverAssignor: "uniform" });
+  world.beat({ memberId: "a", memberEpoch: -2, instanceId: "i" });
+  strictEqual(
+    world.join("a2", { instanceId: "i", serverAssignor: "range" }).memberEpoch,
+    3,
+  );
 });
 
 type Move =
@@ -464,49 +546,58 @@ function assertOneOwnerEach(clients: readonly Client[]): void {
 }
 
 Deno.test("whatever members do, a partition has one owner, and in the end the group is stable", () => {
-  fc.assert(fc.property(fc.array(anyMove, { maxLength: 60 }), (moves) => {
-    const world = new World({ t: 5, u: 3 });
-    const clients = new Map<number, Client>();
-    const sizes = { t: 5, u: 3 };
-    let names = 0;
-    for (const move of moves) {
-      if (move.kind === "topics") {
-        sizes.t = Math.max(sizes.t, move.t);
-        sizes.u = Math.max(sizes.u, move.u);
-        world.view = testTopics(sizes);
-      } else if (move.kind === "beat") {
-        let client = clients.get(move.who);
-        if (client === undefined) {
-          clients.set(move.who, client = new Client(world, `m${names++}`));
+  fc.assert(
+    fc.property(
+      fc.array(anyMove, { maxLength: 60 }),
+      fc.nat(5),
+      (moves, intervalMs) => {
+        const world = new World({ t: 5, u: 3 });
+        world.assignmentIntervalMs = intervalMs;
+        const clients = new Map<number, Client>();
+        const sizes = { t: 5, u: 3 };
+        let names = 0;
+        for (const move of moves) {
+          world.wallMs++;
+          if (move.kind === "topics") {
+            sizes.t = Math.max(sizes.t, move.t);
+            sizes.u = Math.max(sizes.u, move.u);
+            world.view = testTopics(sizes);
+          } else if (move.kind === "beat") {
+            let client = clients.get(move.who);
+            if (client === undefined) {
+              clients.set(move.who, client = new Client(world, `m${names++}`));
+            }
+            client.beat(
+              client.epoch > 0
+                ? {}
+                : move.who % 2 === 0
+                ? { subscribedTopicNames: ["t"] }
+                : { subscribedTopicRegex: "[tu]" },
+            );
+          } else {
+            const client = clients.get(move.who);
+            if (client === undefined) continue;
+            clients.delete(move.who);
+            if (move.kind === "crash") world.expire(client.memberId);
+            else world.beat({ memberId: client.memberId, memberEpoch: -1 });
+          }
+          assertOneOwnerEach([...clients.values()]);
         }
-        client.beat(
-          client.epoch > 0
-            ? {}
-            : move.who % 2 === 0
-            ? { subscribedTopicNames: ["t"] }
-            : { subscribedTopicRegex: "[tu]" },
-        );
-      } else {
-        const client = clients.get(move.who);
-        if (client === undefined) continue;
-        clients.delete(move.who);
-        if (move.kind === "crash") world.expire(client.memberId);
-        else world.beat({ memberId: client.memberId, memberEpoch: -1 });
-      }
-      assertOneOwnerEach([...clients.values()]);
-    }
-    if (clients.size === 0) return;
-    for (let round = 0; round < 4; round++) {
-      for (const client of clients.values()) client.beat();
-      assertOneOwnerEach([...clients.values()]);
-    }
-    strictEqual(world.group.stateName, "Stable");
-    for (const client of clients.values()) {
-      const target = world.group.target(client.memberId);
-      ok(isWithin(target, client.owned) && isWithin(client.owned, target));
-    }
-    assertReplays(world);
-  }));
+        if (clients.size === 0) return;
+        for (let round = 0; round < 4; round++) {
+          world.wallMs += intervalMs;
+          for (const client of clients.values()) client.beat();
+          assertOneOwnerEach([...clients.values()]);
+        }
+        strictEqual(world.group.stateName, "Stable");
+        for (const client of clients.values()) {
+          const target = world.group.target(client.memberId);
+          ok(isWithin(target, client.owned) && isWithin(client.owned, target));
+        }
+        assertReplays(world);
+      },
+    ),
+  );
 });
 
 /** Replaying only the records gives the same group. */

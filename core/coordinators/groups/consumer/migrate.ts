@@ -30,6 +30,9 @@ import {
 } from "./embedded_protocol.ts";
 import { Subscriptions, type TopicsView } from "./topics_view.ts";
 
+/** The assignor of Kafka Streams. Its user data is absent from a group during a rebalance. */
+const STREAMS_PROTOCOL = "stream";
+
 /** A KIP-848 consumer group with the members of a classic one. */
 interface Upgrade {
   /** They delete the classic group and create the new one. */
@@ -42,7 +45,7 @@ interface Upgrade {
  * Converts a classic group to a KIP-848 consumer group; members keep their partitions,
  * and their generation becomes their epoch.
  *
- * @returns null if the members are not consumers, or their metadata cannot be decoded.
+ * @returns null if the members are not consumers, or depend on their own assignor.
  */
 export function upgrade(
   classicGroup: ClassicGroup,
@@ -83,6 +86,7 @@ function upgradedMember(
   },
 ): ConsumerMember | null {
   const { memberId, groupInstanceId, clientId, clientHost, protocols } = member;
+  if (protocols.some(({ name }) => name === STREAMS_PROTOCOL)) return null;
   const subscription = protocols.length === 0
     ? null
     : parseSubscription(protocols[0].metadata);

@@ -111,10 +111,11 @@ Deno.test("a static member keeps its partitions when it rejoins with the other p
 
     const back = await joinClassic(test, { groupInstanceId });
     deepStrictEqual(await partOf(test, back), [0, 1, 2, 3]);
-    await rejects(
-      joinClassic(test, { groupInstanceId, memberId: "n" }),
-      { errorName: "FENCED_INSTANCE_ID" },
-    );
+    // It has replaced the last KIP-848 member, which needs no rebalance.
+    strictEqual(newerGroup(test), null);
+    strictEqual(testClassicGroup(test).state, "Stable");
+    const fenced = await joinClassic(test, { groupInstanceId, memberId: "n" });
+    strictEqual(fenced.errorCode, ErrorCode.FENCED_INSTANCE_ID);
     const again = await joinClassic(test, { groupInstanceId });
     deepStrictEqual(await partOf(test, again), [0, 1, 2, 3]);
     const known = { groupInstanceId, memberId: again.memberId };
@@ -126,22 +127,22 @@ Deno.test("a new static classic member gets its share of a KIP-848 group", async
   await withGroup(async (test) => {
     await beat(test, "n");
     const joined = await joinClassic(test, { groupInstanceId: "i" });
-    strictEqual(joined.generationId, 2);
+    strictEqual(joined.generationId, 3);
     deepStrictEqual(await partOf(test, joined), [], "n has all");
-    strictEqual(testBeat(test, joined.memberId, 2, "i"), ErrorCode.NONE);
-    const n = { memberEpoch: 1 };
+    strictEqual(testBeat(test, joined.memberId, 3, "i"), ErrorCode.NONE);
+    const n = { memberEpoch: 2 };
     await beat(test, "n", { ...n, topicPartitions: having(0, 1, 2, 3) });
     const free = await beat(test, "n", { ...n, topicPartitions: having(0, 1) });
-    strictEqual(free.memberEpoch, 2);
+    strictEqual(free.memberEpoch, 3);
     // It is made to rejoin for the partitions that are free now.
     strictEqual(
-      testBeat(test, joined.memberId, 2, "i"),
+      testBeat(test, joined.memberId, 3, "i"),
       ErrorCode.REBALANCE_IN_PROGRESS,
     );
     const { memberId } = joined;
     const again = await joinClassic(test, { memberId, groupInstanceId: "i" });
     deepStrictEqual(await partOf(test, again), [2, 3]);
-    strictEqual(testBeat(test, memberId, 2, "i"), ErrorCode.NONE);
+    strictEqual(testBeat(test, memberId, 3, "i"), ErrorCode.NONE);
   });
 });
 
@@ -233,4 +234,44 @@ Deno.test("a classic member that joins a KIP-848 group gets its id first, a stat
     }
     strictEqual(newerGroup(test)!.members.size, 4);
   });
+});
+
+Deno.test("a group that depends on a custom assignor is not converted", async () => {
+  // Version 0, no partitions, and one byte of user data.
+  const withUserData = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 7);
+  for (
+    const [name, assignment] of [["custom", withUserData], [
+      "stream",
+      new Uint8Array(),
+    ]] as const
+  ) {
+    await withGroup(async (test) => {
+      const { memberId } = await joinClassic(test, {
+        protocols: { [name]: ["t"] },
+      });
+      await syncGroup(test.coordinator, {
+        groupId: "g",
+        generationId: 1,
+        memberId,
+        groupInstanceId: null,
+        protocolType: null,
+        protocolName: null,
+        assignments: [{ memberId, assignment }],
+      });
+      await rejects(beat(test, "n"), {
+        errorName: "GROUP_ID_NOT_FOUND",
+        message: /custom assignor/,
+      });
+      strictEqual(testClassicGroup(test).state, "Stable");
+    });
+  }
+});
+
+Deno.test("no classic member joins a KIP-848 group while migration is disabled", async () => {
+  await withGroup(async (test) => {
+    await beat(test, "n");
+    await rejects(joinClassic(test, { apiVersion: 9 }), {
+      errorName: "INCONSISTENT_GROUP_PROTOCOL",
+    });
+  }, { config: { "group.consumer.migration.policy": "disabled" } });
 });

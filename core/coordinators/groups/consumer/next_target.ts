@@ -24,9 +24,15 @@ import { patternAccess } from "./pattern_access.ts";
 interface NextEpoch {
   readonly groupEpoch: number;
   readonly topics: ReadonlyMap<string, SubscribedTopic>;
-  /** What `topics` was resolved with. */
-  readonly subscriptions?: Subscriptions;
   readonly records: readonly CoordinatorRecord[];
+}
+
+/** Resolves the subscriptions of a group's members, with their permissions. */
+export function subscriptionsOf(
+  group: ConsumerGroup,
+  view: TopicsView,
+): Subscriptions {
+  return new Subscriptions(view, patternAccess(group));
 }
 
 /**
@@ -39,13 +45,12 @@ interface NextEpoch {
 export function nextEpoch(
   group: ConsumerGroup,
   members: Iterable<ConsumerMember>,
-  { view, isChanged }: {
-    readonly view: TopicsView;
+  { subscriptions, isChanged }: {
+    readonly subscriptions: Subscriptions;
     readonly isChanged: boolean;
   },
 ): NextEpoch {
   const { groupId } = group;
-  const subscriptions = new Subscriptions(view, patternAccess(group));
   const topics = subscriptions.topicsOfAll(members);
   const records: CoordinatorRecord[] = [];
   const areTopicsNew = !hasSameTopics(group, topics);
@@ -55,12 +60,11 @@ export function nextEpoch(
       groupEpoch: group.groupEpoch,
       topics: group.topics,
       records,
-      subscriptions,
     };
   }
   const groupEpoch = group.groupEpoch + 1;
   records.push(groupMetadataRecord(groupId, groupEpoch));
-  return { groupEpoch, topics, records, subscriptions };
+  return { groupEpoch, topics, records };
 }
 
 interface TargetInput {
@@ -71,7 +75,8 @@ interface TargetInput {
   readonly before: (memberId: string) => Assignment | undefined;
   readonly epoch: NextEpoch;
   readonly assignors: readonly ServerAssignor[];
-  readonly view: TopicsView;
+  readonly subscriptions: Subscriptions;
+  readonly wallMs: number;
 }
 
 interface NextTarget {
@@ -82,15 +87,12 @@ interface NextTarget {
 
 /** The target for an epoch. */
 export function nextTarget(input: TargetInput): NextTarget {
-  const { groupId, members, before, epoch, assignors, view } = input;
-  const subscriptions = epoch.subscriptions ?? new Subscriptions(view);
+  const { groupId, members, before, epoch, assignors, subscriptions } = input;
   const targets = preferredAssignor(members, assignors).assign({
     members: members.map((member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
-      topicIds: new Set(
-        subscriptions.topicsOf(member).map(({ topicId }) => topicId),
-      ),
+      topicIds: subscriptions.topicIdsOf(member),
       current: before(member.memberId) ?? NOTHING,
     })),
     partitionCounts: new Map(
@@ -107,7 +109,7 @@ export function nextTarget(input: TargetInput): NextTarget {
       records.push(targetRecord(groupId, memberId, target));
     }
   }
-  records.push(targetEpochRecord(groupId, epoch.groupEpoch));
+  records.push(targetEpochRecord(groupId, epoch.groupEpoch, input.wallMs));
   return { targets, records };
 }
 

@@ -6,12 +6,13 @@
 // partitions that are not in its target. Until then it stays in its old epoch, in which
 // its commits for those partitions are still valid.
 //
-// Source: KIP-848, "Member Assignment Reconciliation"; observed on Kafka 3.9.
+// Source: KIP-848, "Member Assignment Reconciliation"; observed on Kafka 4.4.
 
 import {
   type Assignment,
   common,
   filter,
+  includes,
   isSame,
   isWithin,
   NOTHING,
@@ -20,12 +21,19 @@ import {
   without,
 } from "./assignment.ts";
 import { KafkaError } from "../../../platform/wire/kafka/errors.ts";
-import { type ConsumerMember, MemberState } from "./consumer_member.ts";
+import {
+  assignmentEpochOf,
+  type AssignmentEpochs,
+  type ConsumerMember,
+  MemberState,
+} from "./consumer_member.ts";
 
 /** What a step depends on, besides the member. */
 interface ReconcileInput {
   readonly targetEpoch: number;
   readonly target: Assignment;
+  /** Whether its subscription has changed, and with it perhaps its part of the same target. */
+  readonly hasResubscribed?: boolean;
   /** The partitions that the member reports as owned; null if it does not report them. */
   readonly owned: Assignment | null;
   /** Whether some member owns a partition, even one pending revocation. */
@@ -45,17 +53,16 @@ export function reconcile(
   const { targetEpoch, owned } = input;
   switch (member.state) {
     case MemberState.STABLE:
-      return member.memberEpoch === targetEpoch
+      return member.memberEpoch === targetEpoch && !input.hasResubscribed
         ? member
-        : step(member, member.memberEpoch, input);
+        : step(member, input);
     case MemberState.UNREVOKED_PARTITIONS:
       // Only the member can confirm that it has revoked its partitions.
       return owned === null || overlaps(owned, member.pendingRevocation)
         ? member
-        // After revoking, it moves past the epoch in which the revocation was requested.
-        : step(member, member.memberEpoch + 1, input);
+        : step(member, input);
     case MemberState.UNRELEASED_PARTITIONS:
-      return step(member, member.memberEpoch, input);
+      return step(member, input);
     default:
       if (owned === null || !isWithin(owned, member.assigned)) {
         throw new KafkaError(
@@ -64,13 +71,12 @@ export function reconcile(
             "does not know. It must abandon all its partitions and rejoin.",
         );
       }
-      return step(member, member.memberEpoch, input);
+      return step(member, input);
   }
 }
 
 function step(
   member: ConsumerMember,
-  epochBefore: number,
   { targetEpoch, target, owned, isHeld }: ReconcileInput,
 ): ConsumerMember {
   const kept = common(member.assigned, target);
@@ -78,16 +84,18 @@ function step(
   if (toRevoke.size > 0 && (owned === null || overlaps(owned, toRevoke))) {
     return changed(member, {
       state: MemberState.UNREVOKED_PARTITIONS,
-      memberEpoch: epochBefore,
+      memberEpoch: member.memberEpoch,
       assigned: kept,
       pendingRevocation: toRevoke,
     });
   }
   const missing = without(target, kept);
-  // The partitions that the member itself has just revoked are free at its next step.
+  // The partitions that the member itself has just revoked are free.
   const free = filter(
     missing,
-    (topicId, partition) => !isHeld(topicId, partition),
+    (topicId, partition) =>
+      !isHeld(topicId, partition) ||
+      includes(member.pendingRevocation, topicId, partition),
   );
   return changed(member, {
     state: without(missing, free).size > 0
@@ -113,5 +121,30 @@ function changed(
     isSame(next.assigned, member.assigned) &&
     isSame(next.pendingRevocation, member.pendingRevocation);
   if (isTheSame) return member;
-  return { ...member, ...next, previousMemberEpoch: member.memberEpoch };
+  return {
+    ...member,
+    ...next,
+    previousMemberEpoch: member.memberEpoch,
+    assignmentEpochs: nextAssignmentEpochs(
+      member,
+      together(next.assigned, next.pendingRevocation),
+      next.memberEpoch,
+    ),
+  };
+}
+
+/** A partition keeps its epoch for as long as the member owns it without a break. */
+function nextAssignmentEpochs(
+  member: ConsumerMember,
+  owned: Assignment,
+  memberEpoch: number,
+): AssignmentEpochs {
+  const epochOf = (topicId: string, partition: number): number =>
+    includes(member.assigned, topicId, partition)
+      ? assignmentEpochOf(member, topicId, partition)
+      : memberEpoch;
+  return new Map(Array.from(owned, ([topicId, partitions]) => [
+    topicId,
+    new Map(partitions.map((each) => [each, epochOf(topicId, each)])),
+  ]));
 }

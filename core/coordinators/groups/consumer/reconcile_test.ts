@@ -54,7 +54,7 @@ function plain(found: ConsumerMember) {
   ];
 }
 
-Deno.test("a member keeps its epoch until it has revoked, and must then revoke more in the next", () => {
+Deno.test("a member keeps its epoch until it has revoked all that it must", () => {
   const stable = member({ assigned: of(0, 1, 2) });
   const asked = step(stable, { target: of(0, 1) });
   deepStrictEqual(plain(asked), [UNREVOKED_PARTITIONS, 1, 1, [0, 1], [2]]);
@@ -65,7 +65,7 @@ Deno.test("a member keeps its epoch until it has revoked, and must then revoke m
   deepStrictEqual(plain(free), [STABLE, 2, 1, [0, 1], []]);
   // The target has advanced meanwhile.
   const more = step(asked, { targetEpoch: 5, target: of(0), owned: of(0, 1) });
-  deepStrictEqual(plain(more), [UNREVOKED_PARTITIONS, 2, 1, [0], [1]]);
+  deepStrictEqual(plain(more), [UNREVOKED_PARTITIONS, 1, 1, [0], [1]]);
 });
 
 Deno.test("a member that does not own the revoked partitions advances at once", () => {

@@ -18,13 +18,19 @@ export function removal(
   { wallMs }: Now,
 ): CoordinatorRecord[] {
   const view = settings.view();
-  const leftCount = group.members.size - memberIds.size;
-  const isDowngrade = mayMigrate(settings, "downgrade") &&
-    canDowngrade(group, memberIds) &&
-    leftCount <= settings.config()["group.max.size"];
-  return isDowngrade
+  return shouldDowngrade(settings, group, memberIds)
     ? downgradeRecords(group, memberIds, { view, wallMs })
     : decideRemoval(group, memberIds, view);
+}
+
+/** Whether the group becomes a classic one once these members have left. */
+export function shouldDowngrade(
+  settings: ConsumerSettings,
+  group: ConsumerGroup,
+  leaving: ReadonlySet<string>,
+): boolean {
+  return mayMigrate(settings, "downgrade") && canDowngrade(group, leaving) &&
+    group.members.size - leaving.size <= settings.config()["group.max.size"];
 }
 
 /** To be called once the records are applied. */
@@ -34,5 +40,7 @@ export function removed(
   groupId: string,
 ): void {
   const group = shard.state.groups.get(groupId);
-  if (group instanceof ClassicGroup) settings.rebalanceClassic(shard, group);
+  if (group instanceof ClassicGroup) {
+    settings.beginClassic(shard, group, { mustRebalance: true });
+  }
 }

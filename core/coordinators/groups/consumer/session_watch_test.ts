@@ -52,7 +52,7 @@ Deno.test("a member that had to revoke partitions gets its full timeout again af
     const before = await openTestCoordinator(sim.host, options);
     await beat(before, "a");
     await beat(before, "b");
-    await beat(before, "a", { memberEpoch: 1 });
+    await beat(before, "a", { memberEpoch: 2 });
     await sleep(clock, 15_000);
     before.coordinator.close();
     await before.logDirs.close({ brokerEpoch: 1 });
@@ -60,14 +60,14 @@ Deno.test("a member that had to revoke partitions gets its full timeout again af
     const test = await openTestCoordinator(sim.host, options);
     const live = async (ms: number) => {
       await sleep(clock, ms);
-      await beat(test, "a", { memberEpoch: 1 });
-      await beat(test, "b", { memberEpoch: 2 });
+      await beat(test, "a", { memberEpoch: 2 });
+      await beat(test, "b", { memberEpoch: 3 });
     };
     await live(10_000);
     await live(9900);
     await sleep(clock, 200);
     deepStrictEqual(membersOf(test), ["b"], "a has not let go");
-    const { memberEpoch } = await beat(test, "b", { memberEpoch: 2 });
+    const { memberEpoch } = await beat(test, "b", { memberEpoch: 3 });
     await sleep(clock, 30_000);
     await beat(test, "b", { memberEpoch });
     deepStrictEqual(membersOf(test), ["b"]);

@@ -52,6 +52,10 @@ export class Subscriptions {
     ];
   }
 
+  topicIdsOf(member: ConsumerMember): Set<string> {
+    return new Set(this.topicsOf(member).map(({ topicId }) => topicId));
+  }
+
   /** The topics that any of the members subscribes to, by name. */
   topicsOfAll(
     members: Iterable<ConsumerMember>,

@@ -10,8 +10,16 @@ import type { ShareGroupHeartbeatRequest } from "../../../platform/wire/kafka/me
 import type { Caller } from "../caller.ts";
 import type { TopicsView } from "../consumer/topics_view.ts";
 import type { CoordinatorRecord } from "../coordinator_record.ts";
-import type { ShareGroup, ShareMember } from "./share_group.ts";
+import type {
+  ShareGroup,
+  ShareMember,
+  StatePartitions,
+} from "./share_group.ts";
 import { type AssignableTopic, assignSimple } from "./simple_assignor.ts";
+import {
+  NO_ASSIGNMENT_TIMESTAMP,
+  remainingIntervalMs,
+} from "../assignment_interval.ts";
 
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -107,7 +115,25 @@ export function removeMembers(
   return [
     ...memberIds.flatMap((memberId) => group.memberTombstones(memberId)),
     group.nextEpoch(),
+    // The target assignment of an empty group is up to date.
+    ...memberIds.length === group.members.size
+      ? [
+        targetEpochRecord(group, group.groupEpoch + 1, NO_ASSIGNMENT_TIMESTAMP),
+      ]
+      : [],
   ];
+}
+
+function targetEpochRecord(
+  { groupId }: ShareGroup,
+  assignmentEpoch: number,
+  assignmentTimestamp: number,
+): CoordinatorRecord {
+  return {
+    kind: "shareGroupTargetAssignmentMetadata",
+    key: { groupId },
+    value: { assignmentEpoch, assignmentTimestamp },
+  };
 }
 
 /** How long the next target assignment must wait; 0 if it may be computed now or is not needed. */
@@ -116,15 +142,46 @@ export function assignmentWaitMs(
   intervalMs: number,
   wallMs: number,
 ): number {
-  // An interval would only delay the first member of an idle group.
-  if (group.assignmentEpoch >= group.groupEpoch || group.targets.size === 0) {
-    return 0;
-  }
-  const elapsedMs = wallMs - group.assignmentTimestampMs;
-  return elapsedMs < 0 ? 0 : Math.max(0, intervalMs - elapsedMs);
+  if (group.assignmentEpoch >= group.groupEpoch) return 0;
+  // An interval would only delay the first partitions of an idle group.
+  return group.targets.values().every(({ length }) => length === 0)
+    ? 0
+    : remainingIntervalMs(group.assignmentTimestampMs, intervalMs, wallMs);
 }
 
-/** Computes a new target assignment if members or assignable partitions have changed. */
+/** Marks the target assignment as outdated if the assignable partitions have changed. */
+export function updateTopics(
+  group: ShareGroup,
+  view: TopicsView,
+  intervalMs: number,
+): CoordinatorRecord[] {
+  const { groupId, groupEpoch, assignmentEpoch } = group;
+  const topics = assignableTopics(group, view);
+  const metadataHash = topics.length === 0
+    ? 0
+    : crc32c(encodeUtf8(JSON.stringify(topics))) | 0;
+  if (metadataHash === group.metadataHash) return [];
+  // The change joins the batch of changes that waits for the next assignment.
+  const isBatched = intervalMs > 0 && assignmentEpoch < groupEpoch;
+  return [{
+    kind: "shareGroupMetadata",
+    key: { groupId },
+    value: { epoch: isBatched ? groupEpoch : groupEpoch + 1, metadataHash },
+  }];
+}
+
+function assignableTopics(
+  group: ShareGroup,
+  view: TopicsView,
+): StatePartitions["initializedTopics"] {
+  const subscribed = group.subscribedTopics();
+  return group.statePartitions.initializedTopics
+    .filter(({ topicId, topicName }) =>
+      subscribed.has(topicName) && view.topicsById.has(topicId)
+    );
+}
+
+/** Replaces an outdated target assignment, once the assignment interval has passed. */
 export function updateTarget(
   group: ShareGroup,
   view: TopicsView,
@@ -132,18 +189,11 @@ export function updateTarget(
   wallMs: number,
 ): CoordinatorRecord[] {
   const { groupId } = group;
-  const subscribed = group.subscribedTopics();
-  const topics = group.statePartitions.initializedTopics
-    .filter(({ topicId, topicName }) =>
-      subscribed.has(topicName) && view.topicsById.has(topicId)
-    );
-  const hash = crc32c(encodeUtf8(JSON.stringify(topics))) | 0;
-  const hasNewTopics = hash !== group.metadataHash;
   const isDue = group.assignmentEpoch < group.groupEpoch &&
     assignmentWaitMs(group, intervalMs, wallMs) === 0;
-  if (!hasNewTopics && !isDue) return [];
+  if (!isDue) return [];
   const memberIds = [...group.members.keys()].sort();
-  const assignable = topics.map((
+  const assignable = assignableTopics(group, view).map((
     { topicId, topicName, partitions },
   ): AssignableTopic => ({
     topicId,
@@ -153,9 +203,7 @@ export function updateTarget(
     ),
   }));
   const targets = assignSimple(assignable, group.targets);
-  const records: CoordinatorRecord[] = hasNewTopics
-    ? [group.nextEpoch(hash)]
-    : [];
+  const records: CoordinatorRecord[] = [];
   for (const memberId of memberIds) {
     const topicPartitions = targets.get(memberId) ?? [];
     if (isSame(topicPartitions, group.targets.get(memberId))) continue;
@@ -165,12 +213,7 @@ export function updateTarget(
       value: { topicPartitions },
     });
   }
-  const assignmentEpoch = group.groupEpoch + (hasNewTopics ? 1 : 0);
-  records.push({
-    kind: "shareGroupTargetAssignmentMetadata",
-    key: { groupId },
-    value: { assignmentEpoch, assignmentTimestamp: wallMs },
-  });
+  records.push(targetEpochRecord(group, group.groupEpoch, wallMs));
   return records;
 }
 

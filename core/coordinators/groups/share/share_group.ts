@@ -6,7 +6,7 @@
 import { ErrorCode } from "../../../platform/wire/kafka/errors.ts";
 import { MemberDeadlines } from "../consumer/member_deadlines.ts";
 import type { CoordinatorRecord, RecordOf } from "../coordinator_record.ts";
-import type { Group } from "../group.ts";
+import { type Group, INITIAL_GROUP_EPOCH } from "../group.ts";
 
 type ValueOf<K extends CoordinatorRecord["kind"]> = NonNullable<
   RecordOf<K>["value"]
@@ -32,11 +32,11 @@ export class ShareGroup implements Group {
   readonly targets = new Map<string, ShareAssignment>();
   readonly assignments = new Map<string, CurrentAssignment>();
   /** Rises when the target assignment is outdated, and before state is initialized. */
-  groupEpoch = 0;
+  groupEpoch = INITIAL_GROUP_EPOCH;
   /** The hash of the assignable partitions of the subscribed topics. */
   metadataHash = 0;
   /** The group epoch for which the target assignment was computed. */
-  assignmentEpoch = 0;
+  assignmentEpoch = INITIAL_GROUP_EPOCH;
   assignmentTimestampMs = 0;
   statePartitions = NO_STATE;
   /** In memory only, as is the rest. */
@@ -111,11 +111,11 @@ export class ShareGroup implements Group {
   }
 
   /** The record that raises the group epoch. */
-  nextEpoch(metadataHash = this.metadataHash): CoordinatorRecord {
+  nextEpoch(): CoordinatorRecord {
     return {
       kind: "shareGroupMetadata",
       key: { groupId: this.groupId },
-      value: { epoch: this.groupEpoch + 1, metadataHash },
+      value: { epoch: this.groupEpoch + 1, metadataHash: this.metadataHash },
     };
   }
 }

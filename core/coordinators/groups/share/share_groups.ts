@@ -29,6 +29,7 @@ import {
   reconcileMember,
   removeMembers,
   updateTarget,
+  updateTopics,
 } from "./membership.ts";
 import { ShareGroup } from "./share_group.ts";
 import {
@@ -118,7 +119,12 @@ export class ShareGroups {
     const group = knownGroup(shard, groupId);
     this.#renewSession(shard, group, memberId);
     const initializing = this.#initialize(shard, group);
-    if (initializing !== null) await this.#waitBriefly(initializing);
+    if (initializing !== null) {
+      await this.#waitBriefly(groupId, initializing);
+      shard.assertActive();
+      knownMember(group, memberId);
+      this.#renewSession(shard, group, memberId);
+    }
     const response = this.#assign(shard, group, request);
     await store(shard, []);
     return response;
@@ -242,9 +248,14 @@ export class ShareGroups {
     );
   }
 
-  #waitBriefly(initializing: Promise<void>): Promise<void> {
-    const { clock } = this.#options;
-    return withDeadline(clock, INITIALIZE_WAIT_MS, initializing, () => {});
+  /** The member sends no heartbeat meanwhile, so the wait ends well before its session. */
+  #waitBriefly(groupId: string, initializing: Promise<void>): Promise<void> {
+    const { clock, groupConfig } = this.#options;
+    const waitMs = Math.min(
+      INITIALIZE_WAIT_MS,
+      groupConfig(groupId)["share.session.timeout.ms"] / 4,
+    );
+    return withDeadline(clock, waitMs, initializing, () => {});
   }
 
   #assign(
@@ -253,12 +264,12 @@ export class ShareGroups {
     request: ShareGroupHeartbeatRequest,
   ): ShareGroupHeartbeatResponse {
     const { groupId, memberId } = request;
-    knownMember(group, memberId);
     const view = this.#options.view();
     const config = this.#options.groupConfig(groupId);
     const intervalMs = config["share.assignment.interval.ms"];
     const { wallMs } = shard.now();
     const before = group.assignments.get(memberId);
+    shard.append(updateTopics(group, view, intervalMs));
     shard.append(updateTarget(group, view, intervalMs, wallMs));
     shard.append(reconcileMember(group, memberId, view));
     const { memberEpoch, assignedPartitions } = group.assignments.get(

@@ -936,6 +936,12 @@ export const brokerRowsUsed = {
     importance: "high",
     doc: "Segment size of the offsets topic.",
   },
+  "producer.id.expiration.check.interval.ms": {
+    type: "int",
+    default: 600_000,
+    importance: "low",
+    doc: "How often the state of inactive producer ids is checked for expiry.",
+  },
   "producer.id.expiration.ms": {
     type: "int",
     default: DAY_MS,

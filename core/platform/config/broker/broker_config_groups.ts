@@ -7,6 +7,27 @@ import { type ConfigRows, INT_MAX } from "../row.ts";
 
 /** Rows of the settings `group.consumer.*`, and of those that select the protocols. */
 export const brokerRowsGroups = {
+  "group.consumer.assignment.interval.ms": {
+    type: "int",
+    default: 1000,
+    importance: "medium",
+    dynamic: "cluster-wide",
+    doc: "Minimum time between two assignments of a KIP-848 consumer group.",
+  },
+  "group.consumer.min.assignment.interval.ms": {
+    type: "int",
+    default: 0,
+    importance: "medium",
+    doc:
+      "A group's lower `consumer.assignment.interval.ms` counts as this value.",
+  },
+  "group.consumer.max.assignment.interval.ms": {
+    type: "int",
+    default: 15_000,
+    importance: "medium",
+    doc:
+      "A group's higher `consumer.assignment.interval.ms` counts as this value.",
+  },
   "group.consumer.assignors": {
     type: "list",
     default: [

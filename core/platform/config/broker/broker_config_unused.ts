@@ -220,12 +220,6 @@ export const brokerRowsUnused = {
   "zookeeper.ssl.ocsp.enable": unused("boolean", false, "low"),
   "zookeeper.ssl.protocol": unused("string", "TLSv1.2", "low"),
   // Kafka 4.4 changes these at run time.
-  "group.consumer.assignment.interval.ms": unused(
-    "int",
-    1000,
-    "medium",
-    DYNAMIC,
-  ),
   "group.consumer.assignor.offload.enable": unused(
     "boolean",
     true,

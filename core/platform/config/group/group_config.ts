@@ -13,7 +13,13 @@ import { parseOffsetReset } from "./offset_reset.ts";
 
 /** A row's synonym is the broker setting that provides its default. */
 export const groupConfig = configTable({
-  "consumer.assignment.interval.ms": unused("int", 1000, "medium", { min: 0 }),
+  "consumer.assignment.interval.ms": {
+    type: "int",
+    default: 1000,
+    min: 0,
+    synonyms: ["group.consumer.assignment.interval.ms"],
+    doc: "Minimum time between two assignments of a KIP-848 consumer group.",
+  },
   "consumer.heartbeat.interval.ms": {
     type: "int",
     default: 5000,
@@ -188,6 +194,13 @@ export const GROUP_LIMITS = [
   ],
 ] as const;
 
+/** The last limit rejects no value, because releases up to 0.11.0 accepted any. */
+const CLAMPED = [...GROUP_LIMITS, [
+  "consumer.assignment.interval.ms",
+  "group.consumer.min.assignment.interval.ms",
+  "group.consumer.max.assignment.interval.ms",
+]] as const;
+
 type Overrides = ReadonlyMap<string, string>;
 
 const NO_OVERRIDES: Overrides = new Map();
@@ -228,7 +241,7 @@ export function effectiveGroupConfig(
     values[key] = validValue(key, overrides.get(key)) ??
       (brokerKey === undefined ? defaultValue(row) : broker[brokerKey]);
   }
-  for (const [key, minKey, maxKey] of GROUP_LIMITS) {
+  for (const [key, minKey, maxKey] of CLAMPED) {
     const value = values[key] as number;
     values[key] = Math.min(Math.max(value, broker[minKey]), broker[maxKey]);
   }
