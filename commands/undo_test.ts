@@ -1,21 +1,16 @@
 // Every changing command declares that it has no undo, or has an exact one.
 //
 // `KQ_SEED=N` selects other changes, and `KQ_ROUNDS=N` makes more of them.
+// `KQ_CASES=PATTERN` selects commands.
 
-import {
-  deepEqual,
-  doesNotMatch,
-  equal,
-  match,
-  notEqual,
-} from "node:assert/strict";
+import { doesNotMatch, equal, match, notEqual } from "node:assert/strict";
 import { readWhole } from "../core/platform/host/replace_file.ts";
 import { decodeUtf8, encodeUtf8 } from "../core/platform/base/bytes.ts";
 import { FakeProcess } from "../core/testing/fakes/fake_process.ts";
 import { withBrokers } from "../core/testing/fixtures/broker_world.ts";
 import { runCommand } from "../core/testing/fixtures/command_world.ts";
 import { loadLazyModules } from "../core/testing/lazy_modules.ts";
-import { UNDO_CASES } from "../core/testing/scenarios/commands/undo_cases.ts";
+import { commandsWithUndo } from "../core/testing/scenarios/commands/undo_cases.ts";
 import {
   callsOfScript,
   UndoTrial,
@@ -28,27 +23,37 @@ await loadLazyModules();
 const SEED = Number(Deno.env.get("KQ_SEED") ?? 1);
 const ROUNDS = Number(Deno.env.get("KQ_ROUNDS") ?? 1);
 
-Deno.test("every changing command has noUndo, or --undo-file and a case", async () => {
+Deno.test("every changing command has noUndo or --undo-file", async () => {
   for (const { name, load } of commands) {
     const { flags, noUndo } = (await load()).default;
     const hasUndo = "dry-run" in flags && noUndo === undefined;
-    deepEqual(
-      ["undo-file" in flags, name in UNDO_CASES],
-      [hasUndo, hasUndo],
-      `kq ${name} needs either noUndo, or undoFlags and a row in UNDO_CASES`,
+    equal(
+      "undo-file" in flags,
+      hasUndo,
+      `kq ${name} needs either noUndo or undoFlags`,
     );
   }
 });
 
-Deno.test("a change and its undo leave the cluster as it was", () =>
-  withBrokers(3, async ({ zk, bootstrap }) => {
+/** A single round fails the steps of only these commands. */
+const SHORT_FAILURES = ["topic alter", "topic delete", "acl remove"];
+const COMMANDS = (await commandsWithUndo()).filter((name) =>
+  name.match(Deno.env.get("KQ_CASES") ?? "")
+);
+
+Deno.test("a change and its undo leave the cluster as it was, also if a step fails", async () => {
+  for (let round = 0; round < ROUNDS; round++) await checkRound(SEED + round);
+});
+
+function checkRound(round: number): Promise<void> {
+  return withBrokers(3, async ({ zk, bootstrap }) => {
     using trial = new UndoTrial(zk.host, bootstrap, "/undo.sh");
-    await trial.fill(SEED);
-    let seed = SEED * 10_000;
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const command of Object.keys(UNDO_CASES)) {
-        await trial.check(command, seed++);
-      }
+    await trial.fill(round);
+    let seed = round * 10_000;
+    for (const command of COMMANDS) {
+      await trial.check(command, seed++);
+      if (ROUNDS === 1 && !SHORT_FAILURES.includes(command)) continue;
+      await trial.checkFailures(command, seed++);
     }
   }, {
     overridesOf: () => ({
@@ -59,7 +64,8 @@ Deno.test("a change and its undo leave the cluster as it was", () =>
       "share.coordinator.state.topic.num.partitions": 1,
       "share.coordinator.state.topic.replication.factor": 2,
     }),
-  }));
+  });
+}
 
 Deno.test("an undo file checks the cluster, holds no secret, and is never replaced", () =>
   CommandCluster.run(async (cluster) => {

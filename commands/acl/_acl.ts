@@ -232,3 +232,8 @@ export function aclUndo(verb: "add" | "remove", entry: AclEntry): Undo {
     },
   });
 }
+
+/** The subject of adding or removing an ACL. */
+export function aclSubject(entry: AclEntry): string {
+  return `the ACL "${ruleText(entry)}"`;
+}

@@ -14,6 +14,7 @@ import {
   resourceTypes,
 } from "../../core/platform/security/acl/rule.ts";
 import {
+  aclSubject,
   aclUndo,
   neededResources,
   operationOf,
@@ -32,7 +33,7 @@ import { aclMistake, aclName, readAcls } from "../../core/tools/access/acls.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
-import { joinUndos } from "../../core/tools/change/undo.ts";
+import { joinUndos, undoOf } from "../../core/tools/change/undo.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
 
 export default command({
@@ -102,10 +103,19 @@ export default command({
       const errors = await runChange(context, admin, flags, {
         undo: async () =>
           joinUndos(
-            (await newEntries()).map((entry) => aclUndo("remove", entry)),
+            (await newEntries()).map((entry) =>
+              undoOf(aclSubject(entry), aclUndo("remove", entry))
+            ),
           ),
-        run: async (isDryRun) => {
-          if (!isDryRun) return await admin.createAcls(entries);
+        isCompound: entries.length > 1,
+        run: async (isDryRun, effects) => {
+          if (!isDryRun) {
+            return await effects.track(
+              entries.map(aclSubject),
+              () => admin.createAcls(entries),
+              (errors) => errors,
+            );
+          }
           const added = await newEntries();
           for (const entry of entries) {
             noteDryRun(

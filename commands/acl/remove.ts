@@ -8,6 +8,7 @@ import {
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
+  aclSubject,
   aclUndo,
   filterOf,
   neededResources,
@@ -30,7 +31,11 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
-import { joinUndos } from "../../core/tools/change/undo.ts";
+import {
+  joinUndos,
+  lossWarning,
+  undoOf,
+} from "../../core/tools/change/undo.ts";
 
 export default command({
   details: `
@@ -87,7 +92,7 @@ export default command({
       )
     );
     return withAdmin(context, flags, async (admin) => {
-      const found: AclEntry[] = [];
+      const matches: AclEntry[][] = [];
       for (const filter of filters) {
         const entries = await admin.describeAcls(filter);
         if (entries.length === 0 && !flags["if-exists"]) {
@@ -101,8 +106,9 @@ export default command({
               }, so nothing was removed (kq acl list shows all that apply)`,
           );
         }
-        found.push(...entries);
+        matches.push(entries);
       }
+      const found = matches.flat();
       if (found.length === 0) context.note("No matching ACL");
       else if (!flags.force) await checkStaysClosed(context, admin, found);
       if (flags["dry-run"]) await requireAlterCluster(admin);
@@ -110,20 +116,46 @@ export default command({
         ? `Remove the ACL "${ruleText(found[0])}"?`
         : `Remove ${found.length} ACLs?`;
       const removed = await runChange(context, admin, flags, {
-        undo: () => joinUndos(found.map((entry) => aclUndo("add", entry))),
+        undo: () =>
+          joinUndos(
+            found.map((entry) =>
+              undoOf(aclSubject(entry), aclUndo("add", entry))
+            ),
+          ),
         confirm: async () => {
           if (found.length > 0) {
             await requireConfirmation(context, flags.yes, question);
           }
         },
-        run: async (isDryRun) => {
+        isCompound: found.length > 1,
+        run: async (isDryRun, effects) => {
           if (isDryRun) noteDryRun(context, "remove these ACLs");
           if (isDryRun || found.length === 0) {
             return found.map((entry) => ({ entry, error: null }));
           }
           const results: { entry: AclEntry; error: Error | null }[] = [];
-          for (const filter of filters) {
-            results.push(...await admin.deleteAcls(filter));
+          for (const [index, filter] of filters.entries()) {
+            const planned = matches[index].map(aclSubject);
+            const deleted = await effects.track(
+              planned,
+              () => admin.deleteAcls(filter),
+              (all) =>
+                planned.map((subject) =>
+                  all.find(({ entry }) => aclSubject(entry) === subject)
+                    ?.error ?? null
+                ),
+            );
+            for (
+              const subject of deleted.map(({ entry }) => aclSubject(entry))
+            ) {
+              if (planned.includes(subject)) continue;
+              context.note(
+                lossWarning(
+                  `${subject}, which was added while this command ran`,
+                ),
+              );
+            }
+            results.push(...deleted);
           }
           return results;
         },

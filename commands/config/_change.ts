@@ -35,11 +35,15 @@ import {
   confirmRetention,
   warnOfRetention,
 } from "../../core/tools/configs/retention_cost.ts";
-import { configUndo } from "../../core/tools/configs/config_undo.ts";
+import {
+  configUndo,
+  settingsOf,
+} from "../../core/tools/configs/config_undo.ts";
 import { throwFirst } from "../../core/client/results.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { bestEffort } from "../../core/tools/change/best_effort.ts";
 import { valueAfterUnset } from "../../core/tools/configs/inherited_configs.ts";
+import { errorsOf } from "../../core/tools/change/effects.ts";
 
 type Flags = ChangeFlags & {
   readonly output: OutputFormat;
@@ -96,7 +100,7 @@ export async function changeConfig(
       return await runChange(context, admin, flags, {
         undo: () => configUndo(admin, [resource], changes),
         confirm: () => confirmRetention(context, { ...flags, deletesRecords }),
-        run: async (isDryRun) => {
+        run: async (isDryRun, effects) => {
           if (isDryRun) {
             return {
               before,
@@ -104,7 +108,13 @@ export async function changeConfig(
               isSettled: true,
             };
           }
-          throwFirst(await admin.incrementalAlterConfigs(requests));
+          throwFirst(
+            await effects.track(
+              [settingsOf(resource)],
+              () => admin.incrementalAlterConfigs(requests),
+              errorsOf,
+            ),
+          );
           return {
             before,
             ...await settle(context, admin, { resource, foreseen }),

@@ -28,14 +28,19 @@ import { groupLags } from "../../core/tools/groups/group_lags.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { noteImpact } from "../../core/tools/groups/deletion_impact.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
-import { offsetUndo } from "../../core/tools/offsets/offset_undo.ts";
+import {
+  offsetsOfGroup,
+  offsetUndo,
+} from "../../core/tools/offsets/offset_undo.ts";
 import { throwFirst } from "../../core/client/results.ts";
 import {
   cannotRestore,
   joinUndos,
   type Undo,
+  undoOf,
 } from "../../core/tools/change/undo.ts";
 import { hiddenByAcls } from "../../core/tools/access/visibility.ts";
+import { errorsOf } from "../../core/tools/change/effects.ts";
 
 export default command({
   details: `
@@ -93,10 +98,17 @@ export default command({
             `Delete ${nameList(names)} with all offsets?`,
           );
         },
-        run: (isDryRun): ReturnType<typeof preview> =>
+        isCompound: names.length > 1,
+        run: (isDryRun, effects): ReturnType<typeof preview> =>
           isDryRun || names.length === 0
             ? preview(admin, described)
-            : admin.deleteGroups(names),
+            : effects.track(
+              described.map(({ group, error }) =>
+                isMissing(error) ? null : offsetsOfGroup(group)
+              ),
+              () => admin.deleteGroups(names),
+              errorsOf,
+            ),
       });
       const items = results
         .map(({ group, error }) => ({ name: group, error }))
@@ -144,7 +156,12 @@ async function deletionUndo(
       idle.map(({ group }) => ({ group, partitions: null })),
     ),
     ...active.map(({ group }) =>
-      cannotRestore(`group ${group} if its members leave before the deletion`)
+      undoOf(
+        offsetsOfGroup(group),
+        cannotRestore(
+          `group ${group} if its members leave before the deletion`,
+        ),
+      )
     ),
     ...isHidden
       ? [cannotRestore("any offsets in topics that this user may not describe")]

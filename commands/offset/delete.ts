@@ -33,9 +33,11 @@ import {
 } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import {
+  offsetsOfGroup,
   offsetUndo,
   scopesOfOffsets,
 } from "../../core/tools/offsets/offset_undo.ts";
+import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
 
 interface Deletion extends GroupOffset {
   readonly error: Error | null;
@@ -112,9 +114,10 @@ export default command({
             await requireConfirmation(context, flags.yes, question);
           }
         },
-        run: async (isDryRun) =>
+        isCompound: groups.length > 1,
+        run: async (isDryRun, effects) =>
           isDryRun ? planned : [
-            ...await deleteAll(admin, valid),
+            ...await deleteAll(admin, effects, valid),
             ...planned.filter(({ error }) => error !== null),
           ],
       });
@@ -189,15 +192,21 @@ async function validate(
 
 async function deleteAll(
   admin: Admin,
+  effects: Effects,
   offsets: readonly GroupOffset[],
 ): Promise<Deletion[]> {
   const byGroup = Map.groupBy(offsets, ({ group }) => group);
   const all = await Promise.all([...byGroup].map(async ([group, list]) => {
     let errors: Map<string, Error | null>;
     try {
-      const results = "lag" in list[0]
-        ? await deleteShareOffsets(admin, group, list)
-        : await admin.deleteGroupOffsets(group, list);
+      const results = await effects.track(
+        list.map(() => offsetsOfGroup(group)),
+        async () =>
+          "lag" in list[0]
+            ? await deleteShareOffsets(admin, group, list)
+            : await admin.deleteGroupOffsets(group, list),
+        errorsOf,
+      );
       errors = new Map(
         results.map((result) => [partitionKey(result), result.error]),
       );

@@ -114,10 +114,10 @@ export function quotaChange(item: string): [key: string, value: number] {
   const text = item.slice(end + 1);
   const value = key.endsWith("_byte_rate")
     ? parseRate(text)
-    : /^\d+(\.\d+)?%?$/.test(text)
+    : /^\d+(\.\d+)?(e[+-]\d+)?%?$/.test(text)
     ? Number(text.replace("%", ""))
     : null;
-  if (value === null || !(value > 0)) {
+  if (value === null || !(value > 0 && Number.isFinite(value))) {
     const example = key.endsWith("_byte_rate") ? "10MB/s" : "50";
     throw new UsageError(
       `${item.slice(0, end)}: expected a positive number such as ${example}, ` +
@@ -190,14 +190,12 @@ export async function changeQuotas(
 ): Promise<void> {
   await runChange(context, admin, flags, {
     undo: async () => quotaUndo(entity, await quotasOf(admin, entity), changes),
-    confirm: async () => {
-      // A rejected change must not leave an undo file, which would block the next attempt.
-      if (flags["undo-file"] === undefined || changes.size === 0) return;
-      await admin.alterQuotas(entity, changes, { validateOnly: true });
-    },
-    run: async (validateOnly) => {
+    run: async (validateOnly, effects) => {
       if (changes.size === 0) return context.note("No matching quota");
-      await admin.alterQuotas(entity, changes, { validateOnly });
+      await effects.track(
+        [...changes.keys()].map((key) => `the quota ${key}`),
+        () => admin.alterQuotas(entity, changes, { validateOnly }),
+      );
       if (!validateOnly) return;
       const before = await quotasOf(admin, entity);
       for (const [key, value] of changes) {

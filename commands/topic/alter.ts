@@ -9,19 +9,12 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
-import {
-  type ConfigChange,
-  type ConfigResource,
-  ConfigResourceType,
-} from "../../core/client/admin/types.ts";
+import { type ConfigChange } from "../../core/client/admin/types.ts";
 import { errorField, reportItems } from "../../core/tools/cli/item_errors.ts";
 import { parseKeyValues } from "../../core/tools/cli/args/key_values.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import { configItems } from "../../core/tools/configs/config_items.ts";
-import {
-  changeFactor,
-  planFactor,
-} from "../../core/tools/reassignment/replication_factor.ts";
+import { noteFactorPlan } from "../../core/tools/reassignment/factor_plan.ts";
 import { checkDeletedConfigs } from "../../core/tools/configs/unknown_configs.ts";
 import { replicaCounts, warnOfReplicas } from "./_replica_counts.ts";
 import {
@@ -35,15 +28,23 @@ import {
   retentionFlags,
   warnOfRetention,
 } from "../../core/tools/configs/retention_cost.ts";
-import { configUndo } from "../../core/tools/configs/config_undo.ts";
-import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 import {
-  cannotRestore,
-  joinUndos,
-  type Undo,
-} from "../../core/tools/change/undo.ts";
+  type AlterationPlan,
+  alterationUndo,
+  applyAlteration,
+  planAlteration,
+  topicResource,
+} from "../../core/tools/configs/topic_alteration.ts";
+import {
+  parseThrottle,
+  throttleFlag,
+} from "../../core/tools/reassignment/throttle.ts";
 
 export default command({
+  details: `
+    Checks every change first: a topic for which one is rejected stays as it is. Then it changes the
+    settings, the partition count and the replication factor, in that order. It does not wait for
+    new replicas.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -69,6 +70,9 @@ export default command({
       max: 32_767,
       doc: "New replication factor",
     },
+    ...throttleFlag(
+      "With --replication-factor: the replication throttle per broker, such as 30MB/s",
+    ),
     config: {
       kind: "text",
       short: "c",
@@ -91,11 +95,15 @@ export default command({
     ...outputFlags,
     ...connectionFlags,
   },
-  permissions: { needs: "AlterConfigs Topic", note: "Alter for --partitions" },
+  permissions: {
+    needs: "AlterConfigs Topic",
+    note:
+      "Alter for --partitions, and Alter on the cluster for --replication-factor",
+  },
   examples: [
     "kq topic alter orders --partitions 6",
     "kq topic alter orders --config retention.ms=3600000",
-    "kq topic alter orders --replication-factor 3",
+    "kq topic alter orders --replication-factor 3 --throttle 30MB/s",
   ],
   run: async (context, { flags, args }) => {
     const number = flags.regex && args.length > 1 &&
@@ -131,6 +139,11 @@ export default command({
           "--config or --delete-config",
       );
     }
+    const bytesPerSecond = parseThrottle(flags.throttle);
+    if (bytesPerSecond !== null && factor === undefined) {
+      throw new UsageError("--throttle needs --replication-factor");
+    }
+    const { partitions: partitionCount } = flags;
     const { items, perBroker } = await withAdmin(
       context,
       flags,
@@ -140,53 +153,37 @@ export default command({
         await checkDeletedConfigs(
           context,
           admin,
-          names.map((name) => ({ type: ConfigResourceType.topic, name })),
+          names.map(topicResource),
           changes,
         );
-        if (factor !== undefined && flags.partitions !== undefined) {
-          // Added partitions cannot be removed, so an impossible factor must fail first.
-          await planFactor(admin, names, factor);
-        }
-        if (flags.partitions !== undefined) {
-          await warnOfMovedKeys(context, admin, names);
-        }
-        // Counted first, because a mutation quota throttles the requests after the change.
-        const perBroker = flags.partitions === undefined
-          ? null
-          : await replicasWith(admin, names, flags.partitions);
-        const alteration = {
+        const plan = await planAlteration(admin, names, {
           changes,
-          partitionCount: flags.partitions,
+          partitionCount,
           factor,
-        };
-        const { resources, rejected } = await validateConfigs(
-          admin,
-          names,
-          changes,
-        );
-        const deletesRecords = await warnOfRetention(
-          context,
-          admin,
-          resources.map((resource) => ({ resource, changes })),
-        );
-        const sent = names.filter((name) => !rejected.has(name));
+          bytesPerSecond,
+        }, flags["dry-run"]);
+        const deletesRecords = await showCost(context, admin, plan);
+        // Counted first, because a mutation quota throttles the requests after the change.
+        const perBroker = partitionCount === undefined
+          ? null
+          : await replicasWith(admin, plan.names, partitionCount);
         const errors = await runChange(context, admin, flags, {
-          undo: () => alterationUndo(admin, resources, alteration),
+          undo: () => alterationUndo(admin, plan, { throttle: flags.throttle }),
           confirm: () =>
             confirmRetention(context, {
               yes: flags.yes,
               deletesRecords,
               typed: flags.config,
             }),
-          run: (isDryRun) =>
-            alter(context, admin, sent, {
-              ...alteration,
-              validateOnly: isDryRun,
-            }),
+          isCompound: plan.isCompound,
+          run: async (isDryRun, effects) =>
+            isDryRun
+              ? plan.rejected
+              : await applyAlteration(context, admin, plan, effects),
         });
         const items = names.map((name) => ({
           name,
-          error: rejected.get(name) ?? errors.get(name) ?? null,
+          error: errors.get(name) ?? null,
         }));
         const isAltered = items.some(({ error }) => error === null);
         return { items, perBroker: isAltered ? perBroker : null };
@@ -206,115 +203,23 @@ export default command({
   },
 });
 
-interface Alteration {
-  readonly changes: readonly ConfigChange[];
-  readonly partitionCount: number | undefined;
-  readonly factor: number | undefined;
-}
-
-/** The topics that accept the new settings, and the errors of those to leave unchanged. */
-async function validateConfigs(
-  admin: Admin,
-  names: readonly string[],
-  changes: readonly ConfigChange[],
-): Promise<{ resources: ConfigResource[]; rejected: Map<string, Error> }> {
-  const resources = names.map((name) => ({
-    type: ConfigResourceType.topic,
-    name,
-  }));
-  if (changes.length === 0) return { resources, rejected: new Map() };
-  const results = await admin.incrementalAlterConfigs(
-    resources.map((resource) => ({ resource, changes })),
-    { validateOnly: true },
-  );
-  return {
-    resources: results.filter(({ error }) => error === null).map((
-      { resource },
-    ) => resource),
-    // A denied change is still sent, because the audit log omits validations.
-    rejected: new Map(
-      results.flatMap(({ resource, error }) =>
-        error === null || error.errorName === "TOPIC_AUTHORIZATION_FAILED"
-          ? []
-          : [[resource.name, error]]
-      ),
-    ),
-  };
-}
-
-async function alterationUndo(
-  admin: Admin,
-  resources: readonly ConfigResource[],
-  { changes, partitionCount, factor }: Alteration,
-): Promise<Undo> {
-  const names = resources.map(({ name }) => name);
-  const parts = [await configUndo(admin, resources, changes)];
-  if (factor !== undefined) {
-    parts.push(
-      await reassignmentUndo(
-        admin,
-        (await planFactor(admin, names, factor)).moves,
-      ),
-    );
-  }
-  if (partitionCount !== undefined) {
-    parts.push(
-      cannotRestore(
-        "the partition count, because partitions cannot be removed",
-      ),
-    );
-  }
-  return joinUndos(parts);
-}
-
-/** @returns The errors, by topic. */
-async function alter(
+/** @returns Whether the plan may delete records. */
+async function showCost(
   context: CommandContext,
   admin: Admin,
-  names: readonly string[],
-  { changes, partitionCount, factor, validateOnly }: Alteration & {
-    readonly validateOnly: boolean;
-  },
-): Promise<Map<string, Error>> {
-  const errors = new Map<string, Error>();
-  if (changes.length === 0 && partitionCount === undefined) {
-    // A plan for a new replication factor has no entry for a missing topic.
-    for (const { name, error } of await admin.describeTopics(names)) {
-      if (error !== null) errors.set(name, error);
-    }
+  { names, changes, partitionCount, replicas, bytesPerSecond }: AlterationPlan,
+): Promise<boolean> {
+  if (partitionCount !== undefined) {
+    await warnOfMovedKeys(context, admin, names);
   }
-  if (changes.length > 0 && names.length > 0) {
-    const results = await admin.incrementalAlterConfigs(
-      names.map((name) => ({
-        resource: { type: ConfigResourceType.topic, name },
-        changes,
-      })),
-      { validateOnly },
-    );
-    for (const { resource, error } of results) {
-      if (error !== null) errors.set(resource.name, error);
-    }
+  if (replicas !== null) {
+    await noteFactorPlan(context, admin, replicas, bytesPerSecond);
   }
-  const rest = names.filter((name) => !errors.has(name));
-  if (partitionCount !== undefined && rest.length > 0) {
-    const topics = rest.map((name) => ({ name, partitionCount }));
-    for (
-      const { name, error } of await admin.createPartitions(topics, {
-        validateOnly,
-      })
-    ) {
-      if (error !== null) errors.set(name, error);
-    }
-  }
-  if (factor !== undefined) {
-    const rejected = await changeFactor(context, admin, {
-      names: names.filter((name) => !errors.has(name)),
-      factor,
-      validateOnly,
-    });
-    for (const [name, error] of rejected) errors.set(name, error);
-  }
-  return errors;
+  return await warnOfRetention(
+    context,
+    admin,
+    names.map((name) => ({ resource: topicResource(name), changes })),
+  );
 }
 
 /** Replicas per broker once these topics have the new partition count; `null` if there are none. */

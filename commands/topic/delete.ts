@@ -22,7 +22,10 @@ import {
 } from "../../core/tools/topics/name_patterns.ts";
 import { deniedTopics } from "../../core/tools/access/permissions.ts";
 import { KafkaError } from "../../core/platform/wire/kafka/errors.ts";
-import { ConfigResourceType } from "../../core/client/admin/types.ts";
+import {
+  ConfigResourceType,
+  type TopicDescription,
+} from "../../core/client/admin/types.ts";
 import { ifAvailable } from "../../core/tools/topics/replica_status.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
@@ -32,6 +35,7 @@ import {
   joinUndos,
   type Undo,
   undoBy,
+  undoOf,
 } from "../../core/tools/change/undo.ts";
 import { ifSupported } from "../../core/tools/inventory/read_errors.ts";
 import { configUndo } from "../../core/tools/configs/config_undo.ts";
@@ -47,6 +51,9 @@ import { asError } from "../../core/client/client_error.ts";
 import { SHARE } from "../../core/tools/groups/group_positions.ts";
 import { offsetsOf } from "../../core/tools/inventory/groups.ts";
 import { throwFirst } from "../../core/client/results.ts";
+import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
+import { byTopic } from "../../core/platform/base/by_topic.ts";
+import { entityName } from "../../core/tools/configs/config_entity.ts";
 
 export default command({
   details: `
@@ -88,8 +95,11 @@ export default command({
   run: (context, { flags, args }) =>
     withAdmin(context, flags, async (admin) => {
       const names = await topicsToChange(context, admin, args, flags);
-      const results = await runChange(context, admin, flags, {
-        undo: () => deletionUndo(admin, names, flags.purge),
+      const topics = names.length === 0
+        ? []
+        : await admin.describeTopics(names);
+      const { results, purged } = await runChange(context, admin, flags, {
+        undo: () => deletionUndo(admin, topics, flags.purge),
         confirm: async () => {
           if (names.length === 0) return;
           await noteTopicDeletions(context, flags, admin, names);
@@ -99,16 +109,28 @@ export default command({
             : `Delete ${list} with all records?`;
           await requireConfirmation(context, flags.yes, question);
         },
-        run: async (isDryRun) =>
-          names.length === 0
-            ? []
-            : await (isDryRun
-              ? preview(admin, names)
-              : admin.deleteTopics(names)),
+        isCompound: names.length > 1,
+        run: async (isDryRun, effects) => {
+          if (names.length === 0) return { results: [], purged: [] };
+          const results = isDryRun
+            ? await preview(admin, topics)
+            : await effects.track(
+              topics.map(({ name, error }) =>
+                error?.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
+                  ? null
+                  : `topic ${name}`
+              ),
+              () => admin.deleteTopics(names),
+              errorsOf,
+            );
+          return {
+            results,
+            purged: flags.purge
+              ? await purge(admin, effects, results, isDryRun)
+              : [],
+          };
+        },
       });
-      const purged = flags.purge
-        ? await purge(admin, results, flags["dry-run"])
-        : [];
       const items = results.map((result) =>
         purged.includes(result.name) ? { ...result, error: null } : result
       ).filter(({ error }) =>
@@ -139,11 +161,11 @@ export default command({
 /** Restores the topics from the trash, if they go there. */
 async function deletionUndo(
   admin: Admin,
-  names: readonly string[],
+  topics: readonly TopicDescription[],
   isPurged: boolean,
 ): Promise<Undo> {
-  if (names.length === 0) return undoBy();
-  const valid = (await preview(admin, names)).filter(({ error }) =>
+  if (topics.length === 0) return undoBy();
+  const valid = (await preview(admin, topics)).filter(({ error }) =>
     error === null
   ).map(({ name }) => name);
   if (valid.length === 0) return undoBy();
@@ -157,14 +179,18 @@ async function deletionUndo(
   if (reason !== null) {
     return cannotRestore(`${nameList(valid)}, because ${reason}`);
   }
-  const topics = await admin.describeTopics(valid);
   return joinUndos([
-    undoBy(
-      ...topics.map(({ name, topicId }) => ({
-        command: "topic undelete",
-        args: [name],
-        flags: { id: topicId },
-      })),
+    ...topics.filter(({ name }) => valid.includes(name)).map((
+      { name, topicId },
+    ) =>
+      undoOf(
+        `topic ${name}`,
+        undoBy({
+          command: "topic undelete",
+          args: [name],
+          flags: { id: topicId, "if-deleted": true },
+        }),
+      )
     ),
     // The trash keeps neither throttles nor the state of share groups.
     await configUndo(
@@ -175,6 +201,7 @@ async function deletionUndo(
         operation: "delete",
         value: null,
       })),
+      entityName,
     )
       .catch((error) =>
         cannotRestore(`any replication throttles: ${asError(error).message}`)
@@ -199,10 +226,14 @@ async function shareOffsetUndo(
     new Map(groups.map(({ group }) => [group, SHARE])),
   );
   throwFirst(failed);
-  return await offsetUndo(
-    admin,
-    scopesOfOffsets(offsets.filter(({ topic }) => topics.includes(topic))),
-  );
+  const parts: Undo[] = [];
+  for (const [topic, own] of byTopic(offsets)) {
+    if (!topics.includes(topic)) continue;
+    parts.push(
+      undoOf(`topic ${topic}`, await offsetUndo(admin, scopesOfOffsets(own))),
+    );
+  }
+  return joinUndos(parts);
 }
 
 /** False if this user may not read the setting. */
@@ -227,16 +258,20 @@ async function controllerHas(
 /** The results that a deletion would have. */
 async function preview(
   admin: Admin,
-  names: readonly string[],
+  topics: readonly TopicDescription[],
 ): Promise<ItemResult[]> {
-  const denied = await deniedTopics(admin, "Delete", names);
+  const denied = await deniedTopics(
+    admin,
+    "Delete",
+    topics.map(({ name }) => name),
+  );
   const disabled = await controllerHas(admin, "delete.topic.enable", "false")
     ? new KafkaError(
       "TOPIC_DELETION_DISABLED",
       "the brokers have delete.topic.enable=false",
     )
     : null;
-  return (await admin.describeTopics(names)).map(({ name, error }) => ({
+  return topics.map(({ name, error }) => ({
     name,
     error: denied.get(name) ?? error ?? disabled,
   }));
@@ -245,11 +280,15 @@ async function preview(
 /** Purges the deleted topics from the trash; returns those that were in it. */
 async function purge(
   admin: Admin,
+  effects: Effects,
   results: readonly ItemResult[],
   isDryRun: boolean,
 ): Promise<string[]> {
   const names = results.filter(({ error }) =>
     error === null || error.errorName === "UNKNOWN_TOPIC_OR_PARTITION"
   ).map(({ name }) => name);
-  return await purgeFromTrash(admin, names, isDryRun);
+  return await effects.track(
+    names.map((name) => `${name} in the trash`),
+    () => purgeFromTrash(admin, names, isDryRun),
+  );
 }

@@ -7,12 +7,18 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
-import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { printRows, type RowShape } from "../../core/tools/cli/formats/rows.ts";
 import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { Admin } from "../../core/client/admin.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
+import { hasName } from "../../core/tools/inventory/read_errors.ts";
+
+const SHAPE: RowShape = {
+  columns: ["name", "partitionCount", "topicId"].map((field) => ({ field })),
+  nameField: "name",
+};
 
 export default command({
   details: `
@@ -25,6 +31,10 @@ export default command({
       kind: "text",
       value: "ID",
       doc: "Its topic id, if it is not the last one deleted with this name",
+    },
+    "if-deleted": {
+      kind: "switch",
+      doc: "Do nothing if the topic with this --id is not deleted",
     },
     "allow-partial": {
       kind: "switch",
@@ -49,6 +59,23 @@ export default command({
         "--id: expected a topic id as kq topic list --deleted shows it",
       );
     }
+    if (flags["if-deleted"]) {
+      if (flags.id === undefined) {
+        throw new UsageError("--if-deleted needs --id");
+      }
+      const [live] = await withAdmin(
+        context,
+        flags,
+        (admin) => admin.describeTopics([name]),
+      );
+      if (live.error === null && live.topicId === flags.id) {
+        context.note(`topic ${name} is not deleted`);
+        return await printRows(context.out, flags.output, {
+          ...SHAPE,
+          rows: [],
+        });
+      }
+    }
     if (flags["dry-run"]) {
       return await withAdmin(
         context,
@@ -64,13 +91,14 @@ export default command({
           as: flags.as,
           topicId: flags.id,
           allowPartial: flags["allow-partial"],
+        }).catch((error) => {
+          throw hasName(error, "TOPIC_ALREADY_EXISTS")
+            ? nameTaken(flags.as ?? name)
+            : error;
         }),
     );
     await printRows(context.out, flags.output, {
-      columns: [{ field: "name" }, { field: "partitionCount" }, {
-        field: "topicId",
-      }],
-      nameField: "name",
+      ...SHAPE,
       rows: [{ ...topic }],
     });
     if (topic.missingPartitions.length > 0) {
@@ -82,6 +110,13 @@ export default command({
     }
   },
 });
+
+function nameTaken(name: string): ExitError {
+  return new ExitError(
+    ExitCode.REFUSED,
+    `topic ${name} already exists: use --as NEW to restore the deleted topic under another name`,
+  );
+}
 
 async function preview(
   context: CommandContext,
@@ -104,7 +139,7 @@ async function preview(
     replicationFactor: 1,
   }], { validateOnly: true });
   if (error?.errorName === "TOPIC_ALREADY_EXISTS") {
-    throw new ExitError(ExitCode.REFUSED, `topic ${as} exists: use --as`);
+    throw nameTaken(as);
   }
   if (error?.errorName === "TOPIC_AUTHORIZATION_FAILED") throw error;
   await requireOnTopics(admin, "Delete", [name]);

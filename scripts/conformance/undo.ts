@@ -7,7 +7,7 @@
 import { equal, match } from "node:assert/strict";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
-import { UNDO_CASES } from "../../core/testing/scenarios/commands/undo_cases.ts";
+import { commandsWithUndo } from "../../core/testing/scenarios/commands/undo_cases.ts";
 import { UndoTrial } from "../../core/testing/scenarios/commands/undo_trial.ts";
 import { KraftCluster } from "../harness/brokers/kraft_cluster.ts";
 import { UnavailableError } from "../harness/unavailable.ts";
@@ -15,7 +15,7 @@ import { UnavailableError } from "../harness/unavailable.ts";
 const SEED = Number(Deno.env.get("KQ_SEED") ?? 1);
 const ROUNDS = Number(Deno.env.get("KQ_ROUNDS") ?? 1);
 /** Kafka has no trash; `checkWarnings` covers `topic delete`. */
-const COMMANDS = Object.keys(UNDO_CASES).filter((name) =>
+const COMMANDS = (await commandsWithUndo()).filter((name) =>
   name !== "topic delete"
 );
 

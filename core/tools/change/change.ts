@@ -5,31 +5,33 @@
 //   2. asks for confirmation
 //   3. writes --undo-file
 //   4. applies the plan
-//   5. prints the undo, after the command's output
+//   5. after a failure, reports what took effect, and limits the undo and its file to that
+//   6. prints the undo, after the command's output
 //
-// A script without --undo-file skips the undo, so it needs no permission to read the old state.
+// A script without --undo-file needs no permission to read the old state, and gets an undo only
+// if a compound change fails.
 
 import type { CallFlags } from "../../platform/base/command_call.ts";
 import type { Admin } from "../../client/admin.ts";
 import { asError } from "../../client/client_error.ts";
-import { folderOf, readWhole } from "../../platform/host/replace_file.ts";
-import { decodeUtf8Lossy, encodeUtf8 } from "../../platform/base/bytes.ts";
 import { errorText } from "../cli/item_errors.ts";
 import type { FlagRows } from "../cli/args/flags.ts";
 import type { CommandContext } from "../cli/command.ts";
 import type { ConnectionFlags } from "../cli/connection.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
-import { ExitCode, exitCodeOf } from "../cli/exit_code.ts";
-import { ExitError, UsageError } from "../cli/usage_error.ts";
+import { exitCodeOf } from "../cli/exit_code.ts";
+import { ExitError } from "../cli/usage_error.ts";
 import { bestEffort } from "./best_effort.ts";
 import {
+  limitUndo,
   lossWarning,
-  NOTHING_TO_UNDO,
   type Undo,
   undoLine,
   undoScript,
 } from "./undo.ts";
 import { formatAddress } from "../../platform/rpc/client.ts";
+import { Effects } from "./effects.ts";
+import { checkUndoPath, writeUndoFile } from "./undo_file.ts";
 
 /** The flag of every command that has an undo. */
 export const undoFlags = {
@@ -49,13 +51,15 @@ export interface ChangeFlags extends ConnectionFlags {
 export interface Change<T> {
   /** Reads the state that the plan replaces. */
   readonly undo: () => Undo | Promise<Undo>;
+  /** True if it takes several writes, so that a failure can leave a part in effect. */
+  readonly isCompound?: boolean;
   /** Throws unless the user agrees. A dry run does not call it. */
   readonly confirm?: () => Promise<void> | void;
   /** Applies the plan. In a dry run, it returns the result that the plan would have. */
-  readonly run: (isDryRun: boolean) => Promise<T>;
+  readonly run: (isDryRun: boolean, effects: Effects) => Promise<T>;
 }
 
-/** A longer undo is not printed. */
+/** A longer undo is printed only after a failure, if no file has it. */
 const LINE_LENGTH_MAX = 600;
 
 /** @returns The result of `change.run`. */
@@ -67,51 +71,107 @@ export async function runChange<T>(
 ): Promise<T> {
   const { "dry-run": isDryRun, "undo-file": path } = flags;
   if (path !== undefined) checkUndoPath(context, path);
-  const undo = await readUndo(context, admin, flags, change);
-  for (const loss of undo?.losses ?? []) context.note(lossWarning(loss));
-  const line = undo === null
-    ? ""
-    : undoLine(undo, connectionOf(context, admin, flags));
-  const isShort = line.length <= LINE_LENGTH_MAX;
-  if (!isShort && path === undefined && context.process.stderrIsTerminal) {
-    context.note(
-      "the undo is too long to print: --undo-file FILE saves it before a change",
-    );
-  }
+  const showsUndo = path !== undefined || isDryRun ||
+    context.process.stderrIsTerminal || context.onUndo !== undefined;
+  const undo = await readUndo(context, admin, flags, change, showsUndo);
+  const connection = connectionOf(context, admin, flags);
+  if (undo !== null && showsUndo) warnOfUndo(context, undo, connection, path);
+  const effects = new Effects();
   if (isDryRun) {
     if (path !== undefined) noteDryRun(context, `write the undo to ${path}`);
-    return await change.run(true);
+    return await change.run(true, effects);
   }
   await change.confirm?.();
-  if (path !== undefined) {
-    await required(() =>
-      writeUndo(context, admin, flags, { path, undo: undo! })
+  const saveAgain = path === undefined
+    ? null
+    : await required(() =>
+      saveUndo(context, admin, flags, { path, undo: undo! })
     );
-  }
-  const showUndo = (): void => {
-    if (undo === null || undo.steps.length === 0) return;
-    if (context.onUndo) return context.onUndo(undo.steps);
-    if (!isShort) return;
-    context.noteAtEnd(
-      `to undo${flags.X.length > 0 ? ", with the same -X flags" : ""}: ${line}`,
-    );
+  const neededUndo = (): Undo | null =>
+    undo !== null && effects.isTracked
+      ? limitUndo(undo, effects.touched)
+      : undo;
+  const reportFailure = (note: Note): void => {
+    const lines = effects.describe();
+    for (const line of lines) note(line);
+    if (showsUndo && lines.length === 0) {
+      note(
+        effects.isTracked
+          ? "nothing was changed"
+          : "the change may be partly in effect",
+      );
+    }
+    const needed = neededUndo();
+    if (needed === null) return;
+    for (const loss of showsUndo ? [] : needed.losses) note(lossWarning(loss));
+    showUndo(context, note, {
+      undo: needed,
+      connection,
+      flags,
+      hasFailed: true,
+    });
   };
+  let isRunning = true;
+  let hasFailed = true;
+  context.abandoned?.then(() => {
+    if (isRunning) reportFailure(context.note);
+  });
   try {
-    const result = await change.run(false);
-    showUndo();
+    const result = await change.run(false, effects);
+    hasFailed = effects.hasFailure;
     return result;
-  } catch (error) {
-    if (UNKNOWN_OUTCOMES.includes(exitCodeOf(error))) showUndo();
-    throw error;
+  } finally {
+    isRunning = false;
+    if (hasFailed) {
+      reportFailure(context.noteAtEnd);
+      await saveAgain?.(neededUndo()!);
+    } else if (undo !== null && showsUndo) {
+      showUndo(context, context.noteAtEnd, {
+        undo,
+        connection,
+        flags,
+        hasFailed,
+      });
+    }
   }
 }
 
-/** After these failures, the change may be in effect. */
-const UNKNOWN_OUTCOMES: readonly number[] = [
-  ExitCode.INTERRUPTED,
-  ExitCode.TIMED_OUT,
-  ExitCode.UNREACHABLE,
-];
+type Note = (line: string) => void;
+
+function warnOfUndo(
+  { note, process: { stderrIsTerminal } }: CommandContext,
+  undo: Undo,
+  connection: CallFlags,
+  path: string | undefined,
+): void {
+  for (const loss of undo.losses) note(lossWarning(loss));
+  if (path !== undefined || !stderrIsTerminal) return;
+  if (undoLine(undo, connection).length <= LINE_LENGTH_MAX) return;
+  note(
+    "the undo is too long to print: --undo-file FILE saves it before a change",
+  );
+}
+
+function showUndo(
+  { onUndo }: CommandContext,
+  note: Note,
+  { undo, connection, flags, hasFailed }: {
+    readonly undo: Undo;
+    readonly connection: CallFlags;
+    readonly flags: ChangeFlags;
+    readonly hasFailed: boolean;
+  },
+): void {
+  if (undo.steps.length === 0) return;
+  if (onUndo) return onUndo(undo.steps);
+  const line = undoLine(undo, connection);
+  const path = flags["undo-file"];
+  if (line.length <= LINE_LENGTH_MAX || (hasFailed && path === undefined)) {
+    note(
+      `to undo${flags.X.length > 0 ? ", with the same -X flags" : ""}: ${line}`,
+    );
+  } else if (hasFailed) note(`to undo, run the script ${path}`);
+}
 
 /** `null` if the undo is not needed, or is optional and cannot be read. */
 async function readUndo(
@@ -119,16 +179,17 @@ async function readUndo(
   admin: Admin,
   flags: ChangeFlags,
   change: Change<unknown>,
+  showsUndo: boolean,
 ): Promise<Undo | null> {
   if (flags["undo-file"] !== undefined) return await required(change.undo);
-  if (
-    !flags["dry-run"] && !context.process.stderrIsTerminal && !context.onUndo
-  ) return null;
+  if (!showsUndo && !change.isCompound) return null;
   const undo = await bestEffort(admin, change.undo);
   if (!(undo instanceof Error)) return undo;
-  context.note(
-    `warning: cannot read the current state for an undo: ${undo.message}`,
-  );
+  if (showsUndo) {
+    context.note(
+      `warning: cannot read the current state for an undo: ${undo.message}`,
+    );
+  }
   return null;
 }
 
@@ -146,59 +207,34 @@ async function required<T>(step: () => T | Promise<T>): Promise<T> {
   }
 }
 
-const EMPTY_SCRIPT_BYTES_MAX = 65_536;
-
-/** A repeated command must not replace the only record of the original state. */
-function checkUndoPath({ host: { disk } }: CommandContext, path: string): void {
-  const found = disk.stat(path);
-  if (
-    path === "-" || found?.isDirectory ||
-    !disk.stat(folderOf(path))?.isDirectory
-  ) {
-    throw new UsageError(
-      `--undo-file: expected a file in an existing directory, got ${
-        JSON.stringify(path)
-      }`,
-    );
-  }
-  if (found === null || found.sizeBytes === 0) return;
-  const script = found.sizeBytes <= EMPTY_SCRIPT_BYTES_MAX &&
-    readWhole(disk, path);
-  if (script && decodeUtf8Lossy(script).endsWith(`\n${NOTHING_TO_UNDO}\n`)) {
-    return;
-  }
-  throw new ExitError(
-    ExitCode.REFUSED,
-    `--undo-file: ${path} exists, and may hold the undo of an earlier change: choose another name, or omit the flag to continue that change; nothing was changed`,
-  );
-}
-
-async function writeUndo(
+/** @returns A function that replaces the saved undo. It needs no cluster, and never fails. */
+async function saveUndo(
   context: CommandContext,
   admin: Admin,
   flags: ChangeFlags,
   { path, undo }: { readonly path: string; readonly undo: Undo },
-): Promise<void> {
-  const { disk, clock } = context.host;
+): Promise<(part: Undo) => Promise<void>> {
   const { clusterId } = await admin.describeCluster();
   if (!clusterId) throw new Error("the cluster reports no id");
-  const script = undoScript(undo, {
+  const origin = {
     clusterId,
-    timeMs: clock.wallMs(),
+    timeMs: context.host.clock.wallMs(),
     connection: connectionOf(context, admin, flags),
-  });
-  const file = disk.open(path, "create");
-  try {
-    file.truncate(0);
-    file.writeAt(encodeUtf8(script), 0);
-    await file.sync();
-  } finally {
-    file.close();
+  };
+  await writeUndoFile(context, path, undoScript(undo, origin));
+  if (flags.X.length > 0) {
+    context.note(
+      `${path} omits the -X flags, which may hold secrets: pass all connection flags to the script`,
+    );
   }
-  if (flags.X.length === 0) return;
-  context.note(
-    `${path} omits the -X flags, which may hold secrets: pass all connection flags to the script`,
-  );
+  return (part) =>
+    writeUndoFile(context, path, undoScript(part, origin)).catch((error) =>
+      context.noteAtEnd(
+        `warning: cannot limit ${path} to what was changed, so read it before you run it: ${
+          asError(error).message
+        }`,
+      )
+    );
 }
 
 /** The connection flags that hold no secret, in a form that works in any directory. */

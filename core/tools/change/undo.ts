@@ -13,6 +13,21 @@ export interface Undo {
   readonly steps: readonly Call[];
   /** What the steps do not restore. Each text completes "the undo cannot restore …". */
   readonly losses: readonly string[];
+  /** The part for these subjects of `Effects`. Without it, the undo cannot be divided. */
+  readonly partFor?: (subjects: ReadonlySet<string>) => Undo;
+}
+
+/** Marks an undo as needed only if its subject has changed. */
+export function undoOf(subject: string, undo: Undo): Undo {
+  return {
+    ...undo,
+    partFor: (subjects) => subjects.has(subject) ? undo : undoBy(),
+  };
+}
+
+/** The undo of a change that has reached only these subjects. */
+export function limitUndo(undo: Undo, subjects: ReadonlySet<string>): Undo {
+  return subjects.size === 0 ? undoBy() : undo.partFor?.(subjects) ?? undo;
 }
 
 export function undoBy(...steps: Call[]): Undo {
@@ -35,6 +50,8 @@ export function joinUndos(parts: readonly Undo[]): Undo {
   return {
     steps: parts.flatMap(({ steps }) => steps),
     losses: [...new Set(parts.flatMap(({ losses }) => losses))],
+    partFor: (subjects) =>
+      joinUndos(parts.map((part) => limitUndo(part, subjects))),
   };
 }
 

@@ -39,6 +39,8 @@ export interface CommandContext {
   readonly allowsHidden?: boolean;
   /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */
   readonly interrupted: AbortSignal;
+  /** Resolves if a signal ends the program before the command has finished. Only a note can follow. */
+  readonly abandoned?: Promise<unknown>;
   /** Asks for confirmation on the terminal; returns `false` without asking if there is no terminal. */
   confirm(question: string): Promise<boolean>;
   /** Receives the commands that reverse a change, which are then not printed. */

@@ -12,25 +12,41 @@ import {
   type ConfigResource,
   ConfigResourceType,
 } from "../../client/admin/types.ts";
-import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
+import {
+  cannotRestore,
+  joinUndos,
+  type Undo,
+  undoBy,
+  undoOf,
+} from "../change/undo.ts";
 import { withUnit } from "../cli/expressions/setting_units.ts";
 import { entityName, entityWords } from "./config_entity.ts";
 import { configItems } from "./config_items.ts";
 
 const PASSWORD_IN_URL = /:\/\/[^/\s]*:[^/\s]*@/;
 
+/** The subject of a change of settings. */
+export function settingsOf(resource: ConfigResource): string {
+  return `the settings of ${entityName(resource)}`;
+}
+
 /** Restores the entities' own values, and unsets the settings that they inherit now. */
 export async function configUndo(
   admin: Admin,
   resources: readonly ConfigResource[],
   changes: readonly ConfigChange[],
+  subjectOf: (resource: ConfigResource) => string = settingsOf,
 ): Promise<Undo> {
   if (resources.length === 0 || changes.length === 0) return undoBy();
   const described = await admin.describeConfigs(resources, {
     keys: changes.map(({ name }) => name),
     includeSynonyms: true,
   });
-  return joinUndos(described.map((each) => entityUndo(each, changes)));
+  return joinUndos(
+    described.map((each) =>
+      undoOf(subjectOf(each.resource), entityUndo(each, changes))
+    ),
+  );
 }
 
 function entityUndo(

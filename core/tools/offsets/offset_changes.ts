@@ -21,7 +21,8 @@ import { offsetCsv } from "./offset_csv.ts";
 import type { OffsetChange } from "./offset_plan.ts";
 import { deniedGroups, deniedTopics } from "../access/permissions.ts";
 import { type ChangeFlags, runChange, undoFlags } from "../change/change.ts";
-import { offsetUndo, scopesOfOffsets } from "./offset_undo.ts";
+import { offsetsOfGroup, offsetUndo, scopesOfOffsets } from "./offset_undo.ts";
+import { type Effects, errorsOf } from "../change/effects.ts";
 
 /** Prints the time for which offsets are looked up, in case it was mistyped. */
 export function noteMoment(
@@ -102,10 +103,11 @@ export async function changeOffsets(
         "undo-file" in flags ? scopesOfOffsets(valid) : [],
         flags.live,
       ),
-    run: async (isDryRun) => {
+    isCompound: valid.some(({ group }) => group !== valid[0].group),
+    run: async (isDryRun, effects) => {
       const results = isDryRun
         ? plan.changes
-        : await execute(admin, plan, flags.live);
+        : await execute(admin, effects, plan, flags.live);
       await print(context, results, { ...flags, execute: executes });
       if (changes.length === 0) context.note("no offsets to change");
       else if (isDryRun && !flags["dry-run"]) {
@@ -288,6 +290,7 @@ function activeGroup(group: GroupDescription, isLive: boolean): KafkaError {
 
 async function execute(
   admin: Admin,
+  effects: Effects,
   { changes, shareGroups }: ValidatedPlan,
   isLive: boolean,
 ): Promise<OffsetChange[]> {
@@ -305,11 +308,16 @@ async function execute(
     if (offsets.length === 0) return list;
     let written: CommitResult[];
     try {
-      written = shareGroups.has(group)
-        ? await admin.alterShareGroupOffsets(group, offsets)
-        : isLive
-        ? await liveOffsets(admin, group, offsets)
-        : await admin.alterGroupOffsets(group, offsets);
+      written = await effects.track(
+        offsets.map(() => offsetsOfGroup(group)),
+        (): Promise<CommitResult[]> =>
+          shareGroups.has(group)
+            ? admin.alterShareGroupOffsets(group, offsets)
+            : isLive
+            ? liveOffsets(admin, group, offsets)
+            : admin.alterGroupOffsets(group, offsets),
+        errorsOf,
+      );
     } catch (error) {
       return list.map((change) => ({ ...change, error: asError(error) }));
     }

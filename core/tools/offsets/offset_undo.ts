@@ -12,10 +12,21 @@ import {
 } from "../groups/group_positions.ts";
 import { isActive } from "../groups/groups.ts";
 import { deniedGroups } from "../access/permissions.ts";
-import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
+import {
+  cannotRestore,
+  joinUndos,
+  type Undo,
+  undoBy,
+  undoOf,
+} from "../change/undo.ts";
 import { hasName } from "../inventory/read_errors.ts";
 import { exactOffsetCsv } from "./offset_csv.ts";
 import type { OffsetScope } from "./offset_plan.ts";
+
+/** The subject of a change of offsets. */
+export function offsetsOfGroup(group: string): string {
+  return `the offsets of group ${group}`;
+}
 
 /** One scope for each group of these offsets. */
 export function scopesOfOffsets(
@@ -53,13 +64,16 @@ export async function offsetUndo(
     const committed = inOrder(positions[index].value!).filter(({ offset }) =>
       offset >= 0
     );
-    return groupUndo({
-      group,
-      description,
-      committed,
-      isLive,
-      mayDelete: !undeletable.has(group),
-    }, partitions ?? committed);
+    return undoOf(
+      offsetsOfGroup(group),
+      groupUndo({
+        group,
+        description,
+        committed,
+        isLive,
+        mayDelete: !undeletable.has(group),
+      }, partitions ?? committed),
+    );
   }));
 }
 

@@ -47,7 +47,11 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     changes: ["TOPIC"],
   }],
   ["topic delete", { switches: ["yes"], changes: ["TOPIC"] }],
-  ["topic undelete", { values: ["id", "as"], changes: ["TOPIC"] }],
+  ["topic undelete", {
+    switches: ["if-deleted"],
+    values: ["id", "as"],
+    changes: ["TOPIC"],
+  }],
   ["topic purge", {
     switches: ["all", "yes", "dry-run"],
     values: ["before"],

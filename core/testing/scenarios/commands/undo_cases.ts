@@ -1,6 +1,7 @@
 // Random changes for each command that has --undo-file. The cluster has brokers 1 to 3.
 
 import type { SimRandom } from "../../sim/random.ts";
+import { commands } from "../../../../commands/mod.ts";
 
 /** Each has two partitions with two replicas, and the offsets 0 to 4. */
 export const TOPICS = ["orders", "pay.v1"];
@@ -23,6 +24,10 @@ export interface UndoCase extends CommandInput {
   /** Commands that run before the state is recorded, and after it is compared. */
   readonly setup?: readonly (readonly [command: string, input: CommandInput])[];
   readonly cleanup?: UndoCase["setup"];
+  /** True if the flags may be invalid. The command must then change nothing. */
+  readonly mayBeRejected?: boolean;
+  /** The facts of the cluster that may differ after an undo that has this warning. */
+  readonly loss?: { readonly warning: RegExp; readonly facts: RegExp };
 }
 
 const SETTINGS:
@@ -62,6 +67,13 @@ function someItems(random: SimRandom, items: readonly string[]): string[] {
   ];
 }
 
+/** From each list of alternatives, one flag or none. */
+function someFlags(random: SimRandom, ...lists: readonly string[][]): string[] {
+  return lists.flatMap((list) => random.chance(0.6) ? [random.pick(list)] : []);
+}
+
+const moveFlags = (random: SimRandom): string[] =>
+  someFlags(random, ["--throttle=5MB/s"], ["--detach", "--concurrency=1"]);
 const group = (random: SimRandom): string => random.pick([...NAMES, "new"]);
 const place = (random: SimRandom): string =>
   random.pick(TOPICS) + random.pick(["", ":0", ":1"]);
@@ -93,14 +105,19 @@ function planOf(topic: string, ...replicas: readonly number[][]): string {
   });
 }
 
-export const UNDO_CASES: Readonly<
+const UNDO_CASES: Readonly<
   Record<string, (random: SimRandom) => UndoCase>
 > = {
   "offset reset": (random) => ({
     args: [group(random), group(random)],
     flags: [
       `--topic=${place(random)}`,
-      random.pick(["--to-earliest", "--to-latest"]),
+      random.pick([
+        "--to-earliest",
+        "--to-latest",
+        "--to-offset=3",
+        "--to-offset=77",
+      ]),
       "--execute",
     ],
   }),
@@ -146,18 +163,48 @@ export const UNDO_CASES: Readonly<
       cleanup: [["config unset", { args: keys }]],
     };
   },
-  "topic alter": (random) => ({
-    setup: [["config set", { args: ["topic", "orders", "segment.ms=2d"] }]],
-    args: TOPICS,
-    flags: [
-      "--config=segment.bytes=20MB",
-      "--delete-config=segment.ms",
-      `--replication-factor=${1 + random.below(3)}`,
-    ],
-  }),
+  "topic alter": (random) => {
+    const args = random.pick([["wide"], ["wide", "wide2"]]);
+    const factor = someFlags(
+      random,
+      [1, 3, 3, 4].map((count) => `--replication-factor=${count}`),
+    );
+    return {
+      setup: [["topic create", {
+        args,
+        flags: [
+          "--replica-assignment=1:2,2:3",
+          "--config=segment.ms=2d",
+          `--config=min.insync.replicas=${1 + random.below(2)}`,
+        ],
+      }]],
+      args,
+      flags: [
+        ...factor,
+        ...someFlags(
+          random,
+          ["--config=segment.bytes=20MB", "--config=retention.ms=1s"],
+          ["--delete-config=segment.ms"],
+          [
+            "--config=min.insync.replicas=1",
+            "--config=min.insync.replicas=2",
+            "--delete-config=min.insync.replicas",
+          ],
+          ["--partitions=1", "--partitions=3", "--partitions=4"],
+          ...factor.map(() => ["--throttle=5MB/s"]),
+        ),
+      ],
+      mayBeRejected: true,
+      loss: {
+        warning: /cannot restore the partition count/,
+        facts: /"wide2?",("partition":)?[23]\b/,
+      },
+      cleanup: [["topic delete", { args, flags: ["--yes", "--purge"] }]],
+    };
+  },
   "topic delete": (random) => ({
-    args: [random.pick(TOPICS)],
-    flags: ["--yes"],
+    args: random.pick([TOPICS, [random.pick(TOPICS)]]),
+    flags: ["--yes", ...someFlags(random, ["--regex"])],
   }),
   "acl add": (random) => {
     const [user, flags] = [random.pick(NAMES), aclFlags(random)];
@@ -174,14 +221,17 @@ export const UNDO_CASES: Readonly<
         args: [user, "all"],
         flags: [...flags, "--host=127.0.0.2"],
       }]],
-      args: [user],
+      args: [user, ...random.pick([[], ["describe", "all"]])],
       flags: [...flags, "--yes"],
     };
   },
   "quota set": (random) => {
     const flags = quotaFlags(random);
     return {
-      setup: [["quota set", { args: ["requests=12.5"], flags }]],
+      setup: [["quota set", {
+        args: [random.pick(["requests=12.5", "requests=0.0000001"])],
+        flags,
+      }]],
       args: ["requests=70", "produce=2MB/s"],
       flags,
     };
@@ -199,7 +249,7 @@ export const UNDO_CASES: Readonly<
   },
   "reassign execute": (random) => ({
     args: ["-"],
-    flags: random.pick([[], ["--throttle=5MB/s"], ["--detach"]]),
+    flags: moveFlags(random),
     stdin: planOf(random.pick(TOPICS), random.pick([[3], [2, 1], [3, 2, 1]]), [
       1,
       3,
@@ -245,11 +295,52 @@ export const UNDO_CASES: Readonly<
   }),
   "broker drain": (random) => ({
     args: [random.pick(["1", "2"])],
-    flags: random.pick([[], ["--throttle=5MB/s"]]),
+    flags: moveFlags(random),
   }),
-  "broker add": () => ({
+  "broker add": (random) => ({
+    flags: moveFlags(random),
     setup: [["broker drain", { args: ["3"] }]],
     args: ["3"],
     cleanup: [["broker add", { args: ["3"] }]],
   }),
 };
+
+/** Any command that has one of these switches accepts it with its other flags. */
+const FREE_SWITCHES = [
+  "additional",
+  "allow-hidden",
+  "allow-partial",
+  "export",
+  "force",
+  "if-exists",
+  "live",
+  "preserve-throttles",
+];
+
+/** The names of the commands that have --undo-file. */
+export async function commandsWithUndo(): Promise<string[]> {
+  const loaded = await Promise.all(commands.map(({ load }) => load()));
+  const names = commands.filter((_, index) =>
+    "undo-file" in loaded[index].default.flags
+  ).map(({ name }) => name);
+  return [...new Set([...Object.keys(UNDO_CASES), ...names])];
+}
+
+/** A random change. A command without a row runs its first example. */
+export async function undoCaseOf(
+  name: string,
+  random: SimRandom,
+): Promise<UndoCase> {
+  const { flags, examples } =
+    (await commands.find((each) => each.name === name)!.load()).default;
+  const change = UNDO_CASES[name]?.(random) ??
+    { flags: examples[0].slice(`kq ${name} `.length).split(" ") };
+  const switches = FREE_SWITCHES.filter((flag) =>
+    flag in flags && random.chance(0.3)
+  ).map((flag) => `--${flag}`);
+  const given = change.flags ?? [];
+  return {
+    ...change,
+    flags: [...given, ...switches.filter((flag) => !given.includes(flag))],
+  };
+}

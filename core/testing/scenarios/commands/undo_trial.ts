@@ -1,7 +1,7 @@
 // Checks that a change and its undo file leave a cluster as it was, in the simulator or on
 // real brokers. A real shell parses the file, and this process runs the commands.
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { type Admin, createAdmin } from "../../../client/admin.ts";
 import { ConfigResourceType } from "../../../client/admin/types.ts";
@@ -10,15 +10,22 @@ import { readWhole } from "../../../platform/host/replace_file.ts";
 import { decodeUtf8 } from "../../../platform/base/bytes.ts";
 import { type Host, sleep } from "../../../platform/host/host.ts";
 import { readKind } from "../../../tools/inventory/inventory.ts";
-import { runCommand } from "../../fixtures/command_world.ts";
+import {
+  type CommandResult,
+  runCommand,
+} from "../../fixtures/command_world.ts";
 import { SimRandom } from "../../sim/random.ts";
 import {
   type CommandInput,
   NAMES,
   TOPICS,
-  UNDO_CASES,
   type UndoCase,
+  undoCaseOf,
 } from "./undo_cases.ts";
+import { Outage } from "./outage.ts";
+import { FakeProcess } from "../../fakes/fake_process.ts";
+import { run } from "../../../tools/cli/run.ts";
+import { commands } from "../../../../commands/mod.ts";
 
 /** The calls of kq that a shell makes for a script or a line. */
 export function callsOfScript(
@@ -41,7 +48,9 @@ export function callsOfScript(
 const SETTLE_MS = 700;
 const POLLS_MAX = 30;
 /** A random change may happen to change nothing. */
-const DRAWS_MAX = 8;
+const DRAWS_MAX = 20;
+const WRITES_MAX = 8;
+const INTERRUPT_MS = 20_000;
 
 export class UndoTrial implements Disposable {
   readonly #admin: Admin;
@@ -97,34 +106,91 @@ export class UndoTrial implements Disposable {
   async check(command: string, seed: number): Promise<void> {
     const random = new SimRandom(seed);
     for (let draw = 0; draw < DRAWS_MAX; draw++) {
-      if (await this.#changeAndUndo(command, UNDO_CASES[command](random))) {
-        return;
-      }
+      const change = await undoCaseOf(command, random);
+      if (await this.#changeAndUndo(command, change)) return;
     }
     ok(false, `kq ${command} changes nothing with seed ${seed}`);
   }
 
+  /** Like `check`, but the network fails before and after each write of the change. */
+  async checkFailures(command: string, seed: number): Promise<void> {
+    const { host, path } = this;
+    for (let writeCount = 0; writeCount < WRITES_MAX; writeCount++) {
+      for (const isDelivered of [false, true]) {
+        const outage = new Outage(
+          host,
+          { writeCount, isDelivered },
+          () => host.disk.stat(path) !== null,
+        );
+        await this.#changeAndUndo(
+          command,
+          await undoCaseOf(command, new SimRandom(seed)),
+          outage,
+        );
+        if (!outage.hasBegun) return;
+      }
+    }
+  }
+
+  async #attempt(
+    command: string,
+    change: UndoCase,
+    outage?: Outage,
+  ): Promise<CommandResult> {
+    const process = new FakeProcess({ stdin: change.stdin });
+    const flags = [...change.flags ?? [], `--undo-file=${this.path}`];
+    // A command that follows a reassignment waits for the cluster to return.
+    const cancelTimer = outage &&
+      this.host.clock.after(INTERRUPT_MS, () => process.signal("SIGINT"));
+    const exitCode = await run(
+      this.#wordsOf(command, { ...change, flags }, outage && "2s"),
+      { host: outage?.host ?? this.host, process, table: commands },
+    );
+    cancelTimer?.();
+    return { exitCode, stdout: process.stdout, stderr: process.stderr };
+  }
+
   /** @returns Whether the command has changed anything. */
-  async #changeAndUndo(command: string, change: UndoCase): Promise<boolean> {
+  async #changeAndUndo(
+    command: string,
+    change: UndoCase,
+    outage?: Outage,
+  ): Promise<boolean> {
     const { host, path } = this;
     if (host.disk.stat(path) !== null) host.disk.remove(path);
     for (const step of change.setup ?? []) await this.#kq(...step);
-    const before = await this.#state();
-    await this.#kq(command, {
-      ...change,
-      flags: [...change.flags ?? [], `--undo-file=${path}`],
-    });
-    const isChanged = !isDeepStrictEqual(await this.#state(), before);
-    const script = decodeUtf8(readWhole(host.disk, path)!);
+    const original = await this.#state();
+    const { exitCode, stderr } = await this.#attempt(command, change, outage);
+    const changed = await this.#state();
+    const isChanged = !isDeepStrictEqual(changed, original);
+    const report = `kq ${command} ${change.args ?? ""} ${
+      change.flags ?? ""
+    }: ${stderr}`;
+    if (isChanged) doesNotMatch(stderr, /nothing was changed/, report);
+    if (!outage?.hasBegun) {
+      ok(exitCode === 0 || (change.mayBeRejected && !isChanged), report);
+    } else if (isChanged && exitCode !== 0) {
+      match(
+        stderr,
+        /^((may have )?changed: |the change may be partly)[^]*^to undo/m,
+        report,
+      );
+    }
+    const script = decodeUtf8(readWhole(host.disk, path) ?? new Uint8Array());
+    const isKept = (fact: string): boolean =>
+      !change.loss?.warning.test(script) || !change.loss.facts.test(fact);
+    const before = new Set([...original].filter(isKept));
+    const stateNow = async () =>
+      new Set([...await this.#state()].filter(isKept));
     for (const { words, stdin } of callsOfScript(script)) {
       await this.#run(words, stdin);
     }
-    let after = await this.#state();
+    let after = await stateNow();
     for (
       let poll = 0;
       poll < POLLS_MAX && !isDeepStrictEqual(after, before);
       poll++
-    ) after = await this.#state();
+    ) after = await stateNow();
     const difference = {
       lost: [...before.difference(after)],
       added: [...after.difference(before)],
@@ -132,25 +198,30 @@ export class UndoTrial implements Disposable {
     deepEqual(
       difference,
       { lost: [], added: [] },
-      `kq ${command}: ${JSON.stringify(difference)} after\n${script}`,
+      `${report}${JSON.stringify(difference)} after\n${script}`,
     );
     for (const step of change.cleanup ?? []) await this.#kq(...step);
     return isChanged;
   }
 
-  #kq(
+  #kq(command: string, input: CommandInput): Promise<void> {
+    return this.#run(this.#wordsOf(command, input), input.stdin);
+  }
+
+  #wordsOf(
     command: string,
-    { flags = [], args = [], stdin }: CommandInput,
-  ): Promise<void> {
-    return this.#run([
+    { flags = [], args = [] }: CommandInput,
+    timeout = "60s",
+  ): string[] {
+    return [
       ...command.split(" "),
       "-b",
       this.bootstrap,
-      "--timeout=60s",
+      `--timeout=${timeout}`,
       ...flags,
       "--",
       ...args,
-    ], stdin);
+    ];
   }
 
   async #run(
