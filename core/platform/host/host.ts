@@ -230,15 +230,18 @@ export interface DiskThreadEvents {
  */
 export interface PolledReads {
   /**
-   * Calls `run` once, never within this call, when `readNow` is likely to find bytes, the
-   * end of the stream or a failure, which includes `close`. One wait at a time.
+   * Calls `run` once, never within this call, when there is something to read, the
+   * connection is closed, or the host stops polling it. One wait or read at a time.
+   *
+   * @returns False if the caller must use `Connection.read` instead, which is cheaper
+   * while few connections are busy.
    */
-  whenReadable(run: () => void): void;
+  whenReadable(run: () => void): boolean;
   /**
-   * @returns Bytes read into `target`, 0 if there are none yet; `null` when the peer has ended its side.
-   * @throws {HostError} As `Connection.read` rejects.
+   * @returns Bytes read into `target`. After 0, use `Connection.read`: it waits, and reports
+   * the end of the stream.
    */
-  readNow(target: Uint8Array): number | null;
+  readNow(target: Uint8Array): number;
 }
 
 /** A byte stream: chunks may split or join anywhere, as TCP's do. */

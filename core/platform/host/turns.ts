@@ -44,6 +44,7 @@ export class Turn {
   readonly #loop: Loop;
   #roundCount = 0;
   #usedMs = 0;
+  #grantedMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -55,8 +56,14 @@ export class Turn {
     this.#loop = loop;
   }
 
+  /** Grants a share that is not counted, after a wait in the host's poller, which takes turns itself. */
+  grantShare(): void {
+    this.#grantedMs = SHARE_MS;
+  }
+
   /** Records synchronous work. @returns Whether the turn is over. */
   use(durationMs: number): boolean {
+    if ((this.#grantedMs -= durationMs) > 0) return false;
     const loop = this.#loop;
     if (this.#roundCount !== loop.roundCount) {
       this.#roundCount = loop.roundCount;

@@ -4,9 +4,9 @@
 import { BULK_READ_BYTES } from "../linux/batch_scheduling.ts";
 import { hostError } from "./error.ts";
 import { denoNames } from "./names.ts";
-import { type SocketRead, socketRead } from "./socket_read.ts";
 import { type ServerSockets, serverSockets } from "./server_sockets.ts";
 import { OffloadedWrites } from "../linux/offloaded_write.ts";
+import { PolledSocket } from "../linux/poller.ts";
 import { sendPieces } from "../linux/send_file.ts";
 import {
   acceptUnpaced,
@@ -24,6 +24,7 @@ import {
   HostError,
   type Listener,
   type Net,
+  type PolledReads,
   WRITTEN,
 } from "../host.ts";
 import {
@@ -34,6 +35,7 @@ import {
 } from "../name_service.ts";
 import { joinHostPort } from "../node/connection.ts";
 import { closedError } from "../node/read_queue.ts";
+import { systemHost } from "../system_host.ts";
 import { connectTls } from "../tls/client.ts";
 import { listenTls } from "../tls/listener.ts";
 import type { TlsListening } from "../tls/tls.ts";
@@ -51,13 +53,14 @@ const READS_AT_ONCE = 4;
 const LINGER_MS = 2000;
 
 /** A TCP connection. `accepted` is `null` on the side that connected. */
-export class DenoConnection implements Connection {
+export class DenoConnection implements Connection, PolledReads {
   readonly peer: string;
   readonly local: string;
   readonly certificate = null;
   readonly writePieces?: Connection["writePieces"];
+  readonly polled?: PolledReads;
   readonly #socket: Deno.TcpConn;
-  readonly #read: SocketRead;
+  readonly #polled: PolledSocket | null = null;
   readonly #descriptor: number | null;
   readonly #accepted: ServerSockets | null;
   readonly #offloaded: OffloadedWrites | null = null;
@@ -67,7 +70,6 @@ export class DenoConnection implements Connection {
   constructor(socket: Deno.TcpConn, accepted: ServerSockets | null = null) {
     this.#accepted = accepted;
     this.#socket = socket;
-    this.#read = socketRead(socket);
     this.peer = formatAddress(socket.remoteAddr);
     this.local = formatAddress(socket.localAddr);
     accepted?.retain();
@@ -86,7 +88,10 @@ export class DenoConnection implements Connection {
     this.writePieces = (pieces, isOneOfMany) =>
       this.#offloaded?.pending()?.then(() => sendPieces(sending, pieces)) ??
         sendPieces(sending, pieces, isOneOfMany ? this.#offloaded : null);
-    if (!accepted?.sender) return;
+    if (accepted === null) return;
+    this.#polled = new PolledSocket(descriptor);
+    this.polled = this;
+    if (accepted.sender === null) return;
     this.#offloaded = new OffloadedWrites(accepted.sender, {
       descriptor,
       write: (bytes) => this.#writeRest(bytes, 0),
@@ -97,18 +102,45 @@ export class DenoConnection implements Connection {
   // Without `async`: thousands of small requests per second feel each promise.
   read(target: Uint8Array): Promise<number | null> {
     if (!this.#isOpen) return Promise.reject(this.#closed("read from"));
+    this.#stopPolling();
     if (this.#readsAtOnce-- > 0 && this.#descriptor !== null) {
       const count = receiveAtOnce(this.#descriptor, target);
       this.#accepted?.bulk.received(count);
       if (count > 0) return Promise.resolve(count);
     }
-    return this.#read(target).then(this.#onRead, this.#onReadError);
+    return this.#socket.read(target).then(this.#onRead, this.#onReadError);
+  }
+
+  whenReadable(run: () => void): boolean {
+    return this.#isOpen && this.#readsAtOnce <= 0 &&
+      this.#accepted!.poller.watch(this.#polled!, run);
+  }
+
+  readNow(target: Uint8Array): number {
+    if (!this.#isOpen) return 0;
+    const polled = this.#polled!;
+    const count = receiveAtOnce(polled.descriptor, target);
+    polled.mayHaveInput = count === target.length || polled.isExceptional;
+    this.#received(count);
+    return count;
+  }
+
+  #stopPolling(): void {
+    if (this.#polled !== null) this.#accepted!.poller.remove(this.#polled);
+  }
+
+  #received(count: number): void {
+    this.#readsAtOnce = count < BULK_READ_BYTES ? 0 : READS_AT_ONCE;
+    this.#accepted?.bulk.received(count);
   }
 
   readonly #onRead = (count: number | null) => {
-    this.#readsAtOnce = (count ?? 0) < BULK_READ_BYTES ? 0 : READS_AT_ONCE;
-    this.#accepted?.bulk.received(count ?? 0);
-    return count === 0 ? null : count;
+    if (!count) return null;
+    this.#received(count);
+    if (this.#polled !== null && count < BULK_READ_BYTES) {
+      this.#accepted!.countRuntimeRead();
+    }
+    return count;
   };
 
   readonly #onReadError = (error: unknown): never => {
@@ -142,6 +174,7 @@ export class DenoConnection implements Connection {
   abort(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.#stopPolling();
     resetAtClose(this.#socket);
     this.#release();
   }
@@ -149,6 +182,7 @@ export class DenoConnection implements Connection {
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.#stopPolling();
     const earlier = this.#offloaded?.pending() ?? null;
     if (earlier === null) return this.#release();
     const { promise: lingered, resolve } = Promise.withResolvers<void>();
@@ -285,9 +319,9 @@ export class DenoNet implements Net {
     if (tls) return await connectTls(address, tls, timeoutMs, proxy);
     const action = `connect to ${joinHostPort(address.host, address.port)}`;
     const abort = new AbortController();
-    const timer = timeoutMs === undefined
+    const stopTimer = timeoutMs === undefined
       ? undefined
-      : setTimeout(() => abort.abort(), timeoutMs);
+      : systemHost.clock.after(timeoutMs, () => abort.abort());
     try {
       const socket = await Deno.connect({
         hostname: address.host === "" ? "localhost" : address.host,
@@ -307,7 +341,7 @@ export class DenoNet implements Net {
       }
       throw hostError(action, error);
     } finally {
-      clearTimeout(timer);
+      stopTimer?.();
     }
   }
 }

@@ -2,6 +2,7 @@
 
 import { BulkWatch } from "../linux/batch_scheduling.ts";
 import { idleCoreMs } from "../linux/cores.ts";
+import { Poller } from "../linux/poller.ts";
 import { SocketSender } from "../linux/socket_sender.ts";
 import { ShortWorkMeter } from "../short_work_meter.ts";
 import { systemHost } from "../system_host.ts";
@@ -14,15 +15,27 @@ const SEND_US = 6;
 const BYTES_PER_US = 8000;
 /** Less than for other jobs, because the main thread serves other connections while a send waits for a core. */
 const SPARE_SHARE_MIN = 0.25;
+/** Fewer sockets are never polled. */
+const POLLED_SOCKETS_MIN = 16;
 
 export class ServerSockets {
   readonly bulk: BulkWatch = new BulkWatch();
   /** `null` without threads or a second core. */
   readonly sender: SocketSender | null;
+  readonly poller: Poller;
   #openCount = 0;
 
-  constructor(sender: SocketSender | null) {
+  constructor(
+    sender: SocketSender | null,
+    poller: Poller = new Poller(systemHost.clock),
+  ) {
     this.sender = sender;
+    this.poller = poller;
+  }
+
+  /** See `Poller.countRuntimeRead`. */
+  countRuntimeRead(): void {
+    if (this.#openCount >= POLLED_SOCKETS_MIN) this.poller.countRuntimeRead();
   }
 
   /** Counts an open listener or connection. */
