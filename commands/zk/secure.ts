@@ -10,6 +10,7 @@ import {
   SECURED_ROOTS,
   securedAcl,
 } from "../../core/client/zookeeper/znode_acl.ts";
+import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import { isZkError } from "../../core/platform/wire/zookeeper/errors.ts";
 import { withZooKeeper, zkFlags } from "../../core/tools/zookeeper/zk.ts";
 import { walk } from "./_znode_walk.ts";
@@ -22,7 +23,10 @@ export default command({
   details: `
     Gives a cluster's existing znodes the ACLs of zookeeper.set.acl=true, like Kafka's
     zookeeper-security-migration. Authenticate as the brokers do (KAFKA_OPTS or
-    --zk-tls-config-file): the znodes will belong to that identity. Include the chroot in -z.`,
+    --zk-tls-config-file): the znodes will belong to that identity. Include the chroot in -z.
+
+    The cluster's root is protected too, because its ACL decides who may create and delete top-level
+    znodes. Without a chroot, other users of the ensemble can then no longer do that.`,
   args: [],
   flags: {
     undo: { kind: "switch", doc: "Open the znodes to anyone again" },
@@ -44,22 +48,27 @@ export default command({
         );
       }
       let [znodeCount, openCount] = [0, 0];
-      for (const root of roots) {
-        for await (const { path } of walk(client, `/${root}`)) {
-          try {
-            if (isOpen(path, (await client.getAcl(path)).acl)) openCount++;
-            const acl = (flags.undo ? openAcl : securedAcl)(path);
-            if (flags["dry-run"]) await validateAcl(client, path, acl);
-            else await client.setAcl(path, acl, ANY_VERSION);
-            znodeCount++;
-          } catch (error) {
-            if (isZkError(error, "INVALID_ACL")) {
-              throw new UsageError(
-                "not authenticated: set KAFKA_OPTS or --zk-tls-config-file as for the brokers",
-              );
-            }
-            if (!isZkError(error, "NO_NODE")) throw error;
+      for await (const path of pathsOf(client, roots)) {
+        let wasOpen = false;
+        try {
+          wasOpen = isOpen(path, (await client.getAcl(path)).acl);
+          if (wasOpen) openCount++;
+          const acl = (flags.undo ? openAcl : securedAcl)(path);
+          if (flags["dry-run"]) await validateAcl(client, path, acl);
+          else await client.setAcl(path, acl, ANY_VERSION);
+          znodeCount++;
+        } catch (error) {
+          if (isZkError(error, "INVALID_ACL")) {
+            throw new UsageError(
+              "not authenticated: set KAFKA_OPTS or --zk-tls-config-file as for the brokers",
+            );
           }
+          const isAsWanted = flags.undo || !wasOpen;
+          if (path === "/" && isAsWanted && isZkError(error, "NO_AUTH")) {
+            context.note(
+              "the root keeps its ACL, which another identity administers",
+            );
+          } else if (!isZkError(error, "NO_NODE")) throw error;
         }
       }
       if (flags["dry-run"]) {
@@ -71,3 +80,14 @@ export default command({
       });
     }),
 });
+
+/** The root comes last, so that the rest is protected even if its ACL may not be changed. */
+async function* pathsOf(
+  client: ZooKeeperClient,
+  roots: readonly string[],
+): AsyncGenerator<string> {
+  for (const root of roots) {
+    for await (const { path } of walk(client, `/${root}`)) yield path;
+  }
+  yield "/";
+}

@@ -1,6 +1,8 @@
 // The commands on znodes, against a server of this project's own.
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { connectZnodes } from "../../core/client/zookeeper/networked_znodes.ts";
+import { securedAcl } from "../../core/client/zookeeper/znode_acl.ts";
 import { run } from "../../core/tools/cli/run.ts";
 import { denoHost } from "../../core/platform/host/deno_host.ts";
 import {
@@ -204,4 +206,36 @@ Deno.test("an ephemeral znode is held until its command is stopped", () =>
     holding.process.signal("SIGTERM");
     equal(await holding.ended, 0);
     await fails(kq, "zk get /lock", 4, /NO_NODE/);
+  }));
+
+Deno.test("zk secure protects the cluster's root, so that top-level znodes cannot be created or deleted", () =>
+  withServer(async (kq, connect) => {
+    for (const name of ["brokers", "controller", "consumers"]) {
+      await succeeds(kq, `zk create /kafka/${name} -p`);
+    }
+    const secure = `zk secure -z ${connect}/kafka --auth kafka:pw`;
+    await succeeds(kq, secure);
+    await fails(kq, "zk create /kafka/kafka-acl", 1, /NO_AUTH/);
+    await fails(kq, "zk delete /kafka/controller --yes", 1, /NO_AUTH/);
+    await succeeds(kq, "zk create /kafka/consumers/group");
+    await succeeds(kq, "zk create /other");
+    await succeeds(kq, `${secure} --undo`);
+    await succeeds(kq, "zk create /kafka/kafka-acl");
+  }));
+
+Deno.test("a chroot that a broker creates has the ACL of its other znodes", () =>
+  withServer(async (kq, connect) => {
+    const znodes = await connectZnodes({
+      host: denoHost(),
+      connect: `${connect}/clusters/a`,
+      timeoutMs: 30_000,
+      credentials: [{
+        scheme: "digest",
+        auth: new TextEncoder().encode("kafka:pw"),
+      }],
+      aclOf: securedAcl,
+    });
+    await znodes.close();
+    await fails(kq, "zk create /clusters/a/controller", 1, /NO_AUTH/);
+    await succeeds(kq, "zk create /clusters/b");
   }));

@@ -31,8 +31,9 @@ export async function connectZnodes(
   },
 ): Promise<ZnodeClient> {
   const client = await connectZooKeeper(options);
-  if (client.chroot !== "") await makePath(client);
-  if (options.aclOf === securedAcl) {
+  const { aclOf = openAcl } = options;
+  if (client.chroot !== "") await makePath(client, aclOf);
+  if (aclOf === securedAcl) {
     // Only a warning, so it neither delays nor fails the session.
     openZnodes(client).then((paths) => {
       if (paths.length === 0) return;
@@ -43,18 +44,19 @@ export async function connectZnodes(
       );
     }, () => {});
   }
-  return new NetworkedZnodes(client, options.aclOf ?? openAcl);
+  return new NetworkedZnodes(client, aclOf);
 }
 
-/** Creates the client's chroot, and its ancestors. */
-async function makePath(client: ZooKeeperClient): Promise<void> {
+/** Creates the client's chroot, and its ancestors. Those stay open, because other clusters may share them. */
+async function makePath(client: ZooKeeperClient, aclOf: AclOf): Promise<void> {
   if (await client.exists("/") !== null) return;
   const outside = client.withoutChroot();
   const parts = client.chroot.slice(1).split("/");
   for (let count = 1; count <= parts.length; count++) {
     const path = `/${parts.slice(0, count).join("/")}`;
     try {
-      await outside.create({ path, data: null, mode: "persistent" });
+      const acl = count === parts.length ? aclOf("/") : openAcl(path);
+      await outside.create({ path, data: null, mode: "persistent", acl });
     } catch (error) {
       if (!isZkError(error, "NODE_EXISTS")) throw error;
     }

@@ -62,6 +62,7 @@ export async function openZnodes(
   const found: string[] = [];
   for (
     const path of [
+      "/",
       "/brokers/topics",
       "/config/users",
       "/config/topics",
