@@ -9,15 +9,22 @@ import {
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import type { ZooKeeperClient } from "../../core/client/zookeeper/zookeeper_client.ts";
 import type { Member } from "../../core/ensemble/quorum/quorum_config.ts";
 import {
   PlanRejectedError,
   type PlanStep,
-} from "../../core/ensemble/change_plan.ts";
+} from "../../core/tools/zookeeper/plan_steps.ts";
 import {
+  type ChangeOptions,
+  isReconfigurable,
+  planWarnings,
+} from "../../core/tools/zookeeper/change_plan.ts";
+import { identifyServers } from "../../core/tools/zookeeper/server_sessions.ts";
+import {
+  clientAddressOf,
   type EnsembleStatus,
   ensembleStatus,
   serverStatus,
@@ -52,7 +59,8 @@ export const changeFlags = {
   ...outputFlags,
 } as const satisfies FlagRows;
 
-interface ChangeFlags extends ServersFlags {
+export interface ChangeFlags extends ServersFlags {
+  readonly "dry-run": boolean;
   readonly static: boolean;
   readonly execute: boolean;
   readonly auth: string | undefined;
@@ -64,7 +72,22 @@ export async function ensembleOf(
   connect: string | undefined,
   flags: ServersFlags,
 ): Promise<EnsembleStatus> {
-  return ensembleStatus(await askServers(context, connect, flags));
+  return ensembleStatus(await identifyServers(context, connect, flags));
+}
+
+/** How to plan: by restarts if that is requested, or if the ensemble cannot be reconfigured. */
+export function changeOptions(
+  status: EnsembleStatus,
+  flags: ChangeFlags,
+): ChangeOptions {
+  if (flags.execute && flags.static && !flags["dry-run"]) {
+    throw new UsageError("--execute and --static are mutually exclusive");
+  }
+  return {
+    isStatic: flags.static || (!flags.execute && !isReconfigurable(status)),
+    tlsFile: flags["zk-tls-config-file"],
+    hasAuth: flags.auth !== undefined,
+  };
 }
 
 /** Builds a plan; one that is rejected ends the command with exit code 3. */
@@ -77,12 +100,14 @@ export function planned<T>(make: () => T): T {
   }
 }
 
-/** Prints steps in their order. */
-export async function printSteps(
+/** Prints what a plan cannot see, and then its steps. */
+export async function printPlan(
   context: CommandContext,
   format: Parameters<typeof printRows>[1],
+  status: EnsembleStatus,
   steps: readonly PlanStep[],
 ): Promise<void> {
+  for (const line of planWarnings(status)) context.note(`warning: ${line}`);
   await printRows(context.out, format, {
     columns: ["step", "action", "server", "what"].map((field) => ({ field })),
     nameField: "what",
@@ -138,12 +163,11 @@ export async function reconfigure(
 /** A voter that is not running still counts, so the others may lose their quorum with it as a member. */
 export async function requireRunning(
   { host }: CommandContext,
-  { id, client, quorum }: Member,
+  member: Member,
   timeoutMs: number | undefined,
 ): Promise<void> {
-  if (client === null) return;
-  const isAny = client.host === "0.0.0.0" || client.host === "";
-  const address = isAny ? { ...client, host: quorum.host } : client;
+  const address = clientAddressOf(member);
+  if (address === null) return;
   const deadlineMs = host.clock.monotonicMs() + IN_STEP_MS;
   for (;;) {
     const { mode, error, errorKind } = await serverStatus(
@@ -155,7 +179,9 @@ export async function requireRunning(
     if (host.clock.monotonicMs() > deadlineMs || errorKind === "refused") {
       throw new ExitError(
         ExitCode.REFUSED,
-        `server.${id} at ${serverText(address)} is not serving: ${error}; ` +
+        `server.${member.id} at ${
+          serverText(address)
+        } is not serving: ${error}; ` +
           "start it first",
       );
     }
@@ -172,8 +198,10 @@ async function waitForQuorum(
   const deadlineMs = clock.monotonicMs() + IN_STEP_MS;
   const ask = { ...flags, config: undefined, zookeeper: undefined };
   while (clock.monotonicMs() < deadlineMs) {
-    const { leader } = await ensembleOf(context, connect, ask);
-    if (leader !== null) return;
+    // The leader need not be among these servers.
+    if (ensembleStatus(await askServers(context, connect, ask)).hasQuorum) {
+      return;
+    }
     await sleep(clock, LOOK_EVERY_MS);
   }
   throw new ExitError(

@@ -2,8 +2,8 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { outputFlags } from "../../core/tools/cli/args/flags.ts";
-import { restartOrder, restartSteps } from "../../core/ensemble/change_plan.ts";
-import { ensembleOf, planned, printSteps } from "./_ensemble_change.ts";
+import { planRestart } from "../../core/tools/zookeeper/change_plan.ts";
+import { ensembleOf, planned, printPlan } from "./_ensemble_change.ts";
 import {
   serversArgument,
   serversFlags,
@@ -12,7 +12,7 @@ import {
 export default command({
   details: `
     Plans a rolling restart: observers, then followers, then the leader, so that there is only one
-    election. Between restarts, run kq wait coordinator. Changes nothing.
+    election. Each step has the command that waits until the next restart is safe. Changes nothing.
 
     Exits with 3 if a restart would lose the quorum now.`,
   args: [serversArgument],
@@ -21,7 +21,9 @@ export default command({
   examples: ["kq coordinator restart-order zk1:2181,zk2:2181,zk3:2181"],
   run: async (context, { flags, args }) => {
     const status = await ensembleOf(context, args[0], flags);
-    const order = planned(() => restartOrder(status));
-    await printSteps(context, flags.output, restartSteps(order, ""));
+    const steps = planned(() =>
+      planRestart(status, { tlsFile: flags["zk-tls-config-file"] })
+    );
+    await printPlan(context, flags.output, status, steps);
   },
 });

@@ -2,22 +2,24 @@
 
 import { command } from "../../core/tools/cli/command.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
-import { planShrinking } from "../../core/ensemble/change_plan.ts";
+import { planShrinking } from "../../core/tools/zookeeper/change_plan.ts";
 import {
   ANY_CHANGE,
   changeFlags,
+  changeOptions,
   ensembleOf,
   planned,
-  printSteps,
+  printPlan,
   reconfigure,
 } from "./_ensemble_change.ts";
 import { serversArgument } from "../../core/tools/zookeeper/ensemble_servers.ts";
 
 export default command({
   details: `
-    Plans removing servers from an ensemble without downtime: each is removed and then stopped, one
-    at a time, the leader last. --execute removes them, and needs reconfigEnabled. --static plans
-    without it, using a rolling restart for each server.
+    Prints the steps and commands that remove servers from an ensemble. A step that interrupts the
+    quorum says so. With reconfigEnabled, each server is removed and then stopped, the leader last;
+    --execute does the removals. Without that setting, or with --static, the plan uses new files and
+    a rolling restart.
 
     Exits with 3 if the remaining servers would have no quorum.`,
   args: [serversArgument],
@@ -40,16 +42,21 @@ export default command({
       throw new UsageError("specify a server to remove with --remove");
     }
     const status = await ensembleOf(context, args[0], flags);
-    const plan = planned(() =>
-      planShrinking(status, flags.remove, flags.static)
+    const options = changeOptions(status, flags);
+    const steps = planned(() => planShrinking(status, flags.remove, options));
+    const members = status.members!;
+    const votersLeft = [...members.members.keys()].filter((id) =>
+      members.isVoter(id) && !flags.remove.includes(id)
     );
+    if (votersLeft.length === 1 && !options.isStatic) {
+      context.note(
+        "warning: going down to one voter needs standaloneEnabled=false on every server; without it, plan with --static",
+      );
+    }
     if (!flags.execute || flags["dry-run"]) {
-      return await printSteps(context, flags.output, plan.steps);
+      return await printPlan(context, flags.output, status, steps);
     }
-    if (flags.static) {
-      throw new UsageError("--execute and --static are mutually exclusive");
-    }
-    const leaving = plan.steps.flatMap(({ action, server }) =>
+    const leaving = steps.flatMap(({ action, server }) =>
       action === "reconfigure" && server !== null ? [server] : []
     );
     await reconfigure(

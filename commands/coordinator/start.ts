@@ -350,6 +350,7 @@ async function start(
       host,
       config,
       membership,
+      admitsJoiners: true,
       logins: coordinatorLogins(context, texts),
       quorumLogins: quorumLogins(context, config),
       release: buildInfo().version,

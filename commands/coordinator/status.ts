@@ -8,21 +8,22 @@ import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { serverText } from "../../core/client/zookeeper/connect_string.ts";
 import {
   detachedText,
+  disagreementText,
   type EnsembleStatus,
   ensembleStatus,
   type ServerStatus,
 } from "../../core/ensemble/server_status.ts";
 import {
-  askServers,
   serversArgument,
   serversFlags,
 } from "../../core/tools/zookeeper/ensemble_servers.ts";
+import { identifyServers } from "../../core/tools/zookeeper/server_sessions.ts";
 
 export default command({
   details: `
     Queries every server (kq or ZooKeeper) with four-letter words. Values that a server does not
-    report (4lw.commands.whitelist) show as -. Servers whose client addresses are known to the
-    others are queried too.
+    report (4lw.commands.whitelist) show as -, except for its id and the members, which are then read
+    in a session. Servers whose client addresses are known to the others are queried too.
 
     Exits with 0 if the ensemble has a quorum, otherwise with 1.`,
   args: [serversArgument],
@@ -34,7 +35,7 @@ export default command({
     "kq coordinator status --config zoo.cfg",
   ],
   run: async (context, { flags, args }) => {
-    const servers = await askServers(context, args[0], flags);
+    const servers = await identifyServers(context, args[0], flags);
     const status = ensembleStatus(servers);
     const { output } = flags;
     if (output === "json") {
@@ -55,6 +56,9 @@ export default command({
       throw new ExitError(ExitCode.FAILED, "no quorum: no server is serving");
     }
     context.note(summary(status));
+    for (const server of status.disagreeing) {
+      context.note(disagreementText(server));
+    }
     for (const server of status.detached) {
       context.note(
         `${
@@ -125,7 +129,7 @@ function documentOf(status: EnsembleStatus) {
 }
 
 function summary(
-  { leader, voterCount, servingVoterCount }: EnsembleStatus,
+  { leader, voterCount, servingVoterCount, disagreeing }: EnsembleStatus,
 ): string {
   if (leader?.mode === "standalone") return "one standalone server";
   const led = leader === null
@@ -133,7 +137,9 @@ function summary(
     : `led by ${serverText(leader.address)}`;
   if (voterCount === null) return `quorum, ${led}`;
   const spare = servingVoterCount - (Math.floor(voterCount / 2) + 1);
-  const more = spare > 0
+  const more = disagreeing.length > 0
+    ? "they disagree on the voters, so no more may fail"
+    : spare > 0
     ? `${spare} more may fail`
     : spare === 0
     ? "no more may fail"

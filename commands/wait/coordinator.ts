@@ -21,7 +21,11 @@ export default command({
     Waits until these servers (kq or ZooKeeper), and the others whose client addresses they know,
     serve clients as members of a quorum.`,
   args: [serversArgument],
-  flags: { ...waitFlags, ...serversFlags },
+  flags: {
+    only: { kind: "switch", doc: "Wait only for the specified servers" },
+    ...waitFlags,
+    ...serversFlags,
+  },
   permissions: null,
   examples: ["kq wait coordinator zk1:2181,zk2:2181,zk3:2181 --for 2m"],
   run: (context, { flags, args }) =>

@@ -53,6 +53,11 @@ export interface CoordinatorOptions {
   readonly membership?: Membership | null;
   /** See `PeerOptions.foundsWithAllVoters`. */
   readonly foundsWithAllVoters?: boolean;
+  /**
+   * Whether a server that is no member may follow even without `reconfigEnabled`, as in ZooKeeper.
+   * Growing by a rolling restart depends on that.
+   */
+  readonly admitsJoiners?: boolean;
   /** See `StoreOptions.reservesSpace`. */
   readonly reservesSpace?: boolean;
   /** The users that may authenticate with SASL; none if omitted. */
@@ -326,9 +331,9 @@ class Starting {
 
   /** The configuration to start with, and how it may change. */
   #changes({ selfId, members, joiner, path = null }: Membership) {
-    const { host, config, logger } = this.#options;
+    const { host, config, logger, admitsJoiners } = this.#options;
     const isChangeable = config.reconfigEnabled;
-    if (!isChangeable) return { active: members };
+    if (!isChangeable) return { active: members, changes: { admitsJoiners } };
     const keeper = new ConfigFiles({
       disk: host.disk,
       path: path ?? `${config.dataDir}/zoo.cfg`,

@@ -10,7 +10,6 @@ import { readConfig } from "../platform/config/table.ts";
 import { type Host, HostError, sleep } from "../platform/host/host.ts";
 import { simHost } from "../testing/sim/host.ts";
 import { askWord } from "./four_letter_client.ts";
-import { restartOrder } from "./change_plan.ts";
 import {
   type RunningCoordinator,
   startCoordinator,
@@ -356,8 +355,6 @@ Deno.test("three servers form one ensemble, and report it", async () => {
       await askWord(host, addresses[0], "conf", 5000),
       /serverId=1\ninitLimit=10\nsyncLimit=5\nelectionAlg=3\nelectionPort=3881\nquorumPort=2881\npeerType=0\nmembership: \nserver\.1=127\.0\.0\.1:2881:3881:participant\n.*version=\w+$/s,
     );
-    const order = restartOrder(status).map(({ id }) => id);
-    deepEqual(order, [1, 2, 3]);
     await servers[1].shutdown();
     await servers[0].shutdown();
     await sleep(host.clock, 1000);

@@ -14,7 +14,11 @@ import {
   type HostErrorKind,
 } from "../platform/host/host.ts";
 import { askWord, responseFields } from "./four_letter_client.ts";
-import { QuorumConfig, QuorumConfigError } from "./quorum/quorum_config.ts";
+import {
+  type Member,
+  QuorumConfig,
+  QuorumConfigError,
+} from "./quorum/quorum_config.ts";
 
 /** The status of one server. */
 export interface ServerStatus {
@@ -133,6 +137,12 @@ export interface EnsembleStatus {
   /** Whether there is a leader with a quorum, or a standalone server. */
   readonly hasQuorum: boolean;
   readonly leader: ServerStatus | null;
+  /** The servers that serve under the leader, and the leader. */
+  readonly serving: readonly ServerStatus[];
+  /** The newest members that a server reports; the leader's, if they have no version. */
+  readonly members: QuorumConfig | null;
+  /** Serving voters that count other voters than `members` has, so that an election cannot rely on them. */
+  readonly disagreeing: readonly ServerStatus[];
   readonly voterCount: number | null;
   /** Voting servers that serve. */
   readonly servingVoterCount: number;
@@ -164,6 +174,11 @@ export function ensembleStatus(
   );
   return {
     servers,
+    serving,
+    members,
+    disagreeing: voters.filter((server) =>
+      server.members !== null && voterIds(server.members) !== voterIds(members!)
+    ),
     hasQuorum: serving.length > 0,
     leader:
       serving.find(({ mode }) => mode === "leader" || mode === "standalone") ??
@@ -181,10 +196,22 @@ export function detachedText({ address }: ServerStatus): string {
   return `${address.host}:${address.port} runs standalone, outside the ensemble`;
 }
 
-function newestMembers(
-  servers: readonly ServerStatus[],
-): QuorumConfig | null {
-  let newest: QuorumConfig | null = null;
+/** Describes a server of `EnsembleStatus.disagreeing`. */
+export function disagreementText({ address, members }: ServerStatus): string {
+  return `${address.host}:${address.port} has the voters ${
+    voterIds(members!)
+  }, unlike the leader; ` +
+    "restart the outdated servers with the same server.N lines and reconfigEnabled as the others";
+}
+
+function voterIds(config: QuorumConfig): string {
+  return [...config.members.keys()].filter((id) => config.isVoter(id)).join(
+    ", ",
+  );
+}
+
+function newestMembers(servers: readonly ServerStatus[]): QuorumConfig | null {
+  let newest = servers.find(({ mode }) => mode === "leader")?.members ?? null;
   for (const { members } of servers) {
     if (members === null) continue;
     if (newest === null || members.version > newest.version) newest = members;
@@ -193,15 +220,16 @@ function newestMembers(
 }
 
 /** Servers of the ensemble whose client addresses are known, but that were not queried. */
-export function otherMembers(
-  servers: readonly ServerStatus[],
-): Address[] {
-  const asked = new Set(servers.flatMap(({ id }) => id === null ? [] : [id]));
-  const members = newestMembers(servers);
-  return [...members?.members.values() ?? []].flatMap((member) => {
-    const { id, client, quorum } = member;
-    if (asked.has(id) || client === null) return [];
-    const isAny = client.host === "0.0.0.0" || client.host === "";
-    return [{ host: isAny ? quorum.host : client.host, port: client.port }];
-  });
+export function otherMembers(servers: readonly ServerStatus[]): Address[] {
+  const asked = new Set(servers.map(({ id }) => id));
+  return [...newestMembers(servers)?.members.values() ?? []].flatMap((member) =>
+    asked.has(member.id) ? [] : clientAddressOf(member) ?? []
+  );
+}
+
+/** Where other machines reach a member's client port; `null` if its server line has none. */
+export function clientAddressOf({ client, quorum }: Member): Address | null {
+  if (client === null) return null;
+  const isAny = client.host === "0.0.0.0" || client.host === "";
+  return isAny ? { host: quorum.host, port: client.port } : client;
 }

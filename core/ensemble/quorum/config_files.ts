@@ -116,7 +116,7 @@ export class ConfigFiles implements ConfigKeeper {
     // Read as bytes, so that all characters are preserved, also in comments.
     const bytes = readBytes(disk, path);
     const text = decodeLatin1(withoutMark(bytes));
-    const hasClient = config.members.get(selfId)?.client !== null;
+    const hasClient = config.members.get(selfId)?.client != null;
     const kept: string[] = [];
     let isContinued = false;
     let isKept = true;

@@ -27,6 +27,8 @@ export interface ConfigurationsOptions {
   readonly lastSeen?: QuorumConfig | null;
   /** Whether reconfiguration is allowed: `reconfigEnabled`. */
   readonly isChangeable?: boolean;
+  /** Whether a server that is no member may follow, without a vote. By default, only if `isChangeable`. */
+  readonly admitsJoiners?: boolean;
   readonly keeper?: ConfigKeeper;
   /** This server, while it is not a member of `active`. */
   readonly joiner?: Member;
@@ -39,6 +41,8 @@ export interface ConfigurationsOptions {
 export class Configurations {
   /** Whether reconfiguration is allowed. */
   readonly isChangeable: boolean;
+  /** Whether a server that is no member may follow, without a vote. */
+  readonly admitsJoiners: boolean;
   readonly #selfId: number;
   readonly #keeper: ConfigKeeper | null;
   #active: QuorumConfig;
@@ -52,6 +56,7 @@ export class Configurations {
     const { active, selfId } = options;
     this.#selfId = selfId;
     this.isChangeable = options.isChangeable ?? false;
+    this.admitsJoiners = options.admitsJoiners ?? this.isChangeable;
     this.#keeper = options.keeper ?? null;
     this.#active = active;
     const { lastSeen } = options;

@@ -213,12 +213,12 @@ export class ElectionLinks {
     if (last !== undefined) link.send(last);
   }
 
-  /** Accepts members, and with reconfiguration enabled also servers that may join. */
+  /** Accepts members, and servers that may be about to join. */
   #isWelcome(id: number, address: Address | null): boolean {
     const { selfId, configs } = this.#options;
     if (id === selfId) return false;
     if (configs.member(id) !== null) return true;
-    if (!configs.isChangeable || address === null) return false;
+    if (!configs.admitsJoiners || address === null) return false;
     const isKnown = this.#strangers.has(id);
     if (!isKnown && this.#strangers.size >= STRANGERS_MAX) return false;
     this.#strangers.set(id, address);

@@ -153,7 +153,7 @@ export function problemOf(
     packetType === PacketType.observerInfo;
   // A server that is about to join first follows without a vote.
   const isKnown = serverId !== selfId &&
-    (configs.isChangeable || configs.member(serverId) !== null);
+    (configs.admitsJoiners || configs.member(serverId) !== null);
   if (!isKnown || !isInfo) {
     return `it calls itself server ${serverId}, which is not in the configuration`;
   }

@@ -45,7 +45,7 @@ export interface PeerOptions extends
   > {
   /** The configuration that the server starts with. */
   readonly config: () => QuorumConfig;
-  /** How it is reconfigured; omitted if it is static. */
+  /** How its members may change; not at all if omitted. */
   readonly changes?: Omit<ConfigurationsOptions, "selfId" | "active">;
   /**
    * Whether a server without data may vote alongside others that have a history: one that

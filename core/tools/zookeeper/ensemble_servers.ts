@@ -22,7 +22,7 @@ import { type Address, HostError } from "../../platform/host/host.ts";
 import { wayToCoordinator, type ZkTlsFlags, zkTlsFlags } from "./zk_tls.ts";
 
 const DEFAULT_SERVER = "127.0.0.1:2181";
-const DEFAULT_TIMEOUT_MS = 5000;
+export const DEFAULT_TIMEOUT_MS = 5000;
 const WORD_AFTER_MS = 3000;
 
 export const serversArgument = {
@@ -56,13 +56,20 @@ export interface ServersFlags extends ZkTlsFlags {
   readonly zookeeper: string | undefined;
   readonly config: string | undefined;
   readonly timeout: number | undefined;
+  /** Whether to leave out the other servers that the specified ones list. */
+  readonly only?: boolean;
 }
 
-/** Queries all servers concurrently, and then any other servers that they list. */
+/**
+ * Queries all servers concurrently, and then any other servers that they list.
+ *
+ * @param complete Adds what the four-letter commands did not report.
+ */
 export async function askServers(
   context: CommandContext,
   argument: string | undefined,
   flags: ServersFlags,
+  complete?: (server: ServerStatus) => Promise<ServerStatus>,
 ): Promise<ServerStatus[]> {
   if (argument !== undefined && flags.zookeeper !== undefined) {
     throw new UsageError("the servers are given twice");
@@ -78,7 +85,7 @@ export async function askServers(
     const statuses = await Promise.all(addresses.map(async (address) => {
       const status = await serverStatus(host, address, timeoutMs);
       silent.delete(serverText(address));
-      return status;
+      return await complete?.(status) ?? status;
     }));
     cancelWord();
     return statuses;
@@ -86,7 +93,7 @@ export async function askServers(
   const asked = await ask(addressesOf(context, connect, flags));
   const known = new Set(asked.map(({ address }) => serverText(address)));
   const others = otherMembers(asked).filter((address) =>
-    !known.has(serverText(address))
+    !flags.only && !known.has(serverText(address))
   );
   return [...asked, ...await ask(others)].sort((a, b) =>
     (a.id ?? Infinity) - (b.id ?? Infinity) || 0

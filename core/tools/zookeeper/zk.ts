@@ -65,7 +65,7 @@ export async function withZooKeeper<T>(
     connectTimeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS,
     logger: context.note,
     inFlightMax: IN_FLIGHT_MAX,
-    login: coordinatorLogin(javaLogins(context, CLIENT_VARIABLES)),
+    login: clientLogin(context),
     credentials: flags.auth === undefined ? [] : [{
       scheme: "digest",
       auth: new TextEncoder().encode(credentials(flags.auth)),
@@ -81,6 +81,13 @@ export async function withZooKeeper<T>(
   } finally {
     await client.close();
   }
+}
+
+/** The SASL credentials in the JAAS file that the environment names. */
+export function clientLogin(
+  context: CommandContext,
+): ReturnType<typeof coordinatorLogin> {
+  return coordinatorLogin(javaLogins(context, CLIENT_VARIABLES));
 }
 
 function credentials(text: string): string {

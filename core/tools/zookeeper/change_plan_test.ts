@@ -3,19 +3,21 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import {
   planGrowth,
-  PlanRejectedError,
+  planRestart,
   planShrinking,
-  type PlanStep,
-  restartOrder,
-  spareCount,
+  planWarnings,
 } from "./change_plan.ts";
-import { parseMember, QuorumConfig } from "./quorum/quorum_config.ts";
+import { PlanRejectedError, type PlanStep } from "./plan_steps.ts";
+import {
+  parseMember,
+  QuorumConfig,
+} from "../../ensemble/quorum/quorum_config.ts";
 import {
   type EnsembleStatus,
   ensembleStatus,
   otherMembers,
   type ServerStatus,
-} from "./server_status.ts";
+} from "../../ensemble/server_status.ts";
 
 type Modes = { readonly [id: number]: string | null };
 
@@ -54,6 +56,7 @@ function statusWith(modes: Modes, observers: number[] = []): EnsembleStatus {
   return ensembleStatus(servers);
 }
 
+const DYNAMIC = { isStatic: false };
 const F = "follower";
 const L = "leader";
 const joiner = (id: number) =>
@@ -67,31 +70,27 @@ function rejected(run: () => unknown, message: RegExp): void {
   );
 }
 
-Deno.test("spareCount() is the number of voters that a quorum can lose", () => {
-  deepEqual([1, 2, 3, 4, 5].map(spareCount), [0, 0, 1, 1, 2]);
-});
-
-Deno.test("restartOrder() has observers first and the leader last", () => {
+Deno.test("planRestart() has observers first and the leader last", () => {
   const status = statusWith({ 1: L, 2: F, 3: F, 4: "observer" }, [4]);
-  deepEqual(restartOrder(status).map(({ id }) => id), [4, 2, 3, 1]);
+  deepEqual(planRestart(status).map(({ server }) => server), [4, 2, 3, 1]);
 });
 
-Deno.test("restartOrder() rejects a restart that would lose the quorum", () => {
+Deno.test("planRestart() rejects a restart that would lose the quorum", () => {
   rejected(
-    () => restartOrder(statusWith({ 1: L, 2: F, 3: null })),
+    () => planRestart(statusWith({ 1: L, 2: F, 3: null })),
     /^2 of 3 voters are serving/,
   );
   rejected(
-    () => restartOrder(statusWith({ 1: null, 2: null, 3: null })),
+    () => planRestart(statusWith({ 1: null, 2: null, 3: null })),
     /no quorum/,
   );
   const five = statusWith({ 1: L, 2: F, 3: F, 4: F, 5: null });
-  deepEqual(restartOrder(five).map(({ id }) => id), [2, 3, 4, 1]);
+  deepEqual(planRestart(five).map(({ server }) => server), [2, 3, 4, 1]);
 });
 
 Deno.test("planGrowth() adds one server at a time, each configured with all earlier ones", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
-  const { steps, after } = planGrowth(status, [joiner(4), joiner(5)], false);
+  const steps = planGrowth(status, [joiner(4), joiner(5)], DYNAMIC);
   deepEqual(steps.map(({ action, server }) => [action, server]), [
     ["start", 4],
     ["reconfigure", 4],
@@ -103,64 +102,50 @@ Deno.test("planGrowth() adds one server at a time, each configured with all earl
     "on zk4: kq coordinator start --id 4 --data DIR " +
       [1, 2, 3, 4].map((id) =>
         `--server '${id}=zk${id}:2888:3888:participant;0.0.0.0:2181'`
-      ).join(" "),
+      ).join(" ") + " reconfigEnabled=true",
   );
-  equal(after.voterCount, 5);
-});
-
-Deno.test("planGrowth() without reconfiguration does a rolling restart for each new server", () => {
-  const status = statusWith({ 1: F, 2: F, 3: L });
-  const { steps } = planGrowth(status, [joiner(4)], true);
-  deepEqual(steps.map(({ action, server }) => [action, server]), [
-    ["start", 4],
-    ["configure", null],
-    ["restart", 1],
-    ["restart", 2],
-    ["restart", 3],
-  ]);
 });
 
 Deno.test("planGrowth() rejects an existing member, and an address that is in use", () => {
   const status = statusWith({ 1: F, 2: F, 3: L });
-  rejected(() => planGrowth(status, [joiner(2)], false), /member already/);
+  rejected(() => planGrowth(status, [joiner(2)], DYNAMIC), /member already/);
   const same = parseMember("9", "zk1:2888:4000");
   rejected(
-    () => planGrowth(status, [same], false),
+    () => planGrowth(status, [same], DYNAMIC),
     /server\.9: zk1:2888 is server\.1's/,
   );
-  rejected(() => planGrowth(status, [joiner(4), joiner(4)], false), /twice/);
+  rejected(() => planGrowth(status, [joiner(4), joiner(4)], DYNAMIC), /twice/);
 });
 
 Deno.test("a plan reports it if the release cannot change its members", () => {
   const { servers } = statusWith({ 1: L });
   const old = { ...servers[0], members: null, version: "3.4.14-4c25d480e66a" };
   rejected(
-    () => planGrowth(ensembleStatus([old]), [joiner(2)], false),
+    () => planGrowth(ensembleStatus([old]), [joiner(2)], DYNAMIC),
     /^ZooKeeper 3\.4\.14 can neither list nor change its members while it runs/,
   );
 });
 
 Deno.test("planShrinking() removes the leader last, and never below a quorum", () => {
   const status = statusWith({ 1: L, 2: F, 3: F, 4: F, 5: F });
-  const { steps, after } = planShrinking(status, [1, 5], false);
+  const steps = planShrinking(status, [1, 5], DYNAMIC);
   deepEqual(steps.map(({ action, server }) => [action, server]), [
     ["reconfigure", 5],
     ["stop", 5],
     ["reconfigure", 1],
     ["stop", 1],
   ]);
-  deepEqual([...after.members.keys()], [2, 3, 4]);
   rejected(
-    () => planShrinking(status, [9], false),
+    () => planShrinking(status, [9], DYNAMIC),
     /server\.9 is not one of 1, 2/,
   );
   const weak = statusWith({ 1: L, 2: F, 3: F, 4: null, 5: null });
   rejected(
-    () => planShrinking(weak, [1, 2], false),
+    () => planShrinking(weak, [1, 2], DYNAMIC),
     /of the 4 voters that would be left, only 2 serve/,
   );
   rejected(
-    () => planShrinking(statusWith({ 1: L, 2: F }), [1, 2], false),
+    () => planShrinking(statusWith({ 1: L, 2: F }), [1, 2], DYNAMIC),
     /no voting server would be left/,
   );
 });
@@ -188,22 +173,59 @@ Deno.test("a standalone server is not a voter, and a server with two names is on
     const status = ensembleStatus([extra, two, three]);
     deepEqual([status.servingVoterCount, status.leader], [2, three]);
     deepEqual(status.detached, extra === alias ? [] : [standalone]);
-    rejected(() => restartOrder(status), /2 of 3 voters/);
+    rejected(() => planRestart(status), /2 of 3 voters/);
   }
   deepEqual(ensembleStatus([standalone]).detached, []);
 });
 
-Deno.test("each round of a static plan restarts the members of that round", () => {
-  const restarted = (steps: readonly PlanStep[]) =>
-    steps.filter(({ action }) => action === "restart").map(({ server }) =>
-      server
-    ).join(" ");
-  const three = statusWith({ 1: F, 2: F, 3: L });
-  const five = statusWith({ 1: F, 2: F, 3: L, 4: F, 5: F });
+Deno.test("a static plan between three and five servers has one round of restarts, while a fourth server runs", () => {
+  const outline = (steps: readonly PlanStep[]) =>
+    steps.filter(({ action }) => /start|stop/.test(action)).map((
+      { action, server },
+    ) => `${action} ${server}`).join(", ");
+  const options = { isStatic: true, configFile: "zoo.cfg" };
   equal(
-    restarted(planGrowth(three, [joiner(4), joiner(5)], true).steps),
-    "1 2 3 4 1 2 3",
+    outline(
+      planGrowth(
+        statusWith({ 1: F, 2: L, 3: F }),
+        [joiner(4), joiner(5)],
+        options,
+      ),
+    ),
+    "start 4, restart 1, restart 3, restart 2, start 5",
   );
-  equal(restarted(planShrinking(five, [4, 5], true).steps), "1 2 5 3 1 2 3");
-  match(planShrinking(three, [1], true).steps.at(-1)!.what, /no quorum/);
+  equal(
+    outline(
+      planShrinking(
+        statusWith({ 1: L, 2: F, 3: F, 4: F, 5: F }),
+        [4, 5],
+        options,
+      ),
+    ),
+    "stop 5, restart 2, restart 3, restart 1, stop 4",
+  );
+});
+
+Deno.test("without the members, a plan warns, and takes a server that is down for a voter", () => {
+  const blind = (modes: Modes) =>
+    ensembleStatus(
+      statusWith(modes).servers.map((each) => ({
+        ...each,
+        id: null,
+        members: null,
+      })),
+    );
+  const whole = blind({ 1: F, 2: F, 3: L });
+  equal(planRestart(whole).length, 3);
+  match(planWarnings(whole).join(), /only if you specified all servers/);
+  rejected(() => planRestart(blind({ 1: null, 2: F, 3: L })), /^2 of 3 voters/);
+});
+
+Deno.test("a server that knows other voters than the leader is reported", () => {
+  const [outdated] = statusWith({ 1: F, 2: F }).servers;
+  const [, ...others] = statusWith({ 1: F, 2: F, 3: L }).servers;
+  match(
+    planWarnings(ensembleStatus([outdated, ...others])).join(),
+    /^zk1:2181 has the voters 1, 2, unlike/,
+  );
 });
