@@ -26,8 +26,19 @@ import {
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import { orderUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 import { existingBrokers } from "./_node_brokers.ts";
+import {
+  changeMaintenance,
+  type Maintenance,
+  maintenanceLine,
+  maintenanceUndo,
+} from "../../core/tools/brokers/maintenance.ts";
+import { joinUndos } from "../../core/tools/change/undo.ts";
+import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
+import { ExitCode } from "../../core/tools/cli/exit_code.ts";
+import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
 
 export const leadershipFlags = {
   ...dryRunFlags,
@@ -41,10 +52,11 @@ export const leadershipFlags = {
 export function changeLeadership(
   context: CommandContext,
   flags: FlagValues<typeof leadershipFlags>,
-  { brokers, plan, whyStuck, warn }: {
+  { brokers, plan, whyStuck, warn, maintenance }: {
     readonly brokers: string;
     readonly plan: typeof planDemotion;
     readonly whyStuck: string;
+    readonly maintenance: "start" | "end" | "keep";
     readonly warn?: (context: CommandContext, admin: Admin) => Promise<void>;
   },
 ): Promise<number> {
@@ -52,35 +64,74 @@ export function changeLeadership(
   return withAdmin(context, flags, async (admin) => {
     await incompleteIfHidden(context, admin, "topics");
     const placement = await readPlacement(admin);
+    const ids = existingBrokers(context, placement, named);
+    const others = placement.maintenance.ids.filter((id) => !ids.includes(id));
     const { moves, stuck } = plan(
-      placement.partitions,
-      existingBrokers(context, placement, named),
+      // Other brokers in maintenance do not take over.
+      placement.partitions.map((each) => ({
+        ...each,
+        isr: each.isr.filter((id) => !others.includes(id)),
+      })),
+      ids,
     );
     await requireAlterCluster(admin);
+    const isStart = maintenance === "start";
+    if (isStart) requireMaintenance(placement.maintenance);
+    const change = {
+      isStart,
+      ids: maintenance === "keep"
+        ? []
+        : ids.filter((id) =>
+          placement.maintenance.ids.includes(id) !== isStart
+        ),
+    };
+    await changeMaintenance(admin, change, true);
     for (
       const [reason, alike] of Map.groupBy(
         stuck,
-        ({ isFixed }) => isFixed ? "a reassignment is in progress" : whyStuck,
+        ({ isFixed, replicas }) =>
+          isFixed ? "a reassignment is in progress" : maintenance !== "end" &&
+              replicas.some((id) => others.includes(id))
+            ? "the other replicas are in maintenance or out of sync"
+            : whyStuck,
       )
     ) {
-      context.incomplete(
-        `cannot change the leader of ${
-          nameList(alike.map(partitionLabel))
-        }: ${reason}`,
-      );
+      const text = `cannot change the leader of ${
+        nameList(alike.map(partitionLabel))
+      }: ${reason}`;
+      if (isStart) {
+        context.note(
+          `warning: ${text}; the controller changes it as soon as it can`,
+        );
+      } else context.incomplete(text);
     }
     if (moves.length + stuck.length === 0) {
       context.note("no partition needs another leader");
     }
     await warn?.(context, admin);
     const errors = await runChange(context, admin, flags, {
-      undo: () => reassignmentUndo(admin, moves),
+      undo: () => joinUndos([maintenanceUndo(change), orderUndo(moves)]),
       confirm: () => context.stopIfIncomplete(),
-      run: async (isDryRun) =>
-        isDryRun || moves.length === 0
+      run: async (isDryRun) => {
+        if (isDryRun) return null;
+        if (!isStart) await changeMaintenance(admin, change);
+        const errors = moves.length === 0
           ? null
-          : await reorderAndElect(admin, moves),
+          : await reorderAndElect(admin, moves);
+        // Last, or the controller would elect other leaders first.
+        if (isStart) await changeMaintenance(admin, change);
+        return errors;
+      },
     });
+    for (const id of isStart ? ids : change.ids) {
+      if (flags["dry-run"]) {
+        noteDryRun(context, `${maintenance} the maintenance of broker ${id}`);
+      } else {context.note(
+          isStart
+            ? maintenanceLine(id)
+            : `broker ${id} is no longer in maintenance`,
+        );}
+    }
     const items = moves.map((move) => ({
       ...move,
       name: partitionLabel(move),
@@ -99,6 +150,17 @@ export function changeLeadership(
     });
     return reportItems(context, items);
   });
+}
+
+/** @throws {ExitError} Unless every broker would honor a maintenance as controller. */
+function requireMaintenance({ unsupported }: Maintenance): void {
+  if (unsupported.length === 0) return;
+  throw new ExitError(
+    ExitCode.FAILED,
+    `--maintenance needs kq 0.12.0 or later on all brokers, and is not supported by ${
+      brokerList(unsupported)
+    }: demote without this flag; nothing was changed`,
+  );
 }
 
 /** Waits until the metadata shows the new leaders. Returns the errors by `partitionKey`. */

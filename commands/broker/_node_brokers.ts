@@ -13,13 +13,14 @@ export const brokersArgument = {
     "A broker id, or a comma-separated list; a node's id includes its further brokers",
 } as const;
 
-/** `withFurtherBrokers` for brokers that must be online or have replicas. @throws {ExitError} */
+/** `withFurtherBrokers` for brokers that must be online, be in maintenance or have replicas. @throws {ExitError} */
 export function existingBrokers(
   context: CommandContext,
   placement: Placement,
   ids: readonly number[],
 ): number[] {
   const known = [
+    ...placement.maintenance.ids,
     ...placement.brokers.map(({ id }) => id),
     ...placement.partitions.flatMap(({ replicas }) => replicas),
   ];

@@ -25,10 +25,10 @@ import {
   cordonChange,
 } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import {
-  clearingFailures,
   ThrottleConfigs,
+  warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
-import { errorText } from "../../core/tools/cli/item_errors.ts";
+import { spaceWarnings } from "../../core/tools/reassignment/disk_space.ts";
 
 export const dryRunFlag = {
   "dry-run": {
@@ -60,6 +60,13 @@ export async function previewPlan(
     rows: plan.moves.map((move) => ({ ...move })),
   });
   context.note(summaryOf(plan, rate));
+  const wanted = plan.moves.map((move) => ({
+    ...move,
+    before: move.from,
+    replicas: move.to,
+    logDirs: [],
+  }));
+  for (const line of await spaceWarnings(admin, wanted)) context.note(line);
   await requireAlterCluster(admin);
 }
 
@@ -139,8 +146,8 @@ export async function clearEarlierThrottles(
   admin: Admin,
   ids: readonly number[],
 ): Promise<void> {
-  const clearing = new ThrottleConfigs(context, admin).clearCompleted(ids);
-  for (const { name, error } of await clearingFailures(clearing)) {
-    context.note(`warning: ${name}: ${errorText(error)}`);
-  }
+  await warnIfUncleared(
+    context,
+    new ThrottleConfigs(context, admin).clearCompleted(ids),
+  );
 }

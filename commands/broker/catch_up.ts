@@ -40,6 +40,7 @@ import {
 import {
   clearingFailures,
   ThrottleConfigs,
+  warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { brokersArgument, existingBrokers } from "./_node_brokers.ts";
 
@@ -50,9 +51,9 @@ const OUTAGE_MS = 60_000;
 export default command({
   details: `
     Shows the progress of a replaced or restarted broker, until its replicas are in sync. Run it
-    before the broker starts to throttle from the beginning. When the command ends, also by Ctrl-C,
-    it restores the earlier throttle settings. Partitions that are being reassigned are left to kq
-    reassign status.`,
+    before the broker starts to throttle from the beginning. When the command ends, also by Ctrl-C
+    or a hangup, it restores the earlier throttle settings. If it was killed, the next run removes
+    its throttle. Partitions that are being reassigned are left to kq reassign status.`,
   args: [brokersArgument],
   flags: {
     ...throttleFlag(
@@ -97,12 +98,14 @@ export default command({
       // A broker's own rate can be set only once it is online.
       const throttle = async (
         { moving, liveBrokers }: MoveLook,
+        line: ProgressLine,
       ): Promise<void> => {
         if (
           rate === null ||
           (liveBrokers.isSubsetOf(configured) &&
             moving.every((move) => throttled.has(partitionKey(move))))
         ) return;
+        line.end();
         configured = new Set();
         for (const move of moving) throttled.set(partitionKey(move), move);
         await throttles.set(
@@ -116,12 +119,14 @@ export default command({
         configured = liveBrokers;
       };
       let exitCode: number;
+      let isInSync = false;
       try {
         await follow(context, admin, {
           ids,
           forMs: flags.for ?? Infinity,
           throttle,
         });
+        isInSync = true;
         context.note(`broker ${ids.join(", ")}: in sync`);
       } finally {
         exitCode = reportItems(
@@ -130,6 +135,13 @@ export default command({
             throttles.clear([...throttled.values()], "own"),
           ),
         );
+        // A run that only watches must not lift the throttle of another one early.
+        if (isInSync || rate !== null) {
+          await warnIfUncleared(
+            context,
+            throttles.clearLeftovers(({ brokerId }) => ids.includes(brokerId)),
+          );
+        }
         throttles.noteReplacedRates();
       }
       return exitCode;
@@ -144,7 +156,7 @@ async function follow(
   { ids, forMs, throttle }: {
     readonly ids: readonly number[];
     readonly forMs: number;
-    readonly throttle: (look: MoveLook) => Promise<void>;
+    readonly throttle: (look: MoveLook, line: ProgressLine) => Promise<void>;
   },
 ): Promise<void> {
   const { clock } = context.host;
@@ -157,8 +169,7 @@ async function follow(
     for (;;) {
       const look = await retry(async () => {
         const look = await untilInterrupted(context, lookAtLagging(admin, ids));
-        line.end();
-        await throttle(look);
+        await throttle(look, line);
         return look;
       }, {
         isRetriable: isNetworkFailure,

@@ -12,20 +12,31 @@ export default command({
     Hands a broker's leaderships to other in-sync replicas, and puts it last in those partitions'
     replica lists, so that it does not take them back. No data moves. It can still lead new topics,
     and after a failover. If a partition has no other in-sync replica, nothing changes without
-    --allow-partial.`,
+    --allow-partial. With --maintenance, a kq cluster remembers the demotion until its undo or kq
+    broker promote: the broker leads only partitions that have no other in-sync replica.`,
   args: [brokersArgument],
-  flags: leadershipFlags,
-  permissions: { needs: "Alter Cluster, Describe Topic" },
+  flags: {
+    maintenance: {
+      kind: "switch",
+      doc: "Keep it demoted through restarts, new topics and reassignments",
+    },
+    ...leadershipFlags,
+  },
+  permissions: {
+    needs: "Alter Cluster, Describe Topic",
+    note: "--maintenance needs AlterConfigs on the cluster",
+  },
   examples: [
     "kq broker demote 3 --dry-run",
-    "kq broker demote 3 --undo-file undo.sh",
+    "kq broker demote 3 --maintenance --undo-file undo.sh",
   ],
   run: (context, { flags, args: [brokers] }) =>
     changeLeadership(context, flags, {
       brokers,
       plan: planDemotion,
       whyStuck: "no other replica is in sync",
-      warn: warnOfSelfRepair,
+      maintenance: flags.maintenance ? "start" : "keep",
+      warn: flags.maintenance ? undefined : warnOfSelfRepair,
     }),
 });
 
@@ -42,6 +53,6 @@ async function warnOfSelfRepair(
   );
   if (mbeans instanceof Error || mbeans[0]?.attributes.Mode !== "on") return;
   note(
-    "warning: self-repair is on, and may give the leaderships back; to prevent that, run kq cluster repair paused",
+    "warning: self-repair is on, and may give the leaderships back; to prevent that, add --maintenance",
   );
 }

@@ -7,13 +7,12 @@ import {
   connectionFlags,
   outputFlags,
 } from "../../core/tools/cli/args/flags.ts";
-import { ExitError } from "../../core/tools/cli/usage_error.ts";
+import { ExitError, UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import type { PartitionReassignment } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
 import {
   type MovePlan,
-  type PlacedPartition,
   planReassignment,
 } from "../../core/replication/planner/plan_reassignment.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
@@ -44,6 +43,8 @@ import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { withFurtherBrokers } from "./_node_brokers.ts";
 import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_brokers.ts";
 import { runChange } from "../../core/tools/change/change.ts";
+import { commandLine } from "../../core/platform/base/command_call.ts";
+import { drainDirectory } from "./_drain_directory.ts";
 
 /** If the cluster cannot exclude the broker from placement, new topics may land on it during the drain. */
 const ROUNDS_MAX = 5;
@@ -52,7 +53,9 @@ export default command({
   details: `
     Empties a broker so that it can be decommissioned. Leadership moves to other brokers at once;
     then its replicas are reassigned to the least loaded brokers, and no other replicas move. New
-    topics avoid it until kq broker add. Also works on a dead broker.`,
+    topics avoid it until kq broker add. Also works on a dead broker. With --log-dir, empties one disk
+    instead: it adds that directory to cordoned.log.dirs, and moves its replicas to the broker's
+    other log directories.`,
   args: [{
     name: "ID",
     flag: "broker-id",
@@ -60,6 +63,11 @@ export default command({
       "A broker id, or a comma-separated list; a node's id includes its further brokers",
   }],
   flags: {
+    "log-dir": {
+      kind: "text",
+      value: "PATH",
+      doc: "Empty only this log directory of one broker",
+    },
     ...moveFlags,
     ...dryRunFlag,
     ...outputFlags,
@@ -72,14 +80,30 @@ export default command({
   examples: [
     "kq broker drain 4 --dry-run",
     "kq broker drain 4 --throttle 30MB/s",
+    "kq broker drain 4 --log-dir /disk2/kq",
   ],
   finishesItself: true,
   run: async (context, { flags, args: [text] }) => {
     const named = parseBrokerIds("ID", text);
     checkMoveFlags(flags);
     const rate = parseThrottle(flags.throttle);
+    const path = flags["log-dir"];
+    if (path !== undefined && named.length > 1) {
+      throw new UsageError("--log-dir: expected one broker id");
+    }
     return await withAdmin(context, flags, async (admin) => {
       await requireVisible(admin, "topics");
+      if (path !== undefined) {
+        const again = commandLine({
+          command: "broker drain",
+          args: [text],
+          flags: { "log-dir": path, throttle: flags.throttle },
+        });
+        return await drainDirectory(context, admin, {
+          brokerId: named[0],
+          path,
+        }, { ...flags, rate, again });
+      }
       const placement = await readPlacement(admin);
       const known = knownBrokers(placement);
       const ids = withFurtherBrokers(context, placement, named, known);
@@ -132,7 +156,7 @@ async function drain(
   for (; round < ROUNDS_MAX; round++) {
     const begun = leavingOf(placement, ids);
     if (plan.moves.length + begun.length === 0) break;
-    await handOver(admin, placement.partitions, ids);
+    await handOver(admin, placement, ids);
     const exitCode = await runPlan(context, admin, { plan, begun }, flags);
     if (exitCode !== ExitCode.DONE) return exitCode;
     if (flags.detach) return checkNoneStays(placement, ids);
@@ -192,7 +216,7 @@ function noteOffline(
   for (const id of ids) {
     if (isOnline(placement, id)) continue;
     note(
-      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it`,
+      `broker ${id} does not respond: if it returns, drain it again so that new topics avoid it; if it is gone from a KRaft-style cluster, run kq kafka-cluster.sh unregister --id ${id}`,
     );
   }
 }
@@ -253,12 +277,14 @@ function planDrain(
 /** Moves leadership to other in-sync replicas before any data moves. */
 async function handOver(
   admin: Admin,
-  partitions: readonly PlacedPartition[],
+  { partitions, maintenance }: Placement,
   ids: readonly number[],
 ): Promise<void> {
   const led = partitions.flatMap((partition) => {
     const { leader, replicas, isr, isFixed } = partition;
-    const next = replicas.find((id) => isr.includes(id) && !ids.includes(id));
+    const next = replicas.find((id) =>
+      isr.includes(id) && !ids.includes(id) && !maintenance.ids.includes(id)
+    );
     if (isFixed || !ids.includes(leader) || next === undefined) return [];
     const rest = replicas.filter((id) => id !== next);
     return [{

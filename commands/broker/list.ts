@@ -18,6 +18,10 @@ import {
 } from "../../core/tools/brokers/broker_state.ts";
 import { activeControllerId } from "../../core/tools/health/quorum_health.ts";
 import { noteIfHidden } from "../../core/tools/access/visibility.ts";
+import {
+  MAINTENANCE_MBEAN,
+  maintenanceOf,
+} from "../../core/tools/brokers/maintenance.ts";
 
 export default command({
   details: `
@@ -40,6 +44,7 @@ export default command({
         return await brokerRows(admin, nowMs);
       },
     );
+    const isTable = flags.output === "table" || flags.output === "wide";
     await printRows(context.out, flags.output, {
       columns: [
         { field: "id" },
@@ -58,9 +63,13 @@ export default command({
         { field: "certificates", wide: true },
       ],
       nameField: "id",
-      rows,
+      rows: rows.map((row) =>
+        isTable && row.isInMaintenance
+          ? { ...row, state: `${row.state},maintenance` }
+          : row
+      ),
     });
-    if (flags.output !== "table" && flags.output !== "wide") return;
+    if (!isTable) return;
     if (rows.every(({ version }) => version === null)) {
       context.note(
         "note: only kq brokers report their version and load, to users with the Describe permission on the cluster; " +
@@ -86,19 +95,28 @@ async function brokerRows(admin: Admin, nowMs: number): Promise<BrokerRow[]> {
     a,
     b,
   ) => a - b);
-  return await Promise.all(ids.map(async (id): Promise<BrokerRow> => {
+  const reports = await Promise.all(
+    nodes.map(async ({ id }) => ({
+      id,
+      ...await mbeansOf(admin, id, [...STATE_MBEANS, MAINTENANCE_MBEAN]),
+    })),
+  );
+  const maintenance = maintenanceOf(reports.flatMap(({ mbeans }) => mbeans)) ??
+    [];
+  return ids.map((id): BrokerRow => {
     const node = nodes.find((each) => each.id === id);
-    const reported = node && await mbeansOf(admin, id, STATE_MBEANS);
+    const reported = reports.find((each) => each.id === id);
     return {
       id,
       address: node ? joinHostPort(node.host, node.port) : null,
       rack: node?.rack ?? null,
       state: !node ? "away" : id === controllerId ? "controller" : "up",
+      isInMaintenance: maintenance.includes(id),
       leaderCount: partitions.filter(({ leader }) => leader === id).length,
       replicaCount: replicas.filter((each) => each === id).length,
       ...brokerState(reported?.mbeans ?? [], nowMs),
       ...reported?.error &&
         { problems: [`not responding: ${reported.error.message}`] },
     };
-  }));
+  });
 }

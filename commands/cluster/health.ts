@@ -22,6 +22,7 @@ import {
   NOT_CHECKED,
 } from "../../core/tools/health/health_checks.ts";
 import { describesCluster } from "../../core/tools/access/visibility.ts";
+import { maintenanceLine } from "../../core/tools/brokers/maintenance.ts";
 
 export default command({
   details: `
@@ -59,7 +60,13 @@ export default command({
     if (format === "table" || format === "wide") {
       const state = problems.length === 0 ? "healthy" : "not healthy";
       await context.out.line(`${state}: ${sizeOf(health)}`);
-      for (const line of [...problems, ...toleranceLines(health)]) {
+      for (
+        const line of [
+          ...problems,
+          ...health.maintenanceBrokers.map(maintenanceLine),
+          ...toleranceLines(health),
+        ]
+      ) {
         await context.out.line(line);
       }
     } else {
@@ -101,6 +108,7 @@ function documentOf(
     topicCount,
     partitions,
     missingBrokers,
+    maintenanceBrokers,
     troubled,
     problems,
     voters,
@@ -122,6 +130,7 @@ function documentOf(
     controllerId,
     brokers: [...liveBrokers].sort((a, b) => a - b),
     missingBrokers,
+    maintenanceBrokers,
     topicCount,
     partitionCount: partitions.length,
     unavailable: rows(troubled.unavailable),

@@ -20,6 +20,10 @@ import {
 import { parseReassignments } from "../../core/tools/reassignment/reassignment_file.ts";
 import { runChange } from "../../core/tools/change/change.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import {
+  withCurrentReplicas,
+  withoutMissing,
+} from "../../core/tools/reassignment/earlier_plan.ts";
 
 export default command({
   details: `
@@ -47,6 +51,14 @@ export default command({
       kind: "switch",
       doc: "Allow fewer replicas than min.insync.replicas",
     },
+    "skip-missing": {
+      kind: "switch",
+      doc: "Skip topics and partitions that no longer exist",
+    },
+    "order-only": {
+      kind: "switch",
+      doc: "Keep the current replicas, and apply only the plan's order of them",
+    },
     ...dryRunFlags,
     ...outputFlags,
     ...connectionFlags,
@@ -67,11 +79,15 @@ export default command({
       flags["replica-alter-log-dirs-throttle"],
       "--replica-alter-log-dirs-throttle",
     );
-    const plan = parseReassignments(
+    let plan = parseReassignments(
       await readText(context, path),
       sourceName(path),
     );
     return await withAdmin(context, flags, async (admin) => {
+      if (flags["skip-missing"]) {
+        plan = await withoutMissing(context, admin, plan);
+      }
+      if (flags["order-only"]) plan = await withCurrentReplicas(admin, plan);
       const wanted = await checkedPlan(admin, plan, {
         isAdditional: flags.additional,
         isForced: flags.force,

@@ -34,11 +34,15 @@ const BROKER_COLUMNS: Column<BrokerRow>[] = [
   column(
     "State",
     (row) => row.state,
-    ({ state, problems }) => (
+    ({ state, problems, isInMaintenance }) => (
       <Badge
-        tone={state === "away" ? "bad" : problems.length > 0 ? "warn" : "good"}
+        tone={state === "away"
+          ? "bad"
+          : problems.length > 0 || isInMaintenance
+          ? "warn"
+          : "good"}
       >
-        {state}
+        {isInMaintenance ? `${state}, in maintenance` : state}
       </Badge>
     ),
   ),

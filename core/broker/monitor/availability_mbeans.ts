@@ -9,6 +9,7 @@ import {
 import type { Broker } from "../api/broker.ts";
 import { wantedReplicas } from "../common/internal_topic.ts";
 import { growingTopics } from "../../replication/controller/reassignment/growing_topics.ts";
+import { brokersInMaintenance } from "../../replication/metadata/maintenance.ts";
 
 export function availabilityRows(broker: Broker): MbeanRow[] {
   return [
@@ -16,6 +17,8 @@ export function availabilityRows(broker: Broker): MbeanRow[] {
       string: {
         SilentBrokers: () => broker.heartbeats.silentBrokers.join(", "),
         StalledFollowers: () => stalledFollowers(broker).join(", "),
+        MaintenanceBrokers: () =>
+          [...brokersInMaintenance(broker.cluster.image)].join(", "),
         GrowingTopics: () => {
           const { image } = broker.cluster;
           return growingTopics(

@@ -150,6 +150,7 @@ function logDir(
     ),
     totalBytes: directory.totalBytes,
     usableBytes: directory.usableBytes,
+    isCordoned: directory.isCordoned,
   };
 }
 

@@ -211,6 +211,8 @@ export interface LogDirDescription {
   /** The size of the volume; -1 if not reported. */
   readonly totalBytes: number;
   readonly usableBytes: number;
+  /** True if `cordoned.log.dirs` keeps new replicas out of it. */
+  readonly isCordoned?: boolean;
 }
 
 export interface BrokerLogDirs {

@@ -19,6 +19,7 @@ import { schemasCheck } from "./schemas_check.ts";
 import { aclChecks } from "./acl_check.ts";
 import { restoreCheck } from "./restore_check.ts";
 import { producerCheck } from "./producer_check.ts";
+import { throttleCheck } from "./throttle_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -27,6 +28,7 @@ export const CHECKS: readonly Check[] = [
   ...aclChecks,
   ...topicChecks,
   ...redundancyChecks,
+  throttleCheck,
   ...dataChecks,
   adoptionCheck,
   schemasCheck,

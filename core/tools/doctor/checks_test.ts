@@ -295,6 +295,13 @@ const BREAKAGES: Record<string, Breakage> = {
     await fixed(scene, found, /topic -t allows unclean/);
     match(await found(configured(scene, key)), /allows unclean/);
   },
+  "throttles": async (scene, found) => {
+    await scene.broker([]);
+    await scene.kq(
+      "topic create -c follower.replication.throttled.replicas=0:1 -- -t",
+    );
+    await fixed(scene, found, /topic -t has a replication throttle/);
+  },
   "failure-domains": async (scene, found) => {
     const connect = await scene.coordinator();
     for (const [index, rack] of ["a", "a", "b"].entries()) {

@@ -31,6 +31,8 @@ export interface ClusterHealth {
   readonly partitions: readonly DescribedPartition[];
   /** Brokers that host replicas and are offline. */
   readonly missingBrokers: readonly number[];
+  /** Maintenance is deliberate, so it is not a problem. */
+  readonly maintenanceBrokers: readonly number[];
   /** Partitions by problem; `atMinIsr` does not count as unhealthy. */
   readonly troubled: Readonly<Record<Trouble, readonly DescribedPartition[]>>;
   /** One line each; none if the cluster is healthy. */
@@ -119,6 +121,7 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
       ...hidden === null ? [] : [hidden],
     ],
     dataProblems: [...data.dataProblems, ...data.clockProblems, ...differences],
+    maintenanceBrokers: data.maintenanceBrokers,
     badReplicas: data.badReplicas,
   };
 }

@@ -3,6 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import { isNetworkFailure } from "../../client/client_error.ts";
 import { called, figureOf, mbeansOf } from "../brokers/broker_metrics.ts";
+import { maintenanceOf } from "../brokers/maintenance.ts";
 
 export const DATA_HEALTH_MBEANS: readonly string[] = [
   "kafka.server:type=SessionExpireListener,name=SessionState",
@@ -28,6 +29,7 @@ interface DataHealth {
   readonly badReplicas: BadReplica[];
   /** Internal topics that the controller has yet to replicate to more nodes. */
   readonly growingTopics: ReadonlySet<string>;
+  readonly maintenanceBrokers: readonly number[];
 }
 
 /** A replica that a comparison has found to be wrong, and that is not rebuilt yet. */
@@ -168,5 +170,13 @@ export function judgeDataHealth(brokers: readonly BrokerReport[]): DataHealth {
       { attributes: { GrowingTopics: names } },
     ) => names ? String(names).split(", ") : []),
   );
-  return { problems, dataProblems, clockProblems, badReplicas, growingTopics };
+  return {
+    problems,
+    dataProblems,
+    clockProblems,
+    badReplicas,
+    growingTopics,
+    maintenanceBrokers:
+      maintenanceOf(brokers.flatMap(({ mbeans }) => mbeans)) ?? [],
+  };
 }

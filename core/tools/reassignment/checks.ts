@@ -126,9 +126,10 @@ function rejectionOf(
 }
 
 function missingDirectory(
-  { replicas, logDirs }: Reassignment,
+  item: Reassignment,
   brokers: readonly BrokerLogDirs[],
 ): string | null {
+  const { replicas, logDirs } = item;
   for (const [place, path] of logDirs.entries()) {
     if (path === null) continue;
     const id = replicas[place];
@@ -140,6 +141,12 @@ function missingDirectory(
     const found = broker.directories.find((each) => each.path === path);
     if (found === undefined) return `broker ${id} has no log directory ${path}`;
     if (found.error !== null) return `${path} of broker ${id} is offline`;
+    if (
+      found.isCordoned &&
+      !found.replicas.some((each) => partitionKey(each) === partitionKey(item))
+    ) {
+      return `${path} of broker ${id} is in cordoned.log.dirs`;
+    }
   }
   return null;
 }

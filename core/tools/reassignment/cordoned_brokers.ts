@@ -4,9 +4,11 @@
 
 import type { Admin } from "../../client/admin.ts";
 import {
+  type BrokerLogDirs,
   type ConfigChange,
   type ConfigResource,
   ConfigResourceType,
+  type LogDirDescription,
 } from "../../client/admin/types.ts";
 import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
 
@@ -80,4 +82,16 @@ export async function openBrokers(
   if (isUnknown) return false;
   for (const error of errors) throw error;
   return true;
+}
+
+export function acceptsReplicas(
+  { error, isCordoned }: LogDirDescription,
+): boolean {
+  return error === null && !isCordoned;
+}
+
+/** Whether `cordoned.log.dirs` covers all log directories of a broker. */
+export function hasOnlyCordoned({ directories }: BrokerLogDirs): boolean {
+  return directories.length > 0 &&
+    directories.every(({ isCordoned }) => isCordoned);
 }

@@ -24,6 +24,7 @@ import { failuresOf, type MoveStates } from "./plan_step.ts";
 import { clearingFailures } from "./throttle_configs.ts";
 import { undoFlags } from "../change/change.ts";
 import type { CallFlags } from "../../platform/base/command_call.ts";
+import { spaceWarnings } from "./disk_space.ts";
 
 export const moveFlags = {
   ...throttleFlag(
@@ -93,7 +94,9 @@ export async function runMoves(
     bytesPerSecond,
     directoryBytesPerSecond !== null,
   );
-  for (const line of warnings) context.note(line);
+  for (const line of [...warnings, ...await spaceWarnings(admin, wanted)]) {
+    context.note(line);
+  }
   if (options.isDryRun) {
     await requireAlterCluster(admin);
     for (const { topic, partition, before, replicas } of wanted) {

@@ -15,7 +15,12 @@ import type {
 } from "../../replication/planner/plan_types.ts";
 import { placesOf } from "../../replication/metadata/failure_domains.ts";
 import { targetOf } from "../../replication/metadata/reassigning_replicas.ts";
-import { closedBrokers } from "./cordoned_brokers.ts";
+import {
+  acceptsReplicas,
+  closedBrokers,
+  hasOnlyCordoned,
+} from "./cordoned_brokers.ts";
+import { type Maintenance, readMaintenance } from "../brokers/maintenance.ts";
 
 /** The fraction of a disk that reassignments leave free, for data written in the meantime. */
 const FREE_PART = 0.05;
@@ -26,6 +31,7 @@ export interface Placement {
   /** Partitions that are being reassigned count as being at their target, and stay there. */
   readonly partitions: readonly PlacedPartition[];
   readonly moving: readonly PartitionReassignment[];
+  readonly maintenance: Maintenance;
   /** Brokers whose log directories could not be described. */
   readonly unreported: readonly number[];
 }
@@ -45,10 +51,16 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
     error !== null && isNetworkFailure(error)
   )
     .map(({ brokerId }) => brokerId);
-  const closed = await closedBrokers(
-    admin,
-    nodes.map(({ id }) => id).filter((id) => !unreachable.includes(id)),
+  const reachable = nodes.map(({ id }) => id).filter((id) =>
+    !unreachable.includes(id)
   );
+  const [closed, maintenance] = await Promise.all([
+    closedBrokers(admin, reachable),
+    readMaintenance(admin, reachable),
+  ]);
+  for (const broker of logDirs.filter(hasOnlyCordoned)) {
+    closed.add(broker.brokerId);
+  }
   const targets = new Map(
     moving.map((move) => [partitionKey(move), targetOf(move)]),
   );
@@ -56,7 +68,9 @@ export async function readPlacement(admin: Admin): Promise<Placement> {
     brokers: brokersOf(nodes, logDirs).map((broker) => ({
       ...broker,
       isLive: !closed.has(broker.id) && !unreachable.includes(broker.id),
+      isInMaintenance: maintenance.ids.includes(broker.id),
     })),
+    maintenance,
     partitions: described.flatMap(({ partitions }) => partitions)
       .map(({ topic, partition, replicas, isr, leader }) => {
         const key = partitionKey({ topic, partition });
@@ -114,7 +128,7 @@ function brokersOf(
 /** Directories on the same volume report the same numbers. */
 function spaceOf(directories: readonly LogDirDescription[]): number {
   const volumes = new Map(
-    directories.filter(({ error }) => error === null).map((directory) => [
+    directories.filter(acceptsReplicas).map((directory) => [
       `${directory.totalBytes} ${directory.usableBytes}`,
       directory,
     ]),

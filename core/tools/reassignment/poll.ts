@@ -11,6 +11,7 @@ import {
   assignedReplicas,
   misplacedPartitions,
 } from "./replica_directories.ts";
+import { fullDisks } from "./disk_space.ts";
 
 /** Lists all reassignments in progress, and locates the replicas of `moves`. */
 export async function observe(
@@ -77,6 +78,7 @@ export async function lookAtMoves(
     moving,
     liveBrokers,
     leaders,
+    fullDisks: await fullDisks(admin, brokers),
     throttled: await throttledReplicas(admin, topics.map(({ name }) => name)),
     sizes: new Map(
       brokers.flatMap(({ brokerId, directories }) =>

@@ -23,6 +23,8 @@ export interface MoveLook {
   >;
   /** Bytes of replicas, by `BROKER KEY`. */
   readonly sizes: ReadonlyMap<string, number>;
+  /** The log directories of the replicas on full disks, by `BROKER KEY`. */
+  readonly fullDisks?: ReadonlyMap<string, string>;
   /** Topics with throttled replicas: `P:B` each, or `*`. */
   readonly throttled: ReadonlyMap<string, readonly string[]>;
 }
@@ -102,9 +104,14 @@ function whyStuck(
     return `broker${offline.length === 1 ? "" : "s"} ${offline.join(", ")} ` +
       `${offline.length === 1 ? "is" : "are"} offline`;
   }
-  if (bytesPerSecond !== 0) return null;
   const late = targetOf(move).filter((id) => !state?.isr.includes(id));
-  if (late.length === 0) return null;
+  for (const id of late) {
+    const path = look.fullDisks?.get(`${id} ${partitionKey(move)}`);
+    if (path !== undefined) {
+      return `the disk of ${path} on broker ${id} is full; free some space there`;
+    }
+  }
+  if (bytesPerSecond !== 0 || late.length === 0) return null;
   const throttled = look.throttled.get(move.topic) ?? [];
   const isThrottled = throttled.includes("*") ||
     late.some((id) => throttled.includes(`${move.partition}:${id}`));

@@ -10,6 +10,8 @@ import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
 interface ReplicaChange extends TopicPartition {
   readonly from: readonly number[];
   readonly to: readonly number[];
+  /** The log directories that the change names, in the order of `to`. */
+  readonly logDirs?: readonly (string | null)[];
 }
 
 /** @param flags For `kq reassign execute`, such as the throttle of the change. */
@@ -23,9 +25,12 @@ export async function reassignmentUndo(
     admin.describeCluster(),
     currentDirectories(admin, moves),
   ]);
-  const lines = moves.map(({ topic, partition, from }) => {
+  const lines = moves.map(({ topic, partition, from, to, logDirs }) => {
+    // A replica that the change leaves alone stays wherever it is by then.
     const directories = from.map((id) =>
-      paths.get(`${id} ${partitionKey({ topic, partition })}`) ?? "any"
+      to.includes(id) && !logDirs?.[to.indexOf(id)]
+        ? "any"
+        : paths.get(`${id} ${partitionKey({ topic, partition })}`) ?? "any"
     );
     return JSON.stringify({
       topic,
@@ -49,14 +54,34 @@ export async function reassignmentUndo(
         ...flags,
         // The change may still be in progress, or may have added replicas to reach min.insync.replicas.
         additional: true,
+        "skip-missing": true,
         force: moves.some(({ from, to }) => from.length < to.length),
       },
-      input: `{"partitions":[\n${lines.join(",\n")}]}`,
+      input: planText(lines),
     }),
     ...offline.map((id) =>
       cannotRestore(`the replicas while broker ${id} is offline`)
     ),
   ]);
+}
+
+/** The undo of a change of preferred leaders. It keeps replicas that were added or moved meanwhile. */
+export function orderUndo(moves: readonly ReplicaChange[]): Undo {
+  if (moves.length === 0) return undoBy();
+  return undoBy({
+    command: "reassign execute",
+    args: ["-"],
+    flags: { additional: true, "skip-missing": true, "order-only": true },
+    input: planText(
+      moves.map(({ topic, partition, from }) =>
+        JSON.stringify({ topic, partition, replicas: from })
+      ),
+    ),
+  });
+}
+
+function planText(lines: readonly string[]): string {
+  return `{"partitions":[\n${lines.join(",\n")}]}`;
 }
 
 /** The log directory of each replica whose broker has several, by broker id and `partitionKey`. */

@@ -41,6 +41,7 @@ import {
 import type { ThrottledMove } from "./throttle.ts";
 import { ReplacedRates, withEarlierRate } from "./replaced_rates.ts";
 import { assignedReplicas } from "./replica_directories.ts";
+import { errorText, nameList } from "../cli/item_errors.ts";
 
 const LIST_KEYS = SIDES.map(replicasKey);
 const RATE_KEYS = [...SIDES.map(rateKey), DIRECTORY_RATE_KEY];
@@ -164,17 +165,53 @@ export class ThrottleConfigs {
   }
 
   /**
+   * Removes what a killed or detached command has left on partitions that are not being
+   * reassigned. A standing throttle, which lists each leader as a follower too, stays.
+   *
+   * @param isOwn Whether the command would have throttled this follower.
+   */
+  async clearLeftovers(
+    isOwn: (follower: ThrottledReplica) => boolean,
+  ): Promise<void> {
+    const left = [
+      ...Map.groupBy(await this.#listedReplicas([]), partitionKey).values(),
+    ].filter((entries) => {
+      const { leader = [], follower = [] } = Object.groupBy(
+        entries,
+        ({ side }) => side,
+      );
+      return follower.length > 0 && follower.every(isOwn) &&
+        leader.some(({ brokerId }) =>
+          follower.every((each) => each.brokerId !== brokerId)
+        );
+    }).map(([entry]) => entry);
+    if (left.length === 0) return;
+    const moving = new Set(
+      (await this.#admin.listPartitionReassignments()).map(partitionKey),
+    );
+    const idle = left.filter((each) => !moving.has(partitionKey(each)));
+    if (idle.length === 0) return;
+    await this.clear(idle, "used");
+    this.#context.note(
+      `removed the throttle that an earlier run left on ${
+        nameList(idle.map(partitionKey))
+      }`,
+    );
+  }
+
+  /**
    * Removes the throttles of partitions that are no longer being reassigned, and the rates
    * that no other partition needs.
    *
    * @param rates With `if-listed`, the rates stay unless a topic still lists one of these
    *   partitions as throttled, because kq's controller has restored the earlier rates.
    *   With `own`, only the list entries and rates that this command has set are removed.
+   *   With `used`, only the rates that these partitions have used are removed.
    * @returns The brokers that are known to have no replication rate now.
    */
   async clear(
     partitions: readonly TopicPartition[],
-    rates: "always" | "if-listed" | "own",
+    rates: "always" | "if-listed" | "own" | "used",
   ): Promise<number[]> {
     if (partitions.length === 0) return [];
     const admin = this.#admin;
@@ -193,7 +230,11 @@ export class ThrottleConfigs {
         (rates !== "own" || this.#added.has(keyOf(each)))
       );
       const removable = note.rates.filter(({ brokerId, side }) =>
-        rates !== "own" || this.#replaced.has(brokerId, rateKey(side))
+        rates === "used"
+          ? ended.some((each) =>
+            each.brokerId === brokerId && each.side === side
+          )
+          : rates !== "own" || this.#replaced.has(brokerId, rateKey(side))
       );
       return endThrottle({ ...note, rates: removable }, ended, configs).configs;
     };
@@ -407,6 +448,16 @@ export function clearingFailures(
       `*.replication.throttled.* and ${DIRECTORY_RATE_KEY} settings`,
     error: asError(error),
   }]);
+}
+
+/** For the throttles of an earlier command, whose removal must not fail this one. */
+export async function warnIfUncleared(
+  { note }: CommandContext,
+  clearing: Promise<unknown>,
+): Promise<void> {
+  for (const { name, error } of await clearingFailures(clearing)) {
+    note(`warning: ${name}: ${errorText(error)}`);
+  }
 }
 
 /** The throttled followers, by topic: `P:B` each, or `*`. */

@@ -16,6 +16,7 @@ export type BrokerRow = Traffic & {
   readonly address: string | null;
   readonly rack: string | null;
   readonly state: "controller" | "up" | "away";
+  readonly isInMaintenance: boolean;
   readonly leaderCount: number;
   readonly replicaCount: number;
   readonly version: string | null;
