@@ -21,7 +21,7 @@ export default command({
   details: `
     Prints the order for a rolling restart, and the partitions that each restart would affect now.
     The controller comes last, so that it fails over only once. Between restarts, run kq wait
-    cluster --healthy. Changes nothing.
+    cluster --healthy --ensemble. Changes nothing.
 
     Exits with 3 if a restart would make partitions or the metadata quorum unavailable, or could
     make a replica the leader that is known to be corrupt.`,

@@ -11,6 +11,11 @@ import {
 } from "../../core/tools/health/cluster_health.ts";
 import { restartRisks } from "../../core/tools/health/restart_safety.ts";
 import { healthWarnings } from "../../core/tools/health/health_checks.ts";
+import {
+  wayToCoordinator,
+  type ZkTlsFlags,
+  zkTlsFlags,
+} from "../../core/tools/zookeeper/zk_tls.ts";
 import { waitFlags, waitUntil } from "./_waiting.ts";
 
 export default command({
@@ -23,6 +28,12 @@ export default command({
       doc:
         "Wait until all replicas are in sync and all voters online; warn of other risks to a restart",
     },
+    ensemble: {
+      kind: "switch",
+      doc:
+        "Also wait until all servers in the brokers' zookeeper.connect serve; warn if they cannot be queried",
+    },
+    ...zkTlsFlags,
     strict: {
       kind: "switch",
       doc: "Like --healthy, but also wait until there is no such warning",
@@ -44,8 +55,14 @@ export default command({
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {
       let health: ClusterHealth | undefined;
+      let isEnsembleUnknown = false;
       await waitUntil(context, flags, async () => {
         const missing = await missingBrokers(admin, flags.brokers ?? 1);
+        if (missing === null && flags.ensemble) {
+          const offline = await offlineServers(context, admin, flags);
+          isEnsembleUnknown = offline === null;
+          if (offline?.length) return offline.join("; ");
+        }
         if (missing !== null || !(flags.healthy || flags.strict)) {
           return missing;
         }
@@ -57,6 +74,11 @@ export default command({
           : health.problems;
         return reasons.join("; ") || null;
       });
+      if (isEnsembleUnknown && !health?.voters.length) {
+        context.note(
+          "warning: the coordinator ensemble was not checked, because this machine reaches no quorum of it or this user may not read zookeeper.connect; pass --zk-tls-config-file, or run kq wait coordinator on a broker's machine",
+        );
+      }
       if (health === undefined || flags.strict) return;
       for (const line of await risksOf(context, admin, health)) {
         context.note(`warning: ${line}`);
@@ -74,6 +96,19 @@ async function missingBrokers(
   }
   const hasController = nodes.some(({ id }) => id === controllerId);
   return hasController ? null : "there is no controller";
+}
+
+async function offlineServers(
+  context: CommandContext,
+  admin: Admin,
+  flags: ZkTlsFlags,
+): Promise<string[] | null> {
+  const { offlineEnsembleServers } = await import(
+    "../../core/tools/health/ensemble_health.ts"
+  );
+  const { host } = await wayToCoordinator(context, flags);
+  const { nodes: [broker] } = await admin.describeCluster();
+  return await offlineEnsembleServers(host, admin, broker.id);
 }
 
 /** What else would fail `kq cluster health` or `kq cluster restart-order`. */

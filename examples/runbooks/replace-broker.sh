@@ -12,4 +12,4 @@ offline=$(kq topic describe --unavailable -o name)
 kq broker add "$new" --dry-run >/dev/null # fails unless it is running
 kq broker drain "$old" "$@"
 kq broker add "$new" "$@"
-kq wait cluster --healthy --for 10m
+kq wait cluster --healthy --ensemble --for 10m

@@ -3,21 +3,27 @@
 # argument, and must not return before the old process has stopped. With brokers.per.machine,
 # it gets the id of each machine's first broker.
 # --yes accepts that a partition is unavailable during a restart, as one with a single replica is.
+# If a separate coordinator ensemble needs TLS, set ZK_TLS_CONFIG_FILE as for --zk-tls-config-file.
 set -euo pipefail
 accept=
 [ "${1:-}" != --yes ] || { accept=--yes; shift; }
 [ $# -ge 1 ] || { echo "usage: $0 [--yes] COMMAND..." >&2; exit 2; }
 
 start_time() { kq broker list -o ndjson | sed -nE "s/^\{\"id\":$1,.*\"startTimeMs\":([0-9]+).*/\1/p"; }
+# A machine may run a server of the ensemble too.
+wait_until_safe() {
+  kq wait cluster --brokers $((brokers)) --healthy --ensemble --for 10m ${ZK_TLS_CONFIG_FILE:+--zk-tls-config-file "$ZK_TLS_CONFIG_FILE"}
+}
 
 # Fails if the cluster is unhealthy, or if a restart would make a partition unavailable.
 order=$(kq cluster restart-order $accept -o name)
 brokers=$(kq broker list -o name | wc -l)
+wait_until_safe
 for id in $order; do
   before=$(start_time "$id")
   [ -n "$before" ] || echo "warning: broker $id does not report its start time, so its restart is not verified" >&2
   "$@" "$id"
-  kq wait cluster --brokers $((brokers)) --healthy --for 10m
+  wait_until_safe
   # If the broker has yet to stop, the next restart would take two brokers offline.
   after=$(start_time "$id")
   if [ -n "$before" ] && [ "${after:-$before}" = "$before" ]; then

@@ -20,27 +20,41 @@ export function serversOf(
   return connect ? parseConnectString(connect).servers : [];
 }
 
-/** For `kq cluster health`: the ensemble's servers that are down while this machine reaches a quorum. */
-export async function offlineEnsembleServers(
-  host: Host,
+/** The servers in a broker's `zookeeper.connect`; `null` if the user may not read that setting. */
+async function configuredServers(
   admin: Admin,
   brokerId: number,
-): Promise<string[]> {
+): Promise<readonly Address[] | null> {
   const [described] = await ifAvailable(
     admin.describeConfigs([{
       type: ConfigResourceType.broker,
       name: `${brokerId}`,
     }], { keys: [CONNECT] }),
   );
-  const servers = serversOf(
-    new Map(described?.entries.map(({ name, value }) => [name, value ?? ""])),
+  if (described === undefined || described.error) return null;
+  return serversOf(
+    new Map(described.entries.map(({ name, value }) => [name, value ?? ""])),
   );
+}
+
+/**
+ * The servers of a broker's ensemble that are down, one line each.
+ *
+ * @returns `null` if that is unknown: the ensemble may be closed to this machine, or need TLS.
+ */
+export async function offlineEnsembleServers(
+  host: Host,
+  admin: Admin,
+  brokerId: number,
+): Promise<string[] | null> {
+  const servers = await configuredServers(admin, brokerId);
+  if (servers === null) return null;
   // With fewer, there is no quorum without one of them.
   if (servers.length < 3) return [];
   const statuses = await Promise.all(
     servers.map((address) => serverStatus(host, address, RESPONSE_TIMEOUT_MS)),
   );
-  if (!ensembleStatus(statuses).hasQuorum) return [];
+  if (!ensembleStatus(statuses).hasQuorum) return null;
   return statuses.filter(({ error }) => error !== null).map(({ address }) =>
     `server ${
       serverText(address)

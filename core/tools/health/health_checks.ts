@@ -27,7 +27,7 @@ export async function furtherProblems(
       admin,
       brokers[0].id,
     );
-    if (offline.length > 0) return [...offline, ...dataProblems];
+    if (offline?.length) return [...offline, ...dataProblems];
   }
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
   const restores = await unfinishedRestores(admin, topics);
