@@ -103,11 +103,6 @@ async function plan(
       "the plan omits the client ports of --server, because a port in a server line accepts clients without TLS",
     );
   }
-  if (!usesFile) {
-    context.note(
-      "warning: this plan starts the new servers with default settings; to give them the members' security and other settings, plan with --config zoo.cfg",
-    );
-  }
   return steps;
 }
 

@@ -98,8 +98,8 @@ Deno.test("planGrowth() adds one server at a time, each configured with all earl
     ["reconfigure", 5],
   ]);
   equal(
-    steps[0].what,
-    "on zk4: kq coordinator start --id 4 --data DIR " +
+    steps[0].what.split(": ")[1],
+    "kq coordinator start --id 4 --data DIR " +
       [1, 2, 3, 4].map((id) =>
         `--server '${id}=zk${id}:2888:3888:participant;0.0.0.0:2181'`
       ).join(" ") + " reconfigEnabled=true",

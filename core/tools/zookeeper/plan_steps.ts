@@ -54,6 +54,9 @@ const REMARKS: Readonly<Record<RestartEffect, string>> = {
   election: " (start it only when the others have a leader)",
 };
 
+const DEFAULTS_REMARK =
+  "(with default settings; to keep the members' security and other settings, plan with --config zoo.cfg)";
+
 /** Collects the steps of one plan. */
 export class PlanSteps {
   readonly list: PlanStep[] = [];
@@ -149,7 +152,7 @@ export class PlanSteps {
       return this.#add(
         "start",
         id,
-        `on ${host}: kq coordinator start --id ${id} --data DIR ${
+        `on ${host} ${DEFAULTS_REMARK}: kq coordinator start --id ${id} --data DIR ${
           words.join(" ")
         }`,
       );

@@ -2,10 +2,14 @@
 // is on another machine, and the servers have the default `4lw.commands.whitelist`.
 
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { loadLazyModules } from "../../lazy_modules.ts";
 import { followPlan } from "./operator.ts";
-import { connectString, SimMachines } from "./sim_machines.ts";
+import {
+  AUTH,
+  connectString,
+  RECONFIG_SETTINGS,
+  SimMachines,
+} from "./sim_machines.ts";
 
 interface Ensemble {
   readonly size: number;
@@ -15,15 +19,6 @@ interface Ensemble {
 
 const SEED = Number(Deno.env.get("KQ_SEED") ?? 1);
 const SIZES = [1, 3, 5];
-/** The placeholder that a plan prints is the real password here. */
-const AUTH = "USER:PASSWORD";
-const DYNAMIC = [
-  "reconfigEnabled=true",
-  "standaloneEnabled=false",
-  `DigestAuthenticationProvider.superDigest=USER:${
-    createHash("sha1").update(AUTH).digest("base64")
-  }`,
-];
 const SECURED = [
   "sessionRequireClientSASLAuth=true",
   "quorum.auth.enableSasl=true",
@@ -55,19 +50,10 @@ function test(
     await loadLazyModules();
     const machines = new SimMachines(SEED, isSecured);
     await machines.terminal.run(async () => {
-      const members = size === 1 && !isDynamic ? [] : range(1, size);
-      for (const id of members) machines.writeDataFile(id, "myid", `${id}`);
-      for (const id of range(1, size)) {
-        machines.writeConfig(id, [
-          "dataDir=/data",
-          "clientPort=2181",
-          ...isDynamic ? DYNAMIC : [],
-          ...isSecured ? SECURED : [],
-          ...members.map((id) => `server.${lineOf(id)}`),
-        ]);
-        await machines.start(id);
-      }
-      await untilServing(machines);
+      await machines.create(size === 1 && !isDynamic ? [] : range(1, size), [
+        ...isDynamic ? [...RECONFIG_SETTINGS, "standaloneEnabled=false"] : [],
+        ...isSecured ? SECURED : [],
+      ]);
       await machines.whileWriting(() => work(machines));
       for (const id of isSecured ? machines.runningIds : []) {
         const list = [
@@ -89,18 +75,6 @@ function test(
       throw new Error(machines.logs, { cause });
     });
   });
-}
-
-async function untilServing(machines: SimMachines): Promise<void> {
-  const { exitCode, stderr } = await machines.kq([
-    "wait",
-    "coordinator",
-    connectString(machines.runningIds),
-    "--only",
-    "--for",
-    "30s",
-  ]);
-  equal(exitCode, 0, stderr);
 }
 
 async function leaderOf(machines: SimMachines): Promise<number> {
@@ -143,7 +117,7 @@ async function checkTolerance(
   size: number,
 ): Promise<void> {
   const ids = machines.runningIds;
-  await untilServing(machines);
+  await machines.untilServing();
   const { stderr } = await machines.kq([
     "coordinator",
     "status",
@@ -166,7 +140,7 @@ async function checkTolerance(
   }
   for (const id of ids) await machines.stop(id);
   for (const id of ids) await machines.start(id);
-  await untilServing(machines);
+  await machines.untilServing();
 }
 
 /** What a plan must do. `down` is a server that is down, or `null`. */
@@ -204,7 +178,7 @@ function testResize(
     async (machines) => {
       if (down !== null) await machines.stop(down);
       ok(await machines.acceptsWrites());
-      await untilServing(machines);
+      await machines.untilServing();
       const firstNew = size === 1 && !isDynamic ? 1 : size + 1;
       const words = target === size
         ? ["restart-order"]
@@ -322,7 +296,7 @@ test(
       "-o",
       "json",
     ]);
-    match(stderr, /with default settings/);
+    match(stdout, /with default settings/, stderr);
     equal(await followPlan(machines, JSON.parse(stdout)), 0);
     await checkTolerance(machines, 5);
   },

@@ -1,6 +1,8 @@
 // Simulated machines `zkN` that run `kq coordinator start`, an operator's machine, and a client that keeps writing.
 
 import { deepEqual, equal } from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { dirname } from "node:path";
 import { commands } from "../../../../commands/mod.ts";
 import {
   connectZooKeeper,
@@ -28,8 +30,17 @@ import {
 import { type SimHost, simHost } from "../../sim/host.ts";
 import type { Machines } from "./operator.ts";
 
-const IDS = [1, 2, 3, 4, 5, 6];
-const CONFIG = "/zoo.cfg";
+/** The placeholder that a plan prints is the real password here. */
+export const AUTH = "USER:PASSWORD";
+export const RECONFIG_SETTINGS = [
+  "reconfigEnabled=true",
+  `DigestAuthenticationProvider.superDigest=USER:${
+    createHash("sha1").update(AUTH).digest("base64")
+  }`,
+];
+
+const IDS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const CONFIG = "/etc/kq/zoo.cfg";
 const DATA = "/data";
 const WRITE_INTERVAL_MS = 200;
 const WRITE_LIMIT_MS = 5000;
@@ -85,6 +96,45 @@ export class SimMachines implements Machines {
     ).join("");
   }
 
+  /** Starts an ensemble of these members; without any, a standalone server. */
+  async create(
+    members: readonly number[],
+    settings: readonly string[],
+  ): Promise<void> {
+    const lines = members.map((id) => `server.${id}=zk${id}:2888:3888`);
+    for (const id of members) this.writeDataFile(id, "myid", `${id}`);
+    for (const id of members.length > 0 ? members : [1]) {
+      this.writeConfig(id, [
+        `dataDir=${DATA}`,
+        "clientPort=2181",
+        ...settings,
+        ...lines,
+      ]);
+      await this.start(id);
+    }
+    await this.untilServing();
+  }
+
+  async untilServing(): Promise<void> {
+    const { exitCode, stderr } = await this.kq([
+      "wait",
+      "coordinator",
+      connectString(this.runningIds),
+      "--only",
+      "--for",
+      "30s",
+    ]);
+    equal(exitCode, 0, stderr);
+  }
+
+  /** Runs a command on a server's machine. */
+  kqOn(id: number, argv: readonly string[]): Promise<CommandResult> {
+    return runCommand(argv, {
+      host: this.#machines.get(id)!.host,
+      env: this.#env,
+    });
+  }
+
   configuredIds(): number[] {
     return IDS.filter((id) =>
       this.#machines.get(id)!.host.disk.stat(CONFIG) !== null
@@ -101,9 +151,7 @@ export class SimMachines implements Machines {
   }
 
   writeDataFile(id: number, name: string, text: string): void {
-    const machine = this.#machines.get(id)!;
-    machine.host.disk.makeDirectory(DATA);
-    write(machine, `${DATA}/${name}`, text);
+    write(this.#machines.get(id)!, `${DATA}/${name}`, text);
   }
 
   start(
@@ -215,6 +263,7 @@ export function connectString(ids: readonly number[]): string {
 }
 
 function write({ host: { disk } }: SimHost, path: string, text: string): void {
+  disk.makeDirectory(dirname(path));
   if (disk.stat(path) !== null) disk.remove(path);
   writeFileUnsynced(disk, path, encodeUtf8(text));
 }
