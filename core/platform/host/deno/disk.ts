@@ -10,8 +10,8 @@
 import { hostError } from "./error.ts";
 import { diskCallEnded } from "./stalls.ts";
 import { monotonicMs } from "../linux/clock.ts";
-import { fileSystemFacts, isKnownMissing } from "../linux/libc.ts";
-import { openFilesLimit } from "../linux/posix.ts";
+import { isKnownMissing } from "../linux/libc.ts";
+import { fileSystemSpace, openFilesLimit } from "../linux/posix.ts";
 import { TESTED_DENO } from "./runtime_probe.ts";
 import { uncache } from "../linux/page_cache.ts";
 import { isReadingCold, noteSlowRead, prefetch } from "../linux/prefetch.ts";
@@ -315,14 +315,11 @@ export class DenoDisk implements Disk {
   }
 
   space(path: string): { totalBytes: number; freeBytes: number } {
-    return attempt("ask for the free space of", path, () => {
-      const info = fileSystemFacts(path) ??
-        process.getBuiltinModule("node:fs").statfsSync(path);
-      return {
-        totalBytes: info.blocks * info.bsize,
-        freeBytes: info.bavail * info.bsize,
-      };
-    });
+    return attempt(
+      "ask for the free space of",
+      path,
+      () => fileSystemSpace(path),
+    );
   }
 
   cacheId(directory: string): string | null {

@@ -14,7 +14,6 @@ const CALLS = {
     result: "i32",
   },
   write: { parameters: ["i32", "buffer", "usize"], result: "i32" },
-  statfs: { parameters: ["buffer", "buffer"], result: "i32" },
   pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
   pwrite: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
   preadv2: {
@@ -78,10 +77,21 @@ export function linux(): Linux | null {
   return loaded === undefined ? loaded = load() : loaded;
 }
 
+/** Binds each function at its first use: the runtime compiles code for each, and a short command needs few. */
 function load(): Linux | null {
   if (!usesFastPaths()) return null;
+  const system = {} as Linux;
+  for (const [name, call] of Object.entries(CALLS)) {
+    let bound: unknown;
+    Object.defineProperty(system, name, {
+      get: () =>
+        bound ??= Deno.dlopen("libc.so.6", { [name]: call }).symbols[name],
+    });
+  }
   try {
-    return Deno.dlopen("libc.so.6", CALLS).symbols;
+    // Now, because binding it after a failed call could change errno.
+    system.__errno_location();
+    return system;
   } catch {
     return null;
   }
@@ -119,14 +129,4 @@ export function lastError(): Error {
   const errno = -lastErrno(linux()!);
   const code = process.getBuiltinModule("node:util").getSystemErrorName(errno);
   return Object.assign(new Error(code), { code, errno });
-}
-
-/** Statistics of the file system that a path is on; `null` if that cannot be determined here. */
-export function fileSystemFacts(
-  path: string,
-): { bsize: number; blocks: number; bavail: number } | null {
-  const struct = new BigUint64Array(new ArrayBuffer(128));
-  if (linux()?.statfs(utf8.encode(`${path}\0`), struct) !== 0) return null;
-  const [, bsize, blocks, , bavail] = Array.from(struct, Number);
-  return { bsize, blocks, bavail };
 }

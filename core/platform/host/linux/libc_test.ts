@@ -1,26 +1,7 @@
 import { ok, strictEqual } from "node:assert/strict";
-import { statfsSync } from "node:fs";
-import {
-  fileSystemFacts,
-  isKnownMissing,
-  linux,
-  openDescriptor,
-} from "./libc.ts";
+import { isKnownMissing, linux, openDescriptor } from "./libc.ts";
 
 const ON_LINUX = { ignore: linux() === null };
-
-Deno.test(
-  "a file system's size and free space match node:fs",
-  ON_LINUX,
-  () => {
-    const [ours, theirs] = [fileSystemFacts(".")!, statfsSync(".")];
-    strictEqual(ours.bsize, theirs.bsize);
-    strictEqual(ours.blocks, theirs.blocks);
-    // Other processes write meanwhile.
-    ok(Math.abs(ours.bavail - theirs.bavail) < theirs.blocks / 100);
-    strictEqual(fileSystemFacts("/dev/null/nowhere"), null);
-  },
-);
 
 Deno.test(
   "a path that is too long opens nothing, and does not affect the next call",

@@ -1,6 +1,6 @@
 // The calls of the C library that kq needs on macOS too, and also with the fast paths off.
 //
-// Source: poll(2), getrlimit(2).
+// Source: poll(2), getrlimit(2), statfs(2).
 
 const LIBRARIES = {
   linux: ["libc.so.6", "libc.so"],
@@ -10,6 +10,11 @@ const CALLS = {
   poll: { parameters: ["buffer", "usize", "i32"], result: "i32" },
   getrlimit: { parameters: ["i32", "buffer"], result: "i32" },
   setrlimit: { parameters: ["i32", "buffer"], result: "i32" },
+  statfs: { parameters: ["buffer", "buffer"], result: "i32" },
+} as const;
+const SIGNAL_CALLS = {
+  signal: { parameters: ["i32", "pointer"], result: "pointer" },
+  getpid: { type: "pointer" },
 } as const;
 type Posix = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 
@@ -57,6 +62,40 @@ export function raiseOpenFilesLimit(): void {
   }
 }
 
+/** Replaces a signal's handler with a function that has no effect. Unlike SIG_IGN, child processes do not inherit that. */
+export function discardSignal(number: number): void {
+  const system = open(SIGNAL_CALLS);
+  system?.signal(number, system.getpid);
+}
+
+interface Space {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+}
+
+/** See `Disk.space`. @throws The runtime's error, if the path cannot be reached. */
+export function fileSystemSpace(path: string): Space {
+  const struct = new BigUint64Array(new ArrayBuffer(128));
+  const name = new TextEncoder().encode(`${path}\0`);
+  if (Deno.build.os === "linux" && posix()?.statfs(name, struct) === 0) {
+    return spaceOfStatfs(struct);
+  }
+  // The runtime reports only f_bsize, which is the unit of the counts on macOS.
+  const { blocks, bavail, bsize } = process.getBuiltinModule("node:fs")
+    .statfsSync(path);
+  return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+}
+
+/** Linux counts blocks in units of f_frsize. f_bsize is the best size for a transfer, which is far larger on virtiofs. */
+export function spaceOfStatfs(struct: BigUint64Array): Space {
+  const { 1: bsize, 2: blocks, 4: bavail, 9: frsize } = Array.from(
+    struct,
+    Number,
+  );
+  const unitBytes = frsize || bsize;
+  return { totalBytes: blocks * unitBytes, freeBytes: bavail * unitBytes };
+}
+
 /** The soft and the hard limit. */
 function openFilesLimits(): BigUint64Array | null {
   const limits = new BigUint64Array(new ArrayBuffer(16));
@@ -68,13 +107,18 @@ function rlimitNofile(): number {
 }
 
 function posix(): Posix | null {
-  if (loaded !== undefined) return loaded;
+  return loaded === undefined ? loaded = open(CALLS) : loaded;
+}
+
+function open<T extends Deno.ForeignLibraryInterface>(
+  calls: T,
+): Deno.DynamicLibrary<T>["symbols"] | null {
   for (const name of LIBRARIES[Deno.build.os as keyof typeof LIBRARIES] ?? []) {
     try {
-      return loaded = Deno.dlopen(name, CALLS).symbols;
+      return Deno.dlopen(name, calls).symbols;
     } catch {
       // Try the next library name.
     }
   }
-  return loaded = null;
+  return null;
 }

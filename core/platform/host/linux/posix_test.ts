@@ -1,4 +1,5 @@
-import { equal } from "node:assert/strict";
+import { deepStrictEqual, equal, throws } from "node:assert/strict";
+import { fileSystemSpace, spaceOfStatfs } from "./posix.ts";
 
 Deno.test("the limit of open files is raised to the hard limit", {
   ignore: Deno.build.os !== "linux",
@@ -16,4 +17,22 @@ Deno.test("the limit of open files is raised to the hard limit", {
     args: ["eval", program],
   }).output();
   equal(new TextDecoder().decode(stdout), "256 900\n");
+});
+
+Deno.test("a file system has the size that df reports", () => {
+  const { stdout } = new Deno.Command("df", { args: ["-Pk", "."] })
+    .outputSync();
+  const [, sizeKib] = / (\d+) +\d+ +\d+ +\d+%/.exec(
+    new TextDecoder().decode(stdout),
+  )!;
+  equal(Math.ceil(fileSystemSpace(".").totalBytes / 1024), Number(sizeKib));
+  throws(() => fileSystemSpace("/no/such/folder"), { code: "ENOENT" });
+});
+
+Deno.test("space is counted in fragments, not in the transfer size", () => {
+  const virtiofs = [0, 2 ** 20, 1000, 600, 500, 0, 0, 0, 255, 4096];
+  deepStrictEqual(spaceOfStatfs(BigUint64Array.from(virtiofs, BigInt)), {
+    totalBytes: 4_096_000,
+    freeBytes: 2_048_000,
+  });
 });
