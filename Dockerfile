@@ -13,7 +13,7 @@ FROM scratch
 ARG RUN_AS=1000
 COPY --from=build /image /
 USER $RUN_AS:$RUN_AS
-ENV PATH=/usr/local/bin:/usr/bin:/usr/lib/kq/bin DENO_DIR=/cache KAFKA_HOME=/opt/kafka KQ_IMAGE=1 KQ_RUN_DIR=/tmp/kq
+ENV PATH=/usr/local/bin:/usr/bin:/usr/lib/kq/bin DENO_DIR=/cache KAFKA_HOME=/opt/kafka KQ_FAST_PATHS=all KQ_IMAGE=1 KQ_RUN_DIR=/tmp/kq
 WORKDIR /data
 VOLUME /data
 EXPOSE 9092/tcp

@@ -44,6 +44,8 @@ export const CONFIG = {
     `PATH=/usr/local/bin:/usr/bin:${SCRIPTS_FOLDER}`,
     "DENO_DIR=/cache",
     "KAFKA_HOME=/opt/kafka",
+    // The seccomp profiles of container runtimes fail a denied call, and do not kill.
+    "KQ_FAST_PATHS=all",
     "KQ_IMAGE=1",
     "KQ_RUN_DIR=/tmp/kq",
   ],
@@ -103,17 +105,20 @@ async function tar(folder: string, ...args: string[]): Promise<void> {
 }
 
 /**
- * Deno scans a program for imports at its first start, which takes a second, and in a
+ * Deno scans a program for imports at its first start, and in a
  * container every start is the first. So the image contains the cached result, under the
  * program's path there, and image/launch.sh copies it to a writable folder.
  */
 async function putCache(root: string, scratch: string): Promise<void> {
   const name = "dep_analysis_cache_v2";
-  for (const program of ["kq.js", "kq-client.js"]) {
-    const path = `${root}/usr/lib/kq/${program}`;
-    const args = ["run", "--no-config", "-A", path, "version"];
-    await run(Deno.execPath(), args, { env: { DENO_DIR: scratch } });
-  }
+  const args = [
+    "run",
+    "--no-config",
+    "-A",
+    `${root}/usr/lib/kq/kq.js`,
+    "version",
+  ];
+  await run(Deno.execPath(), args, { env: { DENO_DIR: scratch } });
   await Deno.mkdir(`${root}/usr/lib/kq/cache`);
   const cache = new DatabaseSync(`${scratch}/${name}`);
   cache.exec(

@@ -64,10 +64,17 @@ export function canRun(command: string, ...args: string[]): boolean {
 }
 
 /** Compiles the library into a folder; returns its path. */
-export async function compileSyncShim(folder: string): Promise<string> {
-  const source = `${folder}/failing_syncs.c`;
-  const library = `${folder}/failing_syncs.so`;
-  await Deno.writeTextFile(source, SOURCE);
+export function compileSyncShim(folder: string): Promise<string> {
+  return compileLibrary(`${folder}/failing_syncs`, SOURCE);
+}
+
+/** Compiles C code into `STEM.so`; returns that path. */
+export async function compileLibrary(
+  stem: string,
+  code: string,
+): Promise<string> {
+  const [source, library] = [`${stem}.c`, `${stem}.so`];
+  await Deno.writeTextFile(source, code);
   const { success, stderr } = await new Deno.Command("gcc", {
     args: ["-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"],
     stderr: "piped",

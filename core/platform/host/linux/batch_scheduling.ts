@@ -8,6 +8,7 @@
 // Source: sched(7), SCHED_BATCH.
 
 import { MIB } from "../../base/units.ts";
+import { usesTuningCalls } from "./fast_paths.ts";
 import { linux } from "./libc.ts";
 
 const SCHED_OTHER = 0;
@@ -70,7 +71,7 @@ export function withoutBulkScheduling<T>(start: () => T): T {
 /** Sets the calling thread's policy. A policy that it was started with stays. */
 export function scheduleForBulk(isBulk: boolean): void {
   const system = linux();
-  if (system === null) return;
+  if (system === null || !usesTuningCalls()) return;
   isOursToChoose ??= system.sched_getscheduler(0) === SCHED_OTHER;
   if (!isOursToChoose) return;
   isBulkNow = isBulk;

@@ -1,5 +1,6 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { BulkWatch, scheduleForBulk } from "./batch_scheduling.ts";
+import { usesTuningCalls } from "./fast_paths.ts";
 import { linux } from "./libc.ts";
 
 Deno.test("bulk begins with many large reads and ends without them", () => {
@@ -26,7 +27,7 @@ Deno.test("bulk begins with many large reads and ends without them", () => {
 
 Deno.test({
   name: "the kernel is notified when bulk traffic begins and ends",
-  ignore: linux()?.sched_getscheduler(0) !== 0,
+  ignore: !usesTuningCalls() || linux()?.sched_getscheduler(0) !== 0,
   fn() {
     scheduleForBulk(true);
     strictEqual(linux()!.sched_getscheduler(0), 3);

@@ -2,6 +2,7 @@
 //
 // Source: proc_stat(5), Linux "Scheduler Statistics", nice(2).
 
+import { usesTuningCalls } from "./fast_paths.ts";
 import { linux } from "./libc.ts";
 
 const MS_PER_TICK = 10;
@@ -33,5 +34,5 @@ export function preemptedMs(): number {
 
 /** Lets other threads go before the calling one. On Linux, each thread has its own nice value. */
 export function lowerThreadPriority(): void {
-  linux()?.nice(BACKGROUND_NICE_STEPS);
+  if (usesTuningCalls()) linux()?.nice(BACKGROUND_NICE_STEPS);
 }

@@ -8,3 +8,25 @@ export function usesFastPaths(): boolean {
   return Deno.build.os === "linux" &&
     !/^(off|false|no|0)$/i.test(Deno.env.get("KQ_FAST_PATHS") ?? "");
 }
+
+let allowsTuning: boolean | undefined;
+
+/**
+ * Whether to make the optional calls that hardened services deny: sched_setscheduler,
+ * setpriority and cachestat. systemd's filters kill the process by default, and a process
+ * cannot read its own filter. `KQ_FAST_PATHS=all` states that a denied call only fails.
+ */
+export function usesTuningCalls(): boolean {
+  return allowsTuning ??= usesFastPaths() &&
+    (Deno.env.get("KQ_FAST_PATHS") === "all" || !mayBeFiltered());
+}
+
+function mayBeFiltered(): boolean {
+  try {
+    return /^Seccomp:\s*[1-9]/m.test(
+      Deno.readTextFileSync("/proc/self/status"),
+    );
+  } catch {
+    return true;
+  }
+}

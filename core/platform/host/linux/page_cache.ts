@@ -3,6 +3,7 @@
 //
 // Source: preadv2(2), RWF_NOWAIT; posix_fadvise(2); cachestat(2).
 
+import { usesTuningCalls } from "./fast_paths.ts";
 import { lastErrno, type Linux, linux, openDescriptor } from "./libc.ts";
 
 const RWF_NOWAIT = 8;
@@ -36,7 +37,7 @@ export function isOnDeviceOnly(
 
 /**
  * Whether pages of a range are not in the page cache. Unlike `isOnDeviceOnly`, it covers
- * the whole range and starts no read. False before Linux 6.5.
+ * the whole range and starts no read. False before Linux 6.5, and under a system call filter.
  */
 export function lacksPages(
   system: Linux,
@@ -44,6 +45,7 @@ export function lacksPages(
   position: number,
   sizeBytes: number,
 ): boolean {
+  if (!usesTuningCalls()) return false;
   const end = Math.min(
     position + sizeBytes,
     Number(system.lseek(file, 0n, SEEK_END)),
