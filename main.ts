@@ -5,6 +5,8 @@ import { commands } from "./commands/mod.ts";
 import { run } from "./core/tools/cli/run.ts";
 import { RUNNER_WORD } from "./core/broker/features/console/runner_orders.ts";
 import { denoHost } from "./core/platform/host/deno_host.ts";
+import { disableDebuggerSignal } from "./core/platform/host/deno/debugger_signal.ts";
+import { useCheapFirstTimers } from "./core/platform/host/deno/first_timers.ts";
 import { denoProcess } from "./core/platform/host/deno/process.ts";
 import { tuneAllocator } from "./core/platform/host/linux/allocator.ts";
 import { raiseOpenFilesLimit } from "./core/platform/host/linux/posix.ts";
@@ -19,14 +21,16 @@ const args = Deno.build.standalone && KAFKA_SCRIPT.test(process.argv0)
   ? [process.argv0, ...Deno.args]
   : Deno.args;
 tuneAllocator(args);
-// `deno run` does this itself.
+// `deno run` raises the limit itself, and only it has the debugger.
 if (Deno.build.standalone) raiseOpenFilesLimit();
+else disableDebuggerSignal();
 notePollInterval(Deno.env.get("DENO_TOKIO_EVENT_INTERVAL"));
 const world = {
   host: denoHost(),
   process: denoProcess(),
   table: commands,
 };
+useCheapFirstTimers(world.host.clock);
 if (args[0] === TEST_CLUSTER_WORD) {
   const { serveTestCluster } = await import(
     "./core/tools/test_cluster/serve.ts"

@@ -21,11 +21,11 @@ export default command({
   examples: ["kq version", "kq version -o json"],
   run: async ({ out }, { flags }) => {
     const { version, kind, commit } = buildInfo();
-    const { KQ_LICENSES = SOURCE_LICENSE } = globalThis as {
+    const packed = globalThis as {
       KQ_LICENSES?: string;
     };
     const licenses = flags.licenses
-      ? { licenses: KQ_LICENSES.trimEnd() }
+      ? { licenses: (packed.KQ_LICENSES ?? SOURCE_LICENSE).trimEnd() }
       : null;
     if (flags.output !== "table" && flags.output !== "wide") {
       const { printDocument } = await import(

@@ -20,7 +20,7 @@ const PACKAGES = new Map<string, (work: string) => Promise<string>>([
     return `kq-${VERSION}.tgz`;
   }],
   ["script", async (work) => {
-    await bundleProgram("script", `${work}/kq.js`);
+    await bundleProgram("script", `${work}/kq.js`, { isOneFile: true });
     return "kq.js";
   }],
   ["wheel", makeWheel],

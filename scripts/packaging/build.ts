@@ -1,9 +1,9 @@
 // Builds dist/kq: see scripts/build, which finds the pinned Deno and calls this.
 //
 // Both methods bundle first, so that `deno compile` and the self-extracting file contain
-// the same single file, with no imports left.
+// the same program, with no imports left.
 
-import { bundleClient, bundleProgram, run } from "./bundle.ts";
+import { bundleProgram, run } from "./bundle.ts";
 import { writeSelfExtracting } from "./self_extracting.ts";
 
 const OUTPUT = "dist/kq";
@@ -23,10 +23,12 @@ async function v8Flags(): Promise<string> {
 
 /** @returns The reason for a failure, or `null`. */
 async function compile(): Promise<string | null> {
-  await bundleProgram("deno compile", BUNDLE);
+  await bundleProgram("deno compile", BUNDLE, { isOneFile: true });
   const flags = ["--quiet", "--no-config", "--no-lock", "-A", "-o", MADE];
   // The sources are checked elsewhere; the JSDoc types of bundled libraries do not resolve.
   flags.push("--no-check");
+  // The runtime would keep its code cache in the temporary folder, where any user can replace it.
+  flags.push("--no-code-cache");
   flags.push(`--v8-flags=${await v8Flags()}`);
   try {
     await run(Deno.execPath(), ["compile", ...flags, BUNDLE]);
@@ -51,7 +53,6 @@ async function tryCompiled(): Promise<string | null> {
 
 async function selfExtracting(): Promise<void> {
   await bundleProgram("self-extracting file", BUNDLE);
-  await bundleClient("self-extracting file", WORK);
   await Deno.copyFile(Deno.execPath(), `${WORK}/deno`);
   await writeSelfExtracting(MADE, WORK);
 }

@@ -1,5 +1,7 @@
 // Bundles a program and all its imports into one file.
 
+import { dirname } from "node:path";
+import { lazyProgram, MODULES_FILE, toAscii } from "./lazy_program.ts";
 import { noticesOf } from "./notices.ts";
 import { crc32OfText } from "../../core/platform/base/crc32.ts";
 import { VERSION } from "../../core/platform/base/version.ts";
@@ -45,7 +47,7 @@ export async function bundle(
 
 /**
  * Bundles kq itself, with what `kq version` prints, the console's page and the code of
- * worker threads in front.
+ * worker threads. Unless it must be one file, `MODULES_FILE` is written next to the output.
  *
  * @param kind How it is packed, in the words of `kq version`.
  * @returns The notices of what it contains.
@@ -53,23 +55,32 @@ export async function bundle(
 export async function bundleProgram(
   kind: string,
   output: string,
+  { isOneFile = false }: { readonly isOneFile?: boolean } = {},
 ): Promise<string> {
   // The program contains the page minified, without the names of its libraries.
   const libraries = await bundle("page/page.tsx", output);
   const threads: Record<string, string> = {};
   for (const entry of threadEntries("core")) {
     libraries.push(...await bundle(entry, output));
-    await finishProgram(output, {});
-    threads[entry] = await Deno.readTextFile(output);
+    threads[`KQ_THREADS ${entry}`] = toAscii(await readBundle(output));
   }
   libraries.push(...await bundle("main.ts", output));
   const notices = noticesOf(libraries);
-  await finishProgram(output, {
+  const globals = {
     KQ_BUILD: await buildOf(kind),
     KQ_LICENSES: `${notices}\n${await Deno.readTextFile("LICENSE")}`,
     KQ_PAGE: await builtPage(),
-    KQ_THREADS: threads,
+    ...threads,
+  };
+  const { program, modules } = lazyProgram(await readBundle(output), {
+    commandTable: "commands/mod.ts",
+    globals,
+    isOneFile,
   });
+  await Deno.writeTextFile(output, program);
+  if (modules !== null) {
+    await Deno.writeTextFile(`${dirname(output)}/${MODULES_FILE}`, modules);
+  }
   return notices;
 }
 
@@ -81,62 +92,6 @@ function threadEntries(folder: string): string[] {
     if (isDirectory) return threadEntries(path);
     return name.endsWith("_thread.ts") ? [path] : [];
   }).sort();
-}
-
-/** Modules that a command line loads before it has read any input, or whose flags launch.sh knows. */
-const NOT_FOR_CLIENTS = [
-  "commands/consume/_record_decoder.ts",
-  "commands/produce/_record_encoder.ts",
-  "core/tools/backup/read_offline.ts",
-  "core/tools/console_runner/runner_jobs.ts",
-  "core/tools/test_cluster/serve.ts",
-];
-
-/**
- * Writes `kq-client.js` next to `kq.js`, with only the commands that launch.sh starts
- * from it. The time of a start grows with the size of the program.
- */
-export async function bundleClient(
-  kind: string,
-  directory: string,
-): Promise<void> {
-  const urlOf = (path: string) =>
-    new URL(`../../${path}`, import.meta.url).href;
-  const { imports } = JSON.parse(await Deno.readTextFile("deno.json"));
-  for (const [name, target] of Object.entries<string>(imports)) {
-    if (target.startsWith("./")) imports[name] = urlOf(target);
-    else imports[`${name}/`] = `${target.replace("npm:", "npm:/")}/`;
-  }
-  for (const path of [...await otherCommands(), ...NOT_FOR_CLIENTS]) {
-    imports[urlOf(path)] = urlOf("scripts/packaging/full_program.ts");
-  }
-  const [map, lock, output] = ["imports.json", "deno.lock", "kq-client.js"].map(
-    (name) => `${directory}/${name}`,
-  );
-  await Deno.writeTextFile(map, JSON.stringify({ imports }));
-  // A copy, because Deno rewrites the lock file for another import map.
-  await Deno.copyFile("deno.lock", lock);
-  await bundle("main.ts", output, [`--import-map=${map}`, `--lock=${lock}`]);
-  await Promise.all([Deno.remove(map), Deno.remove(lock)]);
-  await finishProgram(output, { KQ_BUILD: await buildOf(kind) });
-}
-
-/** The modules of the commands and Kafka scripts that launch.sh starts from the full program. */
-async function otherCommands(): Promise<string[]> {
-  const launcher = await Deno.readTextFile("scripts/packaging/launch.sh");
-  const names: string[] = /^topic \|[^)]+/m.exec(launcher)![0].match(
-    /[\w-]+/g,
-  )!;
-  const tables = {
-    "commands": /import\("\.\/(?<path>(?<name>\w+)\/.+)"\)/g,
-    "commands/kafka_scripts":
-      /name: "(?<name>[\w-]+)\.sh",[^}]*?import\("\.\/(?<path>.+)"\)/g,
-  };
-  return Object.entries(tables).flatMap(([folder, row]) =>
-    [...Deno.readTextFileSync(`${folder}/mod.ts`).matchAll(row)]
-      .filter(({ groups }) => !names.includes(groups!.name))
-      .map(({ groups }) => `${folder}/${groups!.path}`)
-  );
 }
 
 async function buildOf(kind: string): Promise<object> {
@@ -172,29 +127,12 @@ export function buildVersion({ hash, tags, changes }: Checkout): string {
 const UNUSED_PARQUET_IMPORT =
   /(?<=\/hyparquet\/[\d.]+\/src\/node\.js\n)import .* from "node:fs";\n(?=var init_)/;
 
-/** Rewrites a bundle for a fast start, with global variables in front. */
-async function finishProgram(
-  path: string,
-  globals: Record<string, unknown>,
-): Promise<void> {
+/** A bundle's text, without the imports that would slow every start. */
+async function readBundle(path: string): Promise<string> {
   const program = withoutModuleImport(await Deno.readTextFile(path))
     .replace(UNUSED_PARQUET_IMPORT, "");
   rejectEarlyImports(program);
-  const head = Object.entries(globals).map(([name, value]) =>
-    `globalThis.${name}=${JSON.stringify(value)};\n`
-  );
-  await Deno.writeTextFile(path, toAscii(head.join("") + program));
-}
-
-/**
- * Escapes what the bundler leaves in comments and regular expressions. One character
- * outside ASCII makes the runtime convert the whole source, for 25 ms at every start.
- */
-function toAscii(program: string): string {
-  return program.replaceAll(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return program;
 }
 
 /**

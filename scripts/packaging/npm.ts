@@ -4,7 +4,7 @@
 //   scripts/deno run -A scripts/packaging/npm.ts
 
 import { NOTICES_FILE } from "./notices.ts";
-import { bundleClient, bundleProgram } from "./bundle.ts";
+import { bundleProgram } from "./bundle.ts";
 import { buildLibrary } from "./library_bundles.ts";
 
 const OUTPUT = "dist/npm";
@@ -14,7 +14,6 @@ await Deno.mkdir("dist", { recursive: true });
 const work = await Deno.makeTempDir({ dir: "dist", prefix: "work-" });
 const notices = await bundleProgram("npm package", `${work}/kq.js`);
 await Deno.writeTextFile(`${work}/${NOTICES_FILE}`, notices);
-await bundleClient("npm package", work);
 await buildLibrary(work);
 await Deno.chmod(work, 0o755);
 await Deno.remove(OUTPUT, { recursive: true }).catch(() => {});

@@ -8,6 +8,8 @@ make_folder() { [ -d "$1" ] || (umask 077 && mkdir -p "$1") 2>/dev/null; }
 is_trusted() { [ -O "$1" ] || [ -n "$(find -H "$1" -prune -user 0)" ]; }
 # A cleaner of old files may have removed some.
 is_complete() { case $(cd "$1" 2>/dev/null && exec wc -c @FILES@ 2>/dev/null) in *"@BYTES@ "*) ;; *) false ;; esac; }
+# That check starts a process, so it is repeated only after a file has changed.
+is_unchanged() { for kq_file in @FILES@; do [ -s "$1/$kq_file" ] && [ "$1/checked" -nt "$1/$kq_file" ] || return; done; }
 if [ -n "${KQ_CACHE:-}" ]; then kq_cache=$KQ_CACHE
 elif [ -n "${XDG_CACHE_HOME:-}" ]; then kq_cache=$XDG_CACHE_HOME/kq
 elif [ -n "${HOME:-}" ] && kq_cache=$HOME/.cache/kq && make_folder "$kq_cache" && [ -w "$kq_cache" ] && is_trusted "$kq_cache"; then :
@@ -23,7 +25,9 @@ for kq_folder in "$kq_cache" "$kq_home"; do
 done
 [ ! -L "$kq_home" ] || fail "the cache $kq_home is a link, which another user may have created; name your own cache in KQ_CACHE"
 kq_deno=$kq_home/deno kq_program=$kq_home/kq.js
-if ! is_complete "$kq_home"; then
+if is_unchanged "$kq_home"; then :
+elif is_complete "$kq_home"; then touch "$kq_home/checked" 2>/dev/null || :
+else
   kq_work=$(mktemp -d "$kq_home/unpack.XXXXXX" 2>/dev/null) || fail "cannot write to the cache $kq_cache; name a writable one in KQ_CACHE"
   trap 'rm -rf "$kq_work"' EXIT
   trap 'exit 1' HUP INT TERM
@@ -39,7 +43,7 @@ if ! is_complete "$kq_home"; then
   sync "$kq_work"/* && { is_complete "$kq_home" || mv -f "$kq_work"/* "$kq_home"; } && is_complete "$kq_home" || fail "cannot unpack into $kq_home; remove that folder"
   rm -rf "$kq_work"
   trap - EXIT HUP INT TERM
-  # Deno's first look at the program takes 120 MB, which a server would keep.
+  # Deno's first look at the program takes memory that a server would keep.
   sh "$0" --version </dev/null >/dev/null 2>&1 || :
 fi
 [ -x "$kq_deno" ] || { chmod u+x "$kq_deno" 2>/dev/null && [ -x "$kq_deno" ]; } ||

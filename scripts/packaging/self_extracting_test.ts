@@ -17,7 +17,7 @@ async function made(): Promise<string> {
     mode: 0o755,
   });
   await Deno.writeTextFile(`${directory}/payload/kq.js`, "program\n");
-  await Deno.writeTextFile(`${directory}/payload/kq-client.js`, "client\n");
+  await Deno.writeTextFile(`${directory}/payload/kq.modules`, "modules\n");
   await writeSelfExtracting(`${directory}/kq`, `${directory}/payload`);
   return directory;
 }
@@ -54,7 +54,7 @@ Deno.test("a self-extracting file unpacks once, also when many start at once", a
     const inside = [...Deno.readDirSync(`${directory}/cache/${left[0].name}`)];
     strictEqual(
       inside.map(({ name }) => name).sort().join(" "),
-      "deno kq-client.js kq.js",
+      "checked deno kq.js kq.modules",
     );
   } finally {
     await Deno.remove(directory, { recursive: true });
@@ -102,7 +102,7 @@ async function withCache(
 
 Deno.test("a self-extracting file repairs missing, empty and truncated files in its cache", () =>
   withCache(async (directory, home) => {
-    for (const name of ["deno", "kq.js", "kq-client.js"]) {
+    for (const name of ["deno", "kq.js", "kq.modules"]) {
       const path = `${home}/${name}`;
       const text = Deno.readTextFileSync(path);
       for (const sizeBytes of [null, 0, 3]) {

@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path/posix";
 import { kafkaScripts } from "../../commands/kafka_scripts/mod.ts";
-import { bundleClient, bundleProgram, run } from "./bundle.ts";
+import { bundleProgram, run } from "./bundle.ts";
 
 /** The name that both Debian and OCI use. */
 export const ARCHITECTURE = Deno.build.arch === "aarch64" ? "arm64" : "amd64";
@@ -53,7 +53,6 @@ export async function putProgram(
   const home = "/usr/lib/kq";
   put(`${root}${home}/deno`, Deno.readFileSync(Deno.execPath()), 0o755);
   const notices = await bundleProgram(kind, `${root}${home}/kq.js`);
-  await bundleClient(kind, root + home);
   const start = `#!/bin/sh\nkq_deno=${home}/deno kq_program=${home}/kq.js\n`;
   put(`${root}/usr/bin/kq`, start + prologue + ownText("launch.sh"), 0o755);
   // Not in /usr/bin, where they could shadow an installed Apache Kafka.

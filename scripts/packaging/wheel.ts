@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { VERSION } from "../../core/platform/base/version.ts";
 import { filesOf } from "../docs/list.ts";
-import { bundleClient, bundleProgram, run } from "./bundle.ts";
+import { bundleProgram, run } from "./bundle.ts";
 import { NOTICES_FILE } from "./notices.ts";
 import { ownText, put, sourceDate, SUMMARY } from "./tree.ts";
 
@@ -46,7 +46,6 @@ export async function makeWheel(work: string): Promise<string> {
   put(`${module}/py.typed`, "");
   put(`${module}/launch.sh`, ownText("launch.sh"));
   const notices = await bundleProgram("wheel", `${module}/kq.js`);
-  await bundleClient("wheel", module);
   put(`${info}/licenses/${NOTICES_FILE}`, notices);
   put(`${info}/licenses/LICENSE`, Deno.readFileSync("LICENSE"));
   put(`${info}/METADATA`, METADATA);

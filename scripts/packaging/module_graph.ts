@@ -1,0 +1,149 @@
+// Divides a bundle into its source modules again, and finds which ones refer to which.
+//
+// The bundler gives each top-level name one meaning in the whole file, and starts each
+// module with a comment. It wraps a module that is imported dynamically, and all that this
+// one imports, in a function that runs at the first import.
+
+import { type AnyNode, parse } from "acorn";
+
+export interface Module {
+  readonly path: string;
+  /** Whether its code only declares names, so that it can be evaluated at any time. */
+  readonly isDeferrable: boolean;
+  /** The code, interrupted by its dynamic imports. */
+  readonly pieces: (string | DynamicImport)[];
+  /** The modules whose names it uses outside of dynamic imports. */
+  readonly needs: Set<Module>;
+}
+
+export interface DynamicImport {
+  /** Runs the module, and evaluates to its exports. */
+  readonly expression: string;
+  readonly needs: Set<Module>;
+}
+
+type Edit = [start: number, end: number, replacement: string | DynamicImport];
+
+/** Stands for `import.meta`, which evaluated code cannot use. */
+export const IMPORT_META = "__kqMeta";
+
+const WRAPPER = /^var [\w$]+ = (__esm|__commonJS)\(\{/;
+const DYNAMIC_IMPORT =
+  /^Promise\.resolve\(\)\.then\(\(\) => (\(init_[\w$]+\(\), [\w$]+\)|__toESM\(require_[\w$]+\(\)(, 1)?\))\)$/;
+
+/** The modules of a bundle, in its order. The first is the bundler's own helpers. */
+export function modulesOf(bundle: string): Module[] {
+  const owners = new Map<string, Module>();
+  const sections = sectionsOf(bundle).map(({ path, statements }) => {
+    const isDeferrable = statements.some(({ start, end }) =>
+      WRAPPER.test(bundle.slice(start, end))
+    );
+    const module: Module = { path, isDeferrable, pieces: [], needs: new Set() };
+    for (const name of statements.flatMap(declaredNames)) {
+      owners.set(name, module);
+    }
+    return { module, statements };
+  });
+  for (const { module, statements } of sections) {
+    for (const statement of statements) {
+      append(module, statement, bundle, owners);
+    }
+  }
+  return sections.map(({ module }) => module);
+}
+
+/** These modules, and all that they need. */
+export function closureOf(modules: Iterable<Module>): Set<Module> {
+  const all = new Set(modules);
+  for (const { needs } of all) for (const each of needs) all.add(each);
+  return all;
+}
+
+function sectionsOf(bundle: string): { path: string; statements: AnyNode[] }[] {
+  const { body } = parse(bundle, {
+    ecmaVersion: "latest",
+    sourceType: "module",
+  });
+  const sections = [{ path: "", statements: [] as AnyNode[] }];
+  let previousEnd = 0;
+  for (const statement of body) {
+    const heading = /^\/\/ (\S+)$/m.exec(
+      bundle.slice(previousEnd, statement.start),
+    );
+    if (heading !== null) sections.push({ path: heading[1], statements: [] });
+    sections.at(-1)!.statements.push(statement);
+    previousEnd = statement.end;
+  }
+  return sections;
+}
+
+/** Without destructuring, which the bundler leaves only in modules that it does not wrap. */
+function declaredNames(node: AnyNode): string[] {
+  if (node.type === "VariableDeclaration") {
+    return node.declarations.flatMap(declaredNames);
+  }
+  return "id" in node && node.id?.type === "Identifier" ? [node.id.name] : [];
+}
+
+/** Adds a statement's code and needs to its module. */
+function append(
+  module: Module,
+  statement: AnyNode,
+  bundle: string,
+  owners: ReadonlyMap<string, Module>,
+): void {
+  const edits: Edit[] = [];
+  const visit = (node: AnyNode, needs: Set<Module>): void => {
+    const { start, end } = node;
+    if (node.type === "Identifier" && owners.has(node.name)) {
+      needs.add(owners.get(node.name)!);
+    } else if (node.type === "MetaProperty") {
+      if (node.meta.name === "import") edits.push([start, end, IMPORT_META]);
+      return;
+    } else if (node.type === "TemplateElement") {
+      // Its white space must stay.
+      edits.push([start, end, bundle.slice(start, end)]);
+    } else if (node.type === "CallExpression") {
+      const expression = DYNAMIC_IMPORT.exec(bundle.slice(start, end))?.[1];
+      if (expression !== undefined) {
+        needs = new Set();
+        edits.push([end - 1 - expression.length, end - 1, {
+          expression,
+          needs,
+        }]);
+      }
+    } else if (node.type === "Property" && isWrapper(node)) {
+      // V8 compiles a function in parentheses at once, so the code cache includes it.
+      edits.push([start, node.value.start, "init: (function"], [end, end, ")"]);
+    }
+    for (const child of childrenOf(node)) visit(child, needs);
+  };
+  const isWrapper = ({ start }: AnyNode): boolean =>
+    bundle.startsWith(`__esm({\n  "`, start - `__esm({\n  `.length);
+  visit(statement, module.needs);
+  edits.sort(([a], [b]) => a - b).push([statement.end, statement.end, "\n"]);
+  let at = statement.start;
+  for (const [start, end, replacement] of edits) {
+    module.pieces.push(compact(bundle.slice(at, start)), replacement);
+    at = end;
+  }
+}
+
+/** Removes indentation and documentation comments from code that has no template text. */
+function compact(code: string): string {
+  return code.replaceAll(/\n +/g, "\n").replaceAll(/\n\/\*\*[^]*?\*\//g, "\n");
+}
+
+/** Without the names of properties, which refer to no variable. */
+function childrenOf(node: AnyNode): AnyNode[] {
+  const hasName = "computed" in node && !node.computed;
+  const children: AnyNode[] = [];
+  for (const field in node) {
+    if (hasName && (field === "key" || field === "property")) continue;
+    const value = Reflect.get(node, field);
+    if (Array.isArray(value)) {
+      for (const each of value) if (each !== null) children.push(each);
+    } else if (value?.type !== undefined) children.push(value);
+  }
+  return children;
+}
