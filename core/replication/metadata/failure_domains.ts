@@ -7,7 +7,7 @@
 import {
   BROKER_ID_STEP,
   PORT_STEP,
-} from "../../platform/config/broker/machine_brokers.ts";
+} from "../../platform/config/broker/machine_steps.ts";
 
 export interface BrokerPlaces {
   readonly kind: "rack" | "machine";

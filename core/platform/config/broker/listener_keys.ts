@@ -7,14 +7,11 @@
 // Source: Kafka documentation, "Security: Listener Configuration"; KIP-103.
 
 import { type BrokerConfig, brokerConfig } from "./broker_config.ts";
+import { listenerPrefix } from "./listener_prefix.ts";
 import type { ConfigValue } from "../row.ts";
 import { parseValue } from "../value.ts";
 
-/** The prefix of one listener's settings. */
-export function listenerPrefix(listener: string, mechanism?: string): string {
-  const rest = mechanism === undefined ? "" : `${mechanism.toLowerCase()}.`;
-  return `listener.name.${listener.toLowerCase()}.${rest}`;
-}
+export { listenerPrefix };
 
 /** A setting's name without its listener and mechanism. */
 export function baseKey(key: string): string {

@@ -19,10 +19,11 @@ import {
   isDedicatedController,
   parseAddresses,
 } from "./listeners.ts";
+import { BROKER_ID_STEP, PORT_STEP } from "./machine_steps.ts";
+
+export { BROKER_ID_STEP, PORT_STEP };
 
 const KEY = "brokers.per.machine";
-export const BROKER_ID_STEP = 10_000;
-export const PORT_STEP = 100;
 
 /** Limits of a machine, of which each of its brokers gets an equal share. */
 const SHARED_LIMITS = [

@@ -7,7 +7,7 @@
 // Source: Kafka documentation, "Security: JAAS configuration for Kafka brokers".
 
 import { ConfigError } from "../../config/config_error.ts";
-import { listenerPrefix } from "../../config/broker/listener_keys.ts";
+import { listenerPrefix } from "../../config/broker/listener_prefix.ts";
 import { Secret } from "../../config/secret.ts";
 import { type JaasEntry, parseJaasLine } from "./jaas.ts";
 import type { PlainUsers } from "./plain.ts";
