@@ -6,6 +6,7 @@ import {
   CommandCluster,
   LAYOUT,
 } from "../core/testing/scenarios/commands/world.ts";
+import { SimRandom } from "../core/testing/sim/random.ts";
 
 /** The topic `t` keeps 30 days. Its ten records are ten days old, and `billing` has read four. */
 function test(
@@ -139,4 +140,47 @@ test("the delay covers the start of compaction, and ends on a nearly full disk",
   cluster.brokers.broker(1).broker.partitions.get("t", 0).log!.freeSpace!
     .noteFull();
   equal(await countAfter(cluster, 5000), 2);
+});
+
+test("the cost equals what is then deleted, despite compaction and transaction markers", async (cluster) => {
+  const seed = Number(Deno.env.get("KQ_SEED") ?? 1);
+  const random = new SimRandom(seed);
+  const changes = [
+    "config unset topic @ cleanup.policy",
+    "config set topic @ cleanup.policy=delete retention.ms=1s",
+    "topic alter @ -c cleanup.policy=delete -c retention.ms=1s -p 2",
+    `topic purge @ --before ${10 + random.below(20)} --compacted --yes`,
+  ];
+  for (const [index, change] of changes.entries()) {
+    const topic = `gaps${index}`;
+    const count = async () =>
+      Number(await cluster.kq(`consume ${topic} --count`));
+    await cluster.kq(
+      `topic create ${topic} --replica-assignment 1 -c cleanup.policy=compact`,
+    );
+    for (let batch = 0; batch < 3; batch++) {
+      const lines = Array.from(
+        { length: 10 },
+        (_, line) => `${line === 0 ? 0 : random.below(15)}:v\n`,
+      );
+      await cluster.kq(
+        `produce ${topic} -k : --transactional-id gaps`,
+        lines.join(""),
+      );
+    }
+    await cluster.kq(`compact ${topic}`);
+    await cluster.sleep(2000);
+    const before = await count();
+    const line = change.replace("@", topic);
+    const { stderr } = await cluster.attempt(
+      `${line.replace(" --yes", "")} --dry-run`,
+    );
+    await cluster.kq(line);
+    await cluster.sleep(2000);
+    equal(
+      Number(/(\d+) record/.exec(stderr)?.[1] ?? 0),
+      before - await count(),
+      `${line}, seed ${seed}: ${stderr}`,
+    );
+  }
 });

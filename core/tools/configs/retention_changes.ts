@@ -32,6 +32,7 @@ export interface RetentionChange {
   readonly retentionMs: number | null;
   readonly retentionBytes: number | null;
   readonly startsCompaction: boolean;
+  readonly wasCompacted: boolean;
   readonly isTiered: boolean;
   /** NaN if it is unknown. */
   readonly segmentBytes: number;
@@ -188,6 +189,7 @@ function compare(
     retentionMs,
     retentionBytes,
     startsCompaction,
+    wasCompacted: hasPolicy(before, "compact"),
     isTiered: before.get(TIERED_KEY) === "true",
     segmentBytes: Number(before.get(SEGMENT_KEY) ?? NaN),
   }];

@@ -22,8 +22,10 @@ import {
   type OffsetRange,
   readersOf,
   recordCount,
+  recordsIn,
   unreadText,
 } from "../groups/topic_readers.ts";
+import { withRecordOffsets } from "../groups/record_offsets.ts";
 
 export const retentionFlags = {
   yes: {
@@ -137,19 +139,34 @@ async function estimate(
   const sized = online.filter(({ topic }) =>
     changeOf.get(topic)!.retentionBytes !== null
   );
-  const [bounds, unexpired, logDirs] = await Promise.all([
+  const nowMs = admin.cluster.host.clock.wallMs();
+  const [bounds, unexpired, first, logDirs] = await Promise.all([
     boundsOf(admin, online),
-    firstUnexpired(admin, online, changeOf),
+    firstOffsetsAt(admin, online, (topic) => {
+      const { retentionMs } = changeOf.get(topic)!;
+      return retentionMs === null
+        ? null
+        : Math.max(Math.floor(nowMs - retentionMs), 0);
+    }),
+    // Compaction removes the first records without advancing the log start offset.
+    firstOffsetsAt(
+      admin,
+      online,
+      (topic) => changeOf.get(topic)!.wasCompacted ? 0 : null,
+    ),
     sized.length === 0
       ? []
       : ifAvailable(admin.describeLogDirs({ partitions: sized })),
   ]);
   const sizes = sizesOf(logDirs);
-  const measured = byTopic(partitions.map(({ topic, partition }): Measured => {
+  const measured = partitions.map(({ topic, partition }): Measured => {
     const key = partitionKey({ topic, partition });
     const { retentionBytes, isTiered } = changeOf.get(topic)!;
-    const start = bounds.get(key)?.start ?? NaN;
     const end = bounds.get(key)?.end ?? NaN;
+    const start = Math.min(
+      end,
+      Math.max(bounds.get(key)?.start ?? NaN, first.get(key) || 0),
+    );
     // Log directories do not report the size of remote segments.
     const sizeBytes = isTiered ? NaN : sizes.get(key) ?? NaN;
     const bySize = retentionBytes === null || start === end
@@ -165,26 +182,44 @@ async function estimate(
         Math.max(start, bySize, unexpired.get(key) ?? start),
       ),
     };
-  }));
+  });
+  const deleted = byTopic(
+    await withRecordOffsets(
+      admin,
+      measured.filter(isKnown).map((each) =>
+        Number.isNaN(each.keptFrom) ? each : { ...each, end: each.keptFrom }
+      ),
+    ),
+  );
+  const whole = byTopic(measured);
   return changes.flatMap((
     change,
-  ) => [...costsOf(change, measured.get(change.topic) ?? [])]);
+  ) => [
+    ...costsOf(
+      change,
+      whole.get(change.topic) ?? [],
+      deleted.get(change.topic) ?? [],
+    ),
+  ]);
 }
 
-/** By `partitionKey`: Infinity if all records expire, and NaN if the lookup fails. */
-async function firstUnexpired(
+function isKnown({ start, end }: OffsetRange): boolean {
+  return end >= start;
+}
+
+/**
+ * The first record at or after a time, by `partitionKey`: Infinity if there is none, and NaN if the lookup fails.
+ *
+ * @param timeOf Returns `null` to skip a topic.
+ */
+async function firstOffsetsAt(
   admin: Admin,
   partitions: readonly TopicPartition[],
-  changeOf: ReadonlyMap<string, RetentionChange>,
+  timeOf: (topic: string) => number | null,
 ): Promise<Map<string, number>> {
-  const nowMs = admin.cluster.host.clock.wallMs();
   const queries = partitions.flatMap(({ topic, partition }) => {
-    const { retentionMs } = changeOf.get(topic)!;
-    return retentionMs === null ? [] : [{
-      topic,
-      partition,
-      timestampMs: Math.max(Math.floor(nowMs - retentionMs), 0),
-    }];
+    const timestampMs = timeOf(topic);
+    return timestampMs === null ? [] : [{ topic, partition, timestampMs }];
   });
   const found = queries.length === 0 ? [] : await admin.listOffsets(queries);
   return new Map(
@@ -197,21 +232,22 @@ async function firstUnexpired(
   );
 }
 
+/** @param ranges What the limits delete. */
 function* costsOf(
   change: RetentionChange,
   partitions: readonly Measured[],
+  ranges: readonly OffsetRange[],
 ): Iterable<Cost> {
   const { topic } = change;
-  const known = partitions.filter(({ start, end }) => end >= start);
+  const known = partitions.filter(isKnown);
   const limits = limitsText(change);
-  const ranges = known.map((each) =>
-    Number.isNaN(each.keptFrom) ? each : { ...each, end: each.keptFrom }
-  );
+  const hasGaps = change.wasCompacted &&
+    ranges.some(({ offsets }) => offsets === undefined);
   if (countOf(ranges) > 0) {
     const records = recordCount(countOf(ranges));
     const text = known.some(({ keptFrom }) => Number.isNaN(keptFrom))
       ? `${limits} may delete up to ${records} for good, whose size or age cannot be read`
-      : `${limits} deletes about ${records} for good`;
+      : `${limits} deletes ${hasGaps ? "up to" : "about"} ${records} for good`;
     yield { topic, ranges, text: text + segmentCaveat(change) };
   }
   if (change.startsCompaction && countOf(known) > 0) {
@@ -272,5 +308,5 @@ function durationText(durationMs: number): string {
 }
 
 function countOf(ranges: readonly OffsetRange[]): number {
-  return ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+  return ranges.reduce((sum, range) => sum + recordsIn(range), 0);
 }

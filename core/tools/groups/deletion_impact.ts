@@ -8,7 +8,13 @@ import { noteDryRun } from "../cli/dry_run.ts";
 import { nameList } from "../cli/item_errors.ts";
 import { willPrompt } from "../cli/confirmation.ts";
 import { boundsOf } from "./groups.ts";
-import { groupsBehind, readersOf, recordCount } from "./topic_readers.ts";
+import {
+  groupsBehind,
+  readersOf,
+  recordCount,
+  recordsIn,
+} from "./topic_readers.ts";
+import { withRecordOffsets } from "./record_offsets.ts";
 
 /** A partition's records before an offset; all of them without one, or with -1. */
 type Doomed = TopicPartition & { readonly beforeOffset?: number };
@@ -51,7 +57,7 @@ export async function noteTopicDeletions(
 
 /**
  * One text for each topic, such as `orders (up to 12 records; read by billing)`. The count is
- * an upper bound, because transaction markers and compacted records also have offsets.
+ * exact for records that a short read covers. For others, it includes transaction markers and gaps.
  */
 export async function describeImpact(
   admin: Admin,
@@ -62,19 +68,19 @@ export async function describeImpact(
     boundsOf(admin, doomed),
     readersOf(admin),
   ]);
-  return [...byTopic(doomed)].map(([topic, own]) => {
-    const ranges = own.map(({ beforeOffset = -1, ...place }) => {
+  const counted = await withRecordOffsets(
+    admin,
+    doomed.map(({ beforeOffset = -1, ...place }) => {
       const { start, end } = bounds.get(partitionKey(place))!;
       return {
         ...place,
         start: start ?? NaN,
         end: beforeOffset < 0 ? end ?? NaN : beforeOffset,
       };
-    });
-    const count = ranges.reduce(
-      (sum, { start, end }) => sum + Math.max(end - start, 0),
-      0,
-    );
+    }),
+  );
+  return [...byTopic(counted)].map(([topic, ranges]) => {
+    const count = ranges.reduce((sum, range) => sum + recordsIn(range), 0);
     const records = Number.isNaN(count)
       ? "an unknown number of records"
       : count === 0

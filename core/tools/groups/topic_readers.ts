@@ -12,6 +12,17 @@ export interface OffsetRange extends TopicPartition {
   readonly start: number;
   /** Exclusive. */
   readonly end: number;
+  /** The offsets that hold records, if they are known. */
+  readonly offsets?: readonly number[] | undefined;
+}
+
+/** The number of records from an offset on; an upper bound for a range without `offsets`. */
+export function recordsIn(
+  { start, end, offsets }: OffsetRange,
+  from: number = start,
+): number {
+  return offsets?.filter((offset) => offset >= from).length ??
+    Math.max(end - Math.max(start, from), 0);
 }
 
 /** A committed offset, or an assigned partition with the offset -1. */
@@ -70,9 +81,7 @@ export function groupsBehind(
       readings.map(({ partition, offset }) => [partition, offset]),
     );
     const count = ranges.reduce(
-      (sum, { partition, start, end }) =>
-        sum +
-        Math.max(end - Math.max(start, offsets.get(partition) ?? start), 0),
+      (sum, range) => sum + recordsIn(range, offsets.get(range.partition)),
       0,
     );
     return count > 0 ? [{ group, count }] : [];
