@@ -188,3 +188,28 @@ Deno.test("a reset changes all offsets of a group or none, and ignores no flag",
     await cluster.attempt(`${shift} --execute --allow-partial`);
     equal(await cluster.kq("offset export g"), "t,0,1\nt,1,1\nt,2,0\n");
   }));
+
+Deno.test("an undo skips a topic that was deleted meanwhile", () =>
+  CommandCluster.run(async (cluster) => {
+    const { host } = cluster.terminal;
+    for (const topic of ["a", "b"]) {
+      await cluster.fill(topic);
+      await cluster.kq(`offset seek g ${topic}:0 1 --execute`);
+    }
+    await cluster.kq("topic alter a b -c segment.ms=1d --undo-file /alter.sh");
+    await cluster.kq("group delete g --yes --undo-file /group.sh");
+    await cluster.kq("topic delete a --yes");
+    await cluster.sleep(1000);
+    for (const path of ["/alter.sh", "/group.sh"]) {
+      for (
+        const { words, stdin } of callsOfScript(
+          decodeUtf8(readWhole(host.disk, path)!),
+        )
+      ) {
+        const { exitCode, stderr } = await runCommand(words, { host, stdin });
+        equal(exitCode, 0, stderr);
+      }
+    }
+    equal(await cluster.kq("offset export g"), "b,0,1\n");
+    doesNotMatch(await cluster.kq("topic describe b"), /segment.ms/);
+  }));

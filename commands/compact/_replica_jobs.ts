@@ -19,6 +19,7 @@ import {
 } from "../../core/platform/base/backoff.ts";
 import { servedByKq } from "./_compaction.ts";
 import { sleep } from "../../core/platform/host/host.ts";
+import { StatusLine } from "../../core/tools/cli/status_line.ts";
 
 /** The compaction of one replica. */
 export interface ReplicaJob extends TopicPartition {
@@ -121,6 +122,7 @@ export async function runJobs(
   const { clock } = context.host;
   const startMs = clock.monotonicMs();
   let reportedMs = startMs;
+  const line = new StatusLine(context, PROGRESS_EVERY_MS);
   for (let backoffMs = 20;; backoffMs = nextBackoffMs(backoffMs, 500)) {
     const open = Map.groupBy(
       jobs.filter(({ isOver }) => !isOver),
@@ -133,7 +135,7 @@ export async function runJobs(
         })
       ),
     );
-    if (jobs.every(({ isOver }) => isOver)) return;
+    if (jobs.every(({ isOver }) => isOver)) return line.end();
     const nowMs = clock.monotonicMs();
     if (nowMs - startMs >= waitMs) {
       throw new ExitError(
@@ -142,7 +144,7 @@ export async function runJobs(
       );
     }
     if (nowMs - reportedMs >= PROGRESS_EVERY_MS) {
-      context.note(progressOf(jobs));
+      line.show(progressOf(jobs));
       reportedMs = nowMs;
     }
     await sleep(clock, backoffMs);

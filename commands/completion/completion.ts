@@ -3,7 +3,6 @@
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import {
   candidatesOf,
-  type NameKind,
   type TypedFlags,
 } from "../../core/tools/cli/args/completion.ts";
 import {
@@ -15,6 +14,7 @@ import {
 import { parseDuration } from "../../core/tools/cli/expressions/time_expression.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type { Admin } from "../../core/client/admin.ts";
+import type { NameKind } from "../../core/tools/cli/args/flags.ts";
 
 /** The longest acceptable delay after a key press. */
 const RESPONSE_TIMEOUT_MS = 300;
@@ -23,14 +23,17 @@ const LISTS: Record<NameKind, (admin: Admin) => Promise<string[]>> = {
   topic: async (admin) => (await admin.listTopics()).map(({ name }) => name),
   group: async (admin) => (await admin.listGroups()).map(({ group }) => group),
   user: async (admin) => (await admin.listUsers()).map(({ name }) => name),
+  broker: async (admin) =>
+    (await admin.describeCluster()).nodes.map(({ id }) => `${id}`),
   txn: async (admin) =>
     (await admin.listTransactions()).map((each) => each.transactionalId),
 };
 
 export default command({
   details: `
-    Completes commands, flags, flag values, and the names of topics, groups, users and transactional
-    ids. Names come from the cluster on the command line, which must respond within
+    Completes commands, flags, flag values, settings, broker ids, and the names of topics, groups,
+    users and transactional ids. Names come from the cluster on the command line, which must
+    respond within
     ${RESPONSE_TIMEOUT_MS} ms unless the line has --timeout.`,
   args: [{ name: "SHELL", doc: SHELLS.join(", ") }],
   flags: {

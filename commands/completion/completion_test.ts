@@ -26,6 +26,11 @@ Deno.test("completion knows commands, flags and choices", async () => {
     "kq consume --unt": ["--until-end"],
     "kq topic list -o js": ["json"],
     "kq topic list --output=js": ["json"],
+    "kq config set t": ["topic"],
+    "kq config set topic t retention.m": ["retention.ms="],
+    "kq config set broker 1 log.retention.m": ["log.retention.ms="],
+    "kq config get broker 1 log.retention.h": ["log.retention.hours"],
+    "kq topic alter t --delete-config cleanup": ["cleanup.policy"],
     "kq broker start ": [],
     "kq nothing ": [],
     [`kq consume -b 127.0.0.1:${freePorts()} `]: [],
@@ -60,6 +65,12 @@ Deno.test("completion fetches names from the command line's cluster, and treats 
         "x,orders",
       ],
     );
+    deepStrictEqual(await completed(`kq config set ${at} topic o`), ["orders"]);
+    const id = (await broker.kq(["broker", "list", "-o", "name"])).stdout
+      .trim();
+    for (const line of ["broker demote", "broker drain", "broker reload"]) {
+      deepStrictEqual(await completed(`kq ${line} ${at} `), [id], line);
+    }
     for (const quote of ["", "'", '"']) {
       const [word] = await completed(`kq group describe ${at} ${quote}a`);
       strictEqual(await bash(`printf %s ${quote}${word}${quote}`), odd);

@@ -4,7 +4,7 @@
 import { isDenied } from "../../core/tools/inventory/read_errors.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { OutputFormat } from "../../core/tools/cli/args/flags.ts";
-import { printRows } from "../../core/tools/cli/formats/rows.ts";
+import { printRows, type RowShape } from "../../core/tools/cli/formats/rows.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
@@ -44,9 +44,11 @@ import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import { bestEffort } from "../../core/tools/change/best_effort.ts";
 import { valueAfterUnset } from "../../core/tools/configs/inherited_configs.ts";
 import { errorsOf } from "../../core/tools/change/effects.ts";
+import { skippedTopics } from "../../core/tools/topics/missing_topics.ts";
 
 type Flags = ChangeFlags & {
   readonly output: OutputFormat;
+  readonly "skip-missing": boolean;
   readonly yes: boolean;
   /** The new settings as the user wrote them. */
   readonly typed?: readonly string[];
@@ -58,6 +60,18 @@ const POLL_MS = 25;
 
 /** The maximum number of overriding entities listed per setting; the rest are counted. */
 const NAMED_MAX = 5;
+
+const SHAPE: RowShape = {
+  columns: [
+    { field: "name" },
+    { field: "oldValue", isSetting: true },
+    { field: "newValue", isSetting: true },
+    { field: "source" },
+    { field: "operation", wide: true },
+    { field: "oldSource", wide: true },
+  ],
+  nameField: "name",
+};
 
 const UNKNOWN: KeyState = stateOf([], false);
 
@@ -80,6 +94,16 @@ export async function changeConfig(
   resource: ConfigResource,
   changes: readonly ConfigChange[],
 ): Promise<void> {
+  if (flags["skip-missing"] && resource.type === ConfigResourceType.topic) {
+    const skipped = await withAdmin(
+      context,
+      flags,
+      (admin) => skippedTopics(context, admin, [resource.name]),
+    );
+    if (skipped.size > 0) {
+      return await printRows(context.out, flags.output, { ...SHAPE, rows: [] });
+    }
+  }
   const keys = changes.map(({ name }) => name);
   const { before, after, isSettled } = await withAdmin(
     context,
@@ -93,7 +117,9 @@ export async function changeConfig(
         validateOnly: true,
       });
       // A denied change is still sent, because the audit log omits validations.
-      if (error !== null && (flags["dry-run"] || !isDenied(error))) throw error;
+      if (error !== null && (flags["dry-run"] || !isDenied(error))) {
+        throw withDynamicNames(error, resource, keys);
+      }
       const deletesRecords = error === null &&
         await warnOfRetention(context, admin, requests);
       const foreseen = foresee(before, resource, changes);
@@ -124,15 +150,7 @@ export async function changeConfig(
     },
   );
   await printRows(context.out, flags.output, {
-    columns: [
-      { field: "name" },
-      { field: "oldValue", isSetting: true },
-      { field: "newValue", isSetting: true },
-      { field: "source" },
-      { field: "operation", wide: true },
-      { field: "oldSource", wide: true },
-    ],
-    nameField: "name",
+    ...SHAPE,
     rows: changes.map((change) => rowOf(change, before, after)),
   });
   if (!isSettled) {
@@ -144,6 +162,24 @@ export async function changeConfig(
   for (const { name } of changes) {
     noteOverrides(context, name, after.overrides.get(name) ?? []);
   }
+}
+
+/** Brokers read these settings only at startup, but each has a dynamic form in milliseconds. */
+const STATIC_TIME =
+  /^(log\.(?:retention|roll|roll\.jitter))\.(?:hours|minutes)$/;
+
+function withDynamicNames(
+  error: Error,
+  { type }: ConfigResource,
+  keys: readonly string[],
+): Error {
+  if (type !== ConfigResourceType.broker || isDenied(error)) return error;
+  for (const key of keys.filter((key) => STATIC_TIME.test(key))) {
+    error.message += `; without a restart, use ${
+      key.replace(STATIC_TIME, "$1.ms")
+    }, which overrides ${key}`;
+  }
+  return error;
 }
 
 function rowOf(change: ConfigChange, before: ConfigView, after: ConfigView) {

@@ -41,8 +41,20 @@ export default command({
   details: `
     Lists kq's built-in settings; needs no cluster.`,
   args: [
-    { name: "SCOPE", doc: SCOPES.join(", "), optional: true },
-    { name: "KEY", doc: "Only these settings", optional: true, many: true },
+    {
+      name: "SCOPE",
+      complete: () => SCOPES,
+      doc: SCOPES.join(", "),
+      optional: true,
+    },
+    {
+      name: "KEY",
+      complete: ({ args }) =>
+        TABLES[args[0] as keyof typeof TABLES]?.keys ?? [],
+      doc: "Only these settings",
+      optional: true,
+      many: true,
+    },
   ],
   flags: {
     since: {
@@ -86,7 +98,7 @@ export default command({
     await printRows(context.out, flags.output, {
       columns: [
         { field: "name" },
-        { field: "default" },
+        { field: "default", isSetting: true },
         { field: "valid", wide: true },
         { field: "dynamic", wide: true },
         { field: "effect", wide: true },

@@ -21,13 +21,20 @@ import {
   entityName,
 } from "../../core/tools/configs/config_entity.ts";
 import { sourceName } from "./_view.ts";
+import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 
 export default command({
   details: `
     By default shows only the settings that differ from their defaults; --all shows all.`,
   args: [
     ...ENTITY_ARGUMENTS,
-    { name: "KEY", doc: "Only these settings", optional: true, many: true },
+    {
+      name: "KEY",
+      complete: completeSettings(""),
+      doc: "Only these settings",
+      optional: true,
+      many: true,
+    },
   ],
   flags: {
     all: {

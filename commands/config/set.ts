@@ -15,6 +15,8 @@ import {
 } from "../../core/tools/configs/config_entity.ts";
 import { undoFlags } from "../../core/tools/change/change.ts";
 import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
+import { completeSettings } from "../../core/tools/configs/setting_names.ts";
+import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
   "=": "set",
@@ -31,6 +33,7 @@ export default command({
     ...ENTITY_ARGUMENTS,
     {
       name: "KEY=VALUE",
+      complete: completeSettings("="),
       flag: "add-config",
       doc: "A setting and its new value",
       many: true,
@@ -41,10 +44,12 @@ export default command({
       kind: "text",
       many: true,
       value: "KEY",
+      complete: completeSettings(""),
       doc: "Reset this setting to its default in the same request",
     },
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
     ...retentionFlags,
+    ...skipMissingFlags,
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,

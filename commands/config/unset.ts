@@ -12,6 +12,8 @@ import {
 } from "../../core/tools/configs/config_entity.ts";
 import { undoFlags } from "../../core/tools/change/change.ts";
 import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
+import { completeSettings } from "../../core/tools/configs/setting_names.ts";
+import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
 
 export default command({
   details: `
@@ -20,6 +22,7 @@ export default command({
     ...ENTITY_ARGUMENTS,
     {
       name: "KEY",
+      complete: completeSettings(""),
       flag: "delete-config",
       doc: "A setting to reset to its default",
       many: true,
@@ -28,6 +31,7 @@ export default command({
   flags: {
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },
     ...retentionFlags,
+    ...skipMissingFlags,
     ...undoFlags,
     ...outputFlags,
     ...connectionFlags,

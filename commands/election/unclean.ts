@@ -104,7 +104,11 @@ async function noteLosses(
     for (const partition of partitions) {
       const key = partitionKey(partition);
       const offset = offsets.get(key);
-      const others = partition.isr.filter((other) => other !== id).join(", ");
+      // Kafka 4 reports an empty ISR for a partition without a leader.
+      const ahead = partition.isr.length > 0
+        ? partition.isr
+        : partition.replicas;
+      const others = ahead.filter((other) => other !== id).join(", ") || id;
       context.note(
         id < 0
           ? `${key}: no replica is online (${partition.replicas.join(", ")})`

@@ -14,6 +14,10 @@ import {
   planGiven,
   readOffsetFile,
 } from "../../core/tools/offsets/offset_file.ts";
+import {
+  skipMissingFlags,
+  skippedTopics,
+} from "../../core/tools/topics/missing_topics.ts";
 
 export default command({
   details: `
@@ -35,6 +39,7 @@ export default command({
       kind: "switch",
       doc: "Do not clamp offsets that are out of range",
     },
+    ...skipMissingFlags,
     ...changeFlags,
     ...outputFlags,
     ...connectionFlags,
@@ -46,12 +51,17 @@ export default command({
   ],
   run: async (context, { flags, args: [path, ...groups] }) => {
     const offsets = await readOffsetFile(context, path, groups);
-    return await withAdmin(context, flags, async (admin) =>
-      await changeOffsets(
+    return await withAdmin(context, flags, async (admin) => {
+      const skipped = flags["skip-missing"]
+        ? await skippedTopics(context, admin, offsets.map(({ topic }) => topic))
+        : null;
+      const kept = offsets.filter(({ topic }) => !skipped?.has(topic));
+      return await changeOffsets(
         context,
         admin,
-        await planGiven(admin, offsets, flags.exact),
+        await planGiven(admin, kept, flags.exact),
         flags,
-      ));
+      );
+    });
   },
 });

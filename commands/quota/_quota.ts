@@ -1,8 +1,15 @@
 // Shared code of the `kq quota` commands: quota entities and quota names.
 
 import type { FlagRows, FlagValues } from "../../core/tools/cli/args/flags.ts";
-import { parseRate } from "../../core/tools/cli/expressions/rate_expression.ts";
-import type { Row, RowShape } from "../../core/tools/cli/formats/rows.ts";
+import {
+  formatBytes,
+  parseRate,
+} from "../../core/tools/cli/expressions/rate_expression.ts";
+import {
+  cellText,
+  type Row,
+  type RowShape,
+} from "../../core/tools/cli/formats/rows.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
 import type {
   QuotaDescription,
@@ -133,7 +140,13 @@ export const QUOTA_SHAPE: RowShape = {
     { field: "clientId" },
     { field: "ip" },
     { field: "quota" },
-    { field: "value" },
+    {
+      field: "value",
+      terminalText: ({ quota, value }) =>
+        `${quota}`.endsWith("_byte_rate") && typeof value === "number"
+          ? `${formatBytes(value)}/s`
+          : cellText(value),
+    },
   ],
   nameField: "quota",
 };

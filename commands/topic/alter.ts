@@ -39,6 +39,7 @@ import {
   parseThrottle,
   throttleFlag,
 } from "../../core/tools/reassignment/throttle.ts";
+import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 
 export default command({
   details: `
@@ -79,12 +80,14 @@ export default command({
       also: ["add-config"],
       many: true,
       value: "KEY=VALUE",
+      complete: completeSettings("=", "topic"),
       doc: "Set a topic config",
     },
     "delete-config": {
       kind: "text",
       many: true,
       value: "KEY",
+      complete: completeSettings("", "topic"),
       doc: "Reset a topic config to its default",
     },
     "dry-run": { kind: "switch", doc: "Validate only; change nothing" },

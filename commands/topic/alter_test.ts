@@ -3,6 +3,7 @@ import { decodeUtf8 } from "../../core/platform/base/bytes.ts";
 import { readWhole } from "../../core/platform/host/replace_file.ts";
 import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
+import { FakeProcess } from "../../core/testing/fakes/fake_process.ts";
 
 await loadLazyModules();
 
@@ -84,4 +85,21 @@ Deno.test("after a step fails, topic alter reports and undoes only the earlier s
       readWhole(cluster.terminal.host.disk, "/undo.sh")!,
     );
     match(script, /segment.ms=1d/);
+  }));
+
+Deno.test("after Ctrl-C, topic alter reports the steps so far", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq(CREATE);
+    await cluster.kq("fault add --api AlterPartitionReassignments --delay 5s");
+    const process = new FakeProcess();
+    cluster.terminal.host.clock.after(1000, () => process.signal("SIGINT"));
+    const { exitCode, stderr } = await cluster.attempt(
+      "topic alter t -c segment.ms=1d --replication-factor 3",
+      { process },
+    );
+    equal(exitCode, 130);
+    match(
+      stderr,
+      /^changed: the settings of topic t\nmay have changed: the replicas of t-0\nto undo/m,
+    );
   }));

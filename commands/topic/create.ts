@@ -20,6 +20,7 @@ import {
   warnOfReplicas,
 } from "./_replica_counts.ts";
 import { likeTopic } from "./_template.ts";
+import { completeSettings } from "../../core/tools/configs/setting_names.ts";
 
 export default command({
   args: [{
@@ -54,6 +55,7 @@ export default command({
       also: ["topic-config"],
       many: true,
       value: "KEY=VALUE",
+      complete: completeSettings("=", "topic"),
       doc: "A topic config",
     },
     like: {

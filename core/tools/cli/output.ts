@@ -62,6 +62,12 @@ export class Output {
     return this.#process.stdoutIsTerminal;
   }
 
+  /** True at a terminal that shows colors, unless `NO_COLOR` is set. */
+  get hasColor(): boolean {
+    return this.isTerminal && !this.#process.env("NO_COLOR") &&
+      (this.#process.env("TERM") || "dumb") !== "dumb";
+  }
+
   /** True if output was lost because the reader had closed the pipe. */
   get isClosed(): boolean {
     return this.#isClosed;

@@ -14,6 +14,7 @@ import { Output } from "./output.ts";
 import { ExitError, UsageError } from "./usage_error.ts";
 import { allFlags, connectionFlags, type FlagRow } from "./args/flags.ts";
 import { DRY_RUN } from "./dry_run.ts";
+import { eraseStatusLine } from "./status_line.ts";
 
 export interface World {
   readonly host: Host;
@@ -48,6 +49,7 @@ export async function run(
     const running = runCommand(route.entry, command, rest, {
       world,
       interrupted: interruption.signal,
+      abandoned: interruption.cutShort,
     });
     // An abandoned command may still fail later; ignore that.
     running.catch(() => {});
@@ -157,7 +159,11 @@ async function runCommand(
   entry: CommandEntry,
   command: AnyCommand,
   argv: readonly string[],
-  { world, interrupted }: { world: World; interrupted: AbortSignal },
+  { world, interrupted, abandoned }: {
+    world: World;
+    interrupted: AbortSignal;
+    abandoned: Promise<unknown>;
+  },
 ): Promise<number> {
   const { host, process, table, onUndo } = world;
   let hasNotedDryRun = false;
@@ -190,6 +196,7 @@ async function runCommand(
     table,
     out,
     interrupted,
+    abandoned,
     note,
     noteAtEnd: (line) => void lastNotes.push(line),
     fail: (message) =>
@@ -200,7 +207,10 @@ async function runCommand(
     },
     stopIfIncomplete: () => {
       if (!isIncomplete || flags["allow-partial"]) return;
-      throw new ExitError(ExitCode.FAILED, "nothing was changed");
+      const remedy = "allow-partial" in flags
+        ? "; --allow-partial changes the rest"
+        : "";
+      throw new ExitError(ExitCode.FAILED, `nothing was changed${remedy}`);
     },
     // Kafka's scripts exit with 0 for a restricted user, and scripts depend on that.
     allowsHidden: flags["allow-hidden"] === true ||
@@ -310,6 +320,7 @@ function printError(process: Process, line: string): void {
     (character) =>
       `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
+  eraseStatusLine(process);
   process.writeStderr(new TextEncoder().encode(`${shown}\n`));
 }
 

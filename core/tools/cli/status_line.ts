@@ -1,17 +1,30 @@
 // Progress on standard error: a line that is redrawn on a terminal, and printed
 // periodically elsewhere.
 
-import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CommandContext } from "./command.ts";
+import type { Process } from "../../platform/host/host.ts";
 
 const LINE_EVERY_MS = 10_000;
+
+/** The processes whose terminal shows a status line now. */
+const drawn = new WeakSet<Process>();
+
+/** Erases the status line, so that a message starts on an empty line. */
+export function eraseStatusLine(process: Process): void {
+  if (drawn.delete(process)) {
+    process.writeStderr(new TextEncoder().encode("\r\x1b[K"));
+  }
+}
 
 export class StatusLine {
   readonly #context: CommandContext;
   #printedMs = -Infinity;
-  #isDrawn = false;
 
-  constructor(context: CommandContext) {
+  /** @param everyMs How often a pipe gets a line. */
+  constructor(
+    context: CommandContext,
+    private readonly everyMs: number = LINE_EVERY_MS,
+  ) {
     this.#context = context;
   }
 
@@ -19,21 +32,21 @@ export class StatusLine {
   show(text: string, terminalText = text): void {
     const { process, host, note } = this.#context;
     if (process.stderrIsTerminal) {
-      process.writeStderr(encodeUtf8(`\r${terminalText}\x1b[K`));
-      this.#isDrawn = true;
+      // Line wrapping is off meanwhile, or a narrow terminal would get a new line each time.
+      process.writeStderr(
+        new TextEncoder().encode(`\x1b[?7l\r${terminalText}\x1b[K\x1b[?7h`),
+      );
+      drawn.add(process);
       return;
     }
     const nowMs = host.clock.monotonicMs();
-    if (nowMs - this.#printedMs < LINE_EVERY_MS) return;
+    if (nowMs - this.#printedMs < this.everyMs) return;
     this.#printedMs = nowMs;
     note(text);
   }
 
   /** Ends the status line, so that other output can follow. */
   end(): void {
-    if (this.#isDrawn) {
-      this.#context.process.writeStderr(encodeUtf8("\r\x1b[K"));
-    }
-    this.#isDrawn = false;
+    eraseStatusLine(this.#context.process);
   }
 }

@@ -8,15 +8,26 @@ import {
   type ConfigResource,
   ConfigResourceType,
 } from "../../client/admin/types.ts";
+import type { Completer } from "../cli/args/flags.ts";
+
+const TYPES = ["topic", "group", "broker", "broker-loggers"];
+
+const completeName: Completer = async ({ args: [type], names }) => {
+  const kind = type.replace(/s$/, "");
+  if (kind === "topic" || kind === "group") return await names(kind);
+  return [...await names("broker"), ...kind === "broker" ? ["default"] : []];
+};
 
 export const ENTITY_ARGUMENTS = [
   {
     name: "TYPE",
+    complete: () => TYPES,
     flag: "entity-type",
     doc: "topic, group, broker or broker-loggers",
   },
   {
     name: "NAME",
+    complete: completeName,
     flag: "entity-name",
     doc: "A topic, group or broker id; default means all brokers",
   },
@@ -57,7 +68,7 @@ export function configEntity(type: string, name: string): ConfigResource {
   }
   throw new UsageError(
     `expected topic, group or broker, got ${JSON.stringify(type)}${
-      didYouMean(type, ["topic", "group", "broker", "broker-loggers"])
+      didYouMean(type, TYPES)
     }`,
   );
 }

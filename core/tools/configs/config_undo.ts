@@ -22,6 +22,7 @@ import {
 import { withUnit } from "../cli/expressions/setting_units.ts";
 import { entityName, entityWords } from "./config_entity.ts";
 import { configItems } from "./config_items.ts";
+import type { CallFlags } from "../../platform/base/command_call.ts";
 
 const PASSWORD_IN_URL = /:\/\/[^/\s]*:[^/\s]*@/;
 
@@ -44,7 +45,14 @@ export async function configUndo(
   });
   return joinUndos(
     described.map((each) =>
-      undoOf(subjectOf(each.resource), entityUndo(each, changes))
+      undoOf(
+        subjectOf(each.resource),
+        entityUndo(
+          each,
+          changes,
+          resources.length > 1 ? { "skip-missing": true } : {},
+        ),
+      )
     ),
   );
 }
@@ -52,6 +60,7 @@ export async function configUndo(
 function entityUndo(
   { resource, entries, error }: ConfigDescription,
   changes: readonly ConfigChange[],
+  flags: CallFlags,
 ): Undo {
   if (error !== null) throw error;
   const items: string[] = [];
@@ -85,12 +94,18 @@ function entityUndo(
       undoBy({
         command: "config set",
         args: [...entity, ...items],
-        flags: inherited.length > 0 ? { unset: inherited.join() } : {},
+        flags: inherited.length > 0
+          ? { ...flags, unset: inherited.join() }
+          : flags,
       }),
     );
   } else if (inherited.length > 0) {
     parts.push(
-      undoBy({ command: "config unset", args: [...entity, ...inherited] }),
+      undoBy({
+        command: "config unset",
+        args: [...entity, ...inherited],
+        flags,
+      }),
     );
   }
   return joinUndos(parts);

@@ -71,6 +71,7 @@ export async function offsetUndo(
         description,
         committed,
         isLive,
+        isOneOfMany: scopes.length > 1,
         mayDelete: !undeletable.has(group),
       }, partitions ?? committed),
     );
@@ -82,6 +83,7 @@ interface GroupState {
   /** `null` if the group does not exist. */
   readonly description: GroupDescription | null;
   readonly committed: readonly GroupPosition[];
+  readonly isOneOfMany: boolean;
   readonly mayDelete: boolean;
   readonly isLive: boolean;
 }
@@ -113,7 +115,13 @@ function groupUndo(
     undoBy({
       command: "offset import",
       args: ["-", group],
-      flags: { exact: true, share: isShare, live: isLive, execute: true },
+      flags: {
+        exact: true,
+        share: isShare,
+        live: isLive,
+        "skip-missing": state.isOneOfMany || byTopic(restored).size > 1,
+        execute: true,
+      },
       input: exactOffsetCsv(
         restored.map((each) => ({ ...each, offset: exactOffset(each) })),
       ),

@@ -84,7 +84,7 @@ export const ALLOWED_CALLS: ReadonlyMap<string, Allowed> = new Map<
     writesBy: "execute",
   }],
   ["offset import", {
-    switches: ["exact", "share", "live", "execute"],
+    switches: ["exact", "share", "live", "skip-missing", "execute"],
     changes: ["-", "GROUP"],
   }],
   ["offset delete", {

@@ -2,7 +2,12 @@
 // values, and names from the cluster.
 
 import type { AnyCommand, CommandTable } from "../command.ts";
-import { allFlags, type FlagRow, type FlagRows } from "./flags.ts";
+import {
+  allFlags,
+  type FlagRow,
+  type FlagRows,
+  type NameKind,
+} from "./flags.ts";
 import { flagNames } from "./parse_args.ts";
 import { printable } from "../formats/rows.ts";
 
@@ -11,8 +16,6 @@ export interface Candidate {
   /** `""` if there is no description. */
   readonly doc: string;
 }
-
-export type NameKind = "topic" | "group" | "txn" | "user";
 
 /** A command line's flags by their long names, with their values as typed. */
 export type TypedFlags = readonly (readonly [name: string, text: string])[];
@@ -29,6 +32,7 @@ const KINDS: readonly (readonly [RegExp, NameKind])[] = [
   [/^group$/i, "group"],
   [/^transactional-id$/i, "txn"],
   [/^user$/i, "user"],
+  [/^brokers?(-id|-list)?$/i, "broker"],
 ];
 
 /** @param words The words after the program's name; the last one is being typed. */
@@ -78,13 +82,21 @@ async function inCommand(
   names: NameSource,
 ): Promise<Candidate[]> {
   const rows = allFlags(command.flags);
-  const { flags, argumentCount, open } = scan(before, rows);
-  const values = async (start: string, label: string, row?: FlagRow) => {
+  const { flags, given, open } = scan(before, rows);
+  const values = async (
+    start: string,
+    label: string,
+    row?: Pick<FlagRow, "of" | "value" | "complete">,
+  ) => {
     const [, kind] =
       KINDS.find(([pattern]) =>
         pattern.test(label) || pattern.test(row?.value ?? "")
       ) ?? [];
-    const words = row?.of ?? (kind ? await names(kind, flags) : []);
+    const words = row?.of ??
+      await row?.complete?.({
+        args: given,
+        names: (kind) => names(kind, flags),
+      }) ?? (kind ? await names(kind, flags) : []);
     const isList = row?.value?.endsWith(",…") && typed.includes(",");
     const kept = isList ? typed.replace(/[^,]*$/, "") : start;
     return words.map((word) => ({ word: kept + word, doc: "" }));
@@ -102,28 +114,29 @@ async function inCommand(
     }));
   }
   const { args } = command;
-  const argument = args[argumentCount] ?? args.find(({ many }) => many);
-  return await values("", argument?.name ?? "");
+  const argument = args[given.length] ?? args.find(({ many }) => many);
+  const isBroker = argument?.name === "ID" && /broker/i.test(argument.doc);
+  return await values("", isBroker ? "broker" : argument?.name ?? "", argument);
 }
 
 /** Parses an incomplete line; `open` is the flag that still needs its value. */
 function scan(words: readonly string[], rows: FlagRows) {
   const flags: [string, string][] = [];
-  let argumentCount = 0;
+  const given: string[] = [];
   let open: string | null = null;
   for (const word of words) {
     const flag = /^(--[^=]+|-[^-\d])=?(.*)$/s.exec(word);
     if (open !== null) {
       flags.push([open, word]);
       open = null;
-    } else if (flag === null) argumentCount += word === "--" ? 0 : 1;
+    } else if (flag === null) { if (word !== "--") given.push(word); }
     else {
       const name = longName(flag[1], rows);
       if (flag[2] !== "") flags.push([name, flag[2]]);
       else if (rows[name]?.kind !== "switch") open = name;
     }
   }
-  return { flags, argumentCount, open };
+  return { flags, given, open };
 }
 
 function longName(shown: string, rows: FlagRows): string {

@@ -14,6 +14,7 @@ _kq() {
   while IFS= read -r word; do COMPREPLY+=("$word"); done < <(
     "\${1/#\\~/$HOME}" completion bash --line="\${COMP_LINE:0:COMP_POINT}" --word="$2" 2>/dev/null
   )
+  if [[ \${COMPREPLY[0]-} == *= ]]; then compopt -o nospace 2>/dev/null; fi
 }
 complete -o default -F _kq kq
 `,
@@ -23,7 +24,7 @@ _kq() {
   local line="\${(j: :)words[1,CURRENT-1]} $QIPREFIX$PREFIX"
   local -a found
   found=(\${(f)"$(\${~words[1]} completion zsh --line="$line" 2>/dev/null)"})
-  _describe kq found || _files
+  if [[ $found[1] == *= ]]; then _describe kq found -S ''; else _describe kq found || _files; fi
 }
 if [ "$funcstack[1]" = _kq ]; then _kq; else
   (( $+functions[compdef] )) || { autoload -Uz compinit && compinit -i; }
@@ -81,7 +82,8 @@ export function candidateLine(
   const { words, quote } = splitLine(kept);
   const rest = word.slice(words.at(-1)!.length);
   if (quote === "'") return rest.replaceAll("'", "'\\''");
+  // The script adds no space after a final =.
   return quote === ""
-    ? rest.replaceAll(/[^\p{L}\p{N}_.,/+-]/gu, "\\$&")
+    ? rest.replaceAll(/(?!=$)[^\p{L}\p{N}_.,/+-]/gu, "\\$&")
     : rest.replaceAll(/["$`\\]/g, "\\$&").replaceAll("!", '"\\!"');
 }

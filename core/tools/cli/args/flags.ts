@@ -28,6 +28,8 @@ export interface FlagRow {
   readonly allowsEmpty?: true;
   /** Added to the error for a missing or invalid value, if the flag means something else in another tool. */
   readonly hint?: string;
+  /** For shell completion, if the name does not say what it takes. */
+  readonly complete?: Completer;
   /** The value's placeholder in the help. */
   readonly value?: string;
   readonly doc: string;
@@ -69,6 +71,8 @@ export interface ArgumentRow {
   readonly optional?: true;
   /** Accepts all remaining arguments; only allowed on the last one. */
   readonly many?: true;
+  /** For shell completion, if the name does not say what it takes. */
+  readonly complete?: Completer;
   /** The equivalent flag of Kafka's tools, without dashes; it is accepted too. */
   readonly flag?: string;
   /** Accepts an empty value. */
@@ -173,3 +177,12 @@ export const outputFlags = {
     doc: "Output format",
   },
 } as const satisfies FlagRows;
+
+export type NameKind = "topic" | "group" | "txn" | "user" | "broker";
+
+/** The words that a command's argument or flag takes. */
+export type Completer = (line: {
+  /** The arguments before the word. */
+  readonly args: readonly string[];
+  readonly names: (kind: NameKind) => Promise<readonly string[]>;
+}) => readonly string[] | Promise<readonly string[]>;

@@ -8,7 +8,8 @@ import { jsonText } from "./json_text.ts";
 import type { OutputFormat } from "../args/flags.ts";
 import type { Output } from "../output.ts";
 import { withUnit } from "../expressions/setting_units.ts";
-import { formatBytes } from "../expressions/rate_expression.ts";
+import { colored } from "./color.ts";
+import { toneOfCell, withFieldUnit, withoutUnit } from "./terminal_cells.ts";
 
 /** A value of a row. */
 export type Cell =
@@ -31,6 +32,8 @@ export interface Column {
   readonly heading?: string;
   /** Holds a value of the setting in the row's `name`; a terminal shows its unit. */
   readonly isSetting?: true;
+  /** The cell at a terminal, if the name of the field does not give its unit. */
+  readonly terminalText?: (row: Row) => string;
 }
 
 export interface RowShape {
@@ -99,10 +102,15 @@ export async function printDocument(
       return await out.line(printable(cellText(document[fields[0]])));
     case "table":
     case "wide": {
-      const width = Math.max(...fields.map((field) => title(field).length));
-      for (const field of fields) {
-        const name = title(field).padEnd(width);
-        await out.line(`${name}  ${printable(cellText(document[field]))}`);
+      const names = fields.map((field) => headingOf(out, { field }));
+      const width = Math.max(...names.map(({ length }) => length));
+      for (const [index, field] of fields.entries()) {
+        const text = colored(
+          out,
+          toneOfCell(document, field),
+          shownText(out, document, { field }),
+        );
+        await out.line(`${names[index].padEnd(width)}  ${text}`);
       }
     }
   }
@@ -124,15 +132,24 @@ export function cellText(cell: Cell | undefined): string {
   return typeof cell === "object" ? jsonText(cell) : String(cell);
 }
 
-/** A cell with its unit. Pipes get plain numbers, which scripts parse. */
-function terminalText(row: Row, { field, isSetting }: Column): string {
+function headingOf({ isTerminal }: Output, { field, heading }: Column): string {
+  return isTerminal ? heading ?? withoutUnit(title(field)) : title(field);
+}
+
+function shownText({ isTerminal }: Output, row: Row, column: Column): string {
+  return printable(
+    isTerminal && textWithUnit(row, column) || cellText(row[column.field]),
+  );
+}
+
+function textWithUnit(
+  row: Row,
+  { field, isSetting, terminalText }: Column,
+): string | null {
+  if (terminalText !== undefined) return terminalText(row);
   const cell = row[field];
-  if (isSetting && typeof cell === "string") {
-    return withUnit(cellText(row.name), cell);
-  }
-  const isBytes = typeof cell === "number" && cell >= 0 &&
-    /^bytes|Bytes/.test(field);
-  return isBytes ? formatBytes(cell) : cellText(cell);
+  if (isSetting) return withUnit(cellText(row.name), cellText(cell));
+  return typeof cell === "number" ? withFieldUnit(field, cell) : null;
 }
 
 async function printTable(
@@ -142,25 +159,21 @@ async function printTable(
 ): Promise<void> {
   if (rows.length === 0) return;
   const cells = rows.map((row) =>
-    columns.map((column) =>
-      printable(
-        out.isTerminal
-          ? terminalText(row, column)
-          : cellText(row[column.field]),
-      )
-    )
+    columns.map((column) => shownText(out, row, column))
   );
-  const headings = columns.map(({ field, heading }) =>
-    out.isTerminal && heading || title(field)
-  );
+  const headings = columns.map((column) => headingOf(out, column));
   const lines = [headings, ...cells];
   const widths = columns.map((_, index) =>
     lines.reduce((width, line) => Math.max(width, [...line[index]].length), 0)
   );
-  for (const line of lines) {
-    const padded = line.map((cell, index) =>
-      cell + " ".repeat(widths[index] - [...cell].length)
-    );
+  for (const [lineIndex, line] of lines.entries()) {
+    const padded = line.map((cell, index) => {
+      const tone = lineIndex > 0 && out.isTerminal
+        ? toneOfCell(rows[lineIndex - 1], columns[index].field)
+        : null;
+      return colored(out, tone, cell) +
+        " ".repeat(widths[index] - [...cell].length);
+    });
     await out.line(padded.join("  ").trimEnd());
   }
 }

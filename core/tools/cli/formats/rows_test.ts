@@ -86,3 +86,41 @@ Deno.test("printDocument() prints one field per line", async () => {
   await out.flush();
   equal(process.stdout, "CLUSTER ID     abc\nCONTROLLER ID  -\n");
 });
+
+Deno.test("a terminal gets units and colors, and a pipe gets neither", async () => {
+  const row = {
+    state: "Stable",
+    lagSeconds: 518728.87,
+    timeoutMs: 3_900_000,
+    startTimeMs: 1.7e12,
+    sizeBytes: 2500,
+  };
+  const table = async (
+    stdoutIsTerminal: boolean,
+    env: Record<string, string>,
+  ) => {
+    const process = new FakeProcess({ stdoutIsTerminal, env });
+    const out = new Output(process);
+    await printRows(out, "table", {
+      columns: Object.keys(row).map((field) => ({ field })),
+      nameField: "state",
+      rows: [row],
+    });
+    await out.flush();
+    return process.stdout;
+  };
+  const plain =
+    "STATE   LAG TIME  TIMEOUT  START TIME                SIZE BYTES\n" +
+    "Stable  6d        1h 5m    2023-11-14T22:13:20.000Z  2.5 kB\n";
+  equal(await table(true, { TERM: "xterm", NO_COLOR: "1" }), plain);
+  equal(await table(true, { TERM: "dumb" }), plain);
+  equal(
+    await table(true, { TERM: "xterm" }),
+    plain.replace("Stable", "\x1b[32mStable\x1b[0m"),
+  );
+  equal(
+    await table(false, { TERM: "xterm" }),
+    "STATE   LAG SECONDS  TIMEOUT MS  START TIME MS  SIZE BYTES\n" +
+      "Stable  518728.87    3900000     1700000000000  2500\n",
+  );
+});
