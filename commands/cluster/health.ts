@@ -23,6 +23,7 @@ import {
 } from "../../core/tools/health/health_checks.ts";
 import { describesCluster } from "../../core/tools/access/visibility.ts";
 import { maintenanceLine } from "../../core/tools/brokers/maintenance.ts";
+import { colored } from "../../core/tools/cli/formats/color.ts";
 
 export default command({
   details: `
@@ -58,7 +59,9 @@ export default command({
     const problems = [...health.problems, ...health.dataProblems];
     const format = flags.json ? "json" : flags.output;
     if (format === "table" || format === "wide") {
-      const state = problems.length === 0 ? "healthy" : "not healthy";
+      const state = problems.length === 0
+        ? colored(context.out, "good", "healthy")
+        : colored(context.out, "bad", "not healthy");
       await context.out.line(`${state}: ${sizeOf(health)}`);
       for (
         const line of [

@@ -4,6 +4,6 @@ import type { Shell } from "../shell.ts";
 
 export async function scene(shell: Shell): Promise<void> {
   await shell.broker();
-  // The lag in seconds.
-  shell.masks.push(/[\d.]+(?= +-$)/g);
+  // The lag time, which may pass a minute.
+  shell.masks.push(/(\d+m )?[\d.]+(ms|s|m)(?= +-$)/g);
 }

@@ -5,11 +5,11 @@ import type { Shell } from "../shell.ts";
 
 export async function scene(shell: Shell): Promise<void> {
   await startNodes(shell, 4);
-  // The group coordinator, producer ids, the lag in seconds, and a rate.
+  // The group coordinator, producer ids, the lag time, and a rate.
   shell.masks.push(
     /(?<=(consumer|Empty) +)\d/,
     /^\d+(?= +- +- )/,
-    /(?<= )[\d.]+(?= +-$)/,
+    /(\d+m )?[\d.]+(ms|s|m)(?= +-$)/,
     /(?<= MB +)[\d.]+/,
   );
 }
