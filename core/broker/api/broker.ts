@@ -45,6 +45,7 @@ import type { HttpReply } from "../../platform/http/http_reply.ts";
 import type { MbeanRow } from "../../platform/monitor/mbean.ts";
 import type { BrokerProducer } from "../append/broker_producer.ts";
 import type { LeaderHandover } from "../../replication/replicas/leader/leader_handover.ts";
+import type { MemoryBudgets } from "../../platform/config/broker/memory_budgets.ts";
 
 export type { Logger };
 
@@ -128,6 +129,7 @@ export interface Broker {
   readonly offsetsTopic: InternalTopic;
   /** Creates `__transaction_state` for the first transactional producer. */
   readonly transactionsTopic: InternalTopic;
+  readonly budgets: MemoryBudgets;
   /** The current size limit for a response, given the memory that in-flight responses hold. */
   readonly responseBudgetBytes: () => number;
   readonly metrics: BrokerMetrics;
@@ -149,6 +151,7 @@ export type BrokerParts = Omit<
   Broker,
   | "config"
   | "tiered"
+  | "budgets"
   | "configLayers"
   | "autoCreation"
   | "offsetsTopic"
@@ -162,6 +165,7 @@ export function makeBroker(
 ): Broker {
   const broker: Broker = {
     ...parts,
+    budgets: configuration.budgets,
     get config() {
       return configuration.config;
     },

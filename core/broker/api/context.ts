@@ -21,6 +21,7 @@ import type { Broker, BrokerView } from "./broker.ts";
 import { Failure } from "../common/error_response.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
+import type { Granted } from "../../platform/rpc/connection_memory.ts";
 
 /** The connection on which a request arrived. */
 export interface ClientConnection {
@@ -47,6 +48,12 @@ export interface ClientConnection {
   readonly closed: Promise<void>;
   /** Whether batches are sent from their files, without being read here. */
   readonly sendsFiles?: boolean;
+  /** The connection limit that it exceeds, if any. */
+  readonly exceededLimit?: string | null;
+  /** Memory for `HandlerContext.responseBuffer`, within the budget. */
+  takeResponseBuffer?(sizeBytes: number): Granted;
+  /** Counts a producer id that is new to a partition against this client. */
+  noteNewProducer?(): void;
   /** Records a successful append, for `kq topic producers`. */
   noteProduced?(topic: string, records: Uint8Array): void;
   /** Serves no further request for a while. */
@@ -72,6 +79,8 @@ export interface HandlerContext<Uses extends keyof Broker = never> {
   readonly isFromBroker: boolean;
   /** Time that worker threads spent on it, for the request quota. */
   workerMs?: number;
+  /** The memory that the handler has taken for its response. The dispatcher gives it back. */
+  responseBuffer?: Uint8Array;
 }
 
 /** A permission without which the whole request is rejected; it is on the cluster if no name is given. */

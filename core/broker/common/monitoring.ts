@@ -15,6 +15,7 @@ import { Tick, TICK_MS } from "../../platform/metrics/meter.ts";
 import type { EndedRequest } from "../../platform/metrics/request_metrics.ts";
 import type { Program } from "../../platform/monitor/process_mbeans.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
+import type { ClientStrain } from "./client_strain.ts";
 
 const TICKS_PER_DISK_LOOK = 12;
 
@@ -33,6 +34,7 @@ interface MonitoredParts {
   readonly connections: () => Iterable<ServerConnection>;
   /** The memory held by requests and responses in progress. */
   readonly bufferedBytes: () => number;
+  readonly strain: ClientStrain;
 }
 
 /**

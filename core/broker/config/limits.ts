@@ -25,8 +25,8 @@ const CONNECTIONS_MAX = 16_384;
 /** The maximum number of connections from one remote host if `max.connections.per.ip` is not set. */
 const CONNECTIONS_PER_HOST_MAX = 1000;
 
-/** The memory limit for requests and responses in progress if `queued.max.request.bytes` is not set. */
-const MEMORY_MAX_BYTES = 256 * MIB;
+/** Places for other nodes and administrators; they fit into the file descriptors that are kept free. */
+export const RESERVED_CONNECTIONS = 32;
 
 /** The total memory for requests from clients that have not authenticated yet. */
 const STRANGER_MEMORY_MAX_BYTES = 16 * MIB;
@@ -36,7 +36,6 @@ export class BrokerLimits implements ServerLimits {
   readonly inFlightMax = 100;
   readonly unsentMaxBytes = 16 * MIB;
   readonly handshakeMs = 10 * SECOND_MS;
-  readonly strangerMemoryMaxBytes = STRANGER_MEMORY_MAX_BYTES;
   readonly #configuration: Configuration;
   /** The inter-broker listener, if clients have separate ones. */
   readonly #preferred: string | undefined;
@@ -69,6 +68,12 @@ export class BrokerLimits implements ServerLimits {
     return this.#config()["socket.request.max.bytes"];
   }
 
+  get frameLimitName(): string | undefined {
+    return this.frameMaxBytes === this.#configuration.budgets.requestMaxBytes
+      ? "what fits this node's memory limit: send smaller requests, or give the node more memory; socket.request.max.bytes"
+      : undefined;
+  }
+
   get strangerFrameMaxBytes(): number {
     return this.#config()["sasl.server.max.receive.size"];
   }
@@ -94,7 +99,27 @@ export class BrokerLimits implements ServerLimits {
 
   get memoryMaxBytes(): number {
     const sizeBytes = this.#config()["queued.max.request.bytes"];
-    return sizeBytes > 0 ? sizeBytes : MEMORY_MAX_BYTES;
+    return sizeBytes > 0 ? sizeBytes : this.#configuration.budgets.requestBytes;
+  }
+
+  get responseMemoryMaxBytes(): number {
+    return Math.min(
+      this.memoryMaxBytes,
+      this.#configuration.budgets.responseBytes,
+    );
+  }
+
+  get strangerMemoryMaxBytes(): number {
+    return Math.min(
+      STRANGER_MEMORY_MAX_BYTES,
+      this.#configuration.budgets.requestBytes / 2,
+    );
+  }
+
+  get tlsConnectionsMax(): number {
+    return this.#configuration.isSet("max.connections")
+      ? Infinity
+      : this.#configuration.budgets.tlsConnectionCount;
   }
 
   ofListener(name: string): ListenerLimits {

@@ -2,7 +2,11 @@
 
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
 import type { Broker } from "../api/broker.ts";
-import type { ClientConnection } from "../api/context.ts";
+import type {
+  ClientConnection,
+  RequestContext,
+  ServedApi,
+} from "../api/context.ts";
 import {
   ANONYMOUS,
   type SaslAuthenticator,
@@ -10,6 +14,10 @@ import {
 import { Authorizer } from "../auth/authorizer.ts";
 import { batchAt } from "../../platform/record/record_stream.ts";
 import { batchProducerId } from "../../platform/record/batch_header.ts";
+import type { Granted } from "../../platform/rpc/connection_memory.ts";
+import { FrameError } from "../../platform/rpc/frame_reader.ts";
+import { clientKey } from "../common/top_clients.ts";
+import { mayHaveRole, OPENING_APIS, roleOf } from "./connection_role.ts";
 
 /** Bounds the memory of a connection that outlives many topics. */
 const PRODUCED_TOPICS_MAX = 10_000;
@@ -23,6 +31,7 @@ export class BrokerConnection implements ClientConnection {
   requestCount = 0;
   bytesIn = 0;
   bytesOut = 0;
+  throttledMs = 0;
   readonly firstRequestMs: number;
   clientSoftwareName = "";
   clientSoftwareVersion = "";
@@ -31,6 +40,8 @@ export class BrokerConnection implements ClientConnection {
   /** The principal of the client certificate, for a listener without SASL. */
   readonly #certified: string;
   readonly #connection: ServerConnection;
+  readonly #broker: Broker;
+  #isIdentified = false;
 
   constructor(
     connection: ServerConnection,
@@ -41,8 +52,44 @@ export class BrokerConnection implements ClientConnection {
     this.#connection = connection;
     this.firstRequestMs = connection.beganMs;
     this.login = login;
+    this.#broker = broker;
     this.#certified = certified ?? ANONYMOUS;
     this.authorizer = new Authorizer(broker, this);
+  }
+
+  /**
+   * Learns from a request who the client is.
+   *
+   * @throws {FrameError} If the connection exceeds a limit, and is an ordinary client's.
+   */
+  identify(api: ServedApi, request: unknown, context: RequestContext): void {
+    const connection = this.#connection;
+    const { exceededLimit } = connection;
+    if (this.#isIdentified && !exceededLimit && !api.isBetweenBrokers) return;
+    if (!this.#isIdentified) connection.owner = clientKey(this);
+    if (!OPENING_APIS.has(api.key)) {
+      this.#isIdentified = true;
+      if (connection.role !== "node") connection.role = roleOf(api, context);
+    } else if (mayHaveRole(request, context)) return;
+    if (exceededLimit && !connection.claimPlace()) {
+      throw new FrameError(exceededLimit);
+    }
+  }
+
+  get exceededLimit(): string | null {
+    return this.#connection.exceededLimit;
+  }
+
+  get memoryBytes(): number {
+    return this.#connection.memoryBytes;
+  }
+
+  takeResponseBuffer(sizeBytes: number): Granted {
+    return this.#connection.takeResponseBuffer(sizeBytes);
+  }
+
+  noteNewProducer(): void {
+    this.#broker.monitoring.parts.strain.count("producer-ids", this);
   }
 
   noteProduced(topic: string, records: Uint8Array): void {
@@ -96,6 +143,7 @@ export class BrokerConnection implements ClientConnection {
     this.#connection.close(reason);
   }
   quiet(delayMs: number): void {
+    this.throttledMs += delayMs;
     this.#connection.quiet(delayMs);
   }
 

@@ -42,6 +42,7 @@ import { requestReader } from "./request_limits.ts";
 
 import type { BrokerConnection } from "./broker_connection.ts";
 import { encodeReply } from "./response_frame.ts";
+import { GROUP_APIS, watchingGroup } from "./group_strain.ts";
 
 /** API key, version and correlation id: what every header starts with. */
 const HEADER_START_BYTES = 8;
@@ -152,6 +153,7 @@ export class Call implements Completion {
         `a ${request.name} (key ${key}) that does not decode`,
       );
     }
+    this.#connection.identify(this.#api, body, this.#context);
     this.#topicIds = topicIdMapping(key, apiVersion);
     if (this.#topicIds !== null) {
       this.#image = this.#broker.cluster.image;
@@ -189,7 +191,9 @@ export class Call implements Completion {
   #serve(body: unknown): Outcome {
     try {
       this.#api.checkPermissions(body, this.#context.authorizer);
-      const response = this.#api.handle(body, this.#context);
+      const response = GROUP_APIS.has(this.#api.key)
+        ? watchingGroup(this.#api, body, this.#context, this.#connection)
+        : this.#api.handle(body, this.#context);
       if (response instanceof Promise) {
         this.#noteBusy();
         this.#body = body;
@@ -207,7 +211,11 @@ export class Call implements Completion {
     if (FETCHES.has(this.#api.key) && this.#connection.login?.isLongExpired) {
       this.#connection.close("its SASL session expired while a fetch waited");
     }
-    if (!this.#connection.isOpen) return null;
+    if (!this.#connection.isOpen) {
+      const unused = this.#takeResponseBuffer();
+      if (unused !== undefined) this.#pool.give(unused);
+      return null;
+    }
     try {
       return this.#respond(response, this.#body);
     } catch (error) {
@@ -307,6 +315,12 @@ export class Call implements Completion {
     return new FrameError(reason);
   }
 
+  #takeResponseBuffer(): Uint8Array | undefined {
+    const buffer = this.#context.responseBuffer;
+    if (buffer !== undefined) this.#context.responseBuffer = undefined;
+    return buffer;
+  }
+
   #noResponse(): null {
     this.#watch.onResponse(null);
     return null;
@@ -314,7 +328,13 @@ export class Call implements Completion {
 
   #encode(response: unknown): Reply {
     this.#topicIds?.addIds(response as never, this.#image!);
-    const reply = encodeReply(this.#api, response, this.#watch, this.#pool);
+    const reply = encodeReply(
+      this.#api,
+      response,
+      this.#watch,
+      this.#pool,
+      this.#takeResponseBuffer(),
+    );
     this.#connection.bytesOut += FRAME_PREFIX_BYTES + readInt32(reply.bytes, 0);
     this.#watch.onResponse(response);
     return reply;

@@ -56,6 +56,7 @@ class Bench {
       host: { clock: { monotonicMs: () => 0 } },
       log: { tells: () => false },
       monitoring: {},
+      access: null,
       quotas: { has: () => false },
       logger: (line: string) => this.lines.push(line),
     } as unknown as Broker;

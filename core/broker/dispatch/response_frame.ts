@@ -19,12 +19,17 @@ const BODY_ESTIMATE_BYTES = 2048;
 
 type KeyedSchema = MessageSchema & { readonly key: number };
 
-/** The reply's buffer returns to the pool once it is sent. */
+/**
+ * The reply's buffer returns to the pool once it is sent.
+ *
+ * @param taken A buffer that the handler has taken from the pool.
+ */
 export function encodeReply(
   api: ServedApi,
   response: unknown,
   watch: RequestWatch,
   pool: BufferPool,
+  taken?: Uint8Array,
 ): Reply {
   const { key, response: schema, minVersion, maxVersion } = api;
   const { apiVersion, correlationId, connection } = watch.context;
@@ -37,9 +42,10 @@ export function encodeReply(
     body,
     leftOut === undefined ? recordSize : copiedSize,
   );
-  const buffer = pool.take(
-    copiedBytes + BODY_ESTIMATE_BYTES,
-  ) as Uint8Array<ArrayBuffer>;
+  const buffer =
+    (taken ?? pool.take(copiedBytes + BODY_ESTIMATE_BYTES)) as Uint8Array<
+      ArrayBuffer
+    >;
   let bytes: Uint8Array;
   try {
     bytes = encodeResponseFrame(schema as KeyedSchema, {
@@ -53,9 +59,20 @@ export function encodeReply(
     pool.give(buffer);
     throw error;
   }
-  if (bytes.buffer !== buffer.buffer) {
-    pool.give(buffer); // It was too small, and the writer has replaced it.
-    return { bytes, leftOut, watch, release: () => {} };
+  if (bytes.buffer === buffer.buffer) {
+    return {
+      bytes,
+      leftOut,
+      watch,
+      release: () => pool.give(buffer),
+    };
   }
-  return { bytes, leftOut, watch, release: () => pool.give(buffer) };
+  // It was too small, and the writer has replaced it with one that counts too.
+  const sizeBytes = bytes.buffer.byteLength;
+  pool.lentBytes += sizeBytes;
+  const release = () => {
+    pool.lentBytes -= sizeBytes;
+    pool.give(buffer);
+  };
+  return { bytes, leftOut, watch, release };
 }

@@ -48,6 +48,8 @@ import {
   WHOLE_BATCH_SINCE,
 } from "../fetch/read_partition.ts";
 import { DownConversion, freedAfterUse } from "../fetch/down_conversion.ts";
+import { responseBufferBytes } from "../fetch/response_size.ts";
+import { sum } from "../../platform/base/sum.ts";
 
 type Uses =
   | "fetchSessions"
@@ -127,7 +129,7 @@ class Fetch {
   readonly #plan: FetchPlan;
   /** `null` if the client reads the stored format. */
   readonly #conversion: DownConversion | null;
-  readonly #maxBytes: number;
+  #maxBytes: number;
   readonly #minBytes: number;
   #found: Found[] = [];
 
@@ -247,13 +249,41 @@ class Fetch {
   }
 
   respond(): Response | Promise<Response> {
-    if (this.#conversion === null) return this.#respondWithinQuota();
+    if (this.#conversion === null) return this.#respondWithinMemory();
     return this.#conversion
       .convert(this.#found, (wanted, error) => this.#reject(wanted, error))
       .then((found) => {
         this.#found = found;
         return this.#respondWithinQuota();
       });
+  }
+
+  /** Records that are not sent from their files wait for a buffer. */
+  #respondWithinMemory(): Response | Promise<Response> {
+    const context = this.#context;
+    const sizeBytes = responseBufferBytes(
+      this.#found,
+      context.connection.sendsFiles,
+    );
+    const granted = sizeBytes === 0
+      ? undefined
+      : context.connection.takeResponseBuffer?.(sizeBytes);
+    if (!(granted instanceof Promise)) {
+      if (granted !== undefined) context.responseBuffer = granted;
+      return this.#respondWithinQuota();
+    }
+    // The logs may change meanwhile, so they are read again.
+    this.#maxBytes = Math.min(
+      this.#maxBytes,
+      sum(this.#found.map(({ read }) => read.logBytes)),
+    );
+    this.#found = [];
+    return granted.then((buffer) => {
+      if (buffer === null) return this.#emptyResponse(0);
+      context.responseBuffer = buffer;
+      this.isReady();
+      return this.#respondWithinQuota();
+    });
   }
 
   #respondWithinQuota(): Response {

@@ -6,7 +6,8 @@
 //   -1      when every in-sync replica has it
 //
 // With `flush.messages=1` "written" and "has" mean on disk. While a disk has a backlog, a
-// connection that writes to it is not read until its records are written.
+// connection that writes to it is not read until its records are written. While its queue is
+// full, appends wait.
 //
 // Records in a transaction are appended once its coordinator knows of the
 // partition (see `verify_transaction.ts`).
@@ -45,9 +46,12 @@ import {
 import { produceOrder } from "../api/request_order.ts";
 import { type Inspections, inspectRequest } from "./inspect_request.ts";
 import type { AppendSource, Reviews } from "../append/admission.ts";
+import { hasFullQueue, queueWait } from "../append/write_queue.ts";
 
 type Uses =
   | "admission"
+  | "budgets"
+  | "logDirs"
   | "metrics"
   | "partitions"
   | "producerIds"
@@ -107,23 +111,13 @@ export const produce = serve(produceRequest, produceResponse, {
     const isValid = areAcksValid(request);
     // It starts at once, while earlier requests of the connection still wait.
     const inspections = isValid ? inspectRequest(request, context) : null;
-    if (isValid && exceedsSlice(request)) {
-      return produceOrder.pass(
-        context.connection,
-        async () =>
-          appendInSlices(
-            request,
-            context,
-            await prepare(request, context, inspections),
-          ),
-        (results) => respondByAcks(request, context, results),
-      );
-    }
     return produceOrder.pass(
       context.connection,
-      () => isValid ? prepare(request, context, inspections) : UNCHECKED,
-      (checks) =>
-        respondByAcks(request, context, appendAll(request, context, checks)),
+      () =>
+        isValid
+          ? append(request, context, prepare(request, context, inspections))
+          : rejectAcks(request),
+      (results) => respondByAcks(request, context, results),
     );
   },
   failure: (failure, request, context) => {
@@ -250,20 +244,34 @@ function respondWhenDurable(
   return Promise.all(waiting).then(() => respond(context, results));
 }
 
+function rejectAcks(request: ProduceRequest): PartitionResult[] {
+  return rejectAll(
+    request,
+    new KafkaError(
+      "INVALID_REQUIRED_ACKS",
+      `acks is 0, 1 or -1 (all), not ${request.acks}.`,
+    ),
+  );
+}
+
+function append(
+  request: ProduceRequest,
+  context: HandlerContext<Uses>,
+  checks: Checks | Promise<Checks>,
+): PartitionResult[] | Promise<PartitionResult[]> {
+  if (checks instanceof Promise) {
+    return checks.then((done) => append(request, context, done));
+  }
+  return exceedsSlice(request) || hasFullQueue(context.broker)
+    ? appendInSlices(request, context, checks)
+    : appendAll(request, context, checks);
+}
+
 function appendAll(
   request: ProduceRequest,
   context: HandlerContext<Uses>,
   checks: Checks,
 ): PartitionResult[] {
-  if (!areAcksValid(request)) {
-    return rejectAll(
-      request,
-      new KafkaError(
-        "INVALID_REQUIRED_ACKS",
-        `acks is 0, 1 or -1 (all), not ${request.acks}.`,
-      ),
-    );
-  }
   const options = appendOptions(request, context, checks);
   let count = 0;
   for (const topic of request.topicData) count += topic.partitionData.length;
@@ -290,19 +298,27 @@ function exceedsSlice({ topicData }: ProduceRequest): boolean {
   return costBytes > SLICE_BYTES;
 }
 
-/** As `appendAll`, for a request that would hold the event loop. */
+/** As `appendAll`, for a request that would hold the event loop, or has to wait for a disk. */
 async function appendInSlices(
   request: ProduceRequest,
   context: HandlerContext<Uses>,
   checks: Checks,
 ): Promise<PartitionResult[]> {
+  const { broker } = context;
   const results: PartitionResult[] = [];
   let options = appendOptions(request, context, checks);
   let costBytes = 0;
   for (const { name, partitionData } of request.topicData) {
     for (const data of partitionData) {
-      if (costBytes >= SLICE_BYTES) {
-        await giveWay(context.broker.host.clock);
+      for (;;) {
+        const wait = costBytes >= SLICE_BYTES
+          ? giveWay(broker.host.clock)
+          : queueWait(
+            broker.partitions.find(name, data.index)?.log?.writer,
+            broker,
+          );
+        if (wait === null) break;
+        await wait;
         // With a new time, so that log append times do not go back.
         options = appendOptions(request, context, checks);
         costBytes = 0;
@@ -310,6 +326,10 @@ async function appendInSlices(
       costBytes += appendCostBytes(data);
       const outcome = appendOne(name, data, options, results.length);
       results.push({ topic: name, index: data.index, outcome });
+      // The response reports a failed write, after the other partitions.
+      if (outcome.kind === "appended") {
+        outcome.appended.durable?.catch(() => {});
+      }
     }
   }
   return results;
@@ -344,7 +364,10 @@ function appendOptions(
     produceVersion: context.apiVersion,
     needsAll: acks === ACKS_ALL,
     isLeaderAck: acks === 1,
-    onNewProducer: (producerId) => producerIds.noteUsed(producerId),
+    onNewProducer: (producerId) => {
+      producerIds.noteUsed(producerId);
+      context.connection.noteNewProducer?.();
+    },
     verification: null,
   };
 }

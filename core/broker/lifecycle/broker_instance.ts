@@ -7,7 +7,7 @@ import { type OwnName, ownNameOf } from "../config/bound_listeners.ts";
 import type { Broker, Logger } from "../api/broker.ts";
 import type { BrokerServices } from "./broker_services.ts";
 import { Configuration } from "../config/configuration.ts";
-import { BrokerLimits } from "../config/limits.ts";
+import { BrokerLimits, RESERVED_CONNECTIONS } from "../config/limits.ts";
 import { windowsOf } from "../config/start_settings.ts";
 import type { BrokerOptions } from "./broker_options.ts";
 import { MonitorServer } from "../monitor/monitor_server.ts";
@@ -27,6 +27,7 @@ import {
 } from "../../platform/rpc/server_connection.ts";
 import { ClientQuotas } from "../../platform/security/quotas/client_quotas.ts";
 import { ClusterClock } from "../../replication/replicas/cluster_clock.ts";
+import { ClientStrain } from "../common/client_strain.ts";
 
 /** The parts of a broker whose startup is complete. */
 export interface Serving {
@@ -73,10 +74,19 @@ export class BrokerInstance {
     const clock = this.clock = new ClusterClock(given.host.clock);
     const levels = logLevels(given.config["log.level"], BrokerLogger);
     this.log = new ServerLog(clock.machine, levels, given.logger);
+    const strain = new ClientStrain({
+      clock,
+      config: () => this.configuration.config,
+      connections: () => this.rpcServer.connections,
+      logger: this.loggerOf("server"),
+    });
     this.monitoring = new Monitoring({
       program: given.program ?? null,
       connections: () => this.rpcServer.connections,
-      bufferedBytes: () => this.rpcServer.pool.lentBytes,
+      bufferedBytes: () =>
+        this.rpcServer.requestMemory.lentBytes +
+        this.rpcServer.responseMemory.lentBytes,
+      strain,
     });
     const logger = this.loggerOf("server");
     const options = this.options = {
@@ -120,6 +130,8 @@ export class BrokerInstance {
         (host) => this.quotas.connect(host),
       ),
       counts: this.metrics,
+      reserveCount: RESERVED_CONNECTIONS,
+      onStrain: (resource, what) => strain.sample(resource, what),
       handler: (frame, connection) => this.#serve(frame, connection),
       logger: this.loggerOf("network"),
       onFatal: (error) => this.fail("an internal error", error),

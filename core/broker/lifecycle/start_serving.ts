@@ -104,7 +104,7 @@ export function startServing(
     apis,
     logins,
     certificates: instance.listenerTls,
-    pool: () => instance.rpcServer.pool,
+    pool: () => instance.rpcServer.responseMemory,
   });
   instance.http.serve(served);
   instance.serveWith(handler);

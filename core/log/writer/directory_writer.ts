@@ -280,7 +280,7 @@ export class DirectoryWriter {
     else node?.pending.push(queued);
     this.#submit();
     // The caller may reuse its buffer.
-    if (!queued.isSubmitted) copyBytes(queued);
+    if (!queued.isSubmitted) queued.keepBytes();
     this.#cancelTick ??= this.#clock.after(TICK_MS, this.#ticked);
   }
 
@@ -324,7 +324,7 @@ export class DirectoryWriter {
     const [failed] = this.#calls;
     this.#submittedCount = 0;
     for (const each of this.#calls) {
-      if (each.isSubmitted) copyBytes(each);
+      if (each.isSubmitted) each.keepBytes();
       each.isSubmitted = false;
     }
     if (error.kind === "noSpace") this.#owner?.onFull();
@@ -457,10 +457,6 @@ function closesFirst(calls: readonly QueuedCall[]): QueuedCall[] {
 
 function sizeOf({ call }: QueuedCall): number {
   return CALL_BYTES + ("bytes" in call ? call.bytes.length : 0);
-}
-
-function copyBytes({ call }: QueuedCall): void {
-  if ("bytes" in call) call.bytes = new Uint8Array(call.bytes);
 }
 
 function describe({ call, node }: QueuedCall): string {

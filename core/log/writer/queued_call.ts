@@ -3,6 +3,7 @@
 import { NO_BYTES } from "../../platform/base/bytes.ts";
 import type { DiskCall } from "../../platform/host/disk_calls.ts";
 import type { HostError } from "../../platform/host/host.ts";
+import { freeBuffer } from "../../platform/base/free_buffer.ts";
 
 /** A file that calls are queued for; see `file_nodes.ts`. */
 export interface CallTarget {
@@ -29,6 +30,8 @@ export class QueuedCall {
   tick = 0;
   /** How many calls the writer had finished then. */
   doneCountBefore = 0;
+  /** The bytes of the call, if they are its own. */
+  #copy: Uint8Array | null = null;
   #written: PromiseWithResolvers<void> | null = null;
 
   /**
@@ -48,10 +51,18 @@ export class QueuedCall {
     return (this.#written ??= Promise.withResolvers()).promise;
   }
 
+  /** Copies the call's bytes out of memory that is about to be reused. */
+  keepBytes(): void {
+    const { call } = this;
+    if ("bytes" in call) call.bytes = this.#copy = new Uint8Array(call.bytes);
+  }
+
   finish(error: HostError | null): void {
     this.isDone = true;
     this.error = error;
     if ("bytes" in this.call) this.call.bytes = NO_BYTES;
+    if (this.#copy !== null) freeBuffer(this.#copy);
+    this.#copy = null;
     if (error === null) this.#written?.resolve();
     else this.#written?.reject(error);
   }

@@ -48,12 +48,21 @@ export class BufferPool {
     }
     this.lentBytes -= classBytes;
     assert(this.lentBytes >= 0, "A buffer was given back twice");
-    if (classBytes > POOLED_MAX_BYTES) return freeBuffer(buffer);
-    if (this.idleBytes + classBytes > this.#idleMaxBytes) return;
+    if (
+      classBytes > POOLED_MAX_BYTES ||
+      this.idleBytes + classBytes > this.#idleMaxBytes
+    ) return freeBuffer(buffer);
     const list = this.#classes.get(classBytes);
     if (list === undefined) this.#classes.set(classBytes, [buffer]);
     else list.push(buffer);
     this.idleBytes += classBytes;
+  }
+
+  /** Frees the idle buffers. */
+  clear(): void {
+    for (const list of this.#classes.values()) list.forEach(freeBuffer);
+    this.#classes.clear();
+    this.idleBytes = 0;
   }
 }
 

@@ -9,7 +9,8 @@
 // copy is the one from the socket; a partial frame at the end of a full buffer moves
 // once. An idle connection holds `IDLE_BYTES`; one that fills its buffer gets a larger
 // one, from the pool. A frame's declared size alone gets no memory: the buffer grows
-// with the bytes that have arrived.
+// with the bytes that have arrived. When memory is short, partial frames could hold all of
+// it, so the caller then waits for a buffer for the whole frame (`adopt`).
 //
 // Source: Kafka protocol guide, "Protocol Primitive Types" and "Common Request
 // and Response Structure".
@@ -34,7 +35,7 @@ const LAST_COPY_BYTES = 16 * MIB;
 const BUSY_BYTES = 256 * KIB;
 
 /** The default of `scarceBytes`. */
-const SCARCE_BYTES = 64 * MIB;
+export const SCARCE_BYTES = 64 * MIB;
 
 /** How many times in a row a large buffer may be underused before it is released. */
 const LOW_USE_MAX = 16;
@@ -83,6 +84,8 @@ export class FrameReader {
   #start = 0;
   #end = 0;
   #wantsMore = false;
+  /** Whether the chunk is for its one frame only. */
+  #isAdopted = false;
   #lowUseCount = 0;
 
   constructor(
@@ -103,16 +106,45 @@ export class FrameReader {
     return this.#start < this.#end;
   }
 
-  /** True if the next `freeSpace` must take a buffer from the pool. */
-  get needsMemory(): boolean {
-    return this.#nextCapacity() > this.#chunk.buffer.length;
+  /** The size of the current buffer, if it is the pool's. */
+  get pooledBytes(): number {
+    return this.#chunk.pool === null ? 0 : this.#chunk.buffer.length;
+  }
+
+  /** What the next `freeSpace` takes from the pool. */
+  get neededBytes(): number {
+    if (this.#isAdopted) return 0;
+    const capacity = this.#nextCapacity();
+    return capacity > IDLE_BYTES && this.#mustReplace(capacity) ? capacity : 0;
+  }
+
+  /**
+   * Continues without the pool, if the partial frame is small enough.
+   *
+   * @returns 0, or else the size of the buffer that `adopt` needs.
+   */
+  shrink(): number {
+    const frameBytes = this.#frameBytes();
+    if (frameBytes > IDLE_BYTES) return frameBytes;
+    this.#replaceChunk(IDLE_BYTES);
+    return 0;
+  }
+
+  /** Continues the partial frame in a buffer of the pool, which goes back with that frame. */
+  adopt(buffer: Uint8Array): void {
+    assert(buffer.length >= this.#frameBytes(), "The frame does not fit");
+    this.#moveTo(new Chunk(buffer, this.#pool));
+    this.#isAdopted = true;
   }
 
   /** The space for the next bytes of the stream; never empty. Valid until `received`. */
   freeSpace(): Uint8Array {
+    if (this.#isAdopted) {
+      return this.#chunk.buffer.subarray(this.#end, this.#frameBytes());
+    }
     const capacity = this.#nextCapacity();
     const { buffer, frames } = this.#chunk;
-    if (capacity !== buffer.length || (frames > 0 && this.#mustMove())) {
+    if (this.#mustReplace(capacity)) {
       this.#replaceChunk(capacity);
     } else if (frames === 0 && (this.#mustMove() || !this.isInsideFrame)) {
       if (this.isInsideFrame) buffer.copyWithin(0, this.#start, this.#end);
@@ -146,17 +178,16 @@ export class FrameReader {
     this.#start = payload + payloadBytes;
     if (payloadBytes * 4 > chunk.buffer.length) this.#lowUseCount = 0;
     chunk.frames++;
-    return {
-      bytes: chunk.buffer.subarray(payload, this.#start),
-      release: () => this.#release(chunk),
-    };
+    const bytes = chunk.buffer.subarray(payload, this.#start);
+    if (this.#isAdopted) this.#replaceChunk(IDLE_BYTES);
+    return { bytes, release: () => this.#release(chunk) };
   }
 
   /** Switches to another pool and frame size limit. */
-  renew(pool: BufferPool, frameMaxBytes: number): void {
+  renew(pool: BufferPool, frameMaxBytes: number, limitName = LIMIT_NAME): void {
     this.#pool = pool;
     this.#frameMaxBytes = frameMaxBytes;
-    this.#limitName = LIMIT_NAME;
+    this.#limitName = limitName;
     const heldBytes = this.#end - this.#start;
     this.#replaceChunk(heldBytes < IDLE_BYTES ? IDLE_BYTES : 2 * heldBytes);
   }
@@ -222,12 +253,24 @@ export class FrameReader {
       (frameBytes <= length && this.#start + frameBytes > length);
   }
 
+  #mustReplace(capacity: number): boolean {
+    const { buffer, frames } = this.#chunk;
+    return capacity !== buffer.length || (frames > 0 && this.#mustMove());
+  }
+
   #replaceChunk(capacity: number): void {
+    this.#moveTo(
+      capacity <= IDLE_BYTES
+        ? this.#takeOwnChunk()
+        : new Chunk(this.#pool.take(capacity), this.#pool),
+    );
+  }
+
+  #moveTo(chunk: Chunk): void {
     const old = this.#chunk;
     const held = old.buffer.subarray(this.#start, this.#end);
-    this.#chunk = capacity <= IDLE_BYTES
-      ? this.#takeOwnChunk()
-      : new Chunk(this.#pool.take(capacity), this.#pool);
+    this.#chunk = chunk;
+    this.#isAdopted = false;
     this.#chunk.buffer.set(held);
     this.#end = held.length;
     this.#start = 0;

@@ -1,46 +1,112 @@
-// Limits the total memory that a server holds for its clients.
+// A pool of buffers with a limit, and a queue of those who wait for one.
 //
-// Memory is counted when it is allocated, not when it is announced. A connection waits
-// if the budget is exhausted. But one waiter at a time, the elder, proceeds regardless,
-// or partly received frames would deadlock.
+// Small buffers are granted first, and have a part of the budget to themselves. Among
+// buffers of one size class, clients take turns. One buffer at a time, the overdraft, is
+// granted beyond the limit, to each size class in turn. So every waiter gets its buffer,
+// also one that is larger than the whole budget.
 
-/** Makes connections take turns when memory is scarce. */
-export class MemoryBudget {
-  #elder: object | null = null;
-  readonly #waiting: { readonly who: object; readonly go: () => void }[] = [];
-  readonly #isSpent: () => boolean;
+import { FairQueue } from "../base/fair_queue.ts";
+import { KIB, MIB } from "../base/units.ts";
+import { BufferPool, sizeClass } from "./buffer_pool.ts";
 
-  /** @param isSpent Whether the budget is exceeded. */
-  constructor(isSpent: () => boolean) {
-    this.#isSpent = isSpent;
+const SMALL_BYTES = 128 * KIB;
+/** The part of the budget that larger buffers may fill. */
+const LARGE_SHARE = 7 / 8;
+const IDLE_MAX_BYTES = 32 * MIB;
+
+/** A place in the queue. */
+export interface MemoryWait {
+  readonly sizeBytes: number;
+  /** `null` if it was canceled first. Otherwise the caller must give the buffer back. */
+  readonly buffer: Promise<Uint8Array | null>;
+  cancel(): void;
+}
+
+interface Waiter {
+  readonly owner: string;
+  readonly sizeBytes: number;
+  /** `null` once it is granted or canceled. */
+  resolve: ((buffer: Uint8Array | null) => void) | null;
+}
+
+/** `take` counts against the limit, but never waits. */
+export class MemoryBudget extends BufferPool {
+  readonly maxBytes: number;
+  waitingCount = 0;
+  /** By the logarithm of the size. */
+  readonly #queues = Array.from({ length: 32 }, () => new FairQueue<Waiter>());
+  #overdraft: Uint8Array | null = null;
+  /** The queue that got the last overdraft. */
+  #overdrawnIndex = 0;
+
+  constructor(maxBytes: number) {
+    super(Math.min(IDLE_MAX_BYTES, maxBytes / 8));
+    this.maxBytes = maxBytes;
   }
 
-  /** `null` if `who` may take memory now; else resolves when it may. */
-  turn(who: object): Promise<void> | null {
-    if (!this.#isSpent() || this.#elder === who) return null;
-    if (this.#elder === null) {
-      this.#elder = who;
-      return null;
-    }
-    return new Promise((go) => this.#waiting.push({ who, go }));
+  get isSpent(): boolean {
+    return this.waitingCount > 0 || this.lentBytes >= this.maxBytes;
   }
 
-  /** Reports that `who` has released memory or closed, so that waiters may proceed. */
-  gaveBack(who: object): void {
-    if (this.#elder === who) this.#elder = null;
-    while (this.#waiting.length > 0) {
-      if (this.#isSpent()) {
-        if (this.#elder !== null) return;
-        this.#elder = this.#waiting[0].who;
+  /** Whether this much may go to a holder who will need more before giving any back. */
+  hasPlenty(sizeBytes: number): boolean {
+    return this.waitingCount === 0 &&
+      this.lentBytes + sizeBytes <= this.maxBytes / 2;
+  }
+
+  /** A buffer as from `take`, or a place in the queue for it. */
+  request(sizeBytes: number, owner: string): Uint8Array | MemoryWait {
+    // No waiter fits, so this overtakes only larger ones.
+    if (this.#fits(sizeBytes)) return this.take(sizeBytes);
+    if (this.#overdraft === null) return this.#overdraft = this.take(sizeBytes);
+    const { promise, resolve } = Promise.withResolvers<Uint8Array | null>();
+    const waiter = { owner, sizeBytes, resolve };
+    this.#queues[32 - Math.clz32(sizeBytes - 1)].push(waiter);
+    this.waitingCount++;
+    return {
+      sizeBytes,
+      buffer: promise,
+      cancel: () => this.#end(waiter, null),
+    };
+  }
+
+  override give(buffer: Uint8Array): void {
+    if (buffer === this.#overdraft) this.#overdraft = null;
+    super.give(buffer);
+    if (this.waitingCount > 0) this.#grant();
+  }
+
+  #fits(sizeBytes: number): boolean {
+    const usedBytes = this.lentBytes - (this.#overdraft?.length ?? 0);
+    const share = sizeBytes <= SMALL_BYTES ? 1 : LARGE_SHARE;
+    return usedBytes + sizeClass(sizeBytes) <= this.maxBytes * share;
+  }
+
+  #grant(): void {
+    for (const queue of this.#queues) {
+      for (let next; (next = firstOf(queue)) && this.#fits(next.sizeBytes);) {
+        this.#end(next, this.take(next.sizeBytes));
       }
-      this.#waiting.shift()!.go();
+    }
+    while (this.#overdraft === null && this.waitingCount > 0) {
+      this.#overdrawnIndex = (this.#overdrawnIndex + 1) % this.#queues.length;
+      const next = firstOf(this.#queues[this.#overdrawnIndex]);
+      if (next) this.#end(next, this.#overdraft = this.take(next.sizeBytes));
     }
   }
 
-  /** Releases a waiter whose connection is closing. */
-  cancel(who: object): void {
-    const index = this.#waiting.findIndex((waiter) => waiter.who === who);
-    if (index >= 0) this.#waiting.splice(index, 1)[0].go();
-    this.gaveBack(who);
+  #end(waiter: Waiter, buffer: Uint8Array | null): void {
+    if (waiter.resolve === null) return;
+    waiter.resolve(buffer);
+    waiter.resolve = null;
+    if (--this.waitingCount === 0) this.#queues.forEach(firstOf);
+  }
+}
+
+/** The next waiter, after dropping those that have ended. */
+function firstOf(queue: FairQueue<Waiter>): Waiter | undefined {
+  for (; queue.length > 0; queue.shift()) {
+    const first = queue.peek()!;
+    if (first.resolve !== null) return first;
   }
 }

@@ -6,8 +6,8 @@
 import { type Address, type Connection, type Host } from "../host/host.ts";
 import type { TlsListening, TlsServer, TlsThreading } from "../host/tls/tls.ts";
 import { Turn } from "../host/turns.ts";
-import { KIB, MIB, SECOND_MS } from "../base/units.ts";
-import { BufferPool } from "./buffer_pool.ts";
+import { KIB, SECOND_MS } from "../base/units.ts";
+import { ConnectionReserve, type ReservedPlace } from "./connection_reserve.ts";
 import { MemoryBudget } from "./memory_budget.ts";
 import { ResponseBatch } from "./response_batch.ts";
 import {
@@ -28,11 +28,13 @@ export interface ListenerLimits {
   readonly isPreferred: boolean;
 }
 
-/** May change while the server runs; each is read when it matters. */
+/** All but the memory limits and the reserve may change while the server runs. */
 export interface ServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
+  /** The same for the connections of all TLS listeners. */
+  readonly tlsConnectionsMax: number;
   ofListener(name: string): ListenerLimits;
-  /** The same for one client's address. */
+  /** The limit for one client's address. */
   connectionsPerHostMax(host: string): number;
   /** New connections in a second; those over it wait for their turn. */
   readonly connectionsPerSecondMax: number;
@@ -45,6 +47,8 @@ export interface ServerLimits extends ConnectionLimits {
   readonly memoryMaxBytes: number;
   /** The same for those of connections that have not authenticated yet. */
   readonly strangerMemoryMaxBytes: number;
+  /** The total memory for responses that sockets have not taken. */
+  readonly responseMemoryMaxBytes: number;
 }
 
 /** The server's counters, which its owner exposes. */
@@ -64,6 +68,13 @@ export interface ServerOptions {
   readonly handler: FrameHandler;
   /** One line for each connection that this side closes or rejects. */
   readonly logger: Logger;
+  /** Places beyond the connection limits. The handler must call `claimPlace` for a connection in one. */
+  readonly reserveCount?: number;
+  /** Called, possibly often, while clients are rejected or wait. */
+  readonly onStrain?: (
+    resource: "memory" | "connections",
+    what: string,
+  ) => void;
   /** Called when a handler fails in a way that it must not. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -86,7 +97,9 @@ export interface ListenOptions {
 /** Accepts connections and serves requests on any number of listeners. */
 export class RpcServer {
   /** The pool from which handlers take the buffers for their responses. */
-  readonly pool = new BufferPool(32 * MIB);
+  readonly responseMemory: MemoryBudget;
+  readonly requestMemory: MemoryBudget;
+  readonly #reserve: ConnectionReserve;
   readonly #options: ServerOptions;
   readonly #shared: ServerShared;
   readonly #connections = new Set<ServerConnection>();
@@ -94,12 +107,16 @@ export class RpcServer {
   readonly #listeners: { close(): void }[] = [];
   /** Connections still in the TLS handshake; `#countByHost` includes them. */
   #handshakes = 0;
+  /** Connections and handshakes outside the reserve. */
+  #placeCount = 0;
+  #tlsPlaceCount = 0;
+  #hadWaiters = false;
   #lastConnectionId = 0;
   readonly #turns = new ConnectionTurns();
   /** By listener; includes handshakes. */
   readonly #loads = new Map<
     string,
-    { count: number; turns: ConnectionTurns }
+    { count: number; turns: ConnectionTurns; isTls: boolean }
   >();
   #isClosing = false;
   #stopChecking: (() => void) | null = null;
@@ -108,18 +125,15 @@ export class RpcServer {
   constructor(options: ServerOptions) {
     this.#options = options;
     const { host, limits, counts } = options;
-    const strangers = new BufferPool(MIB);
+    this.requestMemory = new MemoryBudget(limits.memoryMaxBytes);
+    this.responseMemory = new MemoryBudget(limits.responseMemoryMaxBytes);
+    this.#reserve = new ConnectionReserve(options.reserveCount ?? 0);
     this.#shared = {
-      pool: this.pool,
-      budget: new MemoryBudget(() =>
-        this.pool.lentBytes >= limits.memoryMaxBytes
-      ),
-      strangers: {
-        pool: strangers,
-        budget: new MemoryBudget(() =>
-          strangers.lentBytes >= limits.strangerMemoryMaxBytes
-        ),
-      },
+      requestMemory: this.requestMemory,
+      responseMemory: this.responseMemory,
+      strangerMemory: new MemoryBudget(limits.strangerMemoryMaxBytes),
+      pendingCount: 0,
+      claimPlace: (connection) => this.#claimPlace(connection),
       limits,
       responses: new ResponseBatch(),
       nowMs: () => host.clock.monotonicMs(),
@@ -145,7 +159,8 @@ export class RpcServer {
    * nothing gets through.
    */
   get responseBudgetBytes(): number {
-    const leftBytes = this.#options.limits.memoryMaxBytes - this.pool.lentBytes;
+    const leftBytes = this.responseMemory.maxBytes -
+      this.responseMemory.lentBytes;
     return Math.max(RESPONSE_BUDGET_MIN_BYTES, Math.floor(leftBytes / 4));
   }
 
@@ -161,7 +176,11 @@ export class RpcServer {
     options: ListenOptions = {},
   ): Promise<Address> {
     const { mustLogIn = false, tls = null, tlsThreads: threads } = options;
-    this.#loads.set(listenerName, { count: 0, turns: new ConnectionTurns() });
+    this.#loads.set(listenerName, {
+      count: 0,
+      turns: new ConnectionTurns(),
+      isTls: tls !== null,
+    });
     const listener = await this.#options.host.net.listen(
       address,
       (io) => this.#accept({ listenerName, mustLogIn }, io),
@@ -207,13 +226,20 @@ export class RpcServer {
       server,
       allowsPlain: false,
       handshakeMs: limits.handshakeMs,
-      admit: (peer) => {
+      admit: (peer, close) => {
+        if (this.#isClosing) return null;
         const host = hostOf(peer);
         const reason = this.#handshakes >= HANDSHAKES_MAX
           ? `${this.#handshakes} TLS handshakes are already in progress`
           : this.#whyFull(listenerName, host);
-        if (this.#isClosing || reason !== null) {
-          if (reason !== null) this.#reject(peer, reason);
+        if (reason !== null) {
+          const beganMs = this.#shared.nowMs();
+          const idleMs = (nowMs: number) => nowMs - beganMs;
+          const place = { peerHost: host, role: "client", idleMs, close };
+          if (this.#enterReserve(listenerName, place, reason)) {
+            return () => this.#reserve.leave(place);
+          }
+          this.#reject(peer, reason);
           return null;
         }
         this.#handshakes++;
@@ -241,13 +267,12 @@ export class RpcServer {
     );
     if (this.#isClosing) return io.close();
     const reason = this.#whyFull(connection.listenerName, connection.peerHost);
-    if (reason !== null) {
+    if (reason === null) this.#takePlace(connection);
+    else if (this.#enterReserve(connection.listenerName, connection, reason)) {
+      connection.exceededLimit = reason;
+    } else {
       this.#reject(io.peer, reason);
       return io.close();
-    }
-    this.#countPlace(connection.listenerName, connection.peerHost, 1);
-    if (this.#connections.size >= limits.connectionsMax) {
-      this.#makeSpace(connection.listenerName);
     }
     this.#connections.add(connection);
     this.#count(connection, "opened");
@@ -268,23 +293,87 @@ export class RpcServer {
     }
   }
 
+  #takePlace({ listenerName, peerHost }: ServerConnection): void {
+    if (
+      this.#placeCount - this.#handshakes >= this.#options.limits.connectionsMax
+    ) this.#makeSpace(listenerName);
+    this.#countPlace(listenerName, peerHost, 1);
+  }
+
+  #enterReserve(
+    listenerName: string,
+    place: ReservedPlace,
+    reason: string,
+  ): boolean {
+    const { limits, onStrain } = this.#options;
+    // A limit of 0 bans an address or closes a listener.
+    if (
+      limits.connectionsPerHostMax(place.peerHost) === 0 ||
+      limits.ofListener(listenerName).connectionsMax === 0
+    ) return false;
+    onStrain?.(
+      "connections",
+      `a client at ${place.peerHost} met the connection limit, as ${reason}`,
+    );
+    return this.#reserve.enter(place, this.#shared.nowMs());
+  }
+
+  /** A node replaces a client, so that the reserve stays free however many nodes there are. */
+  #claimPlace(connection: ServerConnection): boolean {
+    const { listenerName, peerHost, role } = connection;
+    if (this.#whyFull(listenerName, peerHost) === null) {
+      this.#takePlace(connection);
+    } else if (role === "node" && this.#closeIdlestClient()) {
+      this.#countPlace(listenerName, peerHost, 1);
+    } else return role !== "client";
+    this.#reserve.leave(connection);
+    connection.exceededLimit = null;
+    return true;
+  }
+
+  /** Takes it from the address with the most connections. False if there is no client. */
+  #closeIdlestClient(): boolean {
+    const nowMs = this.#shared.nowMs();
+    const countOf = ({ peerHost }: ServerConnection) =>
+      this.#countByHost.get(peerHost)!;
+    let idlest: ServerConnection | undefined;
+    for (const each of this.#connections) {
+      if (!each.isOpen || each.role === "node" || each.exceededLimit !== null) {
+        continue;
+      }
+      if (
+        idlest === undefined ||
+        (countOf(each) - countOf(idlest) ||
+            each.idleMs(nowMs) - idlest.idleMs(nowMs)) > 0
+      ) idlest = each;
+    }
+    idlest?.close(
+      "the connection limit is reached, and another node has priority",
+    );
+    return idlest !== undefined;
+  }
+
   /** Why a new connection from an address is rejected; `null` if no limit is reached. */
   #whyFull(listenerName: string, host: string): string | null {
     const { limits } = this.#options;
     const sameHostCount = this.#countByHost.get(host) ?? 0;
     if (sameHostCount >= limits.connectionsPerHostMax(host)) {
-      return `it has ${sameHostCount} connections already`;
+      return `it has ${sameHostCount} connections already (max.connections.per.ip)`;
     }
     const own = limits.ofListener(listenerName);
-    const ownCount = this.#loads.get(listenerName)!.count;
+    const { count: ownCount, isTls } = this.#loads.get(listenerName)!;
     if (ownCount >= own.connectionsMax) {
-      return `${ownCount} connections are open at ${listenerName} already`;
+      return `${ownCount} connections are open at ${listenerName} already (its max.connections)`;
     }
-    const count = own.isPreferred
-      ? ownCount
-      : this.#connections.size + this.#handshakes;
+    if (
+      isTls && !own.isPreferred &&
+      this.#tlsPlaceCount >= limits.tlsConnectionsMax
+    ) {
+      return `${this.#tlsPlaceCount} TLS connections are open already (the node's memory limit; max.connections overrides it)`;
+    }
+    const count = own.isPreferred ? ownCount : this.#placeCount;
     return count >= limits.connectionsMax
-      ? `${count} connections are open already`
+      ? `${count} connections are open already (max.connections, or the limit on open files)`
       : null;
   }
 
@@ -300,7 +389,10 @@ export class RpcServer {
   }
 
   #countPlace(listenerName: string, host: string, change: 1 | -1): void {
-    this.#loads.get(listenerName)!.count += change;
+    const load = this.#loads.get(listenerName)!;
+    load.count += change;
+    this.#placeCount += change;
+    if (load.isTls) this.#tlsPlaceCount += change;
     const count = (this.#countByHost.get(host) ?? 0) + change;
     if (count === 0) this.#countByHost.delete(host);
     else this.#countByHost.set(host, count);
@@ -324,7 +416,10 @@ export class RpcServer {
   /** Closes the newest connection of another listener. */
   #makeSpace(listenerName: string): void {
     [...this.#connections]
-      .findLast((each) => each.isOpen && each.listenerName !== listenerName)
+      .findLast((each) =>
+        each.isOpen && each.exceededLimit === null &&
+        each.listenerName !== listenerName
+      )
       ?.close(
         "the connection limit is reached, and a connection of " +
           `${listenerName} has priority`,
@@ -345,8 +440,12 @@ export class RpcServer {
   #forget(connection: ServerConnection): void {
     this.#connections.delete(connection);
     this.#count(connection, "closed");
-    this.#countPlace(connection.listenerName, connection.peerHost, -1);
-    if (connection.closeReason !== null && !this.#isClosing) {
+    const { exceededLimit } = connection;
+    if (exceededLimit !== null) this.#reserve.leave(connection);
+    else this.#countPlace(connection.listenerName, connection.peerHost, -1);
+    if (exceededLimit !== null && connection.role === "client") {
+      this.#reject(connection.peer, exceededLimit);
+    } else if (connection.closeReason !== null && !this.#isClosing) {
       this.#options.logger(
         `Closed ${connection.peer}: ${connection.closeReason}`,
         connection.isCloseRoutine ? INFO : undefined,
@@ -355,12 +454,23 @@ export class RpcServer {
     if (this.#connections.size === 0) this.#wakeClose?.();
   }
 
+  /** A short wait is ordinary backpressure. */
+  #checkMemory(): void {
+    const hasWaiters =
+      this.requestMemory.waitingCount + this.responseMemory.waitingCount > 0;
+    if (hasWaiters && this.#hadWaiters) {
+      this.#options.onStrain?.("memory", "requests wait for memory");
+    }
+    this.#hadWaiters = hasWaiters;
+  }
+
   #scheduleCheck(): void {
     this.#stopChecking ??= this.#options.host.clock.after(
       CHECK_INTERVAL_MS,
       () => {
         this.#stopChecking = null;
         const nowMs = this.#shared.nowMs();
+        this.#checkMemory();
         for (const connection of this.#connections) connection.checkIdle(nowMs);
         if (this.#connections.size > 0) this.#scheduleCheck();
       },

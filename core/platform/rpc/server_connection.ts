@@ -8,6 +8,9 @@
 // A connection that has used up its turn on the event loop waits for the next one.
 // Responses leave in batches, together with those of other connections.
 //
+// When the memory budget is spent, a client's connection is not read until its request has
+// a buffer. Requests that fit the connection's own buffer, and other nodes, never wait.
+//
 // If a listener requires authentication, a connection is a "stranger" until `admit`:
 // its frames must be small and arrive promptly, and they use a memory budget that all
 // unauthenticated connections share.
@@ -19,8 +22,18 @@ import type { FileRange } from "../base/file_range.ts";
 import { type Connection, HostError, WRITTEN } from "../host/host.ts";
 import type { Turn } from "../host/turns.ts";
 import type { LeftOut } from "../wire/writer.ts";
-import type { BufferPool } from "./buffer_pool.ts";
-import { type Frame, FrameError, FrameReader } from "./frame_reader.ts";
+import {
+  type Granted,
+  MemoryWaits,
+  STALL_MS,
+  transferMaxMs,
+} from "./connection_memory.ts";
+import {
+  type Frame,
+  FrameError,
+  FrameReader,
+  SCARCE_BYTES,
+} from "./frame_reader.ts";
 import type { MemoryBudget } from "./memory_budget.ts";
 import type { ResponseBatch } from "./response_batch.ts";
 
@@ -97,9 +110,14 @@ export type FrameHandler = (
   connection: ServerConnection,
 ) => Outcome;
 
+/** Nodes never wait for memory. They and administrators are served beyond the connection limits. */
+export type ConnectionRole = "client" | "administrator" | "node";
+
 export interface ConnectionLimits {
   readonly frameMaxBytes: number;
-  /** The same before authentication, if the listener requires it. */
+  /** How errors name that limit, if not by its setting alone. */
+  readonly frameLimitName?: string;
+  /** The largest frame before authentication, if the listener requires it. */
   readonly strangerFrameMaxBytes: number;
   /** Requests of one connection that have been read and have no response yet. */
   readonly inFlightMax: number;
@@ -113,13 +131,14 @@ export interface ConnectionLimits {
 
 /** The state that connections share with the server. */
 export interface ServerShared {
-  readonly pool: BufferPool;
-  readonly budget: MemoryBudget;
-  /** The resources that unauthenticated connections share. */
-  readonly strangers: {
-    readonly pool: BufferPool;
-    readonly budget: MemoryBudget;
-  };
+  readonly requestMemory: MemoryBudget;
+  readonly responseMemory: MemoryBudget;
+  /** For the requests of unauthenticated connections. */
+  readonly strangerMemory: MemoryBudget;
+  /** Requests of all connections whose handlers wait. */
+  pendingCount: number;
+  /** See `ServerConnection.claimPlace`. */
+  readonly claimPlace: (connection: ServerConnection) => boolean;
   readonly limits: ConnectionLimits;
   readonly responses: ResponseBatch;
   readonly nowMs: () => number;
@@ -142,7 +161,15 @@ const LINGER_MS = 2000;
 /** Responses up to this size are coalesced with adjacent ones. */
 const JOINED_MAX_BYTES = 16 * 1024;
 
+/** What a waiting request takes outside the pool: its objects, and at most a connection's own buffer. */
+const PENDING_BYTES = 4 * 1024;
+
 export class ServerConnection {
+  role: ConnectionRole = "client";
+  /** Names the client. Connections with the same owner share one turn for memory. */
+  owner: string;
+  /** The connection limit that it exceeds, while it is in the server's reserve. */
+  exceededLimit: string | null = null;
   /** Whether `closeReason` is routine, and so is not logged as a warning. */
   isCloseRoutine = false;
   readonly id: number;
@@ -164,11 +191,13 @@ export class ServerConnection {
   readonly #reader: FrameReader;
   readonly #turn: Turn;
   #budget: MemoryBudget;
-  /**
-   * The unauthenticated connections' budget, while this connection still holds memory
-   * from it after authenticating.
-   */
-  #formerBudget: MemoryBudget | null = null;
+  readonly #memoryWaits = new MemoryWaits();
+  /** The frames of the requests that wait. */
+  #pendingBytes = 0;
+  /** The memory of the write in progress. */
+  #writingBytes = 0;
+  /** Since when no response has left, while they hold memory that others wait for. */
+  #blockingSinceMs: number | null = null;
   #isStranger: boolean;
   readonly #slots: Slot[] = [];
   #unsentBytes = 0;
@@ -202,20 +231,25 @@ export class ServerConnection {
     this.listenerName = identity.listenerName;
     this.closed = new Promise((done) => this.#tellClosed = done);
     this.peer = io.peer;
-    this.peerHost = hostOf(io.peer);
+    this.owner = this.peerHost = hostOf(io.peer);
     this.certificate = io.certificate;
     this.#io = io;
     this.#shared = shared;
     this.#handler = handler;
     this.#turn = shared.newTurn();
-    const { limits, strangers } = shared;
-    this.#isStranger = identity.mustLogIn === true;
-    this.#budget = this.#isStranger ? strangers.budget : shared.budget;
-    this.#reader = this.#isStranger
-      ? new FrameReader(strangers.pool, limits.strangerFrameMaxBytes, {
-        limitName: "sasl.server.max.receive.size",
-      })
-      : new FrameReader(shared.pool, limits.frameMaxBytes);
+    const { limits, requestMemory, strangerMemory } = shared;
+    const isStranger = this.#isStranger = identity.mustLogIn === true;
+    this.#budget = isStranger ? strangerMemory : requestMemory;
+    this.#reader = new FrameReader(
+      this.#budget,
+      isStranger ? limits.strangerFrameMaxBytes : limits.frameMaxBytes,
+      {
+        limitName: isStranger
+          ? "sasl.server.max.receive.size"
+          : limits.frameLimitName,
+        scarceBytes: Math.min(SCARCE_BYTES, requestMemory.maxBytes / 4),
+      },
+    );
     this.#movedMs = shared.nowMs();
   }
 
@@ -242,9 +276,38 @@ export class ServerConnection {
   admit(): void {
     if (!this.#isStranger) return;
     this.#isStranger = false;
-    this.#formerBudget = this.#budget;
-    this.#budget = this.#shared.budget;
-    this.#reader.renew(this.#shared.pool, this.#shared.limits.frameMaxBytes);
+    const { requestMemory, limits } = this.#shared;
+    this.#budget = requestMemory;
+    this.#reader.renew(
+      requestMemory,
+      limits.frameMaxBytes,
+      limits.frameLimitName,
+    );
+  }
+
+  /** For a connection that exceeds a limit: whether it may be served, by its role or because a place is free. */
+  claimPlace(): boolean {
+    return this.#shared.claimPlace(this);
+  }
+
+  /** 0 while a request waits for its response. */
+  idleMs(nowMs: number): number {
+    return this.#slots.length > 0 ? 0 : nowMs - this.#movedMs;
+  }
+
+  /** The memory that its requests and responses hold or wait for. */
+  get memoryBytes(): number {
+    return this.#pendingBytes + this.#memoryWaits.sizeBytes +
+      this.#responseBytes() +
+      (this.#reader.isInsideFrame ? this.#reader.pooledBytes : 0);
+  }
+
+  /** A buffer for a large response, within the budget. */
+  takeResponseBuffer(sizeBytes: number): Granted {
+    if (!this.#isOpen) return Promise.resolve(null);
+    const { responseMemory } = this.#shared;
+    if (this.role === "node") return responseMemory.take(sizeBytes);
+    return this.#memoryWaits.request(responseMemory, sizeBytes, this.owner);
   }
 
   /** Serves no further request for a while; responses are still sent. */
@@ -272,7 +335,6 @@ export class ServerConnection {
     } finally {
       this.#isReading = false;
       this.#reader.close();
-      this.#budget.cancel(this);
       this.#flush();
       if (this.#slots.length === 0 && !this.#isWriting) this.close();
     }
@@ -312,7 +374,7 @@ export class ServerConnection {
     this.#isReading = false;
     if (reason !== undefined) this.#closeReason ??= reason;
     this.#wakeReader?.();
-    this.#budget.cancel(this);
+    this.#memoryWaits.cancel();
     const isFlushed = this.#slots.length === 0 && !this.#isWriting;
     if (this.#successor !== null && isFlushed && this.#closeReason === null) {
       this.#successor(this.#io);
@@ -332,7 +394,16 @@ export class ServerConnection {
     const { idleMs, handshakeMs } = this.#shared.limits;
     // A throttled connection is not idle.
     const stillMs = nowMs - Math.max(this.#movedMs, this.#quietUntilMs);
-    if (!this.#isReading) {
+    if (this.role !== "node" && this.#blocksMemory(nowMs)) {
+      this.close(
+        `${this.owner} is too slow to send its request or to read its responses, and other clients wait for that memory`,
+      );
+    } else if (
+      this.exceededLimit !== null && this.role === "client" &&
+      stillMs > handshakeMs
+    ) {
+      this.close(this.exceededLimit);
+    } else if (!this.#isReading) {
       // The client has closed its side, or is being disconnected: responses that are
       // ready may still be sent.
       if (stillMs > LINGER_MS) this.close();
@@ -347,6 +418,51 @@ export class ServerConnection {
     ) {
       this.closeRoutinely(`idle for more than ${idleMs} ms`);
     }
+  }
+
+  /** Whether the client has held memory that others wait for longer than it may. */
+  #blocksMemory(nowMs: number): boolean {
+    const responseBytes = this.#shared.responseMemory.waitingCount > 0
+      ? this.#responseBytes()
+      : 0;
+    if (responseBytes === 0) this.#blockingSinceMs = null;
+    else if (
+      nowMs - (this.#blockingSinceMs ??= nowMs) > transferMaxMs(responseBytes)
+    ) return true;
+    const beganMs = this.#frameBeganMs;
+    if (beganMs === null || this.#budget.waitingCount === 0) return false;
+    const { pooledBytes } = this.#reader;
+    return pooledBytes > 0 &&
+      (nowMs - Math.max(beganMs, this.receivedMs) > STALL_MS ||
+        nowMs - beganMs > transferMaxMs(pooledBytes));
+  }
+
+  #responseBytes(): number {
+    return this.#slots.reduce(
+      (sum, { reply }) => sum + (reply?.bytes.length ?? 0),
+      this.#writingBytes,
+    );
+  }
+
+  /** Makes sure that the reader's `freeSpace` stays within the budget. @returns `null` unless it has to wait. */
+  #reserveMemory(): Promise<void> | null {
+    const { neededBytes } = this.#reader;
+    const budget = this.#budget;
+    if (neededBytes === 0 || budget.hasPlenty(neededBytes)) return null;
+    const frameBytes = this.#reader.shrink();
+    if (frameBytes === 0) return null;
+    const granted = this.role === "node"
+      ? budget.take(frameBytes)
+      : this.#memoryWaits.request(budget, frameBytes, this.owner);
+    if (granted instanceof Uint8Array) {
+      this.#reader.adopt(granted);
+      return null;
+    }
+    // The wait is not the client's fault.
+    if (!this.#isStranger) this.#frameBeganMs = null;
+    return granted.then((buffer) => {
+      if (buffer !== null) this.#reader.adopt(buffer);
+    });
   }
 
   async #readAll(): Promise<void> {
@@ -382,16 +498,17 @@ export class ServerConnection {
         if (!this.#isReading) return;
       }
       this.#flushInBatch(this.#movedMs);
-      if (this.#reader.needsMemory) await this.#budget.turn(this);
+      const reserving = this.#isReading ? this.#reserveMemory() : null;
+      if (reserving !== null) await reserving;
       if (!this.#isReading) return;
+      if (this.#reader.isInsideFrame) {
+        this.#frameBeganMs ??= this.#shared.nowMs();
+      }
       const count = await this.#io.read(this.#reader.freeSpace());
       if (count === null) return;
       this.#shared.counts.bytesReceived += count;
       this.#reader.received(count);
       this.receivedMs = this.#shared.nowMs();
-      if (this.#reader.isInsideFrame) {
-        this.#frameBeganMs ??= this.receivedMs;
-      }
     }
   }
 
@@ -415,7 +532,16 @@ export class ServerConnection {
   #isFull(): boolean {
     const { inFlightMax, unsentMaxBytes } = this.#shared.limits;
     return this.#slots.length >= inFlightMax || this.#holdCount > 0 ||
-      this.#unsentBytes >= unsentMaxBytes;
+      this.#unsentBytes >= unsentMaxBytes || this.#hasItsShare();
+  }
+
+  /** While memory is short, a client cannot pile up requests or responses. */
+  #hasItsShare(): boolean {
+    if (this.role === "node") return false;
+    const { pendingCount, requestMemory, responseMemory } = this.#shared;
+    return (this.#unsentBytes > 0 && responseMemory.isSpent) ||
+      (this.#slots.length > 1 &&
+        pendingCount * PENDING_BYTES > requestMemory.maxBytes);
   }
 
   /** Starts one request; returns a promise if the next one must wait for it. */
@@ -424,12 +550,12 @@ export class ServerConnection {
     try {
       outcome = this.#handler(frame.bytes, this);
     } catch (error) {
-      this.#release(frame);
+      frame.release();
       throw error;
     }
     this.#hasServed = true;
     if (!(outcome instanceof PendingReply)) {
-      this.#release(frame);
+      frame.release();
       if (outcome !== null) this.#queue({ isReady: true, reply: outcome });
       return null;
     }
@@ -439,6 +565,8 @@ export class ServerConnection {
   #await(frame: Frame, pending: PendingReply): Promise<void> | null {
     const slot: Slot = { isReady: false, reply: null };
     this.#slots.push(slot);
+    this.#shared.pendingCount++;
+    this.#pendingBytes += frame.bytes.length;
     const done = pending.result.then(
       (result) => this.#settle(slot, frame, pending, true, result),
       (error) => this.#settle(slot, frame, pending, false, error),
@@ -464,7 +592,9 @@ export class ServerConnection {
       else if (letsNextStart) return this.#shared.onFatal(error);
       else throw error;
     } finally {
-      this.#release(frame);
+      this.#shared.pendingCount--;
+      this.#pendingBytes -= frame.bytes.length;
+      frame.release();
       slot.isReady = true;
     }
     if (reply !== null && !this.#isOpen) {
@@ -475,13 +605,6 @@ export class ServerConnection {
     this.#unsentBytes += reply === null ? 0 : sizeOf(reply);
     if (!this.#isOpen) this.#dropReplies();
     else this.#flushInBatch(this.#shared.nowMs());
-  }
-
-  #release(frame: Frame): void {
-    frame.release();
-    this.#budget.gaveBack(this);
-    this.#formerBudget?.gaveBack(this);
-    this.#formerBudget = null;
   }
 
   #queue(slot: Slot): void {
@@ -515,6 +638,7 @@ export class ServerConnection {
     if (replies.length === 0) return this.#goOn();
     this.#isWriting = true;
     const piece = this.#join(replies);
+    this.#writingBytes = piece.bytes.length;
     const sendingMs = this.#shared.nowMs();
     const writing = this.#write(piece, isOneOfMany);
     if (writing === WRITTEN) {
@@ -564,7 +688,8 @@ export class ServerConnection {
       else this.#shared.onFatal(error);
       this.#unsentBytes -= sizeOf(piece);
       piece.release();
-      this.#budget.gaveBack(this);
+      this.#writingBytes = 0;
+      this.#blockingSinceMs = null;
       this.#isWriting = false;
       if (this.#isOpen) this.#goOn();
       else this.#dropReplies();
@@ -606,17 +731,20 @@ export class ServerConnection {
     if (replies.length === 1) return replies[0];
     let byteCount = 0;
     for (const { bytes } of replies) byteCount += bytes.length;
-    const { pool } = this.#shared;
+    const pool = this.#shared.responseMemory;
     const joined = pool.take(byteCount);
     let position = 0;
     for (const reply of replies) {
       joined.set(reply.bytes, position);
       position += reply.bytes.length;
-      reply.release();
     }
     return {
       bytes: joined.subarray(0, byteCount),
-      release: () => pool.give(joined),
+      // A released response may have lost its size, which is reported after the write.
+      release: () => {
+        for (const reply of replies) reply.release();
+        pool.give(joined);
+      },
     };
   }
 

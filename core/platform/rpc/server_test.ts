@@ -32,6 +32,8 @@ const LIMITS: ServerLimits = {
     isPreferred: false,
   }),
   memoryMaxBytes: 64 * MIB,
+  responseMemoryMaxBytes: 64 * MIB,
+  tlsConnectionsMax: Infinity,
 };
 
 interface Started {
@@ -289,7 +291,7 @@ Deno.test("RpcServer reads frames one at a time when memory is short", async () 
   deepStrictEqual(replies, [0, 1, 2, 3, 4, 5].map((i) => [i, i, i]));
   clients.forEach((io) => io.close());
   await server.close(1000);
-  strictEqual(server.pool.lentBytes, 0);
+  strictEqual(server.requestMemory.lentBytes, 0);
   deepStrictEqual(lines, []);
 });
 

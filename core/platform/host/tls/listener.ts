@@ -80,7 +80,7 @@ class Arrival {
     this.#remoteAddress = socket.remoteAddress ?? "";
     this.#abort = () => socket.destroy();
     socket.on("error", () => {});
-    const leave = tls.admit(this.#peer);
+    const leave = tls.admit(this.#peer, (reason) => this.#reject(reason));
     if (leave === null) {
       this.#abort();
       return;

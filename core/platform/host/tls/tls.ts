@@ -55,10 +55,14 @@ export interface TlsListening {
   /**
    * Called before each handshake.
    *
+   * @param close Ends the handshake later.
    * @returns A function to call when the handshake is over; `null` to close the
    * connection at once.
    */
-  readonly admit: (peer: string) => (() => void) | null;
+  readonly admit: (
+    peer: string,
+    close: (reason: string) => void,
+  ) => (() => void) | null;
   /** Notified of each connection that ended before it was encrypted. */
   readonly rejected: (peer: string, reason: string) => void;
   /** If set, connections run on worker threads if the host supports that. Not with `allowsPlain`. */

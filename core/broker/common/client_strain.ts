@@ -1,0 +1,177 @@
+// Names the clients that strain a broker, for its log, `kq doctor` and `kq client list`.
+//
+// Memory and connections are sampled only while they are short. Producer ids, groups and
+// rebalances are counted as clients cause them. A report outlives the clients' connections.
+
+import { type Logger, WARN } from "../../platform/base/logger.ts";
+import {
+  HOUR_MS,
+  MIB,
+  MINUTE_MS,
+  SECOND_MS,
+} from "../../platform/base/units.ts";
+import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
+import {
+  type ClientAmount,
+  type ClientName,
+  TopClients,
+} from "./top_clients.ts";
+
+type Sampled = "memory" | "connections";
+type Counted = "producer-ids" | "groups" | "rebalances";
+type Resource = Sampled | Counted;
+
+const REMEDIES: Readonly<Record<Resource, string>> = {
+  memory: "limit it with a producer_byte_rate or consumer_byte_rate quota " +
+    "(kq quota set), or give the node more memory",
+  connections: "close its unused connections, or limit its host with " +
+    "max.connections.per.ip.overrides",
+  "producer-ids": "reuse its producers; producer.id.expiration.ms and " +
+    "producer.id.max.count limit the ids that are kept",
+  groups: "give it a fixed group.id, and ACLs for that group only; " +
+    "offsets.retention.minutes limits how long empty groups are kept",
+  rebalances: "raise its max.poll.interval.ms, or give its members a " +
+    "group.instance.id; group.max.size and group.consumer.max.size limit a group",
+};
+
+/** A client that causes `countMin` within one period is reported. */
+const COUNTED = {
+  "producer-ids": {
+    what: "many new producer ids",
+    periodMs: HOUR_MS,
+    countMin: 20_000,
+  },
+  groups: { what: "many new groups", periodMs: HOUR_MS, countMin: 1000 },
+  rebalances: {
+    what: "frequent rebalances",
+    periodMs: 10 * MINUTE_MS,
+    countMin: 50,
+  },
+} as const;
+
+const REPORTED_CLIENTS = 5;
+const LOG_INTERVAL_MS = 5 * MINUTE_MS;
+const REPORT_KEPT_MS = 24 * HOUR_MS;
+/** Samples that are closer than this belong to one burst, whose peak is reported. */
+const BURST_GAP_MS = 10 * SECOND_MS;
+
+export interface StrainReport {
+  readonly resource: Resource;
+  /** Since the broker last saw the problem. */
+  readonly ageMs: number;
+  /** The problem, with the top client. */
+  readonly problem: string;
+  readonly remedy: string;
+  readonly clients: readonly ClientAmount[];
+}
+
+interface Strain {
+  readonly atMs: number;
+  readonly what: string;
+  readonly clients: TopClients;
+}
+
+interface StrainOptions {
+  readonly clock: Clock;
+  readonly config: () => Pick<BrokerConfig, "producer.id.max.count">;
+  readonly connections: () => Iterable<ServerConnection>;
+  readonly logger: Logger;
+}
+
+export class ClientStrain {
+  readonly #options: StrainOptions;
+  readonly #periods = new Map<
+    Counted,
+    { endMs: number; clients: TopClients }
+  >();
+  readonly #strains = new Map<Resource, Strain>();
+  readonly #loggedMs = new Map<Resource, number>();
+
+  constructor(options: StrainOptions) {
+    this.#options = options;
+  }
+
+  /** A client has caused one more. */
+  count(resource: Counted, client: ClientName): void {
+    const atMs = this.#options.clock.monotonicMs();
+    const { what, periodMs, countMin } = COUNTED[resource];
+    let period = this.#periods.get(resource);
+    if (period === undefined || atMs >= period.endMs) {
+      period = { endMs: atMs + periodMs, clients: new TopClients() };
+      this.#periods.set(resource, period);
+    }
+    const limit = resource === "producer-ids"
+      ? this.#options.config()["producer.id.max.count"]
+      : Infinity;
+    const { clients } = period;
+    if (clients.add(client, 1) < Math.min(countMin, limit / 2)) return;
+    this.#note(resource, {
+      atMs,
+      what: `${what} within ${periodMs / MINUTE_MS} minutes`,
+      clients,
+    });
+  }
+
+  /** A resource is short now. Looks at all connections, at most once a second. */
+  sample(resource: Sampled, what: string): void {
+    const atMs = this.#options.clock.monotonicMs();
+    const last = this.#strains.get(resource);
+    if (last !== undefined && atMs - last.atMs < SECOND_MS) return;
+    let clients = new TopClients();
+    for (const connection of this.#options.connections()) {
+      const amount = resource === "memory" ? connection.memoryBytes : 1;
+      if (amount === 0 || connection.role === "node") continue;
+      if (connection.exceededLimit === null) {
+        clients.add(nameOf(connection), amount);
+      }
+    }
+    const most = (of: TopClients) => of.top(1)[0]?.amount ?? 0;
+    if (
+      last !== undefined && atMs - last.atMs < BURST_GAP_MS &&
+      most(last.clients) > most(clients)
+    ) clients = last.clients;
+    if (most(clients) > 0) this.#note(resource, { atMs, what, clients });
+  }
+
+  reports(): StrainReport[] {
+    return Array.from(this.#strains, (entry) => this.#report(...entry))
+      .filter(({ ageMs }) => ageMs < REPORT_KEPT_MS);
+  }
+
+  #note(resource: Resource, strain: Strain): void {
+    this.#strains.set(resource, strain);
+    const loggedMs = this.#loggedMs.get(resource) ?? -Infinity;
+    if (strain.atMs - loggedMs < LOG_INTERVAL_MS) return;
+    this.#loggedMs.set(resource, strain.atMs);
+    const { problem, remedy } = this.#report(resource, strain);
+    this.#options.logger(
+      `Clients strain this broker: ${problem}: ${remedy}`,
+      WARN,
+    );
+  }
+
+  #report(resource: Resource, strain: Strain): StrainReport {
+    const clients = strain.clients.top(REPORTED_CLIENTS);
+    const [{ principal, clientId, peerHost, amount }] = clients;
+    const who = principal === ""
+      ? `${peerHost}, before any request`
+      : `${principal} at ${peerHost}, client id ${JSON.stringify(clientId)}`;
+    const used = resource === "memory"
+      ? `${Math.ceil(amount / MIB)} MiB held or requested`
+      : amount;
+    return {
+      resource,
+      ageMs: Math.round(this.#options.clock.monotonicMs() - strain.atMs),
+      problem: `${strain.what}; the top client is ${who}, with ${used}`,
+      remedy: REMEDIES[resource],
+      clients,
+    };
+  }
+}
+
+function nameOf({ attachment, peerHost }: ServerConnection): ClientName {
+  return attachment as ClientName | null ??
+    { principal: "", clientId: "", peerHost };
+}
