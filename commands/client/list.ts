@@ -12,18 +12,28 @@ import { printRows, type Row } from "../../core/tools/cli/formats/rows.ts";
 import type { Cluster } from "../../core/client/cluster.ts";
 import { asError } from "../../core/client/client_error.ts";
 import { sleep } from "../../core/platform/host/host.ts";
-import { connectionsOf } from "../../core/tools/brokers/connections.ts";
+import {
+  connectionsOf,
+  describeStrain,
+  type Strain,
+  strainsOf,
+} from "../../core/tools/brokers/connections.ts";
 
 const COLUMNS =
   "broker principal clientId softwareName softwareVersion address " +
   "requestsPerSecond bytesInPerSecond bytesOutPerSecond";
-const WIDE_COLUMNS = "listener ageMs requestCount bytesIn bytesOut";
+const WIDE_COLUMNS =
+  "listener ageMs requestCount bytesIn bytesOut memoryBytes throttledMs";
+const TOP_COLUMNS = "broker resource principal clientId host amount ageMs";
 
 export default command({
   details: `
     Prints one row for each connection that has sent a request, including those between brokers.
     Needs kq brokers and the Describe permission on the cluster. kq topic producers shows which
-    clients write to a topic.`,
+    clients write to a topic.
+
+    If clients have strained a broker's memory, connections, producer ids, groups or rebalances
+    within the last day, a note names the top client, even if it has disconnected.`,
   args: [],
   flags: {
     sample: {
@@ -31,18 +41,37 @@ export default command({
       value: "TIME",
       doc: "Measure the rates over this time (default 1s)",
     },
+    top: {
+      kind: "switch",
+      doc: "List the top five clients of each strained resource instead",
+    },
     ...outputFlags,
     ...connectionFlags,
   },
   permissions: { needs: "Describe Cluster" },
-  examples: ["kq client list", "kq client list --sample 10s -o json"],
+  examples: [
+    "kq client list",
+    "kq client list --top",
+    "kq client list --sample 10s -o json",
+  ],
   run: (context, { flags }) =>
     withAdmin(context, flags, async (admin) => {
       const { nodes } = await admin.describeCluster();
       let exitCode: number = ExitCode.DONE;
+      const rowsOf = async (id: number) => {
+        const strains = await strainsOf(admin.cluster, id);
+        for (const strain of strains) {
+          context.note(`${describeStrain(id, strain)}: ${strain.remedy}`);
+        }
+        return flags.top
+          ? strains.flatMap((strain) => topRows(id, strain))
+          : await sample(admin.cluster, id, flags.sample ?? 1000);
+      };
+      const columns = flags.top ? TOP_COLUMNS : COLUMNS;
+      const wideColumns = flags.top ? "remedy" : WIDE_COLUMNS;
       const rows = await Promise.all(
         nodes.map(({ id }) => id).sort((a, b) => a - b).map((id) =>
-          sample(admin.cluster, id, flags.sample ?? 1000).catch((error) => {
+          rowsOf(id).catch((error) => {
             context.fail(`broker ${id}: ${errorText(asError(error))}`);
             exitCode = ExitCode.FAILED;
             return [];
@@ -51,8 +80,8 @@ export default command({
       );
       await printRows(context.out, flags.output, {
         columns: [
-          ...COLUMNS.split(" ").map((field) => ({ field })),
-          ...WIDE_COLUMNS.split(" ").map((field) => ({
+          ...columns.split(" ").map((field) => ({ field })),
+          ...wideColumns.split(" ").map((field) => ({
             field,
             wide: true as const,
           })),
@@ -63,6 +92,18 @@ export default command({
       return exitCode;
     }),
 });
+
+function topRows(broker: number, strain: Strain): Row[] {
+  const { resource, ageMs, remedy, clients } = strain;
+  return clients.map(({ peerHost: host, ...client }) => ({
+    broker,
+    resource,
+    host,
+    ...client,
+    ageMs,
+    remedy,
+  }));
+}
 
 async function sample(
   cluster: Cluster,
@@ -85,6 +126,8 @@ async function sample(
         ...row,
         softwareName: row.softwareName || null,
         softwareVersion: row.softwareVersion || null,
+        memoryBytes: row.memoryBytes < 0 ? null : row.memoryBytes,
+        throttledMs: row.throttledMs < 0 ? null : row.throttledMs,
         requestsPerSecond: rate("requestCount"),
         bytesInPerSecond: rate("bytesIn"),
         bytesOutPerSecond: rate("bytesOut"),

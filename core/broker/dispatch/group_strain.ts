@@ -13,6 +13,12 @@ export const GROUP_APIS: ReadonlySet<number> = new Set([
   apiKeys.ShareGroupHeartbeat,
 ]);
 
+interface GroupRequest {
+  readonly groupId: string;
+  readonly memberEpoch?: number;
+  readonly generationIdOrMemberEpoch?: number;
+}
+
 const SETTLED = ["Stable", "CompletingRebalance"];
 const REBALANCING = ["PreparingRebalance", "Assigning", "Reconciling"];
 
@@ -24,7 +30,12 @@ export function watchingGroup(
   client: ClientName,
 ): unknown {
   const { groups, monitoring } = context.broker;
-  const { groupId } = request as { readonly groupId: string };
+  const { groupId, memberEpoch, generationIdOrMemberEpoch } =
+    request as GroupRequest;
+  // Most are the commits and heartbeats of current members.
+  if ((memberEpoch ?? generationIdOrMemberEpoch ?? 0) > 0) {
+    return api.handle(request, context);
+  }
   const shard = groups.findShard(groups.partitionOf(groupId));
   const stateName = () => shard?.state.groups.get(groupId)?.stateName;
   const before = stateName();

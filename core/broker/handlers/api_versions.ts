@@ -51,6 +51,7 @@ export function apiVersions(served: () => readonly ServedApi[]): ServedApi {
       return {
         errorCode: ErrorCode.NONE,
         apiKeys: ranges(connection.clientSoftwareName, isMixed),
+        exceededLimit: connection.exceededLimit ?? "",
         // A client that has seen a feature uses it with all brokers.
         ...isMixed
           ? { finalizedFeaturesEpoch: FEATURES_EPOCH }

@@ -1,4 +1,5 @@
-// DescribeConnections (key 15031, kq's own): the connections that have sent a request.
+// DescribeConnections (key 15031, kq's own): the connections that have sent a request,
+// and the clients that strain the broker.
 
 import {
   describeConnectionsRequest,
@@ -14,7 +15,7 @@ export const describeConnections = serve(
     versions: [0, 0],
     requires: [["Describe", "Cluster"]],
     handle: (
-      { topic },
+      { topic, onlyStrains },
       { broker, authorizer, connection: caller }: HandlerContext<"monitoring">,
     ) => {
       const nowMs = broker.host.clock.monotonicMs();
@@ -27,7 +28,8 @@ export const describeConnections = serve(
             producedAgoMs: Math.round(nowMs - last.atMs),
           };
       };
-      const connections = [...broker.monitoring.parts.connections()]
+      const { parts } = broker.monitoring;
+      const connections = (onlyStrains ? [] : [...parts.connections()])
         .map(({ attachment }) => attachment as BrokerConnection | null)
         .filter((client) => client !== null)
         .map((client) => ({
@@ -43,9 +45,16 @@ export const describeConnections = serve(
           requestCount: client.requestCount,
           bytesIn: client.bytesIn,
           bytesOut: client.bytesOut,
+          memoryBytes: client.memoryBytes,
+          throttledMs: Math.round(client.throttledMs),
           ...lastAppend(client),
         }));
-      return { throttleTimeMs: 0, errorCode: 0, connections };
+      return {
+        throttleTimeMs: 0,
+        errorCode: 0,
+        connections,
+        strains: parts.strain.reports(),
+      };
     },
     failure: (failure) => ({ throttleTimeMs: 0, ...failure, connections: [] }),
   },

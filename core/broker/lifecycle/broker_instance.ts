@@ -94,7 +94,16 @@ export class BrokerInstance {
       host: { ...given.host, clock },
       logger,
     };
-    this.configuration = new Configuration(options.overrides, options.config);
+    const memory = given.program?.vitals.memory;
+    const { budgets, config } = this.configuration = new Configuration(
+      options.overrides,
+      options.config,
+      memory?.limitBytes(),
+    );
+    // The main thread has TLS connections too.
+    memory?.limitTlsBuffers(
+      budgets.tlsBytes / (config["num.network.threads"] + 1),
+    );
     this.quotas = new ClientQuotas({
       brokerCount: options.config["brokers.per.machine"],
       nowMs: () => options.host.clock.monotonicMs(),

@@ -362,6 +362,9 @@ Deno.test("A flood of connections leaves the logs the file descriptors that they
     await first.call(METADATA, 9, { topics: [] });
     for (let i = 0; i < 300; i++) await broker.connect();
     await sleep(sim.host.clock, 50);
+    // Those in the reserve get some time to say who they are.
+    strictEqual(broker.broker.metrics.connectionsOpen, 128 + 32);
+    await sleep(sim.host.clock, 12_000);
     strictEqual(broker.broker.metrics.connectionsOpen, 128);
     strictEqual(broker.broker.metrics.connectionsRejected, 173);
     const { errorCode } = await produceOne(first, "t", batchOf(["a"]));

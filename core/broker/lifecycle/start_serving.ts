@@ -14,6 +14,7 @@ import type { Access } from "../auth/authorizer.ts";
 import type { Served } from "../api/feature.ts";
 import type { ServedApi } from "../api/context.ts";
 import { nodePrincipals, nodeUsers } from "../auth/node_users.ts";
+import { releaseMemoryAfterBursts } from "./memory_release.ts";
 
 /** What the earlier phases of the startup have returned. */
 interface Prepared extends Connected, Registered {
@@ -96,6 +97,7 @@ export function startServing(
   const apis = features.start(served);
   instance.onClose(() => instance.monitoring.close());
   instance.monitoring.start(broker);
+  startMemoryRelease(instance);
   const { sendSpan } = instance.options;
   if (sendSpan) instance.monitoring.onRequest = requestTraces(broker, sendSpan);
   for (const { listener } of bound) instance.metrics.listener(listener);
@@ -109,4 +111,19 @@ export function startServing(
   instance.http.serve(served);
   instance.serveWith(handler);
   return { ...serving, apis };
+}
+
+function startMemoryRelease(instance: BrokerInstance): void {
+  const { clock, rpcServer, options: { program } } = instance;
+  if (!program) return;
+  instance.onClose(releaseMemoryAfterBursts({
+    clock,
+    vitals: program.vitals,
+    connectionCount: () => rpcServer.connectionCount,
+    release: () => {
+      rpcServer.requestMemory.clear();
+      rpcServer.responseMemory.clear();
+      program.vitals.memory.release();
+    },
+  }));
 }

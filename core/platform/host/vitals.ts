@@ -1,5 +1,7 @@
 // System and runtime statistics of a server's process. Simulated servers have none.
 
+import type { Memory } from "./memory.ts";
+
 /** Each is `NaN` if the system does not report it. */
 export interface Vitals {
   /** How long the event loop has run, or has waited for a CPU. */
@@ -12,6 +14,8 @@ export interface Vitals {
   openFileCount(): number;
   openFilesMax(): number;
   residentBytes(): number;
+  /** Its limit, and the means to stay within it. */
+  readonly memory: Memory;
   virtualBytes(): number;
   /** What has reached a device, not just the page cache. */
   diskBytes(direction: "read" | "write"): number;

@@ -134,6 +134,7 @@ export class KafkaConnection {
   readonly #held: (() => void)[] = [];
   #ranges: ReadonlyMap<number, ApiRange> = new Map();
   #features: ReadonlyMap<string, number> = new Map();
+  #exceededLimit = "";
   #correlationId = 0;
   /** When the deadlines of the requests in flight are checked next. */
   #checkMs = Infinity;
@@ -211,6 +212,7 @@ export class KafkaConnection {
       });
       connection.#ranges = negotiated.ranges;
       connection.#features = negotiated.features;
+      connection.#exceededLimit = negotiated.exceededLimit;
       if (full.login !== null) await connection.#logIn(full.login);
     } catch (error) {
       connection.close();
@@ -471,6 +473,9 @@ export class KafkaConnection {
   }
 
   #closeHint(): string {
+    if (this.#exceededLimit !== "") {
+      return ` at its connection limit: ${this.#exceededLimit}; an administrator can find the cause with kq client list`;
+    }
     if (this.#responseCount > 1) return "";
     if (this.#responseCount === 1) return CLOSED_EARLY;
     return this.#options.tls ? CLOSED_AFTER_HANDSHAKE : CLOSED_AT_ONCE;

@@ -6,12 +6,14 @@ import { MIB } from "../base/units.ts";
 import { sizeClass } from "./buffer_pool.ts";
 
 const SPARE_MAX_BYTES = 32 * MIB;
+const UNUSED_COUNT_MAX = 10;
 
 export class FrameMemory {
   readonly #lent = new WeakSet<ArrayBufferLike>();
   readonly #spare: ArrayBufferLike[] = [];
   readonly #isExact: boolean;
   #spareBytes = 0;
+  #unusedCount = 0;
 
   /** @param isExact Lends only buffers of the right size class, for callers that keep them. */
   constructor({ isExact = false } = {}) {
@@ -22,6 +24,7 @@ export class FrameMemory {
   take(sizeBytes: number): Uint8Array {
     // The most recent buffer is still in the CPU caches; one that does not fit is
     // dropped.
+    this.#unusedCount = 0;
     const classBytes = sizeClass(sizeBytes);
     const fits = ({ byteLength }: ArrayBufferLike) =>
       this.#isExact ? byteLength === classBytes : byteLength >= sizeBytes;
@@ -43,6 +46,11 @@ export class FrameMemory {
     if (this.#spareBytes + buffer.byteLength > SPARE_MAX_BYTES) return;
     this.#spare.push(buffer);
     this.#spareBytes += buffer.byteLength;
+  }
+
+  /** Notes a long poll that has needed no memory. After several in a row, the spare memory goes. */
+  noteUnused(): void {
+    if (++this.#unusedCount === UNUSED_COUNT_MAX) this.clear();
   }
 
   /** Leaves the released frames to the garbage collector. */

@@ -115,7 +115,7 @@ Deno.test("FrameReader takes memory only as bytes arrive", () => {
   slow.received(5);
   strictEqual(slow.next(), null);
   ok(slow.freeSpace().length <= IDLE_BYTES);
-  strictEqual(slow.needsMemory, false);
+  strictEqual(slow.neededBytes, 0);
 });
 
 Deno.test("FrameReader shrinks its buffer when traffic drops", () => {

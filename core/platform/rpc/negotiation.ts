@@ -27,6 +27,8 @@ export interface Negotiated {
   readonly ranges: ReadonlyMap<number, ApiRange>;
   /** The cluster's finalized feature levels, by feature name. */
   readonly features: ReadonlyMap<string, number>;
+  /** Empty unless a kq broker is at a connection limit. */
+  readonly exceededLimit: string;
 }
 
 export const API_VERSIONS = exchange(apiVersionsRequest, apiVersionsResponse);
@@ -88,5 +90,5 @@ export async function negotiate(
       maxVersionLevel,
     ]),
   );
-  return { ranges, features };
+  return { ranges, features, exceededLimit: response.exceededLimit };
 }

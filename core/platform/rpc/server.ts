@@ -313,7 +313,7 @@ export class RpcServer {
     ) return false;
     onStrain?.(
       "connections",
-      `a client at ${place.peerHost} met the connection limit, as ${reason}`,
+      `the connection limit is reached: ${reason}`,
     );
     return this.#reserve.enter(place, this.#shared.nowMs());
   }
@@ -358,7 +358,7 @@ export class RpcServer {
     const { limits } = this.#options;
     const sameHostCount = this.#countByHost.get(host) ?? 0;
     if (sameHostCount >= limits.connectionsPerHostMax(host)) {
-      return `it has ${sameHostCount} connections already (max.connections.per.ip)`;
+      return `${host} has ${sameHostCount} connections already (max.connections.per.ip)`;
     }
     const own = limits.ofListener(listenerName);
     const { count: ownCount, isTls } = this.#loads.get(listenerName)!;

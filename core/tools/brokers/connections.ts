@@ -1,4 +1,4 @@
-// The client connections of a kq broker.
+// The client connections of a kq broker, and the clients that strain it.
 
 import { errorOfCode } from "../../client/client_error.ts";
 import type { Cluster } from "../../client/cluster.ts";
@@ -7,16 +7,18 @@ import {
   describeConnectionsRequest,
   describeConnectionsResponse,
 } from "../../platform/wire/kafka/messages/describe_connections.ts";
-import type { Infer } from "../../platform/wire/kafka/schema.ts";
+import type { Infer, InferInput } from "../../platform/wire/kafka/schema.ts";
+import { MINUTE_MS } from "../../platform/base/units.ts";
+import { printable } from "../cli/formats/rows.ts";
 
 const DESCRIBE_CONNECTIONS = exchange(
   describeConnectionsRequest,
   describeConnectionsResponse,
 );
 
-export type DescribedConnection = Infer<
-  typeof describeConnectionsResponse
->["connections"][number];
+type Response = Infer<typeof describeConnectionsResponse>;
+export type DescribedConnection = Response["connections"][number];
+export type Strain = Response["strains"][number];
 
 /** All connections but the caller's. @param topic Also requests their last appends to it. */
 export async function connectionsOf(
@@ -24,12 +26,42 @@ export async function connectionsOf(
   broker: number,
   topic = "",
 ): Promise<DescribedConnection[]> {
+  const { connections } = await describe(cluster, broker, { topic });
+  return connections.filter(({ isCaller }) => !isCaller);
+}
+
+/** Brokers before 0.12 report none. */
+export async function strainsOf(
+  cluster: Cluster,
+  broker: number,
+): Promise<readonly Strain[]> {
+  return (await describe(cluster, broker, { onlyStrains: true })).strains;
+}
+
+/** One line, without the remedy. */
+export function describeStrain(
+  broker: number,
+  { ageMs, problem }: Strain,
+): string {
+  const minutes = Math.floor(ageMs / MINUTE_MS);
+  const when = minutes === 0 ? "" : `, ${minutes} min ago`;
+  return `broker ${broker}${when}: ${printable(problem)}`;
+}
+
+async function describe(
+  cluster: Cluster,
+  broker: number,
+  request: InferInput<typeof describeConnectionsRequest>,
+): Promise<Response> {
   const options = { deadlineMs: cluster.deadline() };
   await cluster.ensureNodes(options.deadlineMs);
-  const response = await cluster.callNode(broker, DESCRIBE_CONNECTIONS, {
-    topic,
-  }, options);
+  const response = await cluster.callNode(
+    broker,
+    DESCRIBE_CONNECTIONS,
+    request,
+    options,
+  );
   const error = errorOfCode(response.errorCode, response.errorMessage);
   if (error !== null) throw error;
-  return response.connections.filter(({ isCaller }) => !isCaller);
+  return response;
 }

@@ -13,6 +13,7 @@ import { formatAddress } from "../../platform/rpc/client.ts";
 import { metadataAt } from "../connection/bootstrap_clusters.ts";
 import { type Check, type Findings, ofEach } from "./check.ts";
 import type { ExaminedCluster } from "./examined_cluster.ts";
+import { endedHandshake } from "../../platform/host/tls/handshake_errors.ts";
 
 export const addressCheck: Check = {
   name: "addresses",
@@ -22,13 +23,13 @@ export const addressCheck: Check = {
       const twin = cluster.brokers.find((other) =>
         other.id < node.id && formatAddress(other) === address
       );
-      const wrong = twin === undefined
+      const wrong: AddressProblem | null = twin === undefined
         ? await wrongAt(cluster, node)
         : { text: `as broker ${twin.id} does` };
       return wrong === null ? [] : [{
         what: `broker ${node.id} sends clients to ${address}, ${wrong.text}`,
         why: "clients bootstrap, but then fail to produce and consume",
-        mend: certificateFix(wrong) ??
+        mend: wrong.fix ??
           "start it, or set its advertised.listeners to an address that " +
             "clients can reach",
       }];
@@ -45,7 +46,7 @@ export const networkChecks: readonly Check[] = [addressCheck, {
           formatAddress(address)
         }, ${wrong.text}`,
         why: "clients may bootstrap from any of them",
-        mend: certificateFix(wrong) ?? "start that broker, or correct the list",
+        mend: wrong.fix ?? "start that broker, or correct the list",
       }];
     }),
 }, {
@@ -62,14 +63,15 @@ export const networkChecks: readonly Check[] = [addressCheck, {
 
 interface AddressProblem {
   readonly text: string;
-  readonly isUntrusted?: boolean;
+  readonly fix?: string | null;
 }
 
-/** A broker that presents a certificate is running. */
-function certificateFix({ isUntrusted }: AddressProblem): string | null {
-  return isUntrusted
-    ? "replace that broker's certificate files, or correct this client's trust store"
-    : null;
+/** A broker with which the TLS handshake fails is running. */
+function handshakeFix(error: unknown): string | null {
+  if (!(error instanceof HostError) || error.kind !== "untrusted") return null;
+  return endedHandshake(error)
+    ? "look for the connection limit in that broker's log, or correct security.protocol"
+    : "replace that broker's certificate files, or correct this client's trust store";
 }
 
 async function wrongAt(
@@ -85,7 +87,7 @@ async function wrongAt(
     const { message } = asError(asError(error).cause ?? error);
     return {
       text: `which is unreachable from here (${message})`,
-      isUntrusted: error instanceof HostError && error.kind === "untrusted",
+      fix: handshakeFix(error),
     };
   }
 }

@@ -7,6 +7,8 @@ interface MemoryLimit extends Disposable {
   peakMb(): number;
 }
 
+let groupCount = 0;
+
 /** `null` if cgroups cannot be created, as without root. */
 export function memoryLimit(limitMb: number): MemoryLimit | null {
   const own = Deno.readTextFileSync("/proc/self/cgroup");
@@ -14,7 +16,7 @@ export function memoryLimit(limitMb: number): MemoryLimit | null {
   const parent = v1 === undefined
     ? /^0::(.*)$/m.exec(own)?.[1]
     : `/memory${v1}`;
-  const path = `/sys/fs/cgroup${parent}/kq-${Deno.pid}`;
+  const path = `/sys/fs/cgroup${parent}/kq-${Deno.pid}-${++groupCount}`;
   const [limit, peak] = v1 === undefined
     ? ["memory.max", "memory.peak"]
     : ["memory.limit_in_bytes", "memory.max_usage_in_bytes"];

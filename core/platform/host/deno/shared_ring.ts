@@ -9,6 +9,7 @@ import { assert } from "../../base/assert.ts";
 import { concatBytes, NO_BYTES } from "../../base/bytes.ts";
 import { KIB, MIB } from "../../base/units.ts";
 import { sharedBytes } from "./shared_bytes.ts";
+import { freeBuffer } from "../../base/free_buffer.ts";
 
 /** A larger payload is sent in fragments, which the reader joins by copying. */
 export const FRAGMENT_BYTES = 256 * KIB;
@@ -121,7 +122,8 @@ export class RingWriter extends Ring {
     while (this.isOpen) {
       const readCount = Atomics.load(this.counters, READ);
       const blocked = backlog.findIndex((message) => !this.#put(...message));
-      backlog.splice(0, blocked === -1 ? backlog.length : blocked);
+      const sent = backlog.splice(0, blocked === -1 ? backlog.length : blocked);
+      for (const [, , , copy] of sent) freeBuffer(copy);
       this.#publish();
       if (blocked === -1) return;
       await Atomics.waitAsync(this.counters, READ, readCount).value;

@@ -40,22 +40,30 @@ export function duplicateDescriptor(socket: Socket): number | null {
 
 /** The largest single read of a busy wire. */
 export const BULK_BYTES = 256 * 1024;
+const sharing = new WeakSet<Wire>();
 let bulk: Uint8Array | undefined;
 
 /**
- * Switches a wire that is being read to one buffer that all wires of the thread share,
+ * Switches a wire to one buffer that all wires of the thread share,
  * instead of 64 KiB of new memory for each read: a third less CPU time.
  *
  * @param readMaxBytes At most `BULK_BYTES`.
  */
-export function shareReadBuffer(wire: Wire, readMaxBytes: number): void {
+export function shareReadBuffer(
+  wire: Wire,
+  readMaxBytes: number,
+  isPaused: boolean,
+): void {
   if (wire.useUserBuffer === undefined) return;
   const buffer = bulk ??= new Uint8Array(BULK_BYTES);
-  const decrypt = wire.onread.bind(wire);
   wire.readStop();
   wire.useUserBuffer(buffer.subarray(0, readMaxBytes));
-  wire.onread = () => decrypt(buffer);
-  wire.readStart();
+  if (!sharing.has(wire)) {
+    sharing.add(wire);
+    const decrypt = wire.onread.bind(wire);
+    wire.onread = () => decrypt(buffer);
+  }
+  if (!isPaused) wire.readStart();
 }
 
 /** For a connected socket: one line for each handle that is missing, with its consequence. */

@@ -6,6 +6,7 @@
 import { openFilesLimit } from "../linux/posix.ts";
 import type { Collections, Vitals } from "../vitals.ts";
 import { loopStalls, slowDiskCalls } from "./stalls.ts";
+import { denoMemory } from "./memory.ts";
 
 /** The unit of /proc/self/stat, the same on every machine. */
 const TICKS_PER_SECOND = 100;
@@ -28,6 +29,7 @@ export function denoVitals(): Vitals {
     openFilesMax: () =>
       openFilesLimit() ?? sumIn("self/limits", /^Max open files +(\d+)/m),
     residentBytes: () => Deno.memoryUsage().rss,
+    memory: denoMemory,
     virtualBytes: () => sumIn("self/status", /^VmSize:\s+(\d+)/m) * 1024,
     diskBytes: (direction) =>
       sumIn("self/io", new RegExp(`^${direction}_bytes: (\\d+)`, "m")),

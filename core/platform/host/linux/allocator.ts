@@ -35,3 +35,13 @@ export function tuneAllocator(args: readonly string[]): void {
     linux()?.mallopt(PARAMETERS[name as keyof Tuning], value);
   }
 }
+
+/** Returns the free pages inside the heap to the system, which malloc does only for its end. */
+export function trimAllocator(): void {
+  if (linux() === null) return;
+  const library = Deno.dlopen("libc.so.6", {
+    malloc_trim: { parameters: ["usize"], result: "i32", optional: true },
+  });
+  library.symbols.malloc_trim?.(0n);
+  library.close();
+}

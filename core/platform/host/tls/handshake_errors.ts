@@ -45,7 +45,7 @@ export function tlsError(action: string, thrown: unknown): HostError | null {
   if (message.includes("before secure TLS connection")) {
     return rejection(
       action,
-      "it ended the TLS handshake (if this persists, the port may be plaintext)",
+      "it ended the TLS handshake (if this persists, the server is at its connection limit, or the port may be plaintext)",
       thrown,
     );
   }
@@ -55,6 +55,11 @@ export function tlsError(action: string, thrown: unknown): HostError | null {
     alertReason(`${code} ${message}`) ?? message,
     thrown,
   );
+}
+
+/** Whether the server closed the connection before any certificate was judged. */
+export function endedHandshake({ cause }: HostError): boolean {
+  return (cause as { code?: string } | undefined)?.code === "ECONNRESET";
 }
 
 function rejection(action: string, reason: string, cause: unknown): HostError {

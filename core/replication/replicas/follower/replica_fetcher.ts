@@ -465,6 +465,7 @@ export class ReplicaFetcher {
       }
     }
     if (copied !== null) peers.memory.give(copied);
+    else peers.memory.noteUnused();
   }
 
   #handlePartition(partition: Partition, data: PartitionData): void {

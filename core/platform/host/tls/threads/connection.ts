@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../../base/file_range.ts";
-import { FRAGMENT_BYTES, type RingWriter } from "../../deno/shared_ring.ts";
+import type { RingWriter } from "../../deno/shared_ring.ts";
 import { fileChangeCount } from "../../file_changes.ts";
 import { type Connection, HostError, WRITTEN } from "../../host.ts";
 import { noteColdRead } from "../../linux/prefetch.ts";
@@ -21,7 +21,6 @@ import {
   errorOf,
   type Failure,
   fromPayload,
-  SEND_WINDOW_BYTES,
   ToMain,
   toPayload,
   ToThread,
@@ -48,6 +47,11 @@ export class ThreadConnection implements Connection {
   #handshake: HandshakeEvents | null;
   #consumedBytes = 0;
   #unreportedBytes = 0;
+  #receivedBytes = 0;
+  #isStarved = false;
+  readonly #currentWindowBytes: () => number;
+  /** The send window that the thread knows. */
+  #windowBytes: number;
   /** Bytes in the thread's queue. */
   #queuedBytes = 0;
   /** The ranges that the thread has yet to read, in order. */
@@ -65,7 +69,10 @@ export class ThreadConnection implements Connection {
     },
     writer: RingWriter,
     handshake: HandshakeEvents,
+    sendWindowBytes: () => number,
   ) {
+    this.#currentWindowBytes = sendWindowBytes;
+    this.#windowBytes = sendWindowBytes();
     this.peer = peerOf(socket);
     this.local = joinHostPort(socket.localAddress ?? "", socket.localPort);
     this.descriptor = descriptor;
@@ -80,7 +87,7 @@ export class ThreadConnection implements Connection {
 
   write(source: Uint8Array): Promise<void> {
     const fits = this.#failure === null &&
-      this.#queuedBytes + source.length <= SEND_WINDOW_BYTES;
+      this.#queuedBytes + source.length <= this.#windowBytes;
     if (!fits) return this.writePieces([source]);
     this.#postBytes(source);
     return WRITTEN;
@@ -95,9 +102,11 @@ export class ThreadConnection implements Connection {
         this.#postRange(piece);
         continue;
       }
-      for (let start = 0; start < piece.length; start += FRAGMENT_BYTES) {
-        while (this.#queuedBytes >= SEND_WINDOW_BYTES) await this.#progress();
-        this.#postBytes(piece.subarray(start, start + FRAGMENT_BYTES));
+      for (let start = 0; start < piece.length;) {
+        while (this.#queuedBytes >= this.#windowBytes) await this.#progress();
+        const end = start + this.#currentWindowBytes();
+        this.#postBytes(piece.subarray(start, end));
+        start = end;
       }
     }
     while (this.#ranges.length > 0) await this.#progress();
@@ -116,7 +125,11 @@ export class ThreadConnection implements Connection {
     if (!this.#isOpen) return;
     switch (kind) {
       case ToMain.bytes:
+        this.#receivedBytes += payload.length;
         return this.received.push(payload, true);
+      case ToMain.starved:
+        this.#isStarved = true;
+        return this.#onConsumed(0);
       case ToMain.bytesTaken:
         this.#queuedBytes -= value;
         return this.#wake();
@@ -163,7 +176,12 @@ export class ThreadConnection implements Connection {
     this.#unreportedBytes += count;
     const isBusy = this.#consumedBytes > 2 * BUSY_AFTER_BYTES;
     const limitBytes = isBusy ? BUSY_AHEAD_MAX_BYTES : AHEAD_MAX_BYTES;
-    if (this.#unreportedBytes < limitBytes / 4) return;
+    const isDue = this.#isStarved
+      ? this.#consumedBytes === this.#receivedBytes
+      : this.#unreportedBytes >= limitBytes / 4;
+    if (!isDue) return;
+    this.#isStarved = false;
+    if (this.#unreportedBytes === 0) return;
     this.#writer.post(ToThread.consumed, this.#id, this.#unreportedBytes);
     this.#unreportedBytes = 0;
   }
@@ -171,7 +189,8 @@ export class ThreadConnection implements Connection {
   #postBytes(bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     this.#queuedBytes += bytes.length;
-    this.#writer.post(ToThread.bytes, this.#id, 0, bytes);
+    this.#windowBytes = this.#currentWindowBytes();
+    this.#writer.post(ToThread.bytes, this.#id, this.#windowBytes, bytes);
   }
 
   #postRange(range: FileRange): void {

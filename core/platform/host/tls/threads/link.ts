@@ -17,7 +17,15 @@ import { systemHost } from "../../system_host.ts";
 import { Turn, TURN_MS } from "../../turns.ts";
 import type { TlsServer } from "../tls.ts";
 import { type HandshakeEvents, ThreadConnection } from "./connection.ts";
-import { type ThreadSetup, ToMain, toPayload, ToThread } from "./messages.ts";
+import {
+  SEND_WINDOW_BYTES,
+  type ThreadSetup,
+  ToMain,
+  toPayload,
+  ToThread,
+} from "./messages.ts";
+import { NARROW_BYTES, socketBuffers } from "../../node/socket_buffers.ts";
+import { threadCollectors } from "../../deno/garbage.ts";
 
 /** A thread that leaves a new socket unclaimed for so long is stuck, for example on a disk. */
 const STUCK_MS = 2 * SECOND_MS;
@@ -58,9 +66,11 @@ export class ThreadLink {
     this.#worker.post({
       toThread,
       toMain,
+      bufferMaxBytes: socketBuffers.maxBytes,
       claimedCount: this.#claimedCount,
       fileChangeCount: fileChangeCount(),
     });
+    threadCollectors.add(this.#collect);
     void this.#receiveAll();
   }
 
@@ -90,13 +100,27 @@ export class ThreadLink {
       { id, descriptor, socket },
       this.#writer,
       events,
+      this.#sendWindowBytes,
     );
     this.#connections.set(id, connection);
     this.#writer.post(ToThread.adopt, id, descriptor);
     return connection;
   }
 
+  readonly #collect = () => this.#writer.post(ToThread.collect, 0);
+
+  /** An equal share of the budget for each connection. */
+  readonly #sendWindowBytes = () =>
+    Math.min(
+      SEND_WINDOW_BYTES,
+      Math.max(
+        NARROW_BYTES,
+        Math.floor(socketBuffers.maxBytes / this.#connections.size),
+      ),
+    );
+
   terminate(): void {
+    threadCollectors.delete(this.#collect);
     this.#worker.terminate();
     this.#writer.close();
     this.#reader.close();

@@ -16,6 +16,8 @@ export interface ThreadSetup {
    * thread sets it to -1 and closes the others, so each descriptor is closed exactly once.
    */
   readonly claimedCount: Int32Array<SharedArrayBuffer>;
+  /** See `socketBuffers`. */
+  readonly bufferMaxBytes: number;
   /** See core/platform/host/file_changes.ts. */
   readonly fileChangeCount: Int32Array<SharedArrayBuffer>;
 }
@@ -25,7 +27,7 @@ export const ToThread = {
   configure: 1,
   /** Value: the descriptor of an accepted socket. */
   adopt: 2,
-  /** Payload: bytes to send. */
+  /** Payload: bytes to send. Value: the connection's send window from now on. */
   bytes: 3,
   /** Payload: a `FileRange` to send. Value: the count of file changes at which it was verified. */
   range: 4,
@@ -37,6 +39,8 @@ export const ToThread = {
   close: 7,
   /** Closes at once. */
   abort: 8,
+  /** Collects the garbage of the thread. */
+  collect: 9,
 } as const;
 
 export const ToMain = {
@@ -60,6 +64,8 @@ export const ToMain = {
   readFailed: 9,
   /** The last message of a connection: its socket is closed. Payload: a `Failure`, or `null`. */
   closed: 10,
+  /** The socket reads again only after `consumed`, however few bytes that reports. */
+  starved: 11,
 } as const;
 
 /** The fields of an error that cross threads. */
@@ -69,7 +75,7 @@ export interface Failure {
   readonly errno?: number;
 }
 
-/** The main thread stops writing when so many bytes are in a connection's queue. */
+/** The main thread stops writing when so many bytes are in a connection's queue, or fewer if memory is short. */
 export const SEND_WINDOW_BYTES = 256 * KIB;
 
 export function failureOf(error: unknown): Failure {

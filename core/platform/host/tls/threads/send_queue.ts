@@ -1,7 +1,8 @@
 // What one socket of a TLS thread has yet to send: bytes and file ranges, in order.
 //
 // They are gathered into blocks, with one write in flight. A file is read only when the
-// socket has buffer space, so a client that does not read holds one block.
+// socket has buffer space, so a client that does not read holds one block. Blocks are small
+// while the thread's writes in flight exceed their budget.
 
 import type { Socket } from "node:net";
 import type { FileRange } from "../../../base/file_range.ts";
@@ -13,6 +14,7 @@ import { systemHost } from "../../system_host.ts";
 import { Turn } from "../../turns.ts";
 import { failureOf, SEND_WINDOW_BYTES, ToMain, toPayload } from "./messages.ts";
 import { RangeReader } from "./range_reader.ts";
+import { NARROW_BYTES, socketBuffers } from "../../node/socket_buffers.ts";
 
 /** What a socket needs from its thread. */
 export interface ThreadContext {
@@ -26,6 +28,8 @@ export interface ThreadContext {
 const BLOCK_BYTES = 256 * KIB;
 const FREE_BLOCKS_MAX = 16;
 const freeBlocks: Uint8Array<ArrayBuffer>[] = [];
+/** The memory of the writes in flight of all sockets of this thread. */
+let totalWritingBytes = 0;
 
 export class SendQueue {
   readonly #socket: Socket;
@@ -36,6 +40,8 @@ export class SendQueue {
   /** What has left the queue and is not reported yet. */
   #takenBytes = 0;
   #readRangeCount = 0;
+  #windowBytes = SEND_WINDOW_BYTES;
+  #writingBytes = 0;
   /** False while a send is scheduled or in flight, or the first range cannot be read yet. */
   #isIdle = true;
   #onSent: (() => void) | null = null;
@@ -52,7 +58,8 @@ export class SendQueue {
   }
 
   /** Copies the bytes. */
-  addBytes(bytes: Uint8Array): void {
+  addBytes(bytes: Uint8Array, windowBytes: number): void {
+    this.#windowBytes = windowBytes;
     const copy = newBytes(bytes.length);
     copy.set(bytes);
     this.#add(copy);
@@ -79,6 +86,7 @@ export class SendQueue {
 
   close(): void {
     this.#isOpen = false;
+    this.#setWriting(0);
     for (const item of this.#items.splice(0)) {
       if (item instanceof RangeReader) item.close();
     }
@@ -112,9 +120,11 @@ export class SendQueue {
   };
 
   #newBlock(): Uint8Array<ArrayBuffer> {
+    const isScarce = totalWritingBytes > socketBuffers.maxBytes;
     let sizeBytes = 0;
     for (const item of this.#items) {
       sizeBytes += item instanceof Uint8Array ? item.length : BLOCK_BYTES;
+      if (isScarce && sizeBytes > NARROW_BYTES) return newBytes(NARROW_BYTES);
       if (sizeBytes > BLOCK_BYTES / 4) {
         return freeBlocks.pop() ?? new Uint8Array(BLOCK_BYTES);
       }
@@ -167,7 +177,9 @@ export class SendQueue {
     this.#report(isLast);
     this.#context.bulk.received(bytes.length);
     let isTurnOver = false;
+    this.#setWriting(2 * bytes.length); // With the encrypted copy.
     this.#socket.write(bytes, (error) => {
+      this.#setWriting(0);
       if (error) return this.#onError(error);
       recycle(bytes);
       if (isTurnOver) void this.#turn.next().then(this.#send);
@@ -176,9 +188,14 @@ export class SendQueue {
     isTurnOver = !isLast && this.#turn.use(performance.now() - beganMs);
   }
 
+  #setWriting(sizeBytes: number): void {
+    totalWritingBytes += sizeBytes - this.#writingBytes;
+    this.#writingBytes = sizeBytes;
+  }
+
   /** Each message may wake the main thread, so progress is reported only when it can use it. */
   #report(withRanges: boolean): void {
-    if (this.#takenBytes >= SEND_WINDOW_BYTES / 2) {
+    if (this.#takenBytes >= this.#windowBytes / 2) {
       this.#context.post(ToMain.bytesTaken, this.#takenBytes);
       this.#takenBytes = 0;
     }

@@ -60,7 +60,7 @@ export class ThreadSocket {
     switch (kind) {
       case ToThread.bytes:
         this.#ahead!.tune();
-        return this.#queue!.addBytes(payload);
+        return this.#queue!.addBytes(payload, value);
       case ToThread.range:
         return this.#queue!.addRange(fromPayload(payload), value);
       case ToThread.verified:
@@ -90,7 +90,10 @@ export class ThreadSocket {
   #serve(socket: Socket, certificate: Uint8Array | null): void {
     if (!this.#isOpen) return void socket.destroy();
     const { post, bulk } = this.#context;
-    const ahead = this.#ahead = new ReadAhead(socket);
+    const ahead = this.#ahead = new ReadAhead(
+      socket,
+      () => this.#isOpen && post(ToMain.starved),
+    );
     const fail = (error: Error) => this.#close(failureOf(error));
     this.#socket = socket;
     this.#queue = new SendQueue(socket, this.#context, fail);

@@ -13,11 +13,14 @@ import { lowerThreadPriority } from "../../linux/cores.ts";
 import type { TlsServer } from "../tls.ts";
 import { fromPayload, type ThreadSetup, ToThread } from "./messages.ts";
 import { ThreadSocket } from "./socket.ts";
+import { socketBuffers } from "../../node/socket_buffers.ts";
+import { collectGarbage } from "../../deno/garbage.ts";
 
 lowerThreadPriority();
 connectToMainThread<ThreadSetup, never>((setup) => void serve(setup));
 
 async function serve(setup: ThreadSetup): Promise<void> {
+  socketBuffers.maxBytes = setup.bufferMaxBytes;
   const reader = new RingReader(setup.toThread);
   const writer = new RingWriter(setup.toMain, (run) => process.nextTick(run));
   const sockets = new Map<number, ThreadSocket>();
@@ -39,6 +42,7 @@ async function serve(setup: ThreadSetup): Promise<void> {
   const handle: RingHandler = (kind, id, value, payload) => {
     if (kind === ToThread.configure) server = fromPayload(payload);
     else if (kind === ToThread.adopt) adopt(id, value);
+    else if (kind === ToThread.collect) collectGarbage();
     else sockets.get(id)?.onMessage(kind, value, payload);
   };
 

@@ -10,6 +10,7 @@
 // v5 adds `clusterId` and `nodeId`: the node that the client expects to reach.
 
 import { type Infer, message } from "../schema.ts";
+import { KQ_TAG } from "./share_extensions.ts";
 
 export const apiVersionsRequest = message({
   key: 18,
@@ -79,6 +80,14 @@ export const apiVersionsResponse = message({
       tag: 3,
       since: 3,
       default: false,
+      ignorable: true,
+    },
+    /** kq's own: the connection limit that this connection exceeds. Only nodes and administrators are served then. */
+    exceededLimit: {
+      type: "string",
+      tag: KQ_TAG,
+      since: 3,
+      default: "",
       ignorable: true,
     },
   },

@@ -11,6 +11,8 @@ export const describeConnectionsRequest = message({
   fields: {
     /** Requests each connection's last append to this topic. */
     topic: { type: "string", tag: 0, default: "" },
+    /** Leaves out the connections. */
+    onlyStrains: { type: "bool", tag: 1, default: false },
   },
 });
 
@@ -41,6 +43,27 @@ export const describeConnectionsResponse = message({
         /** The time since its last append to the request's topic; -1 for none. */
         producedAgoMs: { type: "int64", tag: 0, default: -1 },
         producerId: { type: "int64", tag: 1, default: -1 },
+        /** What its requests and responses hold or wait for. */
+        memoryBytes: { type: "int64", tag: 2, default: -1 },
+        throttledMs: { type: "int64", tag: 3, default: -1 },
+      },
+    },
+    /** What clients have strained lately; the fields of `StrainReport`. */
+    strains: {
+      tag: 0,
+      array: {
+        resource: "string",
+        ageMs: "int64",
+        problem: "string",
+        remedy: "string",
+        clients: {
+          array: {
+            principal: "string",
+            clientId: "string",
+            peerHost: "string",
+            amount: "int64",
+          },
+        },
       },
     },
   },

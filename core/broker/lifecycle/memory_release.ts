@@ -1,0 +1,51 @@
+// Returns memory to the system once a burst is over. That holds the event loop briefly,
+// so it happens only on a quiet broker that has grown, or has lost many connections.
+
+import { MIB, SECOND_MS } from "../../platform/base/units.ts";
+import type { Clock } from "../../platform/host/host.ts";
+import type { Vitals } from "../../platform/host/vitals.ts";
+
+const INTERVAL_MS = 10 * SECOND_MS;
+/** The share of an interval for which a quiet broker's event loop is busy. */
+const QUIET_SHARE = 0.1;
+const GROWTH_MIN_BYTES = 32 * MIB;
+/** A larger heap takes longer to collect. */
+const GROWTH_MIN_SHARE = 0.2;
+const CLOSED_CONNECTIONS_MIN = 200;
+
+interface ReleaseOptions {
+  readonly clock: Clock;
+  readonly vitals: Pick<Vitals, "residentBytes" | "loopBusySeconds">;
+  readonly connectionCount: () => number;
+  readonly release: () => void;
+}
+
+/** @returns A function that stops it. */
+export function releaseMemoryAfterBursts(options: ReleaseOptions): () => void {
+  const { clock, vitals } = options;
+  let busySeconds = vitals.loopBusySeconds();
+  // Both since the last release.
+  let lowestBytes = vitals.residentBytes();
+  let mostConnections = 0;
+  const check = () => {
+    stop = clock.after(INTERVAL_MS, check);
+    const busyBefore = busySeconds;
+    busySeconds = vitals.loopBusySeconds();
+    const residentBytes = vitals.residentBytes();
+    const count = options.connectionCount();
+    lowestBytes = Math.min(lowestBytes, residentBytes);
+    mostConnections = Math.max(mostConnections, count);
+    const isQuiet =
+      (busySeconds - busyBefore) * SECOND_MS < INTERVAL_MS * QUIET_SHARE;
+    const hasGrown = residentBytes - lowestBytes >
+      Math.max(GROWTH_MIN_BYTES, lowestBytes * GROWTH_MIN_SHARE);
+    const haveLeft =
+      mostConnections - count > Math.max(CLOSED_CONNECTIONS_MIN, count);
+    if (!isQuiet || !(hasGrown || haveLeft)) return;
+    options.release();
+    lowestBytes = residentBytes;
+    mostConnections = count;
+  };
+  let stop = clock.after(INTERVAL_MS, check);
+  return () => stop();
+}
