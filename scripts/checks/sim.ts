@@ -33,6 +33,7 @@ import { badNodesScenario } from "../../core/testing/scenarios/nodes/bad_nodes.t
 import { badDaysScenario } from "../../core/testing/scenarios/cluster/bad_days.ts";
 import { faultModelScenario } from "../../core/testing/scenarios/nodes/fault_model.ts";
 import { powerCutScenario } from "../../core/testing/scenarios/nodes/power_cut.ts";
+import { memoryScenario } from "../../core/testing/scenarios/memory.ts";
 
 export const scenarios: readonly Scenario[] = [
   fileScenario,
@@ -53,6 +54,7 @@ export const scenarios: readonly Scenario[] = [
   backupScenario,
   shareScenario,
   libraryScenario,
+  memoryScenario,
 ];
 
 interface Job {

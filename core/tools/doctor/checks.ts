@@ -20,6 +20,7 @@ import { aclChecks } from "./acl_check.ts";
 import { restoreCheck } from "./restore_check.ts";
 import { producerCheck } from "./producer_check.ts";
 import { throttleCheck } from "./throttle_check.ts";
+import { clientCheck } from "./client_check.ts";
 
 export const CHECKS: readonly Check[] = [
   ...networkChecks,
@@ -36,6 +37,7 @@ export const CHECKS: readonly Check[] = [
   tieredCheck,
   restoreCheck,
   producerCheck,
+  clientCheck,
   ...machineChecks,
   ...readerChecks,
   ...configChecks,

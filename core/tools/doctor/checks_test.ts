@@ -424,6 +424,12 @@ const BREAKAGES: Record<string, Breakage> = {
       /4 of at most 5 producer ids, 3 of them for topic busy/,
     );
   },
+  clients: async (scene, found) => {
+    await scene.broker(["max.connections=1"]);
+    const [hostname, port] = scene.address.split(":");
+    using _leaked = await Deno.connect({ hostname, port: Number(port) });
+    match(await found(), /connection limit is reached.*top client.*127.0.0.1/);
+  },
   clocks: async (scene, found) => {
     await scene.broker([], ahead(60_500));
     match(await found(), /broker \d+ is [56]\d\.\d s ahead of this machine/);

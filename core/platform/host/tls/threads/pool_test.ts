@@ -19,6 +19,7 @@ import type { Connection } from "../../host.ts";
 import { linux } from "../../linux/libc.ts";
 import { listenTls } from "../listener.ts";
 import { type PoolOptions, TlsThreadPool } from "./pool.ts";
+import { socketBuffers } from "../../node/socket_buffers.ts";
 
 const authority = testAuthority();
 const { net } = denoHost();
@@ -96,6 +97,27 @@ function testFile() {
     [Symbol.dispose]: () => Deno.removeSync(directory, { recursive: true }),
   };
 }
+
+test("connections whose buffer budget is spent still carry every byte in both directions", async () => {
+  using restore = new DisposableStack();
+  restore.adopt(socketBuffers.maxBytes, (was) => socketBuffers.maxBytes = was);
+  socketBuffers.maxBytes = 20_000;
+  using server = await listening();
+  using file = testFile();
+  await Promise.all([0, 1, 2, 3].map(async () => {
+    const { client, served } = await server.connect();
+    for (let round = 0; round < 3; round++) {
+      const [request, response] = await Promise.all([
+        readAll(served, MIB),
+        readAll(client, 2 * MIB),
+        client.write(content),
+        served.writePieces!([content, file.range]),
+      ]);
+      ok(bytesEqual(request, content));
+      ok(bytesEqual(response, concatBytes([content, content])));
+    }
+  }));
+});
 
 test("bytes and file ranges arrive in order, also if a close follows at once", async () => {
   using side = await listening();

@@ -1,0 +1,192 @@
+// What nodes, administrators and tools see while a client strains a broker.
+
+import { deepStrictEqual, equal, match, ok } from "node:assert/strict";
+import { MIB } from "../../core/platform/base/units.ts";
+import { sleep } from "../../core/platform/host/host.ts";
+import {
+  joinGroupRequest,
+  joinGroupResponse,
+} from "../../core/platform/wire/kafka/messages/join_group.ts";
+import {
+  offsetCommitRequest,
+  offsetCommitResponse,
+} from "../../core/platform/wire/kafka/messages/offset_commit.ts";
+import {
+  batchOf,
+  METADATA,
+  produceOne,
+  type TestClient,
+  until,
+} from "../../core/testing/fixtures/broker_fixture.ts";
+import {
+  type BrokerWorld,
+  withBrokers,
+} from "../../core/testing/fixtures/broker_world.ts";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
+import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
+
+function test(
+  name: string,
+  count: number,
+  settings: Record<string, string | number>,
+  run: (world: BrokerWorld) => Promise<void>,
+) {
+  Deno.test(name, async () => {
+    await loadLazyModules();
+    await withBrokers(count, run, { overridesOf: () => settings });
+  });
+}
+
+function kq({ zk: { host } }: BrokerWorld, line: string, stdin = "") {
+  return runCommand(`${line} -b b1:9092`.split(" "), { host, stdin });
+}
+
+async function top(world: BrokerWorld): Promise<string[]> {
+  const rows: Record<string, unknown>[] = JSON.parse(
+    (await kq(world, "client list --top -o json")).stdout,
+  );
+  return rows.filter(({ clientId }) => clientId === "test").map((
+    { resource, amount },
+  ) => `${resource} ${amount}`);
+}
+
+function strainLines(world: BrokerWorld): string[] {
+  return world.broker(1).warnings.filter((line) => line.includes("strain"));
+}
+
+/** Uses up broker 1's connections, and then fills its reserve with silent ones. */
+async function leak(world: BrokerWorld): Promise<TestClient[]> {
+  const served: TestClient[] = [];
+  for (let i = 0; i < 40; i++) {
+    const client = await world.broker(1).connect();
+    await client.call(METADATA, 9, { topics: [] }).then(
+      () => served.push(client),
+      () => {},
+    );
+  }
+  for (let i = 0; i < 40; i++) await world.broker(1).connect();
+  return served;
+}
+
+test("a restarted node and the administrator get past leaked connections", 2, {
+  "max.connections": 30,
+}, async (world) => {
+  await kq(world, "topic create t --replica-assignment 1:2");
+  await world.broker(2).stop();
+  const served = await leak(world);
+  ok(served.length <= 30);
+  await world.start(2);
+  const { cluster } = world.broker(1).broker;
+  await until(
+    world.zk.host,
+    () => cluster.image.topics.get("t")!.partitions[0].isr.length === 2,
+  );
+  const doctor = await kq(world, "doctor --only clients");
+  ok(doctor.exitCode !== 0);
+  match(
+    doctor.stdout,
+    /connection limit.*User:ANONYMOUS at 127.0.0.1, client id "test"/s,
+  );
+  equal(strainLines(world).length, 1);
+  for (const { io } of served) io.close();
+  await sleep(world.zk.host.clock, 120_000);
+  match(
+    (await kq(world, "client list")).stderr,
+    /2 min ago: .*client id "test".*max.connections.per.ip/,
+  );
+  equal((await kq(world, "doctor --only clients")).exitCode, 0);
+});
+
+test(
+  "without permissions, no client id opens the reserve, and the error names the limit",
+  1,
+  {
+    "max.connections": 10,
+    "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer",
+  },
+  async (world) => {
+    await leak(world);
+    for (const clientId of ["kq", "broker-2"]) {
+      const { exitCode, stderr } = await kq(
+        world,
+        `topic list -X client.id=${clientId}`,
+      );
+      ok(exitCode !== 0);
+      match(stderr, /at its connection limit: 10 connections are open/);
+    }
+  },
+);
+
+test(
+  "a client that causes producer ids, groups and rebalances is named after it has left",
+  1,
+  {
+    "producer.id.max.count": 20,
+    "offsets.topic.replication.factor": 1,
+    "group.initial.rebalance.delay.ms": 0,
+  },
+  async (world) => {
+    await world.createTopic("t", [1]);
+    await kq(world, "offset seek g t 0 --execute");
+    const client = await world.broker(1).connect();
+    deepStrictEqual(await top(world), []);
+    for (let producerId = 0; producerId < 15; producerId++) {
+      await produceOne(
+        client,
+        "t",
+        batchOf(["a"], { producerId, producerEpoch: 0, baseSequence: 0 }),
+      );
+    }
+    for (let i = 0; i < 1000; i++) {
+      await client.call([offsetCommitRequest, offsetCommitResponse], 5, {
+        groupId: `g${i}`,
+        memberId: "",
+        topics: [{
+          name: "t",
+          partitions: [{
+            partitionIndex: 0,
+            committedOffset: 0,
+            committedMetadata: "",
+          }],
+        }],
+      });
+    }
+    // Each new member waits until the previous one has timed out.
+    for (let i = 0; i < 61; i++) {
+      await client.call([joinGroupRequest, joinGroupResponse], 3, {
+        groupId: "g",
+        sessionTimeoutMs: 6000,
+        rebalanceTimeoutMs: 100,
+        memberId: "",
+        protocolType: "test",
+        protocols: [{ name: "p", metadata: new Uint8Array(0) }],
+      });
+    }
+    client.io.close();
+    deepStrictEqual(await top(world), [
+      "producer-ids 15",
+      "groups 1000",
+      "rebalances 60",
+    ]);
+    equal(strainLines(world).length, 3);
+  },
+);
+
+test("producers wait for a slow disk without errors, and are named", 1, {
+  "memory.limit.bytes": 200 * MIB,
+}, async (world) => {
+  await world.createTopic("t", [1]);
+  const records = batchOf(["x".repeat(500_000)]);
+  const produce = async () => {
+    const client = await world.broker(1).connect();
+    await client.call(METADATA, 9, { topics: [] });
+    equal((await produceOne(client, "t", records, { acks: 1 })).errorCode, 0);
+  };
+  await produce();
+  world.machines[0].disk.writers!.delayMs = [700, 900];
+  await Promise.all(Array.from({ length: 40 }, produce));
+  match(
+    strainLines(world).join(),
+    /wait for memory.*client id "test", with \d+ MiB.*producer_byte_rate/,
+  );
+});

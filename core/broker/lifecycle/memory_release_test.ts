@@ -1,0 +1,36 @@
+import { strictEqual } from "node:assert/strict";
+import { MIB, MINUTE_MS } from "../../platform/base/units.ts";
+import { sleep } from "../../platform/host/host.ts";
+import { simHost } from "../../testing/sim/host.ts";
+import { releaseMemoryAfterBursts } from "./memory_release.ts";
+
+Deno.test("memory is released once when a burst is over, and again when its clients have left", () => {
+  const sim = simHost(1);
+  return sim.run(async () => {
+    const { clock } = sim.host;
+    const now = { residentMb: 150, connections: 5, busy: 0 };
+    let [busySeconds, count] = [0, 0];
+    const stop = releaseMemoryAfterBursts({
+      clock,
+      vitals: {
+        residentBytes: () => now.residentMb * MIB,
+        loopBusySeconds: () => busySeconds += now.busy,
+      },
+      connectionCount: () => now.connections,
+      release: () => count++,
+    });
+    const countAfter = async (change: Partial<typeof now>) => {
+      Object.assign(now, change);
+      await sleep(clock, MINUTE_MS);
+      return count;
+    };
+    strictEqual(await countAfter({ residentMb: 160 }), 0);
+    strictEqual(
+      await countAfter({ residentMb: 300, connections: 2000, busy: 8 }),
+      0,
+    );
+    strictEqual(await countAfter({ busy: 0 }), 1);
+    strictEqual(await countAfter({ connections: 5 }), 2);
+    stop();
+  });
+});
