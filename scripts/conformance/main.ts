@@ -50,6 +50,8 @@ import {
   runZooKeeperReleases,
   ZOOKEEPER_RELEASES,
 } from "./zookeeper/zookeeper_releases.ts";
+import { startWithNodeDown } from "./suite/node_down.ts";
+import { KAFKA_4 } from "../harness/java/apache_kafka.ts";
 
 /** Both group protocols, and timers as short as both brokers allow. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -152,6 +154,7 @@ async function main(): Promise<number> {
       record: { type: "boolean", default: false },
       markdown: { type: "boolean", default: false },
       replicated: { type: "boolean", default: false },
+      "node-down": { type: "string" },
       broker: { type: "string" },
       client: { type: "string", multiple: true, default: [] },
       without: { type: "string", multiple: true, default: [] },
@@ -172,10 +175,17 @@ async function main(): Promise<number> {
   const hasStreams = isAsked(STREAMS);
   const wanted: Asked = { kinds, transactionKinds, hasStreams };
   const work = await Deno.makeTempDir({ prefix: "kq-conformance-" });
-  const { replicated: isReplicated } = values;
+  const { "node-down": nodeDown } = values;
+  const isReplicated = values.replicated || nodeDown !== undefined;
   // Workers use it when they create topics.
   if (isReplicated) Deno.env.set("CONFORMANCE_REPLICAS", `${BROKER_COUNT}`);
-  const starts = isReplicated
+  const kafka = nodeDown === undefined ? KAFKA : `Apache Kafka ${KAFKA_4}`;
+  const starts = nodeDown !== undefined
+    ? {
+      kq: startWithNodeDown("kq", nodeDown),
+      kafka: startWithNodeDown("kafka", nodeDown),
+    }
+    : isReplicated
     ? { kq: startReplicated("kq"), kafka: startReplicated("kafka") }
     : { kq: startKq, kafka: startKafka };
   try {
@@ -187,12 +197,12 @@ async function main(): Promise<number> {
     const hasClients = transactionKinds.length > 0 || hasStreams;
     if (!values.quick && values.broker !== "kq" && hasClients) {
       const { cells } = parOf(
-        KAFKA,
-        await runOn(KAFKA, starts.kafka, wanted, work),
+        kafka,
+        await runOn(kafka, starts.kafka, wanted, work),
       );
       // Clients and features that were not selected keep their results.
       const kept = asked.length + values.without.length === 0 ? {} : par.cells;
-      par = { broker: KAFKA, cells: withFeatures(kept, cells) };
+      par = { broker: kafka, cells: withFeatures(kept, cells) };
       const text = JSON.stringify(par, null, 1) + "\n";
       if (!isReplicated) await Deno.writeTextFile(PAR_FILE, text);
     }

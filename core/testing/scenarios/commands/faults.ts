@@ -45,7 +45,7 @@ function down(
 
 /** The data that all cases share. */
 export async function fillOrders(
-  cluster: CommandCluster,
+  cluster: Pick<CommandCluster, "fill" | "kq">,
   values?: readonly string[],
 ): Promise<void> {
   await cluster.fill("orders", values, " -c cleanup.policy=compact");

@@ -5,7 +5,7 @@ import { FakeProcess } from "../../fakes/fake_process.ts";
 import type { CommandResult } from "../../fixtures/command_world.ts";
 import { type CommandCase, FILES } from "./cases.ts";
 import { commandOf, type RunOptions, type Terminal } from "./terminal.ts";
-import { CommandCluster } from "./world.ts";
+import { type CaseCluster, CommandCluster } from "./world.ts";
 import { type CommandFault, fillOrders } from "./faults.ts";
 import { ALLOWED_CALLS } from "../../../broker/features/console/allowed_calls.ts";
 import { consoleCall } from "./console.ts";
@@ -108,8 +108,9 @@ export const onBrokers: Stage<CommandCluster> = (cases, test) =>
     return await test(cluster);
   });
 
-async function setUp(
-  cluster: CommandCluster,
+/** Creates the data that the cases need. */
+export async function setUp(
+  cluster: CaseCluster & Partial<Pick<CommandCluster, "leaveHanging">>,
   cases: readonly CommandCase[],
 ): Promise<void> {
   await fillOrders(cluster);
@@ -162,7 +163,7 @@ async function setUp(
         cluster.writeFile(`/${topic}-${name}`, content.replaceAll("$T", topic));
       }
     }
-    if (each.line.startsWith("txn abort")) await cluster.leaveHanging(topic);
+    if (each.line.startsWith("txn abort")) await cluster.leaveHanging?.(topic);
     for (const line of each.setup ?? []) await runSetupLine(cluster, line);
   }
   await cluster.sleep(1000);

@@ -30,7 +30,37 @@ const SETTINGS = {
   "replica.fetch.wait.max.ms": 900,
 };
 
-export class CommandCluster extends Terminal {
+/** A cluster that can hold the data of the cases. */
+export abstract class CaseCluster extends Terminal {
+  /** The flags that give a new topic three partitions. */
+  protected abstract readonly layout: string;
+
+  /** Creates a topic, and writes records with the key `k` to each partition. */
+  async fill(
+    topic: string,
+    values: readonly string[] = ["a", "b", "c"],
+    flags = "",
+  ): Promise<void> {
+    await this.kq(`topic create ${topic} ${this.layout}${flags}`);
+    const lines = [0, 1, 2].flatMap((partition) =>
+      values.map((value) => JSON.stringify({ partition, key: "k", value }))
+    );
+    await this.kq(`produce ${topic} -i ndjson`, lines.join("\n"));
+  }
+
+  /** Starts the cluster `west`, to which `kq mirror` copies. */
+  async startMirrorTarget(): Promise<void> {
+    await TestBroker.start(this.machine("west", 20).host, {
+      "listeners": "PLAINTEXT://west:9092",
+      "group.initial.rebalance.delay.ms": 0,
+      "offsets.topic.num.partitions": 1,
+      "transaction.state.log.num.partitions": 1,
+    });
+  }
+}
+
+export class CommandCluster extends CaseCluster {
+  protected readonly layout = LAYOUT;
   protected readonly bootstrap = "b1:9093";
   protected readonly zookeeper = "zk:2181";
   readonly bucket = new SimObjectStore(1);
@@ -58,19 +88,6 @@ export class CommandCluster extends Terminal {
     });
   }
 
-  /** Creates a topic, and writes records with the key `k` to each partition. */
-  async fill(
-    topic: string,
-    values: readonly string[] = ["a", "b", "c"],
-    flags = "",
-  ): Promise<void> {
-    await this.kq(`topic create ${topic} ${LAYOUT}${flags}`);
-    const lines = [0, 1, 2].flatMap((partition) =>
-      values.map((value) => JSON.stringify({ partition, key: "k", value }))
-    );
-    await this.kq(`produce ${topic} -i ndjson`, lines.join("\n"));
-  }
-
   /** Elects the other replica of a topic's partition 1, if the topic exists. */
   async changeLeader(topic: string): Promise<void> {
     const state = this.brokers.broker(1).broker.cluster.image.topics.get(topic)
@@ -95,16 +112,6 @@ export class CommandCluster extends Terminal {
   async restart(ids: readonly number[]): Promise<void> {
     await Promise.all(ids.map((id) => this.brokers.start(id)));
     await this.sleep(8000);
-  }
-
-  /** Starts the cluster `west`, to which `kq mirror` copies. */
-  async startMirrorTarget(): Promise<void> {
-    await TestBroker.start(this.machine("west", 20).host, {
-      "listeners": "PLAINTEXT://west:9092",
-      "group.initial.rebalance.delay.ms": 0,
-      "offsets.topic.num.partitions": 1,
-      "transaction.state.log.num.partitions": 1,
-    });
   }
 
   /** Leaves a transaction that no coordinator knows of in partition 2, with a record after it. */
