@@ -22,6 +22,7 @@ import {
   FrameError,
   FrameReader,
 } from "../../platform/rpc/frame_reader.ts";
+import { readLoop, type Served } from "../../platform/rpc/read_loop.ts";
 import { DecodeError, Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
 import {
@@ -178,7 +179,10 @@ export class ClientConnection {
   async run(): Promise<void> {
     try {
       if (await this.#isWord()) return;
-      await this.#readAll();
+      const turn = this.#owner.newTurn();
+      await readLoop(this.#io, this.#reader, turn, {
+        serve: () => this.#serveFrames(turn),
+      });
     } catch (error) {
       if (error instanceof FrameError || error instanceof DecodeError) {
         this.#closeReason ??= error instanceof FrameError
@@ -280,26 +284,23 @@ export class ClientConnection {
     return true;
   }
 
-  async #readAll(): Promise<void> {
-    const turn = this.#owner.newTurn();
+  #serveFrames(turn: Turn): Served {
     while (this.#isOpen && !this.#isEnding) {
-      for (
-        let frame = this.#reader.next();
-        frame !== null;
-        frame = this.#reader.next()
-      ) {
-        const beganMs = this.#owner.nowMs();
-        this.#serve(frame);
-        if (turn.use(this.#owner.nowMs() - beganMs)) await turn.next();
-        while (this.#mustPause()) {
-          await new Promise<void>((wake) => this.#wake = wake);
-          this.#wake = null;
-        }
-        if (!this.#isOpen || this.#isEnding) return;
-      }
-      const count = await this.#io.read(this.#reader.freeSpace());
-      if (count === null) return;
-      this.#reader.received(count);
+      const frame = this.#reader.next();
+      if (frame === null) return true;
+      const beganMs = this.#owner.nowMs();
+      this.#serve(frame);
+      const isTurnOver = turn.use(this.#owner.nowMs() - beganMs);
+      if (isTurnOver) return turn.next().then(() => this.#pause());
+      if (this.#mustPause()) return this.#pause();
+    }
+    return false;
+  }
+
+  async #pause(): Promise<void> {
+    while (this.#mustPause()) {
+      await new Promise<void>((wake) => this.#wake = wake);
+      this.#wake = null;
     }
   }
 

@@ -7,8 +7,8 @@
 //
 // Bytes are read straight into the buffer that the frames are views of, so the only
 // copy is the one from the socket; a partial frame at the end of a full buffer moves
-// once. An idle connection holds `IDLE_BYTES`; one that fills its buffer gets a larger
-// one, from the pool. A frame's declared size alone gets no memory: the buffer grows
+// once. An idle connection holds at most `IDLE_BYTES`; one that fills it gets a larger
+// buffer, from the pool. A frame's declared size alone gets no memory: the buffer grows
 // with the bytes that have arrived. When memory is short, partial frames could hold all of
 // it, so the caller then waits for a buffer for the whole frame (`adopt`).
 //
@@ -57,9 +57,15 @@ export interface Frame {
 class Chunk {
   frames = 0;
   isCurrent = true;
-  /** @param pool Where the buffer goes back to; `null` if it is the connection's own. */
+  /** @param pool Where the buffer goes back to; `null` if it has `IDLE_BYTES`. */
   constructor(readonly buffer: Uint8Array, readonly pool: BufferPool | null) {}
 }
+
+const NO_CHUNK = new Chunk(new Uint8Array(0), null);
+
+/** Unused buffers of `IDLE_BYTES`, shared by all connections. The last one is still in the CPU's cache. */
+const spareChunks: Chunk[] = [];
+const SPARE_CHUNKS_MAX = 1024;
 
 export interface FrameReaderOptions {
   /** The name of the setting that limits the frame size, for error messages. */
@@ -78,8 +84,6 @@ export class FrameReader {
   readonly #busyBytes: number;
   readonly #scarceBytes: number;
   #chunk: Chunk;
-  /** The connection's previous own buffer. Requests that wait alternate between the two, and allocate none. */
-  #spare: Chunk | null = null;
   /** Bytes of the stream not yet taken lie at [#start, #end) of the chunk. */
   #start = 0;
   #end = 0;
@@ -155,6 +159,19 @@ export class FrameReader {
     return this.#end === 0 ? freeSpace : freeSpace.subarray(this.#end);
   }
 
+  /** Gives up a small buffer between two frames. @returns Whether it did; `unpark` must come next. */
+  park(): boolean {
+    if (this.isInsideFrame || this.#nextCapacity() > IDLE_BYTES) return false;
+    this.close();
+    return true;
+  }
+
+  /** As `freeSpace`, after `park`. It takes nothing from the pool. */
+  unpark(): Uint8Array {
+    this.#chunk = idleChunk();
+    return this.#chunk.buffer;
+  }
+
   /** Reports that `count` bytes were read into the space that `freeSpace` returned. */
   received(count: number): void {
     const capacity = this.#chunk.buffer.length;
@@ -196,7 +213,7 @@ export class FrameReader {
   close(): void {
     this.#start = this.#end = 0;
     this.#leave(this.#chunk);
-    this.#chunk = new Chunk(new Uint8Array(0), null);
+    this.#chunk = NO_CHUNK;
   }
 
   /** The size that the next frame declares; `null` before its four bytes. */
@@ -261,7 +278,7 @@ export class FrameReader {
   #replaceChunk(capacity: number): void {
     this.#moveTo(
       capacity <= IDLE_BYTES
-        ? this.#takeOwnChunk()
+        ? idleChunk()
         : new Chunk(this.#pool.take(capacity), this.#pool),
     );
   }
@@ -277,31 +294,32 @@ export class FrameReader {
     this.#lowUseCount = 0;
     this.#wantsMore = false;
     this.#leave(old);
-    if (old.pool === null && old.frames > 0) this.#spare = old;
-  }
-
-  #takeOwnChunk(): Chunk {
-    const spare = this.#spare;
-    if (spare === null || spare.frames > 0) return idleChunk();
-    this.#spare = null;
-    spare.isCurrent = true;
-    return spare;
   }
 
   #leave(chunk: Chunk): void {
     chunk.isCurrent = false;
-    if (chunk.frames === 0) chunk.pool?.give(chunk.buffer);
+    if (chunk.frames === 0) giveBack(chunk);
   }
 
   #release(chunk: Chunk): void {
     assert(chunk.frames > 0, "A frame was released twice");
     chunk.frames--;
-    if (chunk.frames === 0 && !chunk.isCurrent) chunk.pool?.give(chunk.buffer);
+    if (chunk.frames === 0 && !chunk.isCurrent) giveBack(chunk);
   }
 }
 
 function idleChunk(): Chunk {
-  return new Chunk(new Uint8Array(IDLE_BYTES), null);
+  const chunk = spareChunks.pop() ??
+    new Chunk(new Uint8Array(IDLE_BYTES), null);
+  chunk.isCurrent = true;
+  return chunk;
+}
+
+function giveBack(chunk: Chunk): void {
+  if (chunk.pool !== null) chunk.pool.give(chunk.buffer);
+  else if (chunk !== NO_CHUNK && spareChunks.length < SPARE_CHUNKS_MAX) {
+    spareChunks.push(chunk);
+  }
 }
 
 function readSize(bytes: Uint8Array, position: number): number {

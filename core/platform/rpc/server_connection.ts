@@ -35,6 +35,7 @@ import {
   SCARCE_BYTES,
 } from "./frame_reader.ts";
 import type { MemoryBudget } from "./memory_budget.ts";
+import { readLoop, type Served } from "./read_loop.ts";
 import type { ResponseBatch } from "./response_batch.ts";
 
 /** Bytes to send; `release` is called once, after all of them have been sent. */
@@ -328,7 +329,13 @@ export class ServerConnection {
   /** Serves the connection until it ends. */
   async run(): Promise<void> {
     try {
-      await this.#readAll();
+      await readLoop(this.#io, this.#reader, this.#turn, {
+        serve: () => this.#serveFrames(),
+        onReceived: (sizeBytes) => {
+          this.#shared.counts.bytesReceived += sizeBytes;
+          this.receivedMs = this.#shared.nowMs();
+        },
+      });
     } catch (error) {
       if (error instanceof FrameError) this.#closeReason ??= error.message;
       else if (!(error instanceof HostError)) throw error;
@@ -465,51 +472,55 @@ export class ServerConnection {
     });
   }
 
-  async #readAll(): Promise<void> {
+  #serveFrames(): Served {
     while (this.#isReading) {
-      for (
-        let frame = this.#reader.next();
-        frame !== null;
-        frame = this.#reader.next()
+      const frame = this.#reader.next();
+      if (frame === null) return this.#prepareRead();
+      this.#frameBeganMs = null;
+      // Other clients' responses must not wait for a request that may take long.
+      if (frame.bytes.length > JOINED_MAX_BYTES) this.#shared.responses.send();
+      this.beganMs = this.#shared.nowMs();
+      const pending = this.#serve(frame);
+      this.#movedMs = this.#shared.nowMs();
+      const isTurnOver = this.#turn.use(this.#movedMs - this.beganMs);
+      if (
+        pending !== null || isTurnOver || this.#isFull() ||
+        this.#quietUntilMs > this.beganMs
       ) {
-        this.#frameBeganMs = null;
-        // Other clients' responses must not wait for a request that may take long.
-        if (frame.bytes.length > JOINED_MAX_BYTES) {
-          this.#shared.responses.send();
-        }
-        this.beganMs = this.#shared.nowMs();
-        const pending = this.#serve(frame);
-        this.#movedMs = this.#shared.nowMs();
-        const isTurnOver = this.#turn.use(this.#movedMs - this.beganMs);
-        if (pending !== null) {
-          this.#flush();
-          await pending;
-        }
-        if (isTurnOver) {
-          this.#flushInBatch(this.#movedMs);
-          await this.#turn.next();
-        }
-        while (this.#isReading && this.#isFull()) await this.#pause();
-        while (this.#isReading && this.#quietUntilMs > this.beganMs) {
-          const quietMs = this.#quietUntilMs - this.#shared.nowMs();
-          if (quietMs <= 0) break;
-          await this.#pause(quietMs);
-        }
-        if (!this.#isReading) return;
+        return this.#waitForNextRequest(pending, isTurnOver);
       }
-      this.#flushInBatch(this.#movedMs);
-      const reserving = this.#isReading ? this.#reserveMemory() : null;
-      if (reserving !== null) await reserving;
-      if (!this.#isReading) return;
-      if (this.#reader.isInsideFrame) {
-        this.#frameBeganMs ??= this.#shared.nowMs();
-      }
-      const count = await this.#io.read(this.#reader.freeSpace());
-      if (count === null) return;
-      this.#shared.counts.bytesReceived += count;
-      this.#reader.received(count);
-      this.receivedMs = this.#shared.nowMs();
     }
+    return false;
+  }
+
+  async #waitForNextRequest(
+    pending: Promise<void> | null,
+    isTurnOver: boolean,
+  ): Promise<void> {
+    if (pending !== null) {
+      this.#flush();
+      await pending;
+    }
+    if (isTurnOver) {
+      this.#flushInBatch(this.#movedMs);
+      await this.#turn.next();
+    }
+    while (this.#isReading && this.#isFull()) await this.#pause();
+    while (this.#isReading && this.#quietUntilMs > this.beganMs) {
+      const quietMs = this.#quietUntilMs - this.#shared.nowMs();
+      if (quietMs <= 0) break;
+      await this.#pause(quietMs);
+    }
+  }
+
+  #prepareRead(): Served {
+    this.#flushInBatch(this.#movedMs);
+    if (!this.#isReading) return false;
+    const reserving = this.#reserveMemory();
+    if (reserving === null && this.#reader.isInsideFrame) {
+      this.#frameBeganMs ??= this.#shared.nowMs();
+    }
+    return reserving ?? true;
   }
 
   /** Waits until the state changes or the delay has passed. */
