@@ -12,7 +12,12 @@
 
 import { retry } from "../../platform/host/retry.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
-import { type Disk, type Host, HostError } from "../../platform/host/host.ts";
+import {
+  type Disk,
+  type Host,
+  HostError,
+  isFileNotFound,
+} from "../../platform/host/host.ts";
 import { type DataFile, logFiles, snapshotFiles } from "./data_files.ts";
 import { readFile, UnknownFormError } from "./read_file.ts";
 import { type Folders, readState } from "./recovery.ts";
@@ -62,8 +67,7 @@ export async function backUp(
     disk.makeDirectory(files);
     return copyState(disk, { snapshots: from, logs: logFrom }, files);
   }, {
-    isRetriable: (error) =>
-      error instanceof HostError && error.kind === "notFound",
+    isRetriable: isFileNotFound,
     wait: (failureCount) => Promise.resolve(failureCount < TRIES_MAX),
   });
   const facts = factsOf(disk, files, clock.wallMs());

@@ -4,10 +4,7 @@
 //   start ─► map (each chunk of the dirty part) ─► endMap ─► filter (each chunk) ─► end
 
 import { assert } from "../../platform/base/assert.ts";
-import {
-  type ErrorName,
-  KafkaError,
-} from "../../platform/wire/kafka/errors.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import { CorruptFileError } from "../corrupt_file_error.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
 import { BatchReader, type Chunk } from "./batch_reader.ts";
@@ -20,6 +17,11 @@ import {
 } from "./filter_batch.ts";
 import { type KeyMapping, mapKeys } from "./map_keys.ts";
 import { OffsetMap, type OffsetMapOptions } from "./offset_map.ts";
+import {
+  type ChannelCall,
+  type ChannelMessage,
+  replyTo,
+} from "../../platform/host/call_channel.ts";
 
 /** A job takes one chunk, or the chunks of several small segments. */
 interface ChunkInput {
@@ -128,48 +130,14 @@ function readChunk<T>(chunk: Chunk, read: (reader: BatchReader) => T): T {
   }
 }
 
-export interface CleanerRequest {
-  readonly name: keyof CleanerJobs;
-  readonly input: unknown;
-}
+export type CleanerMethods = Pick<CleanerJobs, keyof CleanerJobs>;
 
-/** Errors travel as data, because a message between threads drops their class. */
-export type CleanerReply =
-  | { readonly kind: "result"; readonly value: unknown }
-  | { readonly kind: "corrupt"; readonly path: string; readonly reason: string }
-  | {
-    readonly kind: "kafka";
-    readonly name: ErrorName;
-    readonly message: string;
-  }
-  | { readonly kind: "other"; readonly error: unknown };
+/** The errors that keep their class between the threads. */
+export const CLEANER_ERRORS = [CorruptFileError, KafkaError] as const;
 
 export function serveCleanerJob(
-  jobs: CleanerJobs,
-  { name, input }: CleanerRequest,
-): CleanerReply {
-  try {
-    return { kind: "result", value: jobs[name](input as never) };
-  } catch (error) {
-    if (error instanceof CorruptFileError) {
-      return { kind: "corrupt", path: error.path, reason: error.reason };
-    }
-    return error instanceof KafkaError
-      ? { kind: "kafka", name: error.errorName, message: error.message }
-      : { kind: "other", error };
-  }
-}
-
-/** Returns what the job returned, or throws what it threw. */
-export function resultOf(reply: CleanerReply): unknown {
-  switch (reply.kind) {
-    case "result":
-      return reply.value;
-    case "corrupt":
-      throw new CorruptFileError(reply.path, reply.reason);
-    case "kafka":
-      throw new KafkaError(reply.name, reply.message);
-    case "other":
-      throw reply.error;
-  }
+  methods: CleanerMethods,
+  call: ChannelCall,
+): ChannelMessage {
+  return replyTo(call, { methods, errorClasses: CLEANER_ERRORS });
 }

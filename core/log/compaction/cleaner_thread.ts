@@ -8,11 +8,13 @@ import { processorCrc32c } from "../../platform/host/linux/crc32c.ts";
 import { systemZstd } from "../../platform/host/linux/zstd.ts";
 import {
   CleanerJobs,
-  type CleanerReply,
-  type CleanerRequest,
   type FilteredChunk,
   serveCleanerJob,
 } from "./cleaner_jobs.ts";
+import type {
+  ChannelCall,
+  ChannelMessage,
+} from "../../platform/host/call_channel.ts";
 
 speedUpCrc32c(processorCrc32c());
 speedUpZstd(systemZstd);
@@ -20,9 +22,9 @@ lowerThreadPriority();
 
 const jobs = new CleanerJobs();
 
-const post = connectToMainThread<CleanerRequest, CleanerReply>((request) => {
+const post = connectToMainThread<ChannelCall, ChannelMessage>((request) => {
   const reply = serveCleanerJob(jobs, request);
-  const bytes = reply.kind === "result" &&
-    (reply.value as Partial<FilteredChunk> | undefined)?.bytes;
+  const bytes = "result" in reply &&
+    (reply.result as Partial<FilteredChunk> | undefined)?.bytes;
   post(reply, bytes ? [bytes.buffer] : []);
 });

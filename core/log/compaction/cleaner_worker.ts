@@ -6,27 +6,33 @@
 
 import { type Logger, WARN } from "../../platform/base/logger.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
-import type { WorkerThread } from "../../platform/host/threads.ts";
+import {
+  CallChannel,
+  type ChannelCall,
+  type ChannelMessage,
+} from "../../platform/host/call_channel.ts";
 import { THREAD_IDLE_MS } from "../../platform/host/worker_pool.ts";
 import {
+  CLEANER_ERRORS,
   CleanerJobs,
-  type CleanerReply,
-  type CleanerRequest,
-  resultOf,
+  type CleanerMethods,
   serveCleanerJob,
 } from "./cleaner_jobs.ts";
 import { RunAborted } from "./maintenance.ts";
 
 const RESTART_BACKOFF_MS = 60_000;
 
+interface CleanerThread {
+  readonly channel: CallChannel<CleanerMethods>;
+  terminate(): void;
+}
+
 export class CleanerWorker {
   readonly #host: Pick<Host, "clock" | "threads">;
   readonly #report: Logger;
-  #thread: WorkerThread<CleanerRequest> | null = null;
+  #thread: CleanerThread | null = null;
   /** Set during a run on the main thread. */
   #localJobs: CleanerJobs | null = null;
-  /** Oldest first, which is the order of the replies. */
-  readonly #inFlight: ((reply: CleanerReply) => void)[] = [];
   #noStartBeforeMs = -Infinity;
   #stopIdleTimer: (() => void) | null = null;
 
@@ -68,14 +74,14 @@ export class CleanerWorker {
     input: Parameters<CleanerJobs[Name]>[0],
     transfer: ArrayBuffer[] = [],
   ): Promise<ReturnType<CleanerJobs[Name]>> {
-    const result = new Promise<CleanerReply>((resolve) => {
+    const result = Promise.try((): unknown => {
       if (this.#localJobs !== null) {
-        return resolve(serveCleanerJob(this.#localJobs, { name, input }));
+        return this.#localJobs[name](input as never);
       }
       if (this.#thread === null) throw new RunAborted();
-      this.#thread.post({ name, input }, transfer);
-      this.#inFlight.push(resolve);
-    }).then(resultOf);
+      const args = [input] as Parameters<CleanerMethods[Name]>;
+      return this.#thread.channel.callWithTransfer(transfer, name, ...args);
+    });
     result.catch(() => {});
     return result as Promise<ReturnType<CleanerJobs[Name]>>;
   }
@@ -84,24 +90,28 @@ export class CleanerWorker {
   close(): void {
     this.#stopIdleTimer?.();
     this.#thread?.terminate();
+    this.#thread?.channel.close(new RunAborted());
     this.#thread = null;
-    for (const resolve of this.#inFlight.splice(0)) {
-      resolve({ kind: "other", error: new RunAborted() });
-    }
   }
 
-  #startThread(): WorkerThread<CleanerRequest> | null {
+  #startThread(): CleanerThread | null {
     const { threads, clock } = this.#host;
     if (!threads || clock.monotonicMs() < this.#noStartBeforeMs) return null;
     const jobs = new CleanerJobs();
     try {
-      return threads.start<CleanerRequest, CleanerReply>({
+      const channel = new CallChannel<CleanerMethods>({
+        post: (call, transfer) => thread.post(call as ChannelCall, transfer),
+        methods: {},
+        errorClasses: CLEANER_ERRORS,
+      });
+      const thread = threads.start<ChannelCall, ChannelMessage>({
         entry: "core/log/compaction/cleaner_thread.ts",
         serve: (request) => serveCleanerJob(jobs, request),
       }, {
-        onMessage: (reply) => this.#inFlight.shift()!(reply),
+        onMessage: (reply) => channel.receive(reply),
         onDeath: (reason) => this.#failed(reason),
       });
+      return { channel, terminate: () => thread.terminate() };
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
       this.#failed(error.message);

@@ -31,7 +31,7 @@ export interface CompactionState {
 }
 
 /** The mutable status, for the cleaner that owns it. */
-export class LogCompaction implements CompactionState {
+export class MutableCompactionState implements CompactionState {
   isRunning = false;
   progress: CleanProgress | null = null;
   lastRun: CompactionRun | null = null;

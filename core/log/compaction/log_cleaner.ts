@@ -30,7 +30,7 @@ import {
 } from "./cleaner_schedule.ts";
 import {
   type CompactionState,
-  LogCompaction,
+  MutableCompactionState,
   runOf,
 } from "./compaction_state.ts";
 import type { DirtyRange } from "./dirty_range.ts";
@@ -69,7 +69,7 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions;
   readonly #throttle: Throttle;
   readonly #rests: Rests;
-  readonly #states = new WeakMap<PartitionLog, LogCompaction>();
+  readonly #states = new WeakMap<PartitionLog, MutableCompactionState>();
   readonly #requests: PartitionLog[] = [];
   /** By number, from 0. */
   readonly #tasks = new Map<number, Promise<void>>();
@@ -215,7 +215,7 @@ export class LogCleaner {
     if (!this.#isEnabled()) return false;
     const { clock } = this.#options.host;
     const isFree = (log: PartitionLog) => {
-      const state = this.state(log) as LogCompaction;
+      const state = this.state(log) as MutableCompactionState;
       return state.uncleanableReason === null && !this.#running.has(log) &&
         state.restsUntilMs <= clock.monotonicMs();
     };
@@ -261,7 +261,7 @@ export class LogCleaner {
   /** Runs until everything cleanable is clean: a map may be too small for one run. */
   async #compactWhole(
     log: PartitionLog,
-    state: LogCompaction,
+    state: MutableCompactionState,
     worker: CleanerWorker,
   ): Promise<void> {
     const { clock } = this.#options.host;
@@ -331,7 +331,7 @@ export class LogCleaner {
   #runOptions(
     log: PartitionLog,
     range: DirtyRange,
-    state: LogCompaction,
+    state: MutableCompactionState,
     worker: CleanerWorker,
   ): CleanOptions {
     const { host, config } = this.#options;
@@ -377,7 +377,7 @@ export class LogCleaner {
     );
   }
 
-  #letRest(state: LogCompaction): void {
+  #letRest(state: MutableCompactionState): void {
     state.restsUntilMs = this.#options.host.clock.monotonicMs() +
       this.#backoffMs();
   }
@@ -393,10 +393,10 @@ export class LogCleaner {
     );
   }
 
-  #stateOf(log: PartitionLog): LogCompaction {
+  #stateOf(log: PartitionLog): MutableCompactionState {
     let state = this.#states.get(log);
     if (state === undefined) {
-      state = new LogCompaction();
+      state = new MutableCompactionState();
       this.#states.set(log, state);
     }
     return state;
@@ -410,7 +410,7 @@ class Interrupted extends KafkaError {
   }
 }
 
-const UNTOUCHED: CompactionState = new LogCompaction();
+const UNTOUCHED: CompactionState = new MutableCompactionState();
 const CHUNK_BYTES_MIN = 4 * KIB;
 const FIRST_LOOK_MS = 1000;
 const FOREVER_MS = 2 ** 31 - 1;

@@ -2,7 +2,7 @@
 // takes it offline, with all its logs, until the next start: after a failed write or
 // fsync, the page cache proves nothing about the disk.
 
-import { HostError } from "../../platform/host/host.ts";
+import { HostError, isFileNotFound } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 /** Called when a directory fails. */
@@ -34,7 +34,7 @@ export class LogDirectoryState {
   fail(error: Error): void {
     if (this.#failure !== null) return;
     this.#failure = error;
-    const isMissing = error instanceof HostError && error.kind === "notFound";
+    const isMissing = isFileNotFound(error);
     this.#onFailure(
       this.path,
       isMissing

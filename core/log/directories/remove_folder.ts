@@ -2,9 +2,8 @@
 // second, which must not delay clients, so large files are unlinked off the event loop,
 // before the rest of the folder.
 
-import { MIB } from "../../platform/base/units.ts";
-import type { Disk } from "../../platform/host/host.ts";
-import { isNotFound } from "../writer/directory_view.ts";
+import { type Disk, isFileNotFound } from "../../platform/host/host.ts";
+import { LARGE_FILE_BYTES } from "../writer/queued_directory.ts";
 
 /** Removes the folder of a log; one that is missing is fine. @throws {HostError} */
 export async function removeFolder(disk: Disk, folder: string): Promise<void> {
@@ -12,12 +11,12 @@ export async function removeFolder(disk: Disk, folder: string): Promise<void> {
   for (const name of disk.list(folder)) {
     if (!name.includes(".log")) continue;
     const path = `${folder}/${name}`;
-    if ((disk.stat(path)?.sizeBytes ?? 0) < MIB) continue;
+    if ((disk.stat(path)?.sizeBytes ?? 0) < LARGE_FILE_BYTES) continue;
     try {
       await disk.unlink(path);
     } catch (error) {
       // An unlink by retention or compaction may have been in progress.
-      if (!isNotFound(error)) throw error;
+      if (!isFileNotFound(error)) throw error;
     }
   }
   disk.removeTree(folder);

@@ -10,6 +10,7 @@ import {
   type File,
   type FileInfo,
   HostError,
+  isFileNotFound,
 } from "../../platform/host/host.ts";
 import type { DirectoryWriter } from "./directory_writer.ts";
 import type { FileNode } from "./file_nodes.ts";
@@ -86,7 +87,7 @@ export class DirectoryView {
     try {
       return use(location[0]);
     } catch (error) {
-      if (location.length === 1 || !isNotFound(error)) throw error;
+      if (location.length === 1 || !isFileNotFound(error)) throw error;
       return use(location[1]);
     }
   }
@@ -188,10 +189,6 @@ export function notFound(action: string, path: string): HostError {
     "notFound",
     `Cannot ${action} "${path}": no such file or directory`,
   );
-}
-
-export function isNotFound(error: unknown): boolean {
-  return error instanceof HostError && error.kind === "notFound";
 }
 
 /** Whether a path is a folder's own, or below it. */

@@ -11,15 +11,11 @@ import {
   type File,
   type FileInfo,
   HostError,
+  isFileNotFound,
   type OpenMode,
 } from "../../platform/host/host.ts";
 import { folderOf } from "../../platform/host/replace_file.ts";
-import {
-  changesBefore,
-  DirectoryView,
-  isNotFound,
-  notFound,
-} from "./directory_view.ts";
+import { changesBefore, DirectoryView, notFound } from "./directory_view.ts";
 import { DirectoryWriter } from "./directory_writer.ts";
 import { QueuedCall } from "./queued_call.ts";
 import { FileNode } from "./file_nodes.ts";
@@ -27,6 +23,8 @@ import { type FileContext, QueuedFile } from "./queued_file.ts";
 
 /** Limited, because on a full disk the queue waits for the space that an unlink frees. */
 const CLOSE_WAIT_MS = 100;
+/** Freeing a file of this size takes too long for the event loop or the writer thread. */
+export const LARGE_FILE_BYTES = MIB;
 
 export class QueuedDirectory implements FileContext {
   readonly path: string;
@@ -150,7 +148,10 @@ export class QueuedDirectory implements FileContext {
     try {
       // If the writer closed a large file after the unlink, freeing it would block the writer.
       const drained = this.writer.whenDone();
-      if (drained !== null && (this.stat(path)?.sizeBytes ?? 0) >= MIB) {
+      if (
+        drained !== null &&
+        (this.stat(path)?.sizeBytes ?? 0) >= LARGE_FILE_BYTES
+      ) {
         await withDeadline(this.#clock, CLOSE_WAIT_MS, drained, () => {});
       }
       while (this.#lastNameChange() !== null) await this.#lastNameChange();
@@ -193,7 +194,7 @@ export class QueuedDirectory implements FileContext {
           await this.view.reach("sync", present, (at) => this.#syncNow(at));
           return;
         } catch (error) {
-          if (!isNotFound(error) || running === undefined) throw error;
+          if (!isFileNotFound(error) || running === undefined) throw error;
           await running;
         }
       }

@@ -9,8 +9,14 @@ interface SentError {
   readonly properties: object;
 }
 
+export interface ChannelCall {
+  readonly id: number;
+  readonly name: string;
+  readonly args: unknown[];
+}
+
 export type ChannelMessage =
-  | { readonly id: number; readonly name: string; readonly args: unknown[] }
+  | ChannelCall
   | { readonly id: number; readonly result: unknown }
   | { readonly id: number; readonly error: SentError };
 
@@ -32,13 +38,22 @@ export class CallChannel<Remote extends Methods> {
 
   constructor(private readonly options: ChannelOptions) {}
 
-  async call<Name extends keyof Remote & string>(
+  call<Name extends keyof Remote & string>(
+    name: Name,
+    ...args: Parameters<Remote[Name]>
+  ): Promise<Awaited<ReturnType<Remote[Name]>>> {
+    return this.callWithTransfer([], name, ...args);
+  }
+
+  /** @param transfer Memory of the arguments that moves to the other thread. */
+  async callWithTransfer<Name extends keyof Remote & string>(
+    transfer: ArrayBuffer[],
     name: Name,
     ...args: Parameters<Remote[Name]>
   ): Promise<Awaited<ReturnType<Remote[Name]>>> {
     if (this.#closedBy !== null) throw this.#closedBy;
     const id = ++this.#lastId;
-    this.options.post({ id, name, args });
+    this.options.post({ id, name, args }, transfer);
     const call = Promise.withResolvers<unknown>();
     this.#inFlight.set(id, call);
     return await call.promise as Awaited<ReturnType<Remote[Name]>>;
@@ -65,19 +80,37 @@ export class CallChannel<Remote extends Methods> {
   }
 
   async #serve(
-    { id, name, args }: Extract<ChannelMessage, { name: string }>,
+    { id, name, args }: ChannelCall,
   ): Promise<void> {
     const { post, methods, errorClasses } = this.options;
     try {
       post({ id, result: await methods[name](...args as never[]) });
-    } catch (thrown) {
-      const error = thrown as Error;
-      const { message, stack } = error;
-      const classIndex = errorClasses.findIndex((each) =>
-        error instanceof each
-      );
-      const properties = { ...classIndex >= 0 && error, message, stack };
-      post({ id, error: { classIndex, properties } });
+    } catch (error) {
+      post({ id, error: toSentError(error as Error, errorClasses) });
     }
   }
+}
+
+/** Serves a call on a thread that has only synchronous methods, and makes no calls itself. */
+export function replyTo(
+  { id, name, args }: ChannelCall,
+  { methods, errorClasses }: Omit<ChannelOptions, "post">,
+): ChannelMessage {
+  try {
+    return { id, result: methods[name](...args as never[]) };
+  } catch (error) {
+    return { id, error: toSentError(error as Error, errorClasses) };
+  }
+}
+
+function toSentError(
+  error: Error,
+  errorClasses: ChannelOptions["errorClasses"],
+): SentError {
+  const { message, stack } = error;
+  const classIndex = errorClasses.findIndex((each) => error instanceof each);
+  return {
+    classIndex,
+    properties: { ...classIndex >= 0 && error, message, stack },
+  };
 }

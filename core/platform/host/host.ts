@@ -84,6 +84,13 @@ export class HostError extends Error {
   }
 }
 
+/** Whether an error means that a file or folder does not exist. */
+export function isFileNotFound(
+  error: unknown,
+): error is HostError & { readonly kind: "notFound" } {
+  return error instanceof HostError && error.kind === "notFound";
+}
+
 /** An open file. What `sync` has not confirmed, a crash may drop or tear. */
 export interface File {
   readonly path: string;

@@ -3,7 +3,12 @@
 
 import { encodeHex } from "../base/bytes.ts";
 import { DAY_MS, MIB } from "../base/units.ts";
-import { type Host, HostError, type OpenMode } from "../host/host.ts";
+import {
+  type Host,
+  HostError,
+  isFileNotFound,
+  type OpenMode,
+} from "../host/host.ts";
 import {
   type ByteRange,
   checkFolder,
@@ -124,7 +129,7 @@ export class DirectoryStore implements ObjectStore {
         this.#removeEmptyFolders(key);
       } catch (error) {
         // Another process deleted the object or its folder.
-        if (!isMissing(error)) throw error;
+        if (!isFileNotFound(error)) throw error;
       }
     });
   }
@@ -156,7 +161,7 @@ export class DirectoryStore implements ObjectStore {
     try {
       return this.#host.disk.list(path);
     } catch (error) {
-      if (isMissing(error)) return [];
+      if (isFileNotFound(error)) return [];
       throw error;
     }
   }
@@ -232,10 +237,6 @@ function kindOf({ kind }: HostError, action: string): ObjectStoreErrorKind {
   if (kind === "notFound" && action === "read") return "notFound";
   if (kind === "permission") return "denied";
   return kind === "noSpace" ? "full" : "unavailable";
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof HostError && error.kind === "notFound";
 }
 
 function parentOf(path: string): string {
