@@ -5,6 +5,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast".
 
 import { assert } from "../../platform/base/assert.ts";
+import { dropFirst } from "../../platform/base/drop_first.ts";
 import type { Proposal } from "../proposal.ts";
 import type { QuorumConfig } from "./quorum_config.ts";
 
@@ -34,7 +35,7 @@ interface BroadcastOptions {
  */
 export class Broadcast {
   readonly #options: BroadcastOptions;
-  #outstanding: Outstanding[] = [];
+  readonly #outstanding: Outstanding[] = [];
   #isOver = false;
 
   constructor(options: BroadcastOptions) {
@@ -102,6 +103,6 @@ export class Broadcast {
       this.#isOver = !this.#options.commit(entry);
       for (const run of after) run();
     }
-    if (count > 0) this.#outstanding = this.#outstanding.slice(count);
+    dropFirst(this.#outstanding, count);
   }
 }

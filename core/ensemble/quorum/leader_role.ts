@@ -273,7 +273,10 @@ export class LeaderRole implements Replica {
       if (isFollower) this.#founding.promise(serverId, info.zxid >> 32n);
       await this.#bringIntoStep(link);
       cancel();
-      for (;;) this.#handle(link, await this.#hear(link));
+      for (;;) {
+        const packet = stream.takeNow() ?? await stream.receive();
+        this.#handle(link, this.#heard(link, packet));
+      }
     } catch (error) {
       if (this.#isEnded) return;
       const reason = error instanceof Error ? error.message : String(error);
@@ -299,7 +302,10 @@ export class LeaderRole implements Replica {
   }
 
   async #hear(link: LearnerLink): Promise<QuorumPacket> {
-    const packet = await link.receive();
+    return this.#heard(link, await link.receive());
+  }
+
+  #heard(link: LearnerLink, packet: QuorumPacket): QuorumPacket {
     // Packets that were read ahead must not be handled after the role has ended.
     if (this.#isEnded) throw new RoleEnd("this server is no longer the leader");
     if (this.#links.get(link.id) !== link) {

@@ -11,6 +11,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // observed between ZooKeeper 3.8 servers.
 
+import { dropFirst } from "../../platform/base/drop_first.ts";
 import {
   type ClientRequest,
   nothingApplied,
@@ -139,7 +140,9 @@ export class LearnerRole implements Replica {
       const { epoch, lineage } = await this.#register(stream);
       await this.#getInStep(stream, epoch, lineage);
       this.#serve(epoch);
-      for (;;) this.#handle(await this.#receive(stream));
+      for (;;) {
+        this.#handle(this.#heard(stream.takeNow() ?? await stream.receive()));
+      }
     } catch (error) {
       throw this.#failure ?? error;
     } finally {
@@ -486,7 +489,7 @@ export class LearnerRole implements Replica {
       if (leaderDigest !== undefined) this.#compareDigest(leaderDigest);
     }
     if (count === 0) return;
-    this.#proposed.splice(0, count);
+    dropFirst(this.#proposed, count);
     this.#committedCount -= count;
     while (
       this.#afterApplied.length > 0 &&
@@ -528,7 +531,10 @@ export class LearnerRole implements Replica {
   }
 
   async #receive(stream: PacketStream): Promise<QuorumPacket> {
-    const packet = stream.takeNow() ?? await stream.receive();
+    return this.#heard(await stream.receive());
+  }
+
+  #heard(packet: QuorumPacket): QuorumPacket {
     this.#heardMs = this.#options.host.clock.monotonicMs();
     if (this.#isEnded) throw this.#failure;
     return packet;

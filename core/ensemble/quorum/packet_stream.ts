@@ -105,7 +105,10 @@ export class PacketStream {
     }
   }
 
-  /** Returns an already received packet; `null` if none is complete. */
+  /**
+   * Returns an already received packet; `null` if none is complete. A busy loop must try this
+   * first: an `await` between two packets gives each response a write of its own.
+   */
   takeNow(): QuorumPacket | null {
     return this.#next();
   }

@@ -7,6 +7,7 @@
 // Source: ZooKeeper documentation, "ZooKeeper Internals: Atomic Broadcast";
 // errors and counters as ZooKeeper 3.8 has them.
 
+import { dropFirst } from "../../platform/base/drop_first.ts";
 import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CreateMode } from "../../platform/coordination/znode_client.ts";
 import { ZkError, zkErrors } from "../../platform/wire/zookeeper/errors.ts";
@@ -211,7 +212,7 @@ export class Decider {
         this.#futures.delete(change.path);
       }
     }
-    if (count > 0) this.#changes = this.#changes.slice(count);
+    dropFirst(this.#changes, count);
     for (const sessions of [this.#opening, this.#closing]) {
       for (const [sessionId, changedBy] of sessions) {
         if (changedBy <= zxid) sessions.delete(sessionId);
