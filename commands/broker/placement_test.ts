@@ -60,4 +60,15 @@ Deno.test("cordoned log directories get no new replicas", () =>
       world.broker(3).logDirs.directories.map(({ logs }) => logs.size),
       [0, 4],
     );
+
+    await kq("config set broker 3 cordoned.log.dirs=*");
+    await kq("broker demote 3");
+    const stdin =
+      '{"partitions": [{"topic": "all", "partition": 0, "replicas": [1, 3]}]}';
+    match(
+      (await kq("reassign execute -", { stdin, exitCode: 1 })).stderr,
+      /cordoned.log.dirs/,
+    );
+    await kq("topic alter all --replication-factor 2");
+    ok((await settled("all")).every(({ replicas }) => !replicas.includes(3)));
   }, (id) => ({ "cordoned.log.dirs": id === 3 ? "*" : "" })));

@@ -136,6 +136,7 @@ function removeReplicas(
   const worst = (brokers: readonly number[]) =>
     brokers.toSorted((a, b) =>
       Number(isr.includes(idOf(a))) - Number(isr.includes(idOf(b))) ||
+      Number(layout.isOpen[a]) - Number(layout.isOpen[b]) ||
       Number(a === partition.before[0]) - Number(b === partition.before[0]) ||
       Number(idOf(a) === leader) - Number(idOf(b) === leader) ||
       crowd(b) - crowd(a) ||

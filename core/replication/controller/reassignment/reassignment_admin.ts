@@ -256,10 +256,15 @@ export function decideStep(
     checkReplicas(replicas, [...origin, ...offline.map(({ id }) => id)], [
       ...brokers.keys(),
     ]);
+    // Kafka rejects every list with a cordoned broker. Here its replica may stay during a
+    // repair or a change of leader, but not in place of one that is dropped.
+    const staying = replicas.length < origin.length
+      ? []
+      : partition?.replicas ?? [];
     for (const broker of registered) {
-      if (
-        replicas.includes(broker.id) && !partition?.replicas.includes(broker.id)
-      ) rejectCordoned(image, broker);
+      if (replicas.includes(broker.id) && !staying.includes(broker.id)) {
+        rejectCordoned(image, broker);
+      }
     }
   } else if (partition === null || !isReassigning(partition)) {
     throw new KafkaError(

@@ -208,7 +208,7 @@ export function rejectCordoned(
   if (!isFullyCordoned(image, broker)) return;
   throw new KafkaError(
     "INVALID_REPLICA_ASSIGNMENT",
-    `Broker ${broker.id} accepts no new replica, because all its log directories are in cordoned.log.dirs.`,
+    `Broker ${broker.id} cannot be assigned a replica, because all its log directories are in cordoned.log.dirs.`,
   );
 }
 
