@@ -110,6 +110,7 @@ export default command({
     "kq broker start --override broker.id=1 --override zookeeper.connect=zk1,zk2,zk3/kafka",
   ],
   finishesItself: true,
+  isServer: true,
   supervisedFlag: "--broker-index",
   run: async (given, { flags, args }) => {
     const path = args[0] ?? flags.config;

@@ -78,6 +78,7 @@ export default command({
     "kq cluster start --override default.replication.factor=3 --override min.insync.replicas=2",
   ],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags }) => {
     const { disk } = context.host;
     const directory = absolute(context, flags.data ?? DEFAULT_DATA);

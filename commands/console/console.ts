@@ -54,6 +54,7 @@ export default command({
     "kq console --profile staging --write",
   ],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags }) => {
     const { host, process, interrupted } = context;
     const { note } = withLog(context, "text", {

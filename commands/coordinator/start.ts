@@ -142,6 +142,7 @@ export default command({
     "kq coordinator start --ensemble 3 --data /tmp/zk",
   ],
   finishesItself: true,
+  isServer: true,
   // Lets brokers that stop at the same time transfer leadership first.
   outlivesParentMs: 2000,
   run: async (context, { flags, args }) => {

@@ -46,6 +46,7 @@ export default command({
     "kq mirror start --from east:9092 --to west:9092 --topics 'orders.*' -z zstd --rate 30MB/s",
   ],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags, args }) => {
     const pace = paceOf(context, flags.rate);
     const { note } = withLog(context, "text", {

@@ -62,6 +62,7 @@ export default command({
   },
   examples: ["kq registry start"],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags }) => {
     const { note } = withLog(context, "text", {
       logger: "registry",

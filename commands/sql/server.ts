@@ -109,6 +109,7 @@ export default command({
   },
   examples: ["kq sql server", "kq sql server --listen 0.0.0.0:8088"],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags }) => {
     const { host } = context;
     const log = withLog(context, "text", {

@@ -82,6 +82,7 @@ export default command({
     "kq streams run words.ts --instances 2 --override processing.guarantee=exactly_once_v2",
   ],
   finishesItself: true,
+  isServer: true,
   run: async (context, { flags, args: [file] }) => {
     const overrides = parsePairs("override", flags.override);
     const metrics = metricsAddress(flags.metrics, flags.instances ?? 1);

@@ -387,7 +387,7 @@ export interface Host extends ClientHost {
   readonly threads?: Threads;
 }
 
-export type SignalName = "SIGINT" | "SIGTERM" | "SIGHUP";
+export type SignalName = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGQUIT";
 
 /** A process that this one has started. */
 export interface ChildProcess {

@@ -37,7 +37,7 @@ export interface CommandContext {
   stopIfIncomplete(): void;
   /** True if the user accepts a result without what ACLs hide. */
   readonly allowsHidden?: boolean;
-  /** Aborted by the first Ctrl-C or SIGTERM, for commands that `finishesItself`. */
+  /** Aborted by the first Ctrl-C, SIGTERM or SIGHUP, for commands that `finishesItself`. */
   readonly interrupted: AbortSignal;
   /** Resolves if a signal ends the program before the command has finished. Only a note can follow. */
   readonly abandoned?: Promise<unknown>;
@@ -64,6 +64,8 @@ interface Command<T extends FlagRows = FlagRows> {
   readonly examples: readonly string[];
   /** True if the command shuts down cleanly by itself when interrupted; others are abandoned. */
   readonly finishesItself?: boolean;
+  /** True for a server. SIGQUIT does not end it, because operators of a JVM send that for a thread dump. */
+  readonly isServer?: boolean;
   /** True if the command listens for signals itself; no signal then ends it. */
   readonly handlesSignals?: boolean;
   /**

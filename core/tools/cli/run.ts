@@ -53,9 +53,13 @@ export async function run(
     });
     // An abandoned command may still fail later; ignore that.
     running.catch(() => {});
-    return await Promise.race([running, interruption.cutShort]);
+    return interruption.exitCode(
+      await Promise.race([running, interruption.cutShort]),
+    );
   } catch (error) {
-    return report(error, `kq ${route.entry.name}`, argv, world.process);
+    return interruption.exitCode(
+      report(error, `kq ${route.entry.name}`, argv, world.process),
+    );
   } finally {
     interruption.stop();
   }
@@ -242,6 +246,8 @@ interface Interruption {
   readonly signal: AbortSignal;
   /** Resolves with an exit code when the command should be abandoned. */
   readonly cutShort: Promise<number>;
+  /** After a hangup, the shell's code for that signal replaces the command's own. */
+  exitCode(own: number): number;
   stop(): void;
 }
 
@@ -267,6 +273,19 @@ function listenForInterrupts(
   const stops = (["SIGINT", "SIGTERM"] as const).map((name) =>
     process.onSignal(name, () => interrupt(name))
   );
+  // Both a terminal and its shell send a hangup, so a second one does not cut the cleanup short.
+  if (command.finishesItself) {
+    stops.push(process.onSignal("SIGHUP", () => controller.abort("SIGHUP")));
+  }
+  if (command.isServer) {
+    stops.push(
+      process.onSignal("SIGQUIT", () =>
+        printError(
+          process,
+          "kq ignores SIGQUIT, and has no thread dump; SIGTERM stops it",
+        )),
+    );
+  }
   // The parent that would have stopped it is gone.
   process.onParentEnded(() =>
     clock.after(command.outlivesParentMs ?? 0, () => interrupt("SIGTERM"))
@@ -274,6 +293,7 @@ function listenForInterrupts(
   return {
     signal: controller.signal,
     cutShort: promise,
+    exitCode: (own) => controller.signal.reason === "SIGHUP" ? 129 : own,
     stop: () => stops.forEach((stop) => stop()),
   };
 }

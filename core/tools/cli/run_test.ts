@@ -198,3 +198,23 @@ Deno.test("a second SIGTERM ends a command, unless it has its supervised flag", 
     await new Promise((done) => setTimeout(done));
   }
 });
+
+Deno.test("a server survives SIGQUIT, and finishes its stop after repeated hangups", async () => {
+  const process = new FakeProcess();
+  const table = tableOf(async ({ interrupted, note }) => {
+    process.signal("SIGQUIT");
+    note(`after SIGQUIT: ${interrupted.aborted}`);
+    process.signal("SIGHUP");
+    process.signal("SIGHUP");
+    await new Promise((done) => setTimeout(done));
+    note(`after SIGHUP: ${interrupted.aborted}`);
+  }, { finishesItself: true, isServer: true });
+  equal(
+    await run(["thing", "do"], { host: simHost(1).host, process, table }),
+    129,
+  );
+  match(
+    process.stderr,
+    /ignores SIGQUIT.*\nafter SIGQUIT: false\nafter SIGHUP: true/,
+  );
+});

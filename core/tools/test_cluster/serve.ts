@@ -25,7 +25,7 @@ export async function serveTestCluster(
     host.disk.removeTree(directory);
     return exit(0);
   };
-  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const) {
     process.onSignal(name, stop);
   }
   const log = (line: string) => process.writeStderr(encodeUtf8(`${line}\n`));

@@ -3,11 +3,12 @@
 // after half a second, and installs its handler for a signal only once.
 
 import { discardSignal } from "../linux/posix.ts";
+import { addSignalListener } from "./signals.ts";
 
 /** Makes SIGUSR1 do nothing. */
 export function disableDebuggerSignal(): void {
   const listener = (): void => {};
-  Deno.addSignalListener("SIGUSR1", listener);
+  addSignalListener("SIGUSR1", listener);
   Deno.removeSignalListener("SIGUSR1", listener);
   discardSignal(Deno.build.os === "darwin" ? 30 : 10);
 }

@@ -12,6 +12,7 @@ import {
   type SignalName,
 } from "../host.ts";
 import { watchStalls } from "./stalls.ts";
+import { addSignalListener } from "./signals.ts";
 
 const STDOUT_FD = 1;
 
@@ -115,7 +116,7 @@ class DenoProcess implements Process {
   onSignal(name: SignalName, run: () => void): () => void {
     const handler = [name, run] as const;
     this.#handlers.add(handler);
-    Deno.addSignalListener(name, run);
+    addSignalListener(name, run);
     return () => {
       this.#handlers.delete(handler);
       Deno.removeSignalListener(name, run);
@@ -127,7 +128,7 @@ class DenoProcess implements Process {
     try {
       step();
     } finally {
-      for (const handler of this.#handlers) Deno.addSignalListener(...handler);
+      for (const handler of this.#handlers) addSignalListener(...handler);
     }
   }
 

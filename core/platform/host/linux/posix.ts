@@ -1,6 +1,6 @@
 // The calls of the C library that kq needs on macOS too, and also with the fast paths off.
 //
-// Source: poll(2), getrlimit(2), statfs(2).
+// Source: poll(2), getrlimit(2), sigaction(2), statfs(2).
 
 const LIBRARIES = {
   linux: ["libc.so.6", "libc.so"],
@@ -8,6 +8,7 @@ const LIBRARIES = {
 } as const;
 const CALLS = {
   poll: { parameters: ["buffer", "usize", "i32"], result: "i32" },
+  sigaction: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   getrlimit: { parameters: ["i32", "buffer"], result: "i32" },
   setrlimit: { parameters: ["i32", "buffer"], result: "i32" },
   statfs: { parameters: ["buffer", "buffer"], result: "i32" },
@@ -18,6 +19,7 @@ const SIGNAL_CALLS = {
 } as const;
 type Posix = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 
+const SIG_IGN = 1n;
 const POLLOUT = 4;
 const POLLERR = 8;
 const POLLHUP = 16;
@@ -39,6 +41,18 @@ export function hasReader(fd: number): boolean {
   entry.setInt16(4, POLLOUT, true);
   return posix()?.poll(entry, 1n, 0) !== 1 ||
     (entry.getInt16(6, true) & (POLLERR | POLLHUP)) === 0;
+}
+
+/** False also if the system cannot tell. */
+export function isSignalIgnored(signal: number): boolean {
+  // struct sigaction starts with the handler, and is smaller than this on every system.
+  const action = new BigUint64Array(new ArrayBuffer(256));
+  return posix()?.sigaction(signal, null, action) === 0 &&
+    action[0] === SIG_IGN;
+}
+
+export function ignoreSignal(signal: number): void {
+  open(SIGNAL_CALLS)?.signal(signal, Deno.UnsafePointer.create(SIG_IGN));
 }
 
 /** How many files this process may open; `null` if the system cannot tell. */
