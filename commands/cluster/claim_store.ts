@@ -7,7 +7,10 @@ import {
   claimTieredStoreRequest,
   claimTieredStoreResponse,
 } from "../../core/platform/wire/kafka/messages/store_claims.ts";
-import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import {
+  isYesOrForced,
+  requireConfirmation,
+} from "../../core/tools/cli/confirmation.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
@@ -32,7 +35,7 @@ export default command({
     force: {
       kind: "switch",
       doc:
-        "Claim a store that has another cluster's topics; their objects stay",
+        "Claim a store that has another cluster's topics; their objects stay. In a script, it also confirms",
     },
     yes: { kind: "switch", short: "y", doc: "Do not ask for confirmation" },
     ...dryRunFlags,
@@ -66,7 +69,7 @@ export default command({
       if (flags["dry-run"]) return noteDryRun(context, `claim ${url}`);
       await requireConfirmation(
         context,
-        flags.yes,
+        isYesOrForced(context, flags),
         `Claim ${url} for this cluster?`,
       );
       await claim(admin, false);

@@ -27,7 +27,10 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
-import { requireConfirmation } from "../../core/tools/cli/confirmation.ts";
+import {
+  isYesOrForced,
+  requireConfirmation,
+} from "../../core/tools/cli/confirmation.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
@@ -152,9 +155,7 @@ async function promote(
     await requireOnTopics(link.target, "Alter", names);
     return await requireOnTopics(link.target, "Write", names);
   }
-  // In Kafka's tools and in kq's other commands, --force means --yes.
-  const yes = flags.yes || (flags.force && context.process.caller !== "person");
-  await requireConfirmation(context, yes, question);
+  await requireConfirmation(context, isYesOrForced(context, flags), question);
   await catchUp(context, promotion, completed, flags.strict);
   let failures: CutoverFailure[] = [];
   const active = await promotion.run(async () => {

@@ -47,31 +47,12 @@ interface WrongResult {
   /** The recorded releases that gave the wrong result. The others are still compared. */
   readonly releases: readonly string[];
   readonly wrongResult: string;
-  /** The calls in programs/ that show it, if there are any. */
-  readonly calls?: RegExp;
+  /** The calls in programs/ that show it. */
+  readonly calls: RegExp;
 }
 
-const wrongResults: readonly WrongResult[] = [
-  {
-    releases: ["v0.10.0"],
-    wrongResult:
-      "health, wait and restart-order passed while an internal topic still lacked the replicas that a restart needs",
-  },
-  {
-    releases: ["v0.10.0"],
-    wrongResult:
-      "restart-order planned for one cluster although the bootstrap servers belonged to several",
-  },
-  {
-    releases: ["v0.10.0"],
-    wrongResult:
-      "group describe reported a lag in seconds that had timed out as null and complete",
-  },
-  {
-    releases: ["v0.10.0"],
-    wrongResult:
-      "broker list and restart-order named a random broker as the controller of Apache Kafka in KRaft mode",
-  },
+/** docs/operate/upgrading.md lists each one that changes an exit code or an end state. */
+export const wrongResults: readonly WrongResult[] = [
   {
     releases: ["v0.9.9"],
     wrongResult: "consume committed although enable.auto.commit was false",
@@ -178,63 +159,54 @@ const wrongResults: readonly WrongResult[] = [
       "a read from a start offset with an application's client file committed, so the application skipped records",
     calls: /dump\.properties/,
   },
-  // No recorded call shows the following results.
-  ...inReleases(["v0.9.9"], [
-    "replicas of a compacted topic diverged after an outage",
-    "health passed after a deleted segment, and forgot lost records at a restart",
-    "health passed with an offline ensemble server, or with a wrong clock that expired records early",
-    "a broker that was unreachable at its advertised address joined the ISR and became leader",
-    "sasl.oauthbearer.allow.unverified.issuer=false was ignored",
-    "certificates were accepted against their key usage and their CA's constraints",
-    "a reload accepted a chain without its intermediate CA, which locked out clients",
-    "Metadata listed only some partitions of a new topic, so keys went to the wrong ones",
-    "lag left out the partitions in which a group had never committed",
-    "schema.registry.url in a client file was ignored, so schema ids came from another registry",
-    "a listing of all that the user may see exited with 1",
-    "a pattern such as .* deleted internal topics",
-    "kafka-reassign-partitions.sh said that it cleared throttle rates, and left them",
-    "broker drain called a node ready while its other brokers held replicas",
-    "a restore added ACLs that locked out the brokers",
-    "a mirror of all topics and groups left some out, and its check passed",
-    "mirror check passed although the target lacked a selected topic, group, schema or setting",
-    "a mirror topic expired records that its source still had, and the check called it equal",
-    "flush returned, or a transaction committed, before all parts of a split batch were written",
-    "the library ignored ssl: true and fromBeginning",
-    "serdes.json() stored NaN and Infinity as null",
-    "a failed stream application exited with 0, or ran on without processing",
-    "in a bounded query, ROUND gave 0 for NaN, and the largest BIGINT for a larger number",
-    "a pull query returned rows that its table's query had never computed",
-  ]),
-  ...inReleases(["v0.10.0"], [
-    "automatic batches timed out on a slow link, and exceeded the request limit of Event Hubs",
-    "--throttle replaced a standing rate of Apache Kafka for good",
-    "a wrong clock stopped a rolling restart of brokers that all served",
-  ]),
-  ...inReleases(["v0.9.9", "v0.10.0"], [
-    "offset reset --execute --export printed new offsets and changed nothing",
-    "an offset change that exited with 1 had moved the group's other partitions",
-    "restore --overwrite into Apache Kafka mixed in the records of a running producer",
-    "mirror promote gave up records and new topics that a reachable source had",
-    "mirror check called different records equal, and equal ones different after retention",
-    "mirror check called a group equal that still had members on the source",
-    "mirror status showed copying for a topic that no process selected",
-    "a mirror refilled a promoted topic that its users had recreated",
-    "READ AGAIN AT MOST was 0 for a group whose offsets could not be set",
-    "windows behind a repartition topic dropped records that were in order at their source",
-    "a Protobuf serde returned undefined for a renamed field",
-  ]),
+  {
+    releases: ["v0.11.0"],
+    wrongResult:
+      "mirror promote --force did not confirm, so the standby stayed read-only",
+    calls: /^source down: .*refunds (--timeout 3s --force|-b)/,
+  },
+  {
+    releases: ["v0.11.0"],
+    wrongResult:
+      "one new topic on the source prevented the promotion of all others",
+    calls: /^stopped mirror: (kq mirror promote|echo 11)/,
+  },
+  {
+    releases: ["v0.9.9"],
+    wrongResult:
+      "mirror promote exited with 0 although the target lacked a topic",
+    calls: /^stopped mirror: kq mirror promote/,
+  },
+  {
+    releases: ["v0.9.9", "v0.11.0"],
+    wrongResult: "mirror check passed although no group offset was mirrored",
+    calls: /^hidden groups: kq mirror check/,
+  },
+  {
+    releases: ["v0.11.0"],
+    wrongResult:
+      "with a long max.task.idle.ms, a quiet partition held back all windows",
+    calls: /^kq consume totals -n 2 --idle-timeout/,
+  },
+  {
+    // --force is now a flag of its own. failover.sh shows that it still confirms.
+    releases: ["v0.9.9", "v0.10.0"],
+    wrongResult:
+      "mirror promote --yes gave up records that a reachable source had, as only --force now does",
+    calls: /^kq mirror promote --yes$/,
+  },
+  {
+    // Here too, --force is a flag of its own that still confirms.
+    releases: ["v0.9.9"],
+    wrongResult:
+      "cluster claim-store --yes took a store with another cluster's topics, as only --force now does",
+    calls: /^kq cluster claim-store --yes$/,
+  },
 ];
-
-function inReleases(
-  releases: readonly string[],
-  results: readonly string[],
-): WrongResult[] {
-  return results.map((wrongResult) => ({ releases, wrongResult }));
-}
 
 /** Whether the result that a release gave for this call is known to be wrong. */
 export function isCorrected(release: string, call: string): boolean {
   return wrongResults.some(({ releases, calls }) =>
-    releases.includes(release) && calls?.test(call)
+    releases.includes(release) && calls.test(call)
   );
 }

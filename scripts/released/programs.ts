@@ -10,6 +10,7 @@
 import { createHash } from "node:crypto";
 import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { Shell } from "../docs/examples/shell.ts";
+import { flagAliases } from "./flag_aliases.ts";
 import type { Offers } from "./offers.ts";
 import { fieldsOf, valuesOf } from "./outcomes.ts";
 import { freeAddress } from "./servers.ts";
@@ -31,17 +32,21 @@ export interface Program {
   readonly since?: string;
   /** Whether it uses a release's own files, and so runs once for each release. */
   readonly usesRelease: boolean;
+  /** Whether it is a shell script, which can run on a terminal. */
+  readonly isScript?: true;
   /**
    * @param root The source tree of the kq to use.
    * @param release A folder in testdata/released/.
+   * @param hasTerminal Standard input and error are a terminal. Standard output is still captured.
    */
-  run(root: string, release: string): Promise<Offers>;
+  run(root: string, release: string, hasTerminal?: boolean): Promise<Offers>;
 }
 
 export const programs: readonly Program[] = [
   ...readdirSync(FOLDER)
     .filter((file) => file.endsWith(".sh")).sort().map(shellProgram),
   { name: "functions", usesRelease: false, run: sqlFunctionResults },
+  { name: "aliases", usesRelease: false, run: flagAliases },
 ];
 
 /** Whether a release, such as `v1.2.3`, is new enough for a program. */
@@ -55,10 +60,14 @@ function shellProgram(file: string): Program {
     name: file.replace(/\.sh$/, ""),
     usesRelease: text.includes("$RELEASE"),
     since: /^# Since (v.*)\.$/m.exec(text)?.[1],
-    async run(root, release) {
+    isScript: true,
+    async run(root, release, hasTerminal = false) {
       const offers: Offers = {};
       for (const session of text.split(/^(?=## )/m)) {
-        Object.assign(offers, await runSession(session, root, release));
+        Object.assign(
+          offers,
+          await runSession(session, root, release, hasTerminal),
+        );
       }
       return offers;
     },
@@ -69,8 +78,10 @@ async function runSession(
   text: string,
   root: string,
   release: string,
+  hasTerminal: boolean,
 ): Promise<Offers> {
   await using shell = new Shell(root);
+  shell.hasTerminal = hasTerminal;
   cpSync(`${FOLDER}/files`, shell.work, { recursive: true });
   const names = [
     "localhost:9092",

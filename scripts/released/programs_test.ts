@@ -9,9 +9,10 @@ import { aggregateRows } from "../../core/processing/sql/functions/aggregates/al
 import { functionGroups } from "../../core/processing/sql/functions/all.ts";
 import { standardAggregates } from "../../core/processing/sql/functions/standard/aggregates.ts";
 import { nameOf } from "../../core/processing/sql/functions/table.ts";
-import { isCorrected } from "./corrections.ts";
+import { HAS_PSEUDO_TERMINAL } from "../../core/testing/pseudo_terminal.ts";
+import { isCorrected, wrongResults } from "./corrections.ts";
 import type { Offers } from "./offers.ts";
-import { canRun, programs } from "./programs.ts";
+import { canRun, type Program, programs } from "./programs.ts";
 import { THIS_TREE } from "./source_tree.ts";
 import { SQL_CALLS } from "./sql_functions.ts";
 
@@ -36,23 +37,52 @@ function breaksOf(release: string, recorded: Offers, now: Offers): string[] {
 // A program for the next release has no results until scripts/release records them.
 const released = programs.filter((program) => canRun(`v${VERSION}`, program));
 
-for (const { name, usesRelease, run } of released) {
-  Deno.test(`released programs keep their results: ${name}`, async () => {
-    const breaks: string[] = [];
-    let now: Offers | null = null;
-    for (const release of readdirSync(RELEASES)) {
-      const file = `${RELEASES}${release}/programs/${name}.json`;
-      if (!existsSync(file)) continue;
-      if (now === null || usesRelease) {
-        now = await run(THIS_TREE, RELEASES + release);
-      }
-      const recorded: Offers = JSON.parse(await Deno.readTextFile(file));
-      breaks.push(...breaksOf(release, recorded, now));
-    }
-    ok(now !== null, "no release has recorded this program: see record.ts");
-    ok(breaks.length === 0, `results changed:\n${breaks.join("\n")}`);
+/** The results of a program, by the release that gave them. */
+function recordsOf({ name }: Program): [release: string, recorded: Offers][] {
+  return readdirSync(RELEASES).flatMap((release) => {
+    const file = `${RELEASES}${release}/programs/${name}.json`;
+    return existsSync(file)
+      ? [[release, JSON.parse(Deno.readTextFileSync(file))]]
+      : [];
   });
 }
+
+async function replay(program: Program, hasTerminal: boolean): Promise<void> {
+  const breaks: string[] = [];
+  let now: Offers | null = null;
+  for (const [release, recorded] of recordsOf(program)) {
+    if (now === null || program.usesRelease) {
+      now = await program.run(THIS_TREE, RELEASES + release, hasTerminal);
+    }
+    breaks.push(...breaksOf(release, recorded, now));
+  }
+  ok(now !== null, "no release has recorded this program: see record.ts");
+  ok(breaks.length === 0, `results changed:\n${breaks.join("\n")}`);
+}
+
+for (const program of released) {
+  Deno.test(`released programs keep their results: ${program.name}`, () =>
+    replay(program, false));
+  if (!program.isScript) continue;
+  Deno.test(
+    `released programs keep their results on a terminal: ${program.name}`,
+    { ignore: !HAS_PSEUDO_TERMINAL },
+    () => replay(program, true),
+  );
+}
+
+Deno.test("each exception in corrections.ts applies to a recorded call", () => {
+  const records = programs.flatMap(recordsOf);
+  deepStrictEqual(
+    wrongResults.filter(({ releases, calls }) =>
+      !records.some(([release, recorded]) =>
+        releases.includes(release) &&
+        Object.keys(recorded).some((call) => calls.test(call))
+      )
+    ),
+    [],
+  );
+});
 
 Deno.test("programs/functions.txt calls every SQL function", () => {
   const called = new Set(SQL_CALLS.join().match(/\w+(?=\()/g));

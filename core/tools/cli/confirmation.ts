@@ -28,6 +28,17 @@ export async function requireConfirmation(
   throw new ExitError(ExitCode.REFUSED, "not confirmed");
 }
 
+/**
+ * For a command whose `--force` meant only `--yes` in an earlier release, as it does in Kafka's
+ * tools. It still confirms in a script, and a person is asked.
+ */
+export function isYesOrForced(
+  { process }: CommandContext,
+  { yes, force }: { readonly yes: boolean; readonly force: boolean },
+): boolean {
+  return yes || (force && process.caller !== "person");
+}
+
 /** Whether `requireConfirmation` will ask the user. */
 export function willPrompt(context: CommandContext, yes: boolean): boolean {
   return !yes && context.process.stdinIsTerminal;

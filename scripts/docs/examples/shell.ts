@@ -6,6 +6,8 @@ import { existsSync } from "node:fs";
 import { decodeUtf8Lossy } from "../../../core/platform/base/bytes.ts";
 import { FakeProcess } from "../../../core/testing/fakes/fake_process.ts";
 import { freePorts } from "../../../core/testing/free_ports.ts";
+import { runOnTerminal } from "../../../core/testing/pseudo_terminal.ts";
+import { ExitCode } from "../../../core/tools/cli/exit_code.ts";
 import { pause } from "../../../core/testing/wait_until.ts";
 import {
   DEADLINE_MS,
@@ -57,6 +59,8 @@ export class Shell implements AsyncDisposable {
   readonly masks: RegExp[] = [];
   /** Further environment variables. */
   readonly env: Record<string, string> = {};
+  /** Whether commands run on a pseudo-terminal on which nobody types. */
+  hasTerminal = false;
   readonly #root: string;
   readonly #state = `${this.work}/.shell`;
   readonly #previousFolder = Deno.cwd();
@@ -117,13 +121,12 @@ export class Shell implements AsyncDisposable {
       await (typeof earlier === "string" ? this.run(earlier) : earlier());
     }
     // Variables and `$?` carry over to the next command.
-    const script = `exec >"$EXAMPLE_STATE/screen" 2>&1
+    const script = `[ -t 1 ] || exec >"$EXAMPLE_STATE/screen" 2>&1
       . "$EXAMPLE_STATE/variables"
       trap 'export -p | grep -v " SHLVL=" >"$EXAMPLE_STATE/variables"' EXIT
       set -a -o pipefail
       (exit ${this.#exitCode})\n${this.localize(command)}`;
-    const { code } = await new Deno.Command("bash", {
-      args: ["-c", script],
+    const options = {
       clearEnv: true,
       env: {
         PATH: `${import.meta.dirname}/bin:${ROOT}examples/runbooks:${
@@ -136,10 +139,18 @@ export class Shell implements AsyncDisposable {
         EXAMPLE_PORT: String(this.#listener.addr.port),
         ...this.env,
       },
-      stdin: "null",
-    }).output();
+    };
+    const { code, screen } = this.hasTerminal
+      ? await runOnTerminal(script, options)
+      : {
+        code: (await new Deno.Command("bash", {
+          ...options,
+          args: ["-c", script],
+          stdin: "null",
+        }).output()).code,
+        screen: Deno.readTextFileSync(`${this.#state}/screen`),
+      };
     this.#exitCode = code;
-    const screen = Deno.readTextFileSync(`${this.#state}/screen`);
     return { exitCode: code, output: this.delocalize(screen) };
   }
 
@@ -174,6 +185,7 @@ export class Shell implements AsyncDisposable {
     const call = `${this.#state}/${name[0]}`;
     const words = (file: string): string[] =>
       Deno.readTextFileSync(`${call}/${file}`).split("\0").slice(0, -1);
+    const stdinIsTerminal = existsSync(`${call}/stdin-is-terminal`);
     const process = new RecordingProcess({
       env: {
         KQ_BOOTSTRAP_SERVER: this.addresses.get("localhost:9092"),
@@ -182,7 +194,10 @@ export class Shell implements AsyncDisposable {
       workingDirectory: this.work,
       stdin: Deno.readFileSync(`${call}/stdin`),
       stdoutIsTerminal: existsSync(`${call}/is-terminal`),
+      stdinIsTerminal,
+      stdinStaysOpen: stdinIsTerminal,
     });
+    process.stderrIsTerminal = existsSync(`${call}/stderr-is-terminal`);
     const exitCode = await this.#runKq(words("argv"), process);
     let position = 10_000;
     for (const [index, [descriptor, bytes]] of process.writes.entries()) {
@@ -210,6 +225,12 @@ export class Shell implements AsyncDisposable {
         READY.test(process.stderr);
       if (isReady) this.services.push({ stop });
       if (isReady) return 0;
+      if (process.stderr.endsWith("[y/N] ")) {
+        // This question would wait forever. It counts as the missing --yes that it is without a terminal.
+        process.endStdin();
+        await running;
+        return ExitCode.USAGE;
+      }
       if (performance.now() > deadlineMs) {
         void stop();
         // The exit code of timeout(1).

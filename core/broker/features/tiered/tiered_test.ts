@@ -629,7 +629,7 @@ test("kq cluster claim-store names another cluster's topics, and needs --force f
   const { stderr } = await kq(world, "cluster claim-store --yes", 3);
   assert.match(stderr, /tiered\/A+B\/ holds a topic "t"[^]*a new prefix/);
   assert.deepEqual(world.keys(""), [key]);
-  await kq(world, "cluster claim-store --yes --force");
+  await kq(world, "cluster claim-store --force");
   fill(world, 12);
   await world.untilRemote(1);
   assert.ok(world.bucket.objects.has(key));

@@ -73,3 +73,18 @@ with_processes() {
   chmod +x bin/kq
   PATH=$PWD/bin:$PATH "$@"
 }
+
+# background NAME WORD…: starts kq in a process that `stop NAME` ends. It ends by itself after five minutes.
+background() {
+  set -m
+  (
+    timeout --foreground 300 "$DENO" run --quiet --cached-only -A --config "${ROOT}deno.json" "${ROOT}main.ts" "${@:2}" &
+    echo $! >"$1.pid"
+    wait $!
+    echo $? >"$1.code"
+  ) </dev/null >"$1.log" 2>&1 &
+  set +m
+  eventually . cat "$1.pid" >/dev/null 2>&1
+}
+
+stop() { kill "$(<"$1.pid")" && eventually . cat "$1.code" >/dev/null 2>&1; }

@@ -1,0 +1,6 @@
+# Unattended jobs that delete records by a shorter retention.
+broker localhost:9092
+for topic in a b; do orders | kq produce $topic -i ndjson; done
+kq config set topic a retention.ms=1000 # varies
+echo 'topics: [{name: b, config: {retention.ms: 86400000}}]' >topics.yaml; kq apply topics.yaml # varies
+for topic in a b; do kq config get topic $topic | grep -o 'retention.ms *[0-9]*'; done
