@@ -24,12 +24,7 @@ import {
   resourceTypes,
   wordOf,
 } from "../../core/platform/security/acl/rule.ts";
-import {
-  cannotRestore,
-  type Undo,
-  undoBy,
-} from "../../core/tools/change/undo.ts";
-import { aclMistake } from "../../core/tools/access/acls.ts";
+import { inWords } from "../../core/tools/access/acl_undo.ts";
 
 export const resourceFlags = {
   topic: {
@@ -126,11 +121,6 @@ export function operationOf(
   return operation;
 }
 
-/** `TransactionalId` as it is typed: `transactional-id`. */
-export function inWords(word: string): string {
-  return word.replace(/(?<=[a-z])(?=[A-Z])/g, "-").toLowerCase();
-}
-
 export function filterOf(options: {
   readonly resource?: Resource;
   readonly isPrefix?: boolean;
@@ -206,32 +196,6 @@ export function ruleText(entry: AclEntry): string {
 
 /** The pattern type of a filter for all ACLs that apply to a name. */
 export const MATCH = 2;
-
-/** The command that adds or removes exactly this ACL. */
-export function aclUndo(verb: "add" | "remove", entry: AclEntry): Undo {
-  const type = wordOf(resourceTypes, entry.resourceType)!;
-  const operation = wordOf(operations, entry.operation)!;
-  const isValid = aclMistake(entry) === null &&
-    (operation === "All" || operationsOf[type].includes(operation));
-  if (!isValid) {
-    return cannotRestore(
-      `the ACL "${ruleText(entry)}", which kq acl add rejects`,
-    );
-  }
-  return undoBy({
-    command: `acl ${verb}`,
-    args: [entry.principal, inWords(operation)],
-    flags: {
-      [type === "User" ? "user-principal" : inWords(type)]:
-        type === "Cluster" || entry.resourceName,
-      prefix: entry.resourcePatternType === patternTypes.Prefixed,
-      deny: entry.permissionType === permissions.Deny,
-      host: entry.host,
-      // If the removal opens the resource, it was open before the change too.
-      ...verb === "remove" && { "if-exists": true, force: true, yes: true },
-    },
-  });
-}
 
 /** The subject of adding or removing an ACL. */
 export function aclSubject(entry: AclEntry): string {

@@ -15,7 +15,6 @@ import {
 } from "../../core/platform/security/acl/rule.ts";
 import {
   aclSubject,
-  aclUndo,
   neededResources,
   operationOf,
   PREFIX_FLAG,
@@ -35,6 +34,7 @@ import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import { joinUndos, undoOf } from "../../core/tools/change/undo.ts";
 import type { AclEntry } from "../../core/client/admin/acls_and_quotas.ts";
+import { aclUndo } from "../../core/tools/access/acl_undo.ts";
 
 export default command({
   details: `

@@ -33,7 +33,6 @@ import {
 } from "../../core/platform/security/acl/rule_book.ts";
 import {
   filterOf,
-  inWords,
   neededResources,
   operationOf,
   principalOf,
@@ -51,6 +50,7 @@ import {
   featureLevel,
 } from "../../core/client/admin/features.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
+import { inWords } from "../../core/tools/access/acl_undo.ts";
 
 export default command({
   details: `

@@ -9,7 +9,6 @@ import {
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import {
   aclSubject,
-  aclUndo,
   filterOf,
   neededResources,
   operationOf,
@@ -36,6 +35,7 @@ import {
   lossWarning,
   undoOf,
 } from "../../core/tools/change/undo.ts";
+import { aclUndo } from "../../core/tools/access/acl_undo.ts";
 
 export default command({
   details: `

@@ -18,12 +18,8 @@ import { clientConfig } from "../../core/tools/cli/connection.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
-import { changeFactor } from "../../core/tools/reassignment/replication_factor.ts";
 import { bootstrapUpdater } from "../../core/tools/site/bootstrap_users.ts";
-import {
-  type Definition,
-  parseDefinitions,
-} from "../../core/tools/apply/definition.ts";
+import { parseDefinitions } from "../../core/tools/apply/definition.ts";
 import { requireVisible } from "../../core/tools/access/visibility.ts";
 import { noteTopicDeletions } from "../../core/tools/groups/deletion_impact.ts";
 import { checkStaysClosed } from "../../core/tools/access/access_settings.ts";
@@ -40,6 +36,18 @@ import {
   type ConfigChanges,
   ConfigResourceType,
 } from "../../core/client/admin/types.ts";
+import { FactorChanges } from "../../core/tools/apply/factor_changes.ts";
+import { planUndo } from "../../core/tools/apply/plan_undo.ts";
+import {
+  warnOfTrash,
+  warnOfUnlisted,
+} from "../../core/tools/apply/plan_warnings.ts";
+import { runChange, undoFlags } from "../../core/tools/change/change.ts";
+import { joinUndos, undoBy } from "../../core/tools/change/undo.ts";
+import {
+  parseThrottle,
+  throttleFlag,
+} from "../../core/tools/reassignment/throttle.ts";
 
 export default command({
   details: `
@@ -56,6 +64,11 @@ export default command({
       kind: "switch",
       doc: "Only print the plan; exit with 6 if it is not empty",
     },
+    "plan-only": {
+      kind: "switch",
+      doc:
+        "A dry run for a user who may only read: the cluster does not validate the plan",
+    },
     prune: {
       kind: "switch",
       doc: "Delete what the file's sections do not list",
@@ -70,6 +83,10 @@ export default command({
       doc:
         "Prune even the nodes' user, or an ACL whose removal opens a resource to everyone",
     },
+    ...throttleFlag(
+      "For a new replication factor: the replication throttle per broker, such as 30MB/s",
+    ),
+    ...undoFlags,
     ...outputFlags,
     ...connectionFlags,
   },
@@ -78,12 +95,16 @@ export default command({
     note:
       "for a new topic; in general, those of the commands that list or change each section of the file",
   },
-  noUndo: "save the current state first with kq export",
   examples: [
     "kq apply cluster.yaml",
     "kq apply cluster.yaml --prune --dry-run",
   ],
-  run: async (context, { flags, args: paths }) => {
+  run: async (context, { flags: given, args: paths }) => {
+    const flags = {
+      ...given,
+      "dry-run": given["dry-run"] || given["plan-only"],
+    };
+    const bytesPerSecond = parseThrottle(flags.throttle);
     const { out, note } = context;
     const files = [];
     for (const path of paths) {
@@ -105,7 +126,9 @@ export default command({
     const config = await clientConfig(context, flags);
     return await withAdminOf(context, config, async (admin) => {
       const updatePasswords = flags["update-passwords"];
-      if (flags.prune && file.topics) await requireVisible(admin, "topics");
+      if (flags.prune && file.topics) {
+        await requireVisible(admin, "topics", file.prefixes);
+      }
       const changes = await readPlan(admin, file, {
         prune: flags.prune,
         updatePasswords,
@@ -136,19 +159,22 @@ export default command({
           "passwords of existing users are not compared; --update-passwords sets them",
         );
       }
-      if (!flags.prune) {
-        await noteUnlistedUsers(context, admin, file);
-      }
+      await warnOfUnlisted(context, admin, file, flags.prune);
+      await warnOfTrash(context, admin, changes, flags["dry-run"]);
       if (changes.length === 0) {
+        // A job that saves its undo file expects one in any case.
+        await runChange(context, admin, flags, {
+          undo: undoBy,
+          run: () =>
+            Promise.resolve(),
+        });
         return note("no changes");
       }
       checkKeepsOwnUser(changes, config);
       if (!flags.force) {
         await checkNodeUser(context, admin, changes, updatePasswords);
         const acls = (type: "createAcl" | "deleteAcl") =>
-          changes.flatMap(({ step }) =>
-            step.type === type ? [step.entry] : []
-          );
+          changes.flatMap(({ step }) => step.type === type ? [step.entry] : []);
         await checkStaysClosed(
           context,
           admin,
@@ -164,37 +190,48 @@ export default command({
       await warnOfMovedKeys(context, admin, topicsOf("addPartitions"));
       const deleted = topicsOf("deleteTopic");
       await noteTopicDeletions(context, flags, admin, deleted);
-      const execution = new Execution(context, admin, changes, (request) =>
-        changeFactor(context, admin, request));
-      await (flags["dry-run"] ? execution.askCluster() : execution.validate());
+      const factors = new FactorChanges(context, admin, bytesPerSecond);
+      const execution = new Execution(context, admin, changes, factors);
+      if (!flags["dry-run"]) await execution.validate();
+      else if (!flags["plan-only"]) await execution.askCluster();
       const deletesRecords = await warnOfRetention(
         context,
         admin,
         topicConfigChanges(changes),
       );
-      if (flags["dry-run"]) {
-        return ExitCode.DRIFT;
-      }
-      if (
-        changes.some(({ prunes }) =>
-          prunes
-        )
-      ) {
-        await requireConfirmation(
-          context,
-          flags.yes,
-          "The plan deletes from the cluster. Apply it?",
-        );
-      } else {
-        const { yes } = flags;
-        await confirmRetention(context, { yes, deletesRecords });
-      }
-      const users = changes.filter(({ kind }) =>
-        kind === "user"
-      );
-      await execution.apply(
-        await bootstrapUpdater(context, flags, admin, users),
-      );
+      if (flags["plan-only"]) return ExitCode.DRIFT;
+      const { yes } = flags;
+      await runChange(context, admin, flags, {
+        // That new topics stay is worth a warning only if the user relies on an undo file.
+        undo: async () =>
+          joinUndos([
+            await planUndo(
+              admin,
+              flags["undo-file"] === undefined
+                ? changes.filter(({ step }) => step.type !== "createTopic")
+                : changes,
+            ),
+            await factors.undo(flags.throttle),
+          ]),
+        isCompound: changes.length > 1,
+        confirm: () =>
+          changes.some(({ prunes }) => prunes)
+            ? requireConfirmation(
+              context,
+              yes,
+              "The plan deletes from the cluster. Apply it?",
+            )
+            : confirmRetention(context, { yes, deletesRecords }),
+        run: async (isDryRun, effects) => {
+          if (isDryRun) return;
+          const users = changes.filter(({ kind }) => kind === "user");
+          await execution.apply(
+            effects,
+            await bootstrapUpdater(context, flags, admin, users),
+          );
+        },
+      });
+      if (flags["dry-run"]) return ExitCode.DRIFT;
       await awaitVisible(admin, file);
       note(
         `${changes.length} ${
@@ -204,25 +241,6 @@ export default command({
     });
   },
 });
-
-/** Files with `keepUsers` are meant to name every user, so a missing one was probably removed. */
-async function noteUnlistedUsers(
-  { note }: CommandContext,
-  admin: Admin,
-  { users, keepUsers = [] }: Definition,
-): Promise<void> {
-  if (users === undefined || keepUsers.length === 0) return;
-  const listed = new Set([...keepUsers, ...users.map(({ name }) => name)]);
-  const others = (await admin.listUsers()).filter(({ name }) =>
-    !listed.has(name)
-  );
-  if (others.length === 0) return;
-  note(
-    `warning: these users are not in the files, and keep their access without --prune: ${
-      others.map(({ name }) => JSON.stringify(name)).join(", ")
-    }`,
-  );
-}
 
 function topicConfigChanges(changes: readonly Change[]): ConfigChanges[] {
   return changes.flatMap(({ name, step }) =>

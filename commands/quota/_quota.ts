@@ -20,12 +20,7 @@ import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import type { Admin } from "../../core/client/admin.ts";
 import { type ChangeFlags, runChange } from "../../core/tools/change/change.ts";
-import {
-  cannotRestore,
-  type Undo,
-  undoBy,
-} from "../../core/tools/change/undo.ts";
-import { quotaMistake } from "../../core/tools/access/quotas.ts";
+import { quotaUndo } from "../../core/tools/access/quota_undo.ts";
 
 /** Maps the command line's quota names to Kafka's. */
 const KEYS: Readonly<Record<string, string>> = {
@@ -219,37 +214,4 @@ export async function changeQuotas(
       }
     },
   });
-}
-
-function quotaUndo(
-  entity: readonly QuotaEntityPart[],
-  before: QuotaDescription["values"],
-  changes: ReadonlyMap<string, number | null>,
-): Undo {
-  const flags = Object.fromEntries(entity.map(({ entityType, entityName }) => {
-    const flag = entityType.replace("-id", "");
-    return entityName === null
-      ? [`${flag}-defaults`, true]
-      : [flag, entityName];
-  }));
-  const keys = [...changes.keys()].filter((key) =>
-    changes.get(key) !== (before[key] ?? null)
-  );
-  if (keys.length > 0 && quotaMistake(entity) !== null) {
-    return cannotRestore("a quota whose entity kq quota set rejects");
-  }
-  return undoBy(...[
-    {
-      command: "quota set",
-      args: keys.filter((key) => key in before).map((key) =>
-        `${key}=${before[key]}`
-      ),
-      flags,
-    },
-    {
-      command: "quota unset",
-      args: keys.filter((key) => !(key in before)),
-      flags,
-    },
-  ].filter(({ args }) => args.length > 0));
 }

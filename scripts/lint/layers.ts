@@ -57,7 +57,7 @@ const GROUPS: readonly Group[] = [
     name: "tools",
     description: "the commands' logic",
     folders:
-      "cli connection access change inventory topics groups offsets transactions records queues brokers health mirror reassignment configs " +
+      "cli connection change access inventory topics groups offsets transactions records queues brokers health mirror reassignment configs " +
       "doctor top sql_shell registry apply backup site servers zookeeper console_runner test_cluster",
   },
   {

@@ -147,8 +147,10 @@ function reportHidden(context: CommandContext, reason: string): void {
 export async function requireVisible(
   admin: Admin,
   kind: Listed,
+  prefixes: readonly string[] = [],
 ): Promise<void> {
-  const reason = await hiddenByAcls(admin, kind) ??
+  const args = prefixes.map((prefix) => prefix + WILDCARD);
+  const reason = await hiddenByAcls(admin, kind, { args, isRegex: false }) ??
     await offlineCoordinators(admin, kind);
   if (reason !== null) throw new ExitError(ExitCode.FAILED, reason);
 }

@@ -20,20 +20,24 @@ import {
 import { Secret } from "../../platform/config/secret.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
-import { readGroups, readTopics } from "./cluster_state.ts";
+import { readGroups, readTopics, type TopicState } from "./cluster_state.ts";
 import type { Definition, UserDefinition } from "./definition.ts";
-import { type Change, plan, type PlanOptions, type Step } from "./plan.ts";
-import type { AclEntry } from "../../client/admin/acls_and_quotas.ts";
-import { permissions } from "../../platform/security/acl/rule.ts";
+import {
+  type Change,
+  isDenyAcl,
+  plan,
+  type PlanOptions,
+  type Step,
+  subjectOf,
+} from "./plan.ts";
 import { readAcls } from "../access/acls.ts";
 import { deniedTopics, requireAlterCluster } from "../access/permissions.ts";
+import { Effects, errorsOf } from "../change/effects.ts";
+import { isDenied } from "../inventory/read_errors.ts";
+import { stateTopics } from "./ownership.ts";
+import type { FactorChanges } from "./factor_changes.ts";
 
 type Environment = Pick<CommandContext, "host" | "process">;
-
-/** Starts the reassignments for a new replication factor, or only checks that it can. */
-export type ChangeFactor = (
-  request: { names: readonly string[]; factor: number; validateOnly: boolean },
-) => Promise<Map<string, Error>>;
 
 /** Follows a change of these credentials. The password is `null` if they were deleted. */
 export type OnUserChanged = (
@@ -62,6 +66,18 @@ export async function readPlan(
   file: Definition,
   options: PlanOptions,
 ): Promise<Change[]> {
+  for (const { ids, position } of file.clusters ?? []) {
+    const { clusterId } = await admin.describeCluster();
+    if (ids.includes(clusterId ?? "")) continue;
+    throw new ExitError(
+      ExitCode.REFUSED,
+      `${
+        formatPosition(position)
+      } clusterId: connected to cluster ${clusterId}, but the file is for ${
+        ids.join(" or ")
+      }: check the connection flags`,
+    );
+  }
   const listed = new Set(file.topics?.map(({ name }) => name));
   const acls = !file.acls ? [] : await readAcls(admin).catch((error) => {
     if (error.errorName !== "SECURITY_DISABLED") throw error;
@@ -71,10 +87,16 @@ export async function readPlan(
       file.acls![0],
     );
   });
+  const topics = file.topics
+    ? await readTopics(admin, (name) => listed.has(name))
+    : new Map<string, TopicState>();
+  if (options.prune) {
+    for (const name of await stateTopics(admin, [...topics.keys()])) {
+      topics.set(name, { ...topics.get(name)!, isInternal: true });
+    }
+  }
   return plan(file, {
-    topics: file.topics
-      ? await readTopics(admin, (name) => listed.has(name))
-      : new Map(),
+    topics,
     groups: file.groups
       ? await readGroups(
         admin,
@@ -91,12 +113,13 @@ export async function readPlan(
 export class Execution {
   readonly #passwords = new Map<string, Secret>();
   #appliedCount = 0;
+  #effects = new Effects();
 
   constructor(
     private readonly environment: Environment,
     private readonly admin: Admin,
     private readonly changes: readonly Change[],
-    private readonly changeFactor?: ChangeFactor,
+    private readonly factors?: FactorChanges,
   ) {}
 
   /** Reads the passwords, and asks the cluster whether it would accept the changes. */
@@ -126,7 +149,11 @@ export class Execution {
   }
 
   /** Stops at the first rejection. Deletions come last, ACLs the very last: they may be the caller's own. */
-  async apply(onUserChanged?: OnUserChanged): Promise<void> {
+  async apply(
+    effects = new Effects(),
+    onUserChanged?: OnUserChanged,
+  ): Promise<void> {
+    this.#effects = effects;
     const { admin } = this;
     await this.#changeTopics(false);
     await this.#changeGroups(false);
@@ -140,11 +167,9 @@ export class Execution {
       },
     );
     // Deny ACLs are created first and deleted last, so that a partial run grants nothing extra.
-    const isDeny = ({ step }: Change<Step & { entry: AclEntry }>) =>
-      step.entry.permissionType === permissions.Deny;
     for (const denies of [true, false]) {
       await this.#batch(
-        this.#of("createAcl").filter((change) => isDeny(change) === denies),
+        this.#of("createAcl").filter((change) => isDenyAcl(change) === denies),
         false,
         (all) => admin.createAcls(all.map(({ step }) => step.entry)),
       );
@@ -164,7 +189,7 @@ export class Execution {
       },
     );
     const deletions = this.#of("deleteAcl").toSorted((a, b) =>
-      Number(isDeny(a)) - Number(isDeny(b))
+      Number(isDenyAcl(a)) - Number(isDenyAcl(b))
     );
     await this.#each(deletions, async ({ step: { entry } }) => {
       const [result] = await admin.deleteAcls({
@@ -206,7 +231,7 @@ export class Execution {
   }
 
   async #changeTopics(validateOnly: boolean): Promise<void> {
-    const { admin, changeFactor } = this;
+    const { admin } = this;
     const options = { validateOnly };
     await this.#batch(
       this.#of("createTopic"),
@@ -245,27 +270,39 @@ export class Execution {
           options,
         ).then(errorsOf),
     );
+    await (validateOnly ? this.#planFactors() : this.#startFactors());
+  }
+
+  async #planFactors(): Promise<void> {
     for (
       const [factor, group] of Map.groupBy(
         this.#of("setReplicas"),
         ({ step }) => step.count,
       )
     ) {
-      await this.#batch(group, validateOnly, async () => {
-        const names = group.map(({ name }) => name);
-        try {
-          if (!changeFactor) {
-            throw new Error(
-              "this needs a reassignment: run kq apply on the running cluster",
-            );
-          }
-          const errors = await changeFactor({ names, factor, validateOnly });
-          return names.map((name) => errors.get(name) ?? null);
-        } catch (error) {
-          return names.map(() => asError(error));
-        }
-      });
+      const error = this.factors === undefined
+        ? new Error(
+          "this needs a reassignment: run kq apply on the running cluster",
+        )
+        : await this.factors.plan(group.map(({ name }) => name), factor).then(
+          () => null,
+          asError,
+        );
+      this.#conclude(group, group.map(() => error), true);
     }
+  }
+
+  async #startFactors(): Promise<void> {
+    const changes = this.#of("setReplicas");
+    if (changes.length === 0) return;
+    const errors = await this.factors!.start(this.#effects).catch(asError);
+    this.#conclude(
+      changes,
+      changes.map(({ name }) =>
+        errors instanceof Error ? errors : errors.get(name) ?? null
+      ),
+      false,
+    );
   }
 
   #of<T extends Step["type"]>(type: T) {
@@ -289,10 +326,24 @@ export class Execution {
     send: (changes: readonly C[]) => Promise<(Error | null)[]>,
   ): Promise<void> {
     if (changes.length === 0) return;
-    const errors = await send(changes).catch((error) => {
+    const sending = validateOnly
+      ? send(changes)
+      : this.#effects.track(changes.map(subjectOf), () =>
+        send(changes), (errors) =>
+        errors);
+    const errors = await sending.catch((error) => {
       if (error instanceof KafkaError) return changes.map(() => error);
       throw error;
     });
+    this.#conclude(changes, errors, validateOnly);
+  }
+
+  /** @throws {ExitError} For the first error. */
+  #conclude(
+    changes: readonly Change[],
+    errors: readonly (Error | null)[],
+    validateOnly: boolean,
+  ): void {
     if (!validateOnly) {
       this.#appliedCount += errors.filter((error) => error === null).length;
     }
@@ -305,15 +356,12 @@ export class Execution {
       `${
         position ? `${formatPosition(position)} ` : ""
       }cannot ${action} ${kind} ${name}: ${errorText(errors[index]!)}; ` +
-        `${this.#appliedCount} of ${this.changes.length} changes were applied`,
+        `${this.#appliedCount} of ${this.changes.length} changes were applied` +
+        (validateOnly && isDenied(errors[index])
+          ? "; --plan-only previews without this permission"
+          : ""),
     );
   }
-}
-
-function errorsOf(
-  results: readonly { readonly error: Error | null }[],
-): (Error | null)[] {
-  return results.map(({ error }) => error);
 }
 
 /** The line of the setting that the error names, or else that of the item. */

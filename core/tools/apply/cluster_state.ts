@@ -20,7 +20,7 @@ import {
 } from "../inventory/groups.ts";
 
 export interface TopicState {
-  /** Internal topics, and those of tools (`_schemas`), are neither exported nor pruned. */
+  /** Internal topics, and those of tools (`_schemas`), are not pruned. */
   readonly isInternal: boolean;
   /** By partition; the target, while a reassignment is in progress. */
   readonly replicaCounts: readonly number[];

@@ -7,7 +7,10 @@ import type {
   QuotaDescription,
 } from "../../client/admin/acls_and_quotas.ts";
 import type { ScramUser } from "../../client/admin/types.ts";
-import type { ConfigPosition } from "../../platform/config/config_error.ts";
+import {
+  ConfigError,
+  type ConfigPosition,
+} from "../../platform/config/config_error.ts";
 import { didYouMean } from "../../platform/config/did_you_mean.ts";
 import { INT_MAX } from "../../platform/config/row.ts";
 import {
@@ -23,6 +26,7 @@ import { MANAGED_TOPIC_SETTINGS } from "../../broker/features/managed_settings.t
 import { aclName } from "../access/acls.ts";
 import { DEFAULT_ENTITY, quotaName } from "../inventory/quota_name.ts";
 import { withoutUnit } from "../cli/expressions/setting_units.ts";
+import { isOwned } from "./ownership.ts";
 
 interface Positioned {
   readonly position: ConfigPosition;
@@ -52,6 +56,11 @@ export interface UserDefinition extends Positioned, ScramUser {
 
 /** A section that the file leaves out is `undefined`, and is neither read nor pruned. */
 export interface Definition {
+  /** For each file that names them, the ids of the clusters to which it may be applied. */
+  readonly clusters?:
+    readonly (Positioned & { readonly ids: readonly string[] })[];
+  /** If any file has prefixes, a prune deletes only what they cover. */
+  readonly prefixes?: readonly string[];
   readonly topics?: readonly TopicDefinition[];
   readonly groups?: readonly ConfiguredDefinition[];
   readonly users?: readonly UserDefinition[];
@@ -69,7 +78,7 @@ export const SECTIONS = [
   "quotas",
 ] as const;
 
-const ROOT_KEYS = [...SECTIONS, "keepUsers"] as const;
+const ROOT_KEYS = [...SECTIONS, "keepUsers", "clusterId", "prefixes"] as const;
 
 /** The file's keys for Kafka's ACL resource types and quota entity types. */
 export const ACL_RESOURCES = {
@@ -118,7 +127,17 @@ export async function parseDefinitions(
   }
   const all = (name: typeof ROOT_KEYS[number]) =>
     roots.flatMap((root) => root[name] ?? []);
-  return {
+  const prefixesByFile = new Map(
+    all("prefixes").map((value) => [value.position.source, readTexts(value)]),
+  );
+  const definition: Definition = {
+    clusters: all("clusterId").map((value) => ({
+      ids: readTexts(value),
+      position: value.position,
+    })),
+    prefixes: prefixesByFile.size === 0
+      ? undefined
+      : [...new Set([...prefixesByFile.values()].flat())],
     topics: distinct(all("topics"), (v) => [readTopic(v)], ({ name }) => name),
     groups: distinct(all("groups"), (v) => [readGroup(v)], ({ name }) => name),
     users: distinct(all("users"), (v) => [readUser(v)], ({ name }) => name),
@@ -132,6 +151,26 @@ export async function parseDefinitions(
       (q) => quotaName(q.entity),
     ),
   };
+  for (const section of SECTIONS) {
+    for (const item of definition[section] ?? []) {
+      const prefixes = prefixesByFile.get(item.position.source);
+      if (isOwned(prefixes, item)) continue;
+      throw new ConfigError(
+        `${section}: this item is outside the file's prefixes (${
+          prefixes!.join(", ")
+        }): add its prefix, or move it to another file`,
+        { position: item.position },
+      );
+    }
+  }
+  return definition;
+}
+
+function readTexts(value: Value): string[] {
+  const texts = value.oneOrMore().map((each) =>
+    each.text() || each.fail("the value is empty")
+  );
+  return texts.length > 0 ? texts : value.fail("the list is empty");
 }
 
 function distinct<T extends Positioned>(

@@ -3,6 +3,7 @@
 import type { ConfigChange, ScramUser } from "../../client/admin.ts";
 import type {
   AclEntry,
+  QuotaDescription,
   QuotaEntityPart,
 } from "../../client/admin/acls_and_quotas.ts";
 import {
@@ -20,6 +21,8 @@ import { aclMistake, aclName } from "../access/acls.ts";
 import { quotaMistake } from "../access/quotas.ts";
 import { isManagedSetting } from "../inventory/settings.ts";
 import { quotaName } from "../inventory/quota_name.ts";
+import { isOwned } from "./ownership.ts";
+import { permissions } from "../../platform/security/acl/rule.ts";
 
 export type Step =
   | { readonly type: "createTopic"; readonly topic: TopicDefinition }
@@ -41,6 +44,7 @@ export type Step =
   | {
     readonly type: "setQuota";
     readonly entity: readonly QuotaEntityPart[];
+    readonly before: QuotaDescription["values"];
     readonly values: ReadonlyMap<string, number | null>;
   };
 
@@ -55,6 +59,20 @@ export interface Change<S extends Step = Step> {
   /** True if it deletes anything, even a single setting. */
   readonly prunes?: boolean;
   readonly step: S;
+}
+
+/** What a change affects, for the report after a failure. */
+export function subjectOf({ kind, name, step }: Change): string {
+  const part = step.type === "addPartitions"
+    ? "the partition count of "
+    : "changes" in step
+    ? "the settings of "
+    : "";
+  return `${part}${kind} ${name}`;
+}
+
+export function isDenyAcl({ step }: Change): boolean {
+  return "entry" in step && step.entry.permissionType === permissions.Deny;
 }
 
 export interface PlanOptions {
@@ -77,7 +95,9 @@ export function plan(
     ...aclChanges(file, state, options),
     ...quotaChanges(file, state, options),
     ...options.prune ? topicDeletions(file, state) : [],
-  ];
+  ].filter(({ position, name, step }) =>
+    position !== undefined || isOwned(file.prefixes, { name, ...step })
+  );
 }
 
 /** Brokers return values in their own spelling: `0.50` as `0.5`, `a, b` as `a,b`. */
@@ -358,7 +378,7 @@ function* quotaChanges(
         `${key}: ${current[key] ?? "none"} -> ${value ?? "none"}`
       ).join(", "),
       prunes: [...values.values()].includes(null),
-      step: { type: "setQuota", entity, values },
+      step: { type: "setQuota", entity, before: current, values },
     };
   }
 }

@@ -159,6 +159,13 @@ export function isOwnGroup(group: string): boolean {
   return group.startsWith(OWN_PREFIX) || group === LABEL_GROUP;
 }
 
+/** Whether any flow of kq or MirrorMaker 2 keeps its state under this name, with any separator. */
+export function isMirrorStateTopic(topic: string): boolean {
+  return /^(kq-mirror\..+|mm2-.+|.+[._-]checkpoints)[._-]+internal$/.test(
+    topic,
+  );
+}
+
 function policyOf(config: FlowConfig): string {
   const key = "replication.policy.class";
   const found = POLICY.exec(config[key]);

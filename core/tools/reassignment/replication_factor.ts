@@ -1,18 +1,12 @@
-// Changes the replication factor of topics: plans and starts the reassignment in one
-// step.
+// Plans the reassignment for a new replication factor.
 
-import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey } from "../../client/metadata.ts";
 import { planReassignment } from "../../replication/planner/plan_reassignment.ts";
-import { ReassignmentStart } from "./start.ts";
-import { summaryOf } from "./summary.ts";
-import { checkedPlan } from "./execute.ts";
 import { readPlacement } from "./placement.ts";
 import { withPlanErrors } from "./plan_errors.ts";
-import { requireAlterCluster } from "../access/permissions.ts";
 
 /** @throws {ExitError} If that many replicas cannot be placed, or a reassignment in progress has another count. */
 export async function planFactor(
@@ -49,48 +43,4 @@ export async function planFactor(
       },
     )
   );
-}
-
-/**
- * Starts the reassignment, and does not wait for the new replicas.
- *
- * @returns The errors of rejected topics, by name.
- * @throws {ExitError} As `planFactor` does.
- */
-export async function changeFactor(
-  context: CommandContext,
-  admin: Admin,
-  { names, factor, validateOnly }: {
-    readonly names: readonly string[];
-    readonly factor: number;
-    readonly validateOnly: boolean;
-  },
-): Promise<Map<string, Error>> {
-  const plan = await planFactor(admin, names, factor);
-  const wanted = await checkedPlan(
-    admin,
-    plan.moves.map(({ topic, partition, to }) => ({
-      topic,
-      partition,
-      replicas: to,
-      logDirs: to.map(() => null),
-    })),
-    { isAdditional: false, isForced: false },
-  );
-  context.note(summaryOf(plan, null));
-  if (wanted.length === 0) return new Map();
-  if (validateOnly) {
-    await requireAlterCluster(admin);
-    return new Map();
-  }
-  const errors = await new ReassignmentStart(context, admin, null).begin(
-    wanted,
-  );
-  if (plan.copiedReplicas > 0 && errors.size < wanted.length) {
-    context.note("kq reassign status shows the progress of the new replicas");
-  }
-  return new Map(wanted.flatMap((move) => {
-    const error = errors.get(partitionKey(move));
-    return error === undefined ? [] : [[move.topic, error]];
-  }));
 }

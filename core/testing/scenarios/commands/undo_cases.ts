@@ -108,6 +108,27 @@ function planOf(topic: string, ...replicas: readonly number[][]): string {
 const UNDO_CASES: Readonly<
   Record<string, (random: SimRandom) => UndoCase>
 > = {
+  "apply": (random) => ({
+    args: ["-"],
+    flags: ["--yes", ...someFlags(random, ["--prune"], ["--throttle=5MB/s"])],
+    stdin: JSON.stringify({
+      prefixes: ["ord", "pay"],
+      topics: [{
+        name: "orders",
+        replicationFactor: random.pick([2, 3]),
+        config: { "retention.ms": random.pick(["40d", "41d"]) },
+      }],
+      acls: [{
+        principal: "ann",
+        operations: ["read", "write"],
+        group: "payments",
+      }],
+      quotas: [{
+        user: "payroll",
+        producer_byte_rate: random.pick([7000, 8000]),
+      }],
+    }),
+  }),
   "offset reset": (random) => ({
     args: [group(random), group(random)],
     flags: [
