@@ -118,6 +118,13 @@ export function tieredPluginClassPath(): Promise<string | null> {
   });
 }
 
+/** The class path of Kafka 4 with its own compiled tests. @returns As `kafkaClassPath()`. */
+export function kafkaTestsClassPath(): Promise<string | null> {
+  return fetchedJars(`kafka-tests-${KAFKA_4}`, "pom_kafka_tests.xml", {
+    RELEASE: KAFKA_4,
+  });
+}
+
 /** The class path of a release of Apache ZooKeeper. @returns As `kafkaClassPath()`. */
 export function zookeeperReleaseClassPath(
   release: string,

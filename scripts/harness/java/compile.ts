@@ -19,22 +19,41 @@ export async function compileProgram(
 ): Promise<string> {
   const name = basename(fileURLToPath(url), ".java");
   const source = edit(await Deno.readTextFile(url));
-  const hash = createHash("sha256")
-    .update(classPath)
-    .update(source);
+  return compileOnce(name, new Map([[`${name}.java`, source]]), classPath);
+}
+
+/** As `compileProgram`, for a folder that holds only Java sources. */
+export function compileFolder(classPath: string, url: URL): Promise<string> {
+  const folder = fileURLToPath(url);
+  const files = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
+  const sources = new Map(
+    files.map((file) => [file, Deno.readTextFileSync(`${folder}/${file}`)]),
+  );
+  return compileOnce(basename(folder), sources, classPath);
+}
+
+/** Texts by file name. */
+type Sources = ReadonlyMap<string, string>;
+
+async function compileOnce(
+  name: string,
+  sources: Sources,
+  classPath: string,
+): Promise<string> {
+  const hash = createHash("sha256").update(classPath);
+  for (const source of sources.values()) hash.update(source);
   const directory = `${cacheDirectory()}/java-${name}-${
     hash.digest("hex").slice(0, 16)
   }`;
   if (await Deno.stat(directory).catch(() => null) === null) {
-    await compile(name, source, classPath, directory);
+    await compile(sources, classPath, directory);
   }
   return `${directory}:${classPath}`;
 }
 
 /** Moves the classes into place once they are complete, because two runs may compile at once. */
 async function compile(
-  name: string,
-  source: string,
+  sources: Sources,
   classPath: string,
   directory: string,
 ): Promise<void> {
@@ -42,17 +61,19 @@ async function compile(
     dir: cacheDirectory(),
     prefix: "java-",
   });
-  const file = `${target}/${name}.java`;
-  await Deno.writeTextFile(file, source);
+  for (const [file, source] of sources) {
+    await Deno.writeTextFile(`${target}/${file}`, source);
+  }
   const { success, stderr } = await new Deno.Command("javac", {
     args: [...SMALL_JVM.map((flag) => `-J${flag}`), ...[
+      "-proc:none",
       "-encoding",
       "UTF-8",
       "-cp",
       classPath,
       "-d",
       target,
-      file,
+      ...[...sources.keys()].map((file) => `${target}/${file}`),
     ]],
     stdin: "null",
     stdout: "null",

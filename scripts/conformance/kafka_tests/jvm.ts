@@ -1,0 +1,151 @@
+// The JVMs that list and run Kafka's tests, with the adapter first on their class path.
+
+import { dirname, resolve } from "node:path";
+import { canRun } from "../../../core/testing/fakes/disk_shim.ts";
+import {
+  kafkaTestsClassPath,
+  SMALL_JVM,
+  toolArgs,
+} from "../../harness/java/apache_kafka.ts";
+import { compileFolder } from "../../harness/java/compile.ts";
+import { kqCommand } from "../../harness/kq_process.ts";
+import { LineProcess } from "../../harness/line_process.ts";
+import { UnavailableError } from "../../harness/unavailable.ts";
+import type { Result, Test } from "./results.ts";
+
+/** Arguments of `unshare`. Some tests connect to fixed ports, such as localhost:9092. */
+const LOOPBACK_ONLY = [
+  "--map-root-user",
+  "--net",
+  "sh",
+  "-c",
+  'ip link set lo up && cd "$0" && exec "$@"',
+];
+/** The adapter limits each set of parameters itself. */
+const METHOD_TIMEOUT_MS = 30 * 60_000;
+
+/** What a JVM needs to run tests. */
+export interface Adapter {
+  readonly classPath: string;
+  readonly server: "kq" | "kafka";
+  /** Starts a node, if its properties file is added. */
+  readonly command: readonly string[];
+}
+
+/** Downloads the tests and compiles the adapter, once. @throws {UnavailableError} */
+export async function installAdapter(
+  server: Adapter["server"],
+): Promise<Adapter> {
+  if (!canRun("unshare", ...LOOPBACK_ONLY, ".", "true")) {
+    throw new UnavailableError(
+      "needs Linux network namespaces, unshare and ip",
+    );
+  }
+  const jars = await kafkaTestsClassPath();
+  if (jars === null) {
+    throw new UnavailableError("needs Java 17, and Maven for the first run");
+  }
+  const classPath = await compileFolder(
+    jars,
+    new URL("adapter", import.meta.url),
+  );
+  return {
+    classPath,
+    server,
+    command: server === "kq" ? kqNode() : kafkaNode(dirname(jars)),
+  };
+}
+
+function kqNode(): string[] {
+  const [program, ...args] = kqCommand();
+  return [
+    program.includes("/") ? resolve(program) : program,
+    ...args,
+    "broker",
+    "start",
+  ];
+}
+
+function kafkaNode(libs: string): string[] {
+  const jars = [...Deno.readDirSync(libs)].filter(({ name }) =>
+    !/test|junit/.test(name)
+  ).map(({ name }) => `${libs}/${name}`);
+  return ["java", ...SMALL_JVM, ...toolArgs(jars.join(":"), "kafka.Kafka", [])];
+}
+
+/** All tests that need a cluster, in a fixed order. The list is cached with the adapter's classes. */
+export async function listTests({ classPath }: Adapter): Promise<Test[]> {
+  const cache = `${classPath.split(":")[0]}/tests.tsv`;
+  let text = await Deno.readTextFile(cache).catch(() => "");
+  if (text === "") {
+    const { success, stdout } = await new Deno.Command("java", {
+      args: [...SMALL_JVM, "-cp", classPath, "kq.kafkatests.Catalog"],
+      stderr: "inherit",
+    }).output();
+    if (!success) throw new Error("Cannot list Kafka's tests");
+    text = new TextDecoder().decode(stdout);
+    await Deno.writeTextFile(`${cache}.${Deno.pid}`, text);
+    await Deno.rename(`${cache}.${Deno.pid}`, cache);
+  }
+  return [...new Set(text.trim().split("\n"))].sort().map((line) => {
+    const [harness, className, method] = line.split("\t");
+    return { harness: harness as Test["harness"], className, method };
+  });
+}
+
+/** Runs one test after another in a network of its own, and replaces its JVM only if it must. */
+export class TestJvm {
+  readonly #directory = Deno.makeTempDirSync({ prefix: "kq-kafka-tests-" });
+  #process: LineProcess | null = null;
+
+  constructor(readonly adapter: Adapter) {}
+
+  /** @param logFolder An absolute path. */
+  async run(test: Test, logFolder: string): Promise<Result[]> {
+    this.#process ??= this.#start();
+    try {
+      const { results, reusable } = JSON.parse(
+        await this.#process.ask(
+          [test.className, test.method, logFolder].join("\t"),
+          METHOD_TIMEOUT_MS,
+        ),
+      );
+      if (results.length === 0) throw new Error("JUnit ran no test");
+      if (!reusable) await this.#stop();
+      return results;
+    } catch (error) {
+      await this.#stop();
+      return [{ variant: "", outcome: "failed", reason: String(error) }];
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#stop();
+    await Deno.remove(this.#directory, { recursive: true });
+  }
+
+  async #stop(): Promise<void> {
+    await this.#process?.close();
+    this.#process = null;
+  }
+
+  #start(): LineProcess {
+    const { classPath, server, command } = this.adapter;
+    return new LineProcess("The JVM", "unshare", [
+      ...LOOPBACK_ONLY,
+      this.#directory,
+      ...[
+        "env",
+        "AWS_EC2_METADATA_DISABLED=true",
+        "java",
+        ...SMALL_JVM,
+        "-Xmx1500m",
+      ],
+      `-Djava.io.tmpdir=${this.#directory}`,
+      `-Dadapter.kafka=${server === "kafka"}`,
+      `-Dadapter.command=${command.join("\n")}`,
+      "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+      ...["-cp", classPath, "kq.kafkatests.Runner"],
+    ]);
+  }
+}
