@@ -73,7 +73,8 @@ async function deleteOne(
       );
     }
     const log = partition.leaderLog(-1);
-    if (!log.config["cleanup.policy"].includes("delete")) {
+    const policy = log.config["cleanup.policy"];
+    if (policy.length > 0 && !policy.includes("delete")) {
       throw new KafkaError(
         "POLICY_VIOLATION",
         `Records of "${topic}" cannot be deleted: its cleanup.policy is not delete`,

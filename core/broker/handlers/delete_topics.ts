@@ -20,6 +20,8 @@ import { countMutations } from "../quotas/client_throttle.ts";
 import { type Failure } from "../common/error_response.ts";
 import { rejectionOf } from "../common/error_response.ts";
 
+type Uses = "quorum" | "quotas";
+
 type Response = InferInput<typeof deleteTopicsResponse>;
 type TopicResponse = Response["responses"][number];
 
@@ -37,7 +39,7 @@ const DELETION_DISABLED_SINCE = 3;
 
 export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
   requires: "each",
-  handle: async (request, context: HandlerContext<"quotas">) => {
+  handle: async (request, context: HandlerContext<Uses>) => {
     rejectWhereDisabled(context);
     const all = wantedOf(request, context.apiVersion);
     const names = all.map((each) => nameOf(each, context));
@@ -60,7 +62,7 @@ export const deleteTopics = serve(deleteTopicsRequest, deleteTopicsResponse, {
 
 /** @throws {KafkaError} TOPIC_DELETION_DISABLED, or INVALID_REQUEST for older clients. */
 function rejectWhereDisabled(
-  { broker, apiVersion }: HandlerContext<"quotas">,
+  { broker, apiVersion }: HandlerContext<Uses>,
 ): void {
   if (broker.config["delete.topic.enable"]) return;
   throw new KafkaError(
@@ -86,7 +88,7 @@ function distinct(all: readonly Wanted[]): Wanted[] {
 /** The name of the requested topic, if it is known. */
 function nameOf(
   { name, topicId }: Wanted,
-  { broker }: HandlerContext<"quotas">,
+  { broker }: HandlerContext<Uses>,
 ) {
   return name ?? broker.cluster.image.topicsById.get(topicId)?.name ?? null;
 }
@@ -96,7 +98,7 @@ function rejected({ name, topicId }: Wanted, failure: Failure): TopicResponse {
 }
 
 interface Call {
-  readonly context: HandlerContext<"quotas">;
+  readonly context: HandlerContext<Uses>;
   readonly twice: ReadonlySet<string>;
   readonly timeoutMs: number;
 }
@@ -112,6 +114,15 @@ async function deleteOne(
     if (name !== null) {
       // The response would reveal the name of a topic that was requested by id.
       if (wanted.name === null) authorizer.need("Describe", "Topic", name);
+      // Kafka in KRaft mode reports an unknown topic to any client that may describe it.
+      if (
+        broker.quorum?.kind === "controllers" &&
+        !broker.cluster.image.topics.has(name) &&
+        authorizer.sees("Describe", "Topic", name) &&
+        !authorizer.sees("Delete", "Topic", name)
+      ) {
+        throw new KafkaError("UNKNOWN_TOPIC_OR_PARTITION");
+      }
       authorizer.need("Delete", "Topic", name);
     }
     if (name !== null && twice.has(name)) {

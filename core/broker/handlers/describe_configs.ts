@@ -46,6 +46,12 @@ type EntryResponse = ResourceResponse["configs"][number];
 /** First version that reports a value's source, not just whether it is the default. */
 const SOURCE_SINCE = 1;
 
+const THROTTLE_RATES = [
+  "leader.replication.throttled.rate",
+  "follower.replication.throttled.rate",
+  "replica.alter.log.dirs.io.max.bytes.per.second",
+];
+
 export const describeConfigs = serve(
   describeConfigsRequest,
   describeConfigsResponse,
@@ -90,20 +96,37 @@ function describeOne(
       keys.size === 0
         ? !(hidesMirrorState && isMirrorState(name))
         : keys.has(name);
-    const entries = entriesOf(broker, resource, isWanted).filter(({ name }) =>
-      isWanted(name)
+    // Kafka's reassignment tool takes a listed rate for a throttle that is set.
+    const hidesUnsetRates = keys.size === 0 &&
+      connection.clientSoftwareName !== OWN_NAME;
+    const entries = entriesOf(broker, resource, isWanted).filter((
+      { name, source },
+    ) =>
+      isWanted(name) &&
+      !(hidesUnsetRates && source === ConfigSource.DEFAULT_CONFIG &&
+        THROTTLE_RATES.includes(name))
     );
-    return {
-      errorCode: ErrorCode.NONE,
-      errorMessage: "",
-      resourceType,
-      resourceName,
-      configs: entries.map((entry) => show(entry, request, apiVersion)),
-    };
+    return describedResource(resource, entries, request, apiVersion);
   } catch (error) {
     const action = `describe the configuration of "${resourceName}"`;
     return rejected(resource, rejectionOf(error, broker, action));
   }
+}
+
+/** The response for a resource with these settings. */
+export function describedResource(
+  { resourceType, resourceName }: ResourceRequest,
+  entries: readonly ConfigEntry[],
+  request: DescribeConfigsRequest,
+  apiVersion: number,
+): ResourceResponse {
+  return {
+    errorCode: ErrorCode.NONE,
+    errorMessage: "",
+    resourceType,
+    resourceName,
+    configs: entries.map((entry) => show(entry, request, apiVersion)),
+  };
 }
 
 /** @throws {KafkaError} If there is no such resource. */

@@ -249,13 +249,21 @@ function describePartition(
       ? ErrorCode.LISTENER_NOT_FOUND
       : ErrorCode.LEADER_NOT_AVAILABLE;
   }
+  const leaderId = errorCode === ErrorCode.NONE ? leader : -1;
+  // Clients of version 0 expect an address for every replica that is listed.
+  const listed = (ids: readonly number[]) =>
+    context.apiVersion === 0 ? ids.filter((id) => reachable.has(id)) : ids;
+  const replicaNodes = listed(replicas);
+  if (leaderId >= 0 && replicaNodes.length < replicas.length) {
+    errorCode = ErrorCode.REPLICA_NOT_AVAILABLE;
+  }
   return {
     errorCode,
     partitionIndex: partition.index,
-    leaderId: errorCode === ErrorCode.NONE ? leader : -1,
+    leaderId,
     leaderEpoch: partition.leaderEpoch,
-    replicaNodes: replicas,
-    isrNodes: partition.isr,
+    replicaNodes,
+    isrNodes: listed(partition.isr),
     offlineReplicas: offlineReplicas(context.broker, topic, partition),
   };
 }

@@ -68,10 +68,17 @@ export function entityPartsOf(entity: ClientEntity): EntityPart[] {
   });
 }
 
-/** @throws {KafkaError} INVALID_REQUEST for an unknown type. */
-export function entityField(entityType: string): keyof ClientEntity {
+/** @throws {KafkaError} `errorName` for an unknown type. */
+export function entityField(
+  entityType: string,
+  errorName: "INVALID_REQUEST" | "UNSUPPORTED_VERSION" = "INVALID_REQUEST",
+): keyof ClientEntity {
   const field = Object.hasOwn(FIELDS, entityType) ? FIELDS[entityType] : null;
-  return field ?? reject(`Unhandled client quota entity type: ${entityType}`);
+  if (field !== null) return field;
+  throw new KafkaError(
+    errorName,
+    `Unhandled client quota entity type: ${entityType}`,
+  );
 }
 
 /**

@@ -16,6 +16,7 @@ import {
 } from "./group/group_config.ts";
 import { defaultText } from "./broker/release_defaults.ts";
 import type { ConfigRow, ConfigType, ConfigValue } from "./row.ts";
+import { IGNORED_KEYS } from "./topic/topic_checks.ts";
 import { topicConfig } from "./topic/topic_config.ts";
 import { configuredTopic } from "./topic/topic_defaults.ts";
 import { formatValue } from "./value.ts";
@@ -80,7 +81,7 @@ export function describeTopicConfig(
   const shown = topicConfig.keys.filter((name) =>
     !name.startsWith("mirror.") || overrides.has(name)
   );
-  return shown.filter(isWanted).map((name) => {
+  const entries = shown.filter(isWanted).map((name) => {
     const row: ConfigRow = topicConfig.row(name)!;
     const behind = row.synonyms?.[0];
     const synonyms = behind === undefined ? [] : brokerSynonyms(behind, layers);
@@ -92,6 +93,18 @@ export function describeTopicConfig(
     }
     return entry(name, value, { row, synonyms, readOnly: false });
   });
+  for (const name of IGNORED_KEYS.filter(isWanted)) {
+    const value = overrides.get(name);
+    if (value === undefined) continue;
+    const synonyms = [{
+      name,
+      value,
+      source: ConfigSource.DYNAMIC_TOPIC_CONFIG,
+    }];
+    const row = { type: "int", doc: "Has no effect in kq." } as const;
+    entries.push(entry(name, value, { row, synonyms, readOnly: false }));
+  }
+  return entries;
 }
 
 /** The settings of a group. Those that Apache Kafka lacks are shown only if set. */
@@ -190,7 +203,7 @@ function entry(
   name: string,
   value: string | null,
   details: {
-    row: ConfigRow;
+    row: Pick<ConfigRow, "type" | "doc">;
     synonyms: readonly ConfigSynonym[];
     readOnly: boolean;
   },

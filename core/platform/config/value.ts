@@ -105,7 +105,7 @@ function parseList(row: ConfigRow, key: string, text: string) {
   if (row.nonEmpty && items.length === 0) return reject(row, key, text);
   // Kafka ignores an empty item, unless it has a list of the valid ones.
   if (!all.every((item) => isAllowed(row, item))) return reject(row, key, text);
-  return items;
+  return row.oneOf === undefined ? items : [...new Set(items)];
 }
 
 function parseText(row: ConfigRow, key: string, text: string): string {

@@ -51,7 +51,12 @@ export const describeClientQuotas = serve(
 );
 
 function checkFilter(components: readonly Component[]): void {
-  const fields = components.map(({ entityType }) => entityField(entityType));
+  const fields = components.map(({ entityType }) =>
+    entityField(
+      entityType,
+      entityType === "" ? "INVALID_REQUEST" : "UNSUPPORTED_VERSION",
+    )
+  );
   const reject = (text: string) => {
     throw new KafkaError("INVALID_REQUEST", text);
   };

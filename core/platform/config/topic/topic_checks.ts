@@ -6,7 +6,7 @@ import { type TopicConfig, topicConfig } from "./topic_config.ts";
 import { parseValue } from "../value.ts";
 
 /** Settings of Kafka 4.4 that are stored with any value, and have no effect. */
-const IGNORED_KEYS = ["internal.segment.bytes"];
+export const IGNORED_KEYS = ["internal.segment.bytes"];
 
 /**
  * Rejects overrides that a topic cannot have.
