@@ -73,7 +73,7 @@ ${
     )
   }
 
-At a controller listener, ClusterAction allows all APIs.
+At a controller listener, ClusterAction allows all APIs of the quorum. ACLs, configs and reassignments need the same permissions as at a broker.
 
 ${tableOf("API", CONTROLLER_ROWS)}
 

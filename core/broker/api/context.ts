@@ -77,6 +77,8 @@ export interface HandlerContext<Uses extends keyof Broker = never> {
   readonly clientId: string | null;
   /** Whether a broker reads or writes its own records; see `broker_traffic.ts`. */
   readonly isFromBroker: boolean;
+  /** Whether the client sent it to a controller listener. */
+  readonly isRelayed?: boolean;
   /** Time that worker threads spent on it, for the request quota. */
   workerMs?: number;
   /** The memory that the handler has taken for its response. The dispatcher gives it back. */

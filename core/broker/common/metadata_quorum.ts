@@ -1,6 +1,7 @@
 // What a broker knows of the quorum that stores its metadata, and the responses that
 // brokers and controllers share.
 
+import type { Connection } from "../../platform/host/host.ts";
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import type { Exchange } from "../../platform/rpc/exchange.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
@@ -35,6 +36,8 @@ export interface ControllerQuorum {
   describeVoters(
     compares: boolean,
   ): Promise<Pick<DescribeVotersResponse, "voters" | "nodeUser">>;
+  /** Connects to a controller that has an admin request for this broker. */
+  openRelay(controller: Voter): Promise<Connection>;
   /** The ensemble member in this process; `null` without the controller role. */
   localController(): ServerView | null;
 }

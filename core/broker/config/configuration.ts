@@ -57,7 +57,10 @@ export class Configuration {
   }
 
   /** Applies an image's dynamic settings for a broker; true if they changed. */
-  update(image: ClusterImage, brokerId: number): boolean {
+  update(
+    image: Pick<ClusterImage, "brokerDefaultConfig" | "brokerConfigs">,
+    brokerId: number,
+  ): boolean {
     const clusterWide = image.brokerDefaultConfig;
     const thisBroker = image.brokerConfigs.get(brokerId) ?? NO_OVERRIDES;
     const { fixed, ...before } = this.#layers;

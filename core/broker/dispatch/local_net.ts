@@ -30,12 +30,22 @@ function localConnection(
   listenerName: string,
   apis: readonly ServedApi[],
 ): Connection {
-  const connection: ClientConnection = {
-    id: -1,
-    peer: "127.0.0.1:0",
+  const connection = socketlessConnection({
+    principal: "User:kq-apply",
     peerHost: "127.0.0.1",
     listenerName,
-    principal: "User:kq-apply",
+  });
+  return memoryConnection((frame) => respond(broker, apis, connection, frame));
+}
+
+/** The connection of a request that did not arrive on one of this broker's listeners. */
+export function socketlessConnection(
+  client: Pick<ClientConnection, "principal" | "peerHost" | "listenerName">,
+): ClientConnection {
+  return {
+    ...client,
+    id: -1,
+    peer: `${client.peerHost}:0`,
     login: null,
     clientSoftwareName: "",
     clientSoftwareVersion: "",
@@ -45,7 +55,6 @@ function localConnection(
     quiet: () => {},
     holdUntil: () => {},
   };
-  return memoryConnection((frame) => respond(broker, apis, connection, frame));
 }
 
 async function respond(

@@ -52,7 +52,7 @@ export const incrementalAlterConfigs = serve(
 );
 
 /** @throws {KafkaError} INVALID_REQUEST, INVALID_CONFIG. */
-function applyOperations(
+export function applyOperations(
   { resourceType, configs }: ResourceRequest,
   current: ConfigOverrides,
 ): ConfigOverrides {

@@ -17,6 +17,8 @@ export const Channel = {
   session: 1,
   replication: 2,
   election: 3,
+  /** Not of the ensemble; see relay_protocol.ts. */
+  relay: 4,
 } as const;
 
 /** A voter as a member of the ensemble. */

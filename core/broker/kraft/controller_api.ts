@@ -1,5 +1,8 @@
 // How an API of the controller listener is declared and authorized.
 
+import type { Configuration } from "../config/configuration.ts";
+import type { ServerLog } from "../../platform/monitor/server_log.ts";
+import type { Relay } from "./relay.ts";
 import type { Access, Authorizer, ClientIdentity } from "../auth/authorizer.ts";
 import type { SaslAuthenticator } from "../auth/sasl_authenticator.ts";
 import type { Failure } from "../common/error_response.ts";
@@ -28,7 +31,10 @@ type KeyedSchema = MessageSchema & { readonly key: number };
 export interface ControllerState {
   readonly context: NodeContext;
   readonly net: QuorumNet;
+  readonly relay: Relay;
+  readonly log: ServerLog;
   readonly listeners: {
+    readonly configuration: Configuration;
     self(listenerName: string): Promise<Voter>;
     hasAdvertisedHost(): boolean;
   };
@@ -53,7 +59,7 @@ export interface ControllerClient {
   readonly authorizer: Authorizer;
 }
 
-interface ControllerCall {
+export interface ControllerCall {
   readonly controller: ControllerState;
   readonly version: number;
   /** `null` for a request that the broker in this process has authorized and forwards. */
@@ -66,7 +72,7 @@ export interface ControllerApi {
   readonly response: KeyedSchema;
   /** @throws {KafkaError} If the request fails or is not authorized. */
   handle(request: unknown, call: ControllerCall): unknown;
-  failure(failure: Failure): unknown;
+  failure(failure: Failure, request: unknown): unknown;
 }
 
 export function controllerApi<Q extends KeyedSchema, R extends KeyedSchema>(
@@ -99,7 +105,7 @@ export function controllerApi<Q extends KeyedSchema, R extends KeyedSchema>(
  * loaded, as in Kafka. ClusterAction includes every other operation here: it opens a
  * session, which can change all metadata, and brokers need it to forward requests.
  */
-function authorize(call: ControllerCall, operation: Operation): void {
+export function authorize(call: ControllerCall, operation: Operation): void {
   const { controller, client } = call;
   const { config } = controller.context;
   if (client === null || config["authorizer.class.name"].trim() === "") return;

@@ -1,5 +1,5 @@
 // The APIs of a controller listener: those that open a connection, and those of Kafka's
-// quorum, features and cluster tools with `--bootstrap-controller`.
+// tools with `--bootstrap-controller`.
 //
 // Source: KIP-919 (clients that connect to controllers).
 
@@ -47,6 +47,7 @@ import {
   updateFeaturesRequest,
   updateFeaturesResponse,
 } from "../../platform/wire/kafka/messages/update_features.ts";
+import { adminApis } from "./admin_apis.ts";
 import { Channel } from "./channels.ts";
 import {
   type ControllerApi,
@@ -268,4 +269,5 @@ export const controllerApis: ReadonlyMap<number, ControllerApi> = new Map([
   describeCluster,
   features,
   ...quorumApis,
+  ...adminApis,
 ].map((api) => [api.request.key, api]));

@@ -37,6 +37,11 @@ import {
   type ControllerState,
 } from "./controller_api.ts";
 import { controllerApis, unsupportedApiVersions } from "./controller_apis.ts";
+import { followZnode } from "../common/follow_znode.ts";
+import {
+  configPath,
+  parseConfig,
+} from "../../replication/metadata/znode_layout.ts";
 import { auditControllerRequest } from "../features/audit/audited_api.ts";
 
 /** API key, version and correlation id. */
@@ -46,6 +51,8 @@ const WILDCARD_HOSTS = ["", "0.0.0.0", "::"];
 export class ControllerListeners {
   /** In the order of `listeners`. */
   bound: readonly BoundListener[] = [];
+  /** The source of the connection limits. */
+  readonly configuration: Configuration;
   readonly #controller: ControllerState;
   readonly #server: RpcServer;
   readonly #tls: ListenerTls;
@@ -61,6 +68,7 @@ export class ControllerListeners {
     const { host, config, texts, settings, jaas, logger } = controller.context;
     const metrics = new BrokerMetrics();
     this.#controller = controller;
+    this.configuration = new Configuration(texts, config);
     this.#tls = options.tls;
     this.#sasl = new SaslListeners({
       host,
@@ -75,7 +83,7 @@ export class ControllerListeners {
     });
     this.#server = new RpcServer({
       host,
-      limits: new BrokerLimits(new Configuration(texts, config)),
+      limits: new BrokerLimits(this.configuration),
       counts: metrics,
       handler: (frame, connection) => this.#serve(frame, connection),
       logger: (line) =>
@@ -120,6 +128,28 @@ export class ControllerListeners {
 
   #endpoint(name: string): BoundListener {
     return this.bound.find(({ listener }) => listener === name)!;
+  }
+
+  /** Applies the dynamic settings of this node's id, until the controller closes its session. */
+  followSettings(): void {
+    const { znodes, context: { settings: { nodeId }, logger } } =
+      this.#controller;
+    const path = configPath({ kind: "brokers", name: String(nodeId) });
+    followZnode(
+      znodes,
+      path,
+      (data) => {
+        const brokerConfigs = new Map([[nodeId, parseConfig(path, data)]]);
+        this.configuration.update({
+          brokerDefaultConfig: new Map(),
+          brokerConfigs,
+        }, nodeId);
+      },
+      (error) =>
+        logger(`Cannot apply the settings in ${path}: ${error}`, {
+          level: "warn",
+        }),
+    );
   }
 
   async close(): Promise<void> {
@@ -189,7 +219,7 @@ export class ControllerListeners {
       }
       const action = `serve ${api.request.name}`;
       const failure = rejectionOf(error, controller.context, action);
-      return encode(version, audited(api.failure(failure)));
+      return encode(version, audited(api.failure(failure, request)));
     }
   }
 

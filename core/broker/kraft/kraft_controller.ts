@@ -72,6 +72,8 @@ import {
   writeNodeIdentity,
 } from "./storage.ts";
 import { discoverVoters } from "./voter_discovery.ts";
+import { Relay } from "./relay.ts";
+import type { ServerLog } from "../../platform/monitor/server_log.ts";
 import { WaitLog } from "./wait_log.ts";
 import type { ListenerTls } from "../auth/listener_tls.ts";
 import { rejoinAdvice } from "../../ensemble/storage/corrupt_store_error.ts";
@@ -99,6 +101,8 @@ export class KraftController implements ControllerState {
   readonly isNew: boolean;
   /** Ends the controller: `failed` resolves with the first error. */
   fail: (error: unknown) => void = () => {};
+  /** Passes admin requests to a broker. */
+  readonly relay: Relay;
   readonly #formatted: FormattedStorage | null;
   readonly #bootstrapUsers: ScramUsers;
   readonly #directory: string;
@@ -117,7 +121,10 @@ export class KraftController implements ControllerState {
     net: QuorumNet,
     formatted: FormattedStorage | null,
     readonly tls: ListenerTls,
+    /** Filters the lines of `context.logger`. */
+    readonly log: ServerLog,
   ) {
+    this.relay = new Relay(context.host.clock, net);
     this.context = context;
     this.net = net;
     this.#formatted = formatted;
@@ -215,6 +222,7 @@ export class KraftController implements ControllerState {
     await this.#unlessStopped(this.#followClusterId());
     this.access = await this.#unlessStopped(this.#loadAcls());
     this.isReady = true;
+    if (!settings.isBroker) this.listeners.followSettings();
     if (staticVoters === null) this.#watchOtherQuorums();
   }
 

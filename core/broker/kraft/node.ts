@@ -51,6 +51,7 @@ export class KraftNode {
     context: NodeContext,
     net: QuorumNet,
     readonly tls: ListenerTls,
+    log: ServerLog,
   ) {
     const { host, config, settings } = context;
     this.#context = context;
@@ -60,6 +61,7 @@ export class KraftNode {
         net,
         readFormattedStorage(host.disk, config, context.adoption?.log),
         tls,
+        log,
       )
       : null;
     this.quorum = new QuorumClient(
@@ -77,8 +79,8 @@ export class KraftNode {
   static async open(given: NodeContext): Promise<KraftNode> {
     const { host, config, settings } = given;
     const levels = logLevels(config["log.level"], BrokerLogger);
-    const logger = new ServerLog(host.clock, levels, given.logger)
-      .loggerFor(BrokerLogger.controller, "info");
+    const log = new ServerLog(host.clock, levels, given.logger);
+    const logger = log.loggerFor(BrokerLogger.controller, "info");
     const context = { ...given, logger };
     if (settings.isController && !given.adoption) {
       rejectKafkaMetadata(host.disk, config);
@@ -103,7 +105,7 @@ export class KraftNode {
     });
     const net = new QuorumNet(context, security, stored ?? configured);
     try {
-      return new KraftNode(context, net, tls);
+      return new KraftNode(context, net, tls, log);
     } catch (error) {
       tls.close();
       throw error;

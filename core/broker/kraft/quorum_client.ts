@@ -141,6 +141,12 @@ export class QuorumClient implements ControllerQuorum {
     );
   }
 
+  async openRelay(controller: Voter): Promise<Connection> {
+    return controller.id === this.#context.settings.nodeId
+      ? this.#net.connectLocally(Channel.relay)
+      : (await this.#net.open(controller, Channel.relay)).io;
+  }
+
   localController(): ServerView | null {
     return this.#local()?.view ?? null;
   }

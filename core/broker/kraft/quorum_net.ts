@@ -121,10 +121,10 @@ export class QuorumNet implements Net {
     else accept(io);
   }
 
-  /** Opens a session channel to the local controller, without the network. */
-  connectLocally(): Connection {
+  /** Opens a channel to the local controller, without the network. */
+  connectLocally(channel: number = Channel.session): Connection {
     const [client, server] = createPipe();
-    this.accept(Channel.session, server);
+    this.accept(channel, server);
     return client;
   }
 

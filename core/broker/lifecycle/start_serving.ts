@@ -1,5 +1,6 @@
 // The last step of a broker's startup: it starts the services and opens the listeners to requests.
 
+import { serveRelays } from "../handlers/controller/relayed_requests.ts";
 import { SaslListeners } from "../auth/sasl_listeners.ts";
 import { makeBroker } from "../api/broker.ts";
 import { BrokerServices } from "./broker_services.ts";
@@ -110,6 +111,7 @@ export function startServing(
   });
   instance.http.serve(served);
   instance.serveWith(handler);
+  instance.onClose(serveRelays(broker, apis, znodes));
   return { ...serving, apis };
 }
 

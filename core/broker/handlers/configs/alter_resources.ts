@@ -112,6 +112,7 @@ async function alterOne<R extends ResourceChange>(
       },
       keys,
       validateOnly: request.validateOnly,
+      isRelayed: context.isRelayed,
     });
     return { errorCode: ErrorCode.NONE, errorMessage: null, ...named };
   } catch (error) {

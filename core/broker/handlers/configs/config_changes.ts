@@ -33,6 +33,7 @@ import {
   listenerTexts,
   withSealedPasswords,
 } from "../../config/listener_overrides.ts";
+import { checkOnlyUncordons, checkOtherNode } from "./other_node.ts";
 
 type Uses = "configLayers" | "listenerTls" | "log" | "tiered";
 
@@ -214,6 +215,8 @@ export interface ConfigChange {
   /** The settings that the request names, whether they change or not. */
   readonly keys: readonly string[];
   readonly validateOnly: boolean;
+  /** Whether the request was sent to a controller, and so may name any node. */
+  readonly isRelayed?: boolean;
 }
 
 /**
@@ -224,8 +227,16 @@ export interface ConfigChange {
 export async function changeConfig(
   broker: BrokerView<Uses>,
   resource: ConfigResource,
-  { decide, keys, validateOnly }: ConfigChange,
+  change: ConfigChange,
 ): Promise<void> {
+  const { decide, keys, validateOnly, isRelayed } = change;
+  const { resourceType, resourceName } = resource;
+  if (
+    isRelayed && resourceType === ResourceType.BROKER &&
+    /^\d{1,9}$/.test(resourceName)
+  ) {
+    return await changeForController(broker, resource, change);
+  }
   if (isOfLoggers(broker, resource)) {
     return changeLoggers(broker.log, decide(broker.log.levels), validateOnly);
   }
@@ -242,6 +253,35 @@ export async function changeConfig(
   if (reloads && !validateOnly) {
     await broker.listenerTls.refresh(keys.includes(REPLACE_CA_SETTING));
   }
+}
+
+/** Changes the settings of this broker or of any other node. */
+async function changeForController(
+  broker: BrokerView<Uses>,
+  resource: ConfigResource,
+  change: ConfigChange,
+): Promise<void> {
+  const { brokerId, cluster } = broker;
+  const nodeId = Number(resource.resourceName);
+  const decide = (current: ConfigOverrides) => {
+    const wanted = change.decide(current);
+    try {
+      checkOnlyUncordons(wanted, current);
+      if (nodeId !== brokerId) checkOtherNode(nodeId, wanted, current);
+    } catch (error) {
+      throw rejection(error, "INVALID_CONFIG");
+    }
+    return wanted;
+  };
+  if (nodeId === brokerId) {
+    await changeConfig(broker, resource, {
+      ...change,
+      decide,
+      isRelayed: false,
+    });
+  } else if (change.validateOnly) {
+    decide(cluster.image.brokerConfigs.get(nodeId) ?? NO_OVERRIDES);
+  } else await cluster.setBrokerConfig(nodeId, decide);
 }
 
 /** @throws {KafkaError} INVALID_REQUEST if a password cannot be stored. */

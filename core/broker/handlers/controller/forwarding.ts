@@ -123,7 +123,8 @@ async function forward(
   return decodeWhole(api.response, apiVersion, responseData);
 }
 
-function encodeBody(
+/** Encodes a message without a header. */
+export function encodeBody(
   schema: MessageSchema,
   version: number,
   body: unknown,

@@ -62,7 +62,7 @@ export function checkDynamicConfig(
 ): void {
   const layer = scope === "cluster-wide" ? "clusterWide" : "thisBroker";
   for (const [key, text] of after[layer]) {
-    if (before[layer].get(key) !== text) checkKey(scope, key, text);
+    if (before[layer].get(key) !== text) checkDynamicKey(scope, key, text);
   }
   const now = effectiveBrokerConfig(before);
   const wanted = effectiveBrokerConfig(after);
@@ -76,7 +76,12 @@ export function checkDynamicConfig(
   }
 }
 
-function checkKey(scope: DynamicScope, key: string, text: string): void {
+/** Checks one new value, apart from all other settings. @throws {ConfigError} */
+export function checkDynamicKey(
+  scope: DynamicScope,
+  key: string,
+  text: string,
+): void {
   const row = brokerConfig.row(
     isChangeableForListener(key) ? baseKey(key) : key,
   );
@@ -86,7 +91,7 @@ function checkKey(scope: DynamicScope, key: string, text: string): void {
   const dynamic = row.dynamic ?? "no";
   if (dynamic === "no") {
     throw new ConfigError(
-      `Cannot update these configs dynamically: ${key} is read only at ` +
+      `Cannot update these configs dynamically: [${key}] is read only at ` +
         "startup. Set it in server.properties and restart the broker",
       { key },
     );

@@ -28,7 +28,10 @@ function check(
 
 Deno.test("checkDynamicConfig() rejects changes that a running broker cannot apply", () => {
   const cases: [wanted: Texts, message: RegExp][] = [
-    [{ "log.dirs": "/a" }, /^Cannot update these configs dynamically: log\.d/],
+    [
+      { "log.dirs": "/a" },
+      /^Cannot update these configs dynamically: \[log\.d/,
+    ],
     [{ "max.conections": "1" }, /did you mean "max\.connections"/],
     [{ "max.connections": "x" }, /expected a whole number from 0/],
     [{ "max.connections": "0" }, /expected 1 or more, got 0/],

@@ -14,7 +14,7 @@ export const openQuorumChannelRequest = message({
     clusterId: { type: "string", nullableSince: 0 },
     /** The controller that the sender expects to reach; -1 for any. */
     nodeId: "int32",
-    /** 1 session, 2 replication, 3 election; 0 only describes the controller. */
+    /** 1 session, 2 replication, 3 election, 4 relay; 0 only describes the controller. */
     channel: "int8",
     /** The sending controller and its advertised address. */
     sender: {
