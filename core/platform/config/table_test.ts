@@ -122,6 +122,7 @@ const NOT_SHOWN_THERE = [
   "group.consumer.max.assignment.interval.ms",
   "group.consumer.min.assignment.interval.ms",
   "producer.id.expiration.check.interval.ms",
+  "group.consumer.regex.refresh.interval.ms",
   "group.consumer.assignor.offload.enable",
   "group.coordinator.cached.buffer.max.bytes",
   "remote.log.manager.follower.thread.pool.size",

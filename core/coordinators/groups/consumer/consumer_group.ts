@@ -59,6 +59,8 @@ export class ConsumerGroup implements Group {
    * requires a new check. In memory only.
    */
   checkedTopics: unknown = null;
+  /** When a check was last forced, on the monotonic clock. In memory only. */
+  topicsExpiredMs = -Infinity;
   /** In memory only. */
   readonly deadlines = new MemberDeadlines();
   readonly #members = new Map<string, ConsumerMember>();

@@ -27,7 +27,7 @@ import { upgrade } from "./migrate.ts";
 import { randomMemberId } from "./random_member_id.ts";
 import { removal, removed } from "./remove_members.ts";
 import { SessionWatch } from "./session_watch.ts";
-import { notePatternAccess } from "./pattern_access.ts";
+import { expireCheckedTopics, notePatternAccess } from "./pattern_access.ts";
 import { groupMetadataRecord, targetEpochRecord } from "./consumer_records.ts";
 
 interface GroupToJoin {
@@ -75,9 +75,14 @@ export class ConsumerGroups {
       : request;
     const before = shard.state.groups.get(groupId);
     let decision: HeartbeatDecision | null = null;
-    const response = shard.run((state) => {
+    const response = shard.run((state, { monotonicMs }) => {
       const { group, records } = this.#groupToJoin(state, named);
       notePatternAccess(group, named.memberId, mayDescribe);
+      expireCheckedTopics(
+        group,
+        monotonicMs,
+        settings.config()["group.consumer.regex.refresh.interval.ms"],
+      );
       decision = decideHeartbeat(group, named, {
         rules,
         sender: { clientId: clientId ?? "", clientHost },

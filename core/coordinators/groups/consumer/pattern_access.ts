@@ -33,3 +33,14 @@ export function patternAccess(
     members === undefined ||
     (members.get(memberId)?.(topic) ?? group.topics.has(topic));
 }
+
+/** Has the group's topics matched again once in each interval, because permissions may have changed. */
+export function expireCheckedTopics(
+  group: ConsumerGroup,
+  monotonicMs: number,
+  intervalMs: number,
+): void {
+  if (monotonicMs - group.topicsExpiredMs < intervalMs) return;
+  group.topicsExpiredMs = monotonicMs;
+  group.checkedTopics = null;
+}

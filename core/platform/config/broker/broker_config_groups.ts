@@ -89,6 +89,13 @@ export const brokerRowsGroups = {
     importance: "medium",
     doc: "Lower limit of `group.consumer.session.timeout.ms`.",
   },
+  "group.consumer.regex.refresh.interval.ms": {
+    type: "int",
+    default: 10 * MINUTE_MS,
+    importance: "medium",
+    doc:
+      "How often pattern subscriptions are matched again, to follow changed ACLs.",
+  },
   "group.consumer.session.timeout.ms": {
     type: "int",
     default: 45_000,

@@ -19,7 +19,6 @@ const KEYS: ReadonlySet<string> = new Set([
   "add.partitions.to.txn.retry.backoff.ms",
   "controller.quorum.fetch.max.bytes",
   "controller.quorum.fetch.snapshot.max.bytes",
-  "group.consumer.regex.refresh.interval.ms",
   "group.coordinator.background.threads",
   "group.coordinator.new.enable",
   "group.share.dlq.manager.class.name",
