@@ -19,6 +19,7 @@ import {
   type Disk,
   type Host,
   HostError,
+  isFileNotFound,
 } from "../platform/host/host.ts";
 import type { Program } from "../platform/monitor/process_mbeans.ts";
 import type { SnapshotPacking } from "./storage/data_files.ts";
@@ -211,9 +212,7 @@ class Starting {
       selfId: membership?.selfId ?? 0,
       view,
       failed: this.#failed.promise.then((error) =>
-        error instanceof HostError && error.kind === "notFound"
-          ? withRejoinAdvice(error, this.#options)
-          : error
+        isFileNotFound(error) ? withRejoinAdvice(error, this.#options) : error
       ),
       shutdown: () => this.undo(),
     };
