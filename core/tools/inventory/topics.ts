@@ -13,6 +13,7 @@ import type { Admin } from "../../client/admin.ts";
 import { inParts, READS_IN_FLIGHT } from "../../platform/base/concurrency.ts";
 import { ifSupported, orThrow } from "./read_errors.ts";
 import { isUnsupported } from "../../client/client_error.ts";
+import { fromRedpanda } from "./redpanda_settings.ts";
 
 export const TOPICS_PER_REQUEST = 50;
 
@@ -29,16 +30,20 @@ export function isBrokerTopic(name: string): boolean {
     .test(name);
 }
 
-/** The settings of topics, in the order of the names. */
+/** The settings of topics in Kafka's terms, in the order of the names. */
 export function readSettings(
   admin: Admin,
   names: readonly string[],
 ): Promise<(Settings | Error)[]> {
   return inParts(names, TOPICS_PER_REQUEST, async (slice) => {
     const read = await ifSupported(describeSettings(admin, "topic", slice));
-    return slice.map((_, index) =>
-      read === null || isUnsupported(read[index]) ? NO_SETTINGS : read[index]
-    );
+    return read?.map((each) =>
+      !(each instanceof Error)
+        ? fromRedpanda(each)
+        : isUnsupported(each)
+        ? NO_SETTINGS
+        : each
+    ) ?? slice.map(() => NO_SETTINGS);
   }, READS_IN_FLIGHT);
 }
 

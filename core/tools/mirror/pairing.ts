@@ -21,7 +21,11 @@ import { type Link, mapAtOnce } from "./link.ts";
 import { OWN_PREFIX } from "./names.ts";
 import { OffsetMap, subjectOf } from "./offsets/offset_map.ts";
 import { Resumption } from "./sink/resumption.ts";
-import { maxBatchBytes, retentionWarning } from "./topic_settings.ts";
+import {
+  maxBatchBytes,
+  retentionWarning,
+  settingRemedy,
+} from "./topic_settings.ts";
 import type { Pair } from "./source/track.ts";
 import {
   DivergedError,
@@ -161,7 +165,8 @@ export class Pairing {
         failures.set(
           name,
           error.retriable ? error : new TopicStoppedError(
-            `cannot create ${name} at the target: ${error.message}`,
+            `cannot create ${name} at the target: ${error.message}` +
+              settingRemedy(error, Object.keys(wanted[index].configs ?? {})),
           ),
         );
       }

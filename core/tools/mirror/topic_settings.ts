@@ -7,13 +7,14 @@ import { formatAddress } from "../../platform/rpc/client.ts";
 import type { Flow } from "./flows.ts";
 import { explained } from "./topic_errors.ts";
 import { retainsLonger } from "../../platform/config/topic/mirror_state.ts";
-import type { Settings } from "../inventory/settings.ts";
+import { isManagedSetting, type Settings } from "../inventory/settings.ts";
 import type { Stage } from "./direction.ts";
 import type { Described } from "../inventory/topics.ts";
 import {
   isTuningSetting,
   mayRejectSetting,
 } from "../../client/admin/internal_topics.ts";
+import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 
 const MIN_ISR = "min.insync.replicas";
 const MAX_BYTES = "max.message.bytes";
@@ -44,10 +45,28 @@ export async function changeSettings(
   }]);
   if (error !== null) {
     throw explained(
-      error,
+      new KafkaError(
+        error.errorName,
+        error.message +
+          (kind === "topic" ? settingRemedy(error, changes.keys()) : ""),
+      ),
       `cannot change the settings of ${name} at ${addressOf(admin)}`,
     );
   }
+}
+
+/** The end of an error's message, if one of these topic settings may be its cause. */
+export function settingRemedy(error: Error, keys: Iterable<string>): string {
+  const mirrored = [...keys].filter((key) => !isManagedSetting(key));
+  if (!mayRejectSetting(error) || mirrored.length === 0) return "";
+  const key = error.message.match(/[\w.]*\w/g)?.find((word) =>
+    mirrored.includes(word)
+  );
+  return `; to mirror without ${
+    key ?? "a rejected setting"
+  }, pass --set config.properties.exclude=${
+    key ?? "NAME"
+  }, or add it to that list`;
 }
 
 /** Like `changeSettings`, but omits the tuning settings if the cluster rejects them. `kq mirror check` lists them. */

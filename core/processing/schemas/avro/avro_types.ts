@@ -246,9 +246,12 @@ class Parser {
     const spelled = String(schema.name).includes(".") || !schema.namespace
       ? String(schema.name)
       : `${schema.namespace}.${schema.name}`;
+    // Confluent's registry 7 accepts hyphens in a namespace, and Debezium generates them.
     if (
       this.#isStrict &&
-      !spelled.replace(/^\./, "").split(".").every((part) => NAME.test(part))
+      !spelled.replace(/^\./, "").split(".").map((part, index, { length }) =>
+        index < length - 1 ? part.replaceAll("-", "_") : part
+      ).every((part) => NAME.test(part))
     ) {
       throw new SchemaError(`invalid name: ${spelled}`);
     }

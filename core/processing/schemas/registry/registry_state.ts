@@ -53,6 +53,8 @@ export class RegistryState {
   readonly #keyTexts = new Map<string, string[]>();
   #versionBytes = 0;
   #configBytes = 0;
+  /** The key of the last record that was applied with a value. */
+  #lastKey: JsonMap = {};
 
   /** An estimate of the memory that the versions and settings hold. */
   get sizeBytes(): number {
@@ -186,6 +188,10 @@ export class RegistryState {
     if (texts.length > 0) this.#keyTexts.set(meaningOf(key), texts);
     else this.#keyTexts.delete(meaningOf(key));
     if (!valueBytes?.length) return this.#applyJson(key, null);
+    // Redpanda's brokers put the offset that they expect in the key. One that lost the race writes again.
+    const { seq, node } = this.#lastKey;
+    if (seq !== undefined && key.seq === seq && key.node !== node) return null;
+    this.#lastKey = key;
     const value = membersOf(valueBytes);
     if (value === null) return "is ignored: its value is not a JSON object";
     return this.#applyJson(key, value.members) ??
@@ -207,8 +213,9 @@ export class RegistryState {
         this.#remove(this.version(subject, Number(key.version)));
         break;
       case "DELETE_SUBJECT":
-        for (const stored of this.versions(subject ?? "")) {
-          if (stored.version <= Number(value?.version)) {
+        for (const stored of value ? this.versions(subject ?? "") : []) {
+          // Redpanda writes no version, and means all that exist.
+          if (stored.version <= Number(value?.version ?? Infinity)) {
             this.#put({ ...stored, deleted: true });
           }
         }

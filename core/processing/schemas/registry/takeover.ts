@@ -46,6 +46,21 @@ export function takeoverIssues(state: RegistryState): TakeoverIssue[] {
       );
     }
   }
+  for (
+    const [subject, latest] of new Map(
+      state.versions(null).map((each) => [each.subject, each]),
+    )
+  ) {
+    const problem = parseProblem(state, latest, true);
+    if (problem === null || parseProblem(state, latest, false) !== null) {
+      continue;
+    }
+    add(
+      `the latest schema of ${nameOf(subject)} is not valid: ${problem}`,
+      "kq accepts its next version, but rejects such a schema in a new subject",
+      true,
+    );
+  }
   for (const [subject, config] of state.configs) {
     const ignored = Object.keys(config).filter((name) =>
       config[name] !== false && !APPLIED_SETTINGS.includes(name)
@@ -68,6 +83,12 @@ export function takeoverIssues(state: RegistryState): TakeoverIssue[] {
   for (const [subject, mode] of state.modes) {
     if (!MODES.includes(mode)) {
       add(`${nameOf(subject)} is in mode ${mode}`, "kq treats it as READONLY");
+    } else if (mode !== "READWRITE") {
+      add(
+        `${nameOf(subject)} is in mode ${mode}`,
+        "serializers cannot register a next version until the mode is READWRITE",
+        true,
+      );
     }
   }
   return issues;

@@ -217,6 +217,34 @@ Deno.test("an Avro schema that a strict parser rejects is read, and its subject 
     call("POST /subjects/new/versions", { schema: schemaOf("long") }),
     { code: 42201 },
   );
+  match(
+    (await registry.withState(takeoverIssues))[0].effect,
+    /rejects such a schema in a new subject/,
+  );
+  const schema = record("Key", "long", { namespace: "shop-db.public.refunds" });
+  equal((await call("POST /subjects/new/versions", { schema })).id, 3);
+  await rejects(
+    call("POST /subjects/other/versions", { schema: record("a-b") }),
+    { code: 42201 },
+  );
+});
+
+Deno.test("Redpanda's deleted subjects stay deleted, and its lost races are no problem", async () => {
+  const by = (
+    node: number,
+    seq: number,
+    [key, value]: Entry,
+  ): Entry => [{ ...key, seq, node }, value];
+  const { registry, call } = await registryOf(
+    by(0, 0, version("a", 1, 1, '"string"')),
+    by(1, 0, version("b", 1, 1, '"int"')),
+    by(1, 2, version("b", 1, 2, '"int"')),
+    by(0, 3, [{ keytype: "DELETE_SUBJECT", subject: "a" }, { subject: "a" }]),
+    by(0, 4, [{ keytype: "DELETE_SUBJECT", subject: "b" }, null]),
+  );
+  deepEqual(await call("GET /subjects"), ["b"]);
+  deepEqual(await registry.withState(takeoverIssues), []);
+  equal((await call("POST /subjects/a/versions", { schema: '"long"' })).id, 3);
 });
 
 Deno.test("other spellings of a schema find its version and id, and other schemas do not", async () => {

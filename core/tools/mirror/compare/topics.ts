@@ -238,7 +238,7 @@ function settingFindings(
         return original.own.has(key)
           ? because(
             "not transferable",
-            "set up tiered storage there, and set it",
+            "tiered storage settings are not mirrored; set it with kq config set, if those brokers have tiered storage",
           )
           : [];
       case "excluded":
