@@ -10,7 +10,8 @@
 // Before that, for kq only: the cost of a write and of `kq zk tree` in a small tree and a
 // large one.
 //
-// KQ_BENCH_ROUNDS and KQ_BENCH_MS (per load) make it shorter or longer.
+// KQ_BENCH_ROUNDS and KQ_BENCH_MS (per load) make it shorter or longer. KQ_BENCH_ROWS is a
+// pattern that selects loads by titles such as "3 servers, 100 sessions, 30 % writes".
 //
 // short: KQ_BENCH_ROUNDS=1 KQ_BENCH_MS=300 KQ_BENCH_WARM_SECONDS=1 scripts/bench coordinator
 
@@ -38,6 +39,7 @@ const WRITE_PERCENTS = [100, 30, 0];
 const MEASURED_MS = Number(Deno.env.get("KQ_BENCH_MS") ?? 1000);
 /** Short runs use a tenth of the znodes. */
 const ZNODES = MEASURED_MS < 1000 ? 20_000 : 200_000;
+const ROWS = Deno.env.get("KQ_BENCH_ROWS");
 const NAMES: readonly CoordinatorName[] = ["kq", "zookeeper"];
 
 const kq = Deno.args[0] ?? "dist/kq";
@@ -72,7 +74,7 @@ interface Contender {
   readonly figures: ZnodeLoadFigures[];
 }
 
-function plans(): ZnodeLoadPlan[] {
+function plans(serverCount: number): ZnodeLoadPlan[] {
   return SESSION_COUNTS.flatMap((sessionCount) =>
     WRITE_PERCENTS.map((writePercent) => ({
       sessionCount,
@@ -80,6 +82,10 @@ function plans(): ZnodeLoadPlan[] {
       warmUpMs: Math.min(500, MEASURED_MS / 2),
       measuredMs: MEASURED_MS,
     }))
+  ).filter(({ sessionCount, writePercent }) =>
+    new RegExp(ROWS ?? "").test(
+      `${serverCount} servers, ${sessionCount} sessions, ${writePercent} % writes`,
+    )
   );
 }
 
@@ -109,7 +115,7 @@ async function measure(serverCount: number, index: number): Promise<Round> {
         ),
       );
     }
-    for (const plan of plans()) {
+    for (const plan of plans(serverCount)) {
       for (const { load, figures } of contenders) {
         figures.push(await load.run(plan));
       }
@@ -139,7 +145,7 @@ function roundOf(contenders: readonly Contender[]): Round {
   return { kq: of("kq"), zookeeper: of("zookeeper") };
 }
 
-function rowsOf(rounds: readonly Round[]): Row[] {
+function rowsOf(serverCount: number, rounds: readonly Round[]): Row[] {
   const row = (
     figure: string,
     pick: (figures: Figures) => number,
@@ -151,7 +157,10 @@ function rowsOf(rounds: readonly Round[]): Row[] {
     bound,
   });
   const rows: Row[] = [];
-  for (const [index, { sessionCount, writePercent }] of plans().entries()) {
+  for (
+    const [index, { sessionCount, writePercent }] of plans(serverCount)
+      .entries()
+  ) {
     const load = `${sessionCount} sessions, ${writePercent} % writes`;
     rows.push(
       row(
@@ -188,7 +197,7 @@ async function fileSystem(): Promise<string> {
 try {
   // The first start unpacks a self-extracting file; it is not measured.
   await timed(kq, ["version"]);
-  const growth = await treeGrowth({
+  const growth = ROWS !== undefined ? null : await treeGrowth({
     programs,
     directory: `${work}/growth`,
     znodeCount: ZNODES,
@@ -196,9 +205,12 @@ try {
   });
   const date = new Date().toISOString().slice(0, 10);
   console.log(`\n${date}, ${kq}; both sync to ${await fileSystem()}`);
-  console.log("\nOne coordinator as its tree grows:\n");
-  printTable(growth, "Apache ZooKeeper");
+  if (growth !== null) {
+    console.log("\nOne coordinator as its tree grows:\n");
+    printTable(growth, "Apache ZooKeeper");
+  }
   for (const serverCount of SERVER_COUNTS) {
+    if (plans(serverCount).length === 0) continue;
     const rounds: Round[] = [];
     for (let index = 0; index < ROUNDS; index++) {
       rounds.push(await measure(serverCount, index));
@@ -209,7 +221,7 @@ try {
       );
     }
     console.log(`\nCoordinators of ${serverCount} servers:\n`);
-    printTable(rowsOf(rounds), "Apache ZooKeeper");
+    printTable(rowsOf(serverCount, rounds), "Apache ZooKeeper");
   }
 } finally {
   await Deno.remove(work, { recursive: true });

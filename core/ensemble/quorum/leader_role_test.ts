@@ -1,4 +1,4 @@
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import { sleep } from "../../platform/host/host.ts";
 import { SimLoop } from "../../testing/sim/loop.ts";
 import { SimNet } from "../../testing/sim/net.ts";
@@ -13,6 +13,7 @@ import { LeaderRole } from "./leader_role.ts";
 import {
   encodeInt,
   encodeLearnerInfo,
+  encodeRequest,
   PROTOCOL_VERSION,
 } from "./packet_data.ts";
 import { PacketStream, PacketType } from "./packet_stream.ts";
@@ -48,6 +49,8 @@ interface Leading {
   /** The connection of server 1, which follows. */
   readonly first: PacketStream;
   readonly connect: (index: number) => Promise<PacketStream>;
+  /** Counts the leader's writes to its learners. */
+  readonly writes: { count: number };
   readonly wait: (ms: number) => Promise<void>;
 }
 
@@ -70,6 +73,14 @@ async function withLeader(
   );
   await sims[0].run(async () => {
     const { host } = sims[2];
+    const writes = { count: 0 };
+    const listen = host.net.listen.bind(host.net);
+    host.net.listen = (address, accept) =>
+      listen(address, (io) => {
+        const write = io.write.bind(io);
+        io.write = (bytes) => (writes.count++, write(bytes));
+        accept(io);
+      });
     const store = await ZnodeStore.open(host, "/data", { historyCount: 10 });
     const serving = Promise.withResolvers<void>();
     const role = new LeaderRole({
@@ -101,7 +112,13 @@ async function withLeader(
     await follow(first, 1);
     first.send(PacketType.ack, EPOCH_ONE);
     await serving.promise;
-    await test({ role, first, connect, wait: (ms) => sleep(host.clock, ms) });
+    await test({
+      role,
+      first,
+      connect,
+      writes,
+      wait: (ms) => sleep(host.clock, ms),
+    });
     role.stop();
     await ended;
     await store.close();
@@ -149,4 +166,20 @@ Deno.test("a sync completes before a later write, whose quorum confirms the lead
     first.send(PacketType.ack, EPOCH_ONE + 1n);
     await wait(50);
     deepEqual(done, ["sync", "write"]);
+  }));
+
+Deno.test("requests that arrive together are proposed in few writes", () =>
+  withLeader(async ({ first, writes, wait }) => {
+    await wait(50);
+    writes.count = 0;
+    for (let sessionId = 1n; sessionId <= 50n; sessionId++) {
+      first.send(
+        PacketType.request,
+        0n,
+        encodeRequest({ ...NEW_SESSION, sessionId }),
+      );
+    }
+    while ((await first.receive()).zxid !== EPOCH_ONE + 50n);
+    // The simulated network delivers them in several pieces.
+    ok(writes.count <= 15, `${writes.count} writes`);
   }));
