@@ -45,9 +45,13 @@ interface Site extends Target {
   readonly nodes: readonly ManagedProcess[];
 }
 
-function producing(count: number, sizeBytes: number): Load[2] {
+function producing(
+  count: number,
+  sizeBytes: number,
+  compression?: "lz4",
+): Load[2] {
   return async (clients) => {
-    const frame = produceFrame(TOPIC, sizeBytes);
+    const frame = produceFrame(TOPIC, sizeBytes, compression);
     const before = await endOffset(clients[0], TOPIC);
     await Promise.all(clients.map((client) => produce(client, frame, count)));
     equal(await endOffset(clients[0], TOPIC), before + clients.length * count);
@@ -180,6 +184,7 @@ await measureSite(3, 512, [
   ["200 producers, two batches of 1 MB each", 200, producing(2, 1e6)],
   ["2,000 producers, a batch of 1 MB each", 2000, producing(1, 1e6)],
   ["12 producers, two records of 20 MB each", 12, producing(2, 20e6)],
+  ["the same records of 20 MB with lz4", 12, producing(2, 20e6, "lz4")],
   ["1,000 consumers with fetches of 50 MB, 100 frozen", 1000, consuming],
 ]);
 await measureSite(1, 256, [[

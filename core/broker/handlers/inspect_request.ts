@@ -26,8 +26,9 @@ import {
 } from "../workers/inspection_cost.ts";
 import { errorOf } from "../workers/record_jobs.ts";
 import type { RecordWorkers } from "../workers/record_workers.ts";
+import { DECOMPRESSED_BYTES_MAX } from "../../platform/record/decompress.ts";
 
-type Uses = "partitions" | "workers";
+type Uses = "budgets" | "partitions" | "workers";
 
 /** By the records of a partition. The append validates those that are missing. */
 export type Inspections = ReadonlyMap<Uint8Array, InspectedAppend>;
@@ -182,8 +183,12 @@ function inspectOnThread(
   return run({ ...options, maxDecompressedBytes: PARALLEL_BYTES_MAX }).then(
     () => {
       if (!isTooLarge(inspections.get(records)?.outcome)) return;
+      const maxDecompressedBytes = Math.min(
+        DECOMPRESSED_BYTES_MAX,
+        context.broker.budgets.decompressedBytes,
+      );
       const job = Promise.resolve(lastLargeJobs.get(workers)).then(() =>
-        run(options)
+        run({ ...options, maxDecompressedBytes })
       );
       lastLargeJobs.set(workers, job);
       return job;

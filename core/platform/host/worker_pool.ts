@@ -40,7 +40,7 @@ const MESSAGE_BYTES = MIB;
 const MESSAGE_WORK_US = LONG_WORK_US / 2;
 /** With this much work per thread, the main thread helps. */
 const BACKLOG_US = 1500;
-/** Larger shared memory is dropped after its job. */
+/** Larger shared memory is kept only while large jobs keep coming. */
 const KEPT_MEMORY_BYTES_MAX = 4 * MIB;
 
 export const THREAD_IDLE_MS = 60_000;
@@ -110,6 +110,9 @@ export class WorkerPool<Jobs extends JobTable> {
   readonly #queue = new FairQueue<Job>();
   #queuedUs = 0;
   readonly #members: Member[] = [];
+  /** Reused, because dropped shared memory stays until both threads have collected their garbage. */
+  readonly #largeMemory: Memory[] = [];
+  #hadLargeJob = false;
   #noStartBeforeMs = -Infinity;
   readonly #shortWork: ShortWorkMeter;
   #isDispatchDue = false;
@@ -261,7 +264,7 @@ export class WorkerPool<Jobs extends JobTable> {
     const neededBytes = JOBS_START + this.#queue.peek()!.sizeBytes;
     const memory = spare !== undefined && spare.bytes.length >= neededBytes
       ? spare
-      : this.#newMemory(Math.ceil(neededBytes / MESSAGE_BYTES) * MESSAGE_BYTES);
+      : this.#memoryFor(neededBytes);
     Atomics.store(memory.progress, 0, 0);
     const capacity = Math.max(neededBytes, MESSAGE_BYTES);
     const jobs: Job[] = [];
@@ -292,6 +295,17 @@ export class WorkerPool<Jobs extends JobTable> {
     return { memory, request: { memory: memory.shared, jobs: places }, jobs };
   }
 
+  #memoryFor(sizeBytes: number): Memory {
+    if (sizeBytes <= KEPT_MEMORY_BYTES_MAX) {
+      return this.#newMemory(
+        Math.ceil(sizeBytes / MESSAGE_BYTES) * MESSAGE_BYTES,
+      );
+    }
+    const spare = this.#largeMemory.pop();
+    if (spare !== undefined && spare.bytes.length >= sizeBytes) return spare;
+    return this.#newMemory(2 ** Math.ceil(Math.log2(sizeBytes)));
+  }
+
   #newMemory(sizeBytes: number): Memory {
     const shared = new SharedArrayBuffer(sizeBytes);
     const bytes = this.#options.threads?.bytesOf?.(shared) ??
@@ -312,6 +326,9 @@ export class WorkerPool<Jobs extends JobTable> {
     const { memory } = message;
     if (memory.bytes.length <= KEPT_MEMORY_BYTES_MAX) {
       member.spareMemory.push(memory);
+    } else {
+      this.#largeMemory.push(memory);
+      this.#hadLargeJob = true;
     }
     this.#finish(message, reply);
     this.#dispatch();
@@ -390,6 +407,8 @@ export class WorkerPool<Jobs extends JobTable> {
   #watchIdleThreads(): () => void {
     const { clock } = this.#options;
     return clock.after(THREAD_IDLE_MS / 4, () => {
+      if (!this.#hadLargeJob) this.#largeMemory.length = 0;
+      this.#hadLargeJob = false;
       const idleSinceMs = clock.monotonicMs() - THREAD_IDLE_MS;
       for (let index = this.#members.length - 1; index >= 0; index--) {
         const { thread, inFlight, lastReplyMs } = this.#members[index];

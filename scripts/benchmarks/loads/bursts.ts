@@ -75,10 +75,15 @@ export async function connectAll(
   return clients;
 }
 
-/** A request with `acks=all` and one record. */
-export function produceFrame(topic: string, sizeBytes: number): Uint8Array {
-  const value = new Uint8Array(sizeBytes);
+/** A request with `acks=all` and one record that does not compress. */
+export function produceFrame(
+  topic: string,
+  sizeBytes: number,
+  compression?: "lz4",
+): Uint8Array {
+  const value = host.randomBytes(sizeBytes);
   const records = encodeBatch({
+    compression,
     records: [{ timestampMs: Date.now(), key: null, value }],
   });
   return encodeRequestFrame(PRODUCE[0], {

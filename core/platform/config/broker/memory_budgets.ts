@@ -23,6 +23,8 @@ export interface MemoryBudgets {
   readonly requestBytes: number;
   /** The largest request. One request at a time may exceed `requestBytes`. */
   readonly requestMaxBytes: number;
+  /** The content of the one large compressed batch that is checked at a time. */
+  readonly decompressedBytes: number;
   /** Responses that sockets have not taken. */
   readonly responseBytes: number;
   /** What TLS connections buffer beyond their minimum, on all threads. */
@@ -56,6 +58,7 @@ export function memoryBudgets(
     limitBytes,
     requestBytes: share(8, 256 * MIB),
     requestMaxBytes: share(3),
+    decompressedBytes: share(2),
     responseBytes: share(10, 256 * MIB),
     tlsBytes: share(10),
     tlsConnectionCount: share(TLS_CONNECTION_BYTES),

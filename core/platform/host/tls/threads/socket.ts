@@ -10,11 +10,13 @@ import {
   type Failure,
   failureOf,
   fromPayload,
+  SEND_WINDOW_BYTES,
   ToMain,
   toPayload,
   ToThread,
 } from "./messages.ts";
 import { SendQueue, type ThreadContext } from "./send_queue.ts";
+import { limitUnsentBytes } from "../../linux/unsent_bytes.ts";
 
 /** How long a closed connection may take to send what is queued. */
 const LINGER_MS = 2 * SECOND_MS;
@@ -31,6 +33,8 @@ export class ThreadSocket {
   #queue: SendQueue | null = null;
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
   #isOpen = true;
+  #descriptor = -1;
+  #windowBytes = SEND_WINDOW_BYTES;
 
   constructor(context: SocketContext) {
     this.#context = context;
@@ -42,6 +46,7 @@ export class ThreadSocket {
    * @param isFirst A failure then ends the thread: the runtime may be unable to do this at all.
    */
   open(fd: number, server: TlsServer, isFirst: boolean): void {
+    this.#descriptor = fd;
     try {
       const net = process.getBuiltinModule("node:net");
       this.#socket = new net.Socket({ fd, allowHalfOpen: true });
@@ -60,6 +65,7 @@ export class ThreadSocket {
     switch (kind) {
       case ToThread.bytes:
         this.#ahead!.tune();
+        this.#limitKernel(value);
         return this.#queue!.addBytes(payload, value);
       case ToThread.range:
         return this.#queue!.addRange(fromPayload(payload), value);
@@ -79,6 +85,13 @@ export class ThreadSocket {
   /** Closes the files, which the runtime does not do when the thread dies. */
   closeFiles(): void {
     this.#queue?.close();
+  }
+
+  /** The kernel's buffers count against a container's limit too, so they follow a narrowed window. */
+  #limitKernel(windowBytes: number): void {
+    if (windowBytes === this.#windowBytes || this.#socket!.destroyed) return;
+    this.#windowBytes = windowBytes;
+    limitUnsentBytes(this.#descriptor, 2 * windowBytes);
   }
 
   #reject(reason: string | null): void {
