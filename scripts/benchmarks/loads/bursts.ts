@@ -92,7 +92,7 @@ export function produceFrame(
     clientId: topic,
     body: {
       acks: -1,
-      timeoutMs: 30_000,
+      timeoutMs: 300_000,
       topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
     },
   });
