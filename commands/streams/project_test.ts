@@ -132,6 +132,7 @@ Deno.test("a worker thread loads the project's files and packages, and gets earl
         `const { parentPort, workerData } = require("worker_threads");
       const load = new Function("url", "return import(url)");
       const url = require("url").pathToFileURL(require.resolve("required")).href;
+      if (require.main !== module) throw new Error("not the main module");
       parentPort.on("message", async (n) => parentPort.postMessage(n + workerData + (await load(url)).leaf));`,
     },
   );

@@ -17,7 +17,10 @@ import { adaptBuiltins } from "./builtins.ts";
 const { existsSync, readFileSync, realpathSync } = process.getBuiltinModule(
   "node:fs",
 );
-const { isBuiltin, registerHooks } = process.getBuiltinModule("node:module");
+const { isMainThread } = process.getBuiltinModule("node:worker_threads");
+const { isBuiltin, Module, registerHooks } = process.getBuiltinModule(
+  "node:module",
+);
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule("node:url");
 
 const INLINE = "data:text/javascript,";
@@ -132,6 +135,10 @@ export async function importProject(
       };
     },
   });
+  // A worker's file is the main module of its thread, which `require.main` must show.
+  if (!isMainThread && isRequired(entry)) {
+    return Reflect.get(Module, "_load")(entry, null, true);
+  }
   return await import(entryUrl);
 }
 
