@@ -29,6 +29,10 @@ const CASES: [query: string, rows: string, stderr?: RegExp][] = [
     "select sum(r) over (order by x) from t where x > 0 order by x",
     "20 9000000000000000020 1.000000000009E30",
   ],
+  [
+    "select array_contains(array[r], 20.0), array_union(array[r], array[20e0]) from t where r = 20",
+    "true,[20.0]",
+  ],
   ["select greatest(round(1e30), 0.5)", "1.0E30"],
   [
     "select coalesce(lag(1, r) over (), 0) from t where x <> x",

@@ -19,3 +19,27 @@ export function hasRounded(type: SqlType): boolean {
 export function unrounded<T>(type: T): T | SqlType {
   return type === ROUNDED ? DOUBLE : type;
 }
+
+/** As `unrounded`, also inside arrays, maps and structs. */
+export function deeplyUnrounded(type: SqlType): SqlType {
+  switch (type.kind) {
+    case "ARRAY":
+      return { ...type, item: deeplyUnrounded(type.item) };
+    case "MAP":
+      return {
+        ...type,
+        key: deeplyUnrounded(type.key),
+        value: deeplyUnrounded(type.value),
+      };
+    case "STRUCT":
+      return {
+        ...type,
+        fields: type.fields.map((field) => ({
+          ...field,
+          type: deeplyUnrounded(field.type),
+        })),
+      };
+    default:
+      return unrounded(type);
+  }
+}

@@ -2,6 +2,8 @@
 // builds one closure. A function that throws returns NULL, and the failure is counted.
 
 import {
+  deeplyUnrounded,
+  hasRounded,
   ROUNDED_ADVICE,
   roundedValue,
   unrounded,
@@ -33,6 +35,7 @@ import {
 } from "./resolve.ts";
 import { parseSignature, type Pattern, type Signature } from "./signature.ts";
 import type { Body, FunctionRow, Lambda } from "./table.ts";
+import { castExpression } from "../plan/standard.ts";
 import { coerceArguments } from "./coerce.ts";
 
 const UNITS = new Set(
@@ -94,6 +97,18 @@ export function callFunction(
       types = typesNow();
       found = bestOf(rows, types);
     }
+  }
+  // A rounded DOUBLE fits wherever a DOUBLE does.
+  if (
+    found === null && compiled.some((arg) => arg?.type && hasRounded(arg.type))
+  ) {
+    const doubles = args.map((arg, index) => {
+      const type = compiled[index]?.type;
+      return type && hasRounded(type)
+        ? castExpression(arg, deeplyUnrounded(type))
+        : arg;
+    });
+    return callFunction({ ...call, args: doubles }, scope, compile);
   }
   if (found === null) {
     const withTimes = timesRead(args, compiled);
