@@ -39,7 +39,13 @@ export async function makeWheel(work: string): Promise<string> {
   const root = `${work}/root`;
   const [module, info] = [`${root}/${MODULE}`, `${root}/${INFO}`];
   for (
-    const name of ["__init__.py", "broker.py", "command.py", "fixtures.py"]
+    const name of [
+      "__init__.py",
+      "broker.py",
+      "command.py",
+      "faults.py",
+      "fixtures.py",
+    ]
   ) {
     put(`${module}/${name}`, ownText(`python/${name}`));
   }

@@ -11,13 +11,14 @@ import threading
 from typing import Any
 
 from .command import command_line
+from .faults import Faults
 
 _RESPONSE_PREFIX = "kq-response "
 _LOG_LINES_MAX = 1000
 
 
 class BrokerError(Exception):
-    """The cluster could not start."""
+    """The cluster could not start, or has rejected a request."""
 
 
 class Broker:
@@ -32,9 +33,12 @@ class Broker:
     registry_url: str | None
     log: collections.deque[str]
     """The most recent log lines."""
+    faults: Faults
 
     def __init__(self, options: dict[str, Any]) -> None:
-        request = json.dumps({"id": 1, "request": {"kind": "start", "options": options}}, default=os.fspath)
+        self.faults = Faults(self._request if options.get("faults") else _reject_fault)
+        self._lock = threading.Lock()
+        self._last_id = 0
         self.log = collections.deque(maxlen=_LOG_LINES_MAX)
         self._directory: str | None = None
         self._responses: queue.Queue[dict[str, Any]] = queue.Queue()
@@ -50,14 +54,12 @@ class Broker:
         )
         threading.Thread(target=self._read, daemon=True).start()
         try:
-            self._send(request)
-            response = self._responses.get()
-            if "error" in response:
-                raise BrokerError(f"Cannot start the broker: {response['error']['message']}")
-        except BaseException:
+            info = self._request("start", options=options)
+        except BaseException as error:
             self.stop()
+            if isinstance(error, BrokerError):
+                raise BrokerError(f"Cannot start the broker: {error}") from None
             raise
-        info = response["result"]
         self._directory = info["directory"]
         self.bootstrap_servers = info["bootstrapServers"]
         self.env = info["env"]
@@ -86,6 +88,22 @@ class Broker:
     def __exit__(self, *exception: object) -> None:
         self.stop()
 
+    def _request(self, kind: str, **fields: Any) -> Any:
+        with self._lock:
+            if self._process.stdin.closed:
+                raise BrokerError("the broker has been stopped")
+            self._last_id += 1
+            self._send(json.dumps({"id": self._last_id, "request": {"kind": kind, **fields}}, default=os.fspath))
+            # An interrupted call leaves its response behind.
+            while (response := self._responses.get()).get("id", self._last_id) != self._last_id:
+                pass
+            # The end of the process is the response to all later requests too.
+            if "id" not in response:
+                self._responses.put(response)
+        if "error" in response:
+            raise BrokerError(response["error"]["message"])
+        return response.get("result")
+
     def _send(self, line: str) -> None:
         with contextlib.suppress(BrokenPipeError):
             print(line, file=self._process.stdin, flush=True)
@@ -99,6 +117,10 @@ class Broker:
                     self.log.append(line.rstrip("\n"))
         cause = "\n".join(list(self.log)[-5:])
         self._responses.put({"error": {"message": f"it exited with code {self._process.wait()}: {cause}"}})
+
+
+def _reject_fault(kind: str, **fields: Any) -> None:
+    raise BrokerError("fault injection is disabled: start the broker with the option faults=True")
 
 
 def start_broker(**options: Any) -> Broker:
