@@ -63,7 +63,7 @@ export const streamsConfig = configTable({
     min: -1,
     importance: "medium",
     doc: "How long a task waits for an empty partition; -1 never waits, 0 " +
-      "waits only while the broker has records. Watermarks wait at least 1 s; -1 turns them off.",
+      "waits only while the broker has records. -1 also turns watermarks off.",
   },
   "max.warmup.replicas": {
     type: "int",
@@ -145,6 +145,15 @@ export const streamsConfig = configTable({
       "How long an instance retries after a request to the cluster times out.",
   },
   "topology.optimization": unused("string", "none", "medium"),
+  "watermark.idle.ms": {
+    type: "long",
+    default: null,
+    min: 0,
+    importance: "medium",
+    doc:
+      "How long a quiet partition keeps windows open, at least 1 s. Default: max.task.idle.ms, " +
+      "but at most 10 s for a partition that never had a record.",
+  },
 });
 
 export type StreamsConfig = Values<typeof streamsConfig>;

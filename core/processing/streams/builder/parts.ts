@@ -5,6 +5,7 @@ import type { GlobalKTable, KGroupedStream, KStream, KTable } from "../api.ts";
 import type { ValueSource } from "../operators/value_source.ts";
 import type { AnySerde, GraphNode } from "./graph.ts";
 import type { RepartitionNode } from "./repartition.ts";
+import type { TableSourceState } from "../operators/table_source.ts";
 
 // deno-lint-ignore no-explicit-any
 export type Any = any;
@@ -25,6 +26,8 @@ export interface StreamPart {
 
 /** The operator that a table comes from. */
 export interface TableOrigin {
+  /** Set if the table is read from a topic or a stream. */
+  readonly source?: TableSourceState;
   /** Makes the table's values available for lookups, which may require a store. */
   values(): ValueSource;
   /**

@@ -1,6 +1,6 @@
 // The steps that create a table from a topic or a stream.
 
-import type { Consumed, Stored } from "../api.ts";
+import type { Consumed, KTable, Stored } from "../api.ts";
 import {
   tableSource,
   type TableSourceState,
@@ -9,9 +9,19 @@ import { storedValues } from "../operators/value_source.ts";
 import type { Changelog } from "../topology/plan.ts";
 import { planStore } from "../topology/store_plans.ts";
 import { type Graph, GraphNode } from "./graph.ts";
-import type { Any, StreamPart, TableOrigin, TablePart } from "./parts.ts";
+import {
+  type Any,
+  type StreamPart,
+  tableOf,
+  type TableOrigin,
+  type TablePart,
+} from "./parts.ts";
 import { makeRepartition } from "./repartition.ts";
 import { tableStore } from "./stored.ts";
+import {
+  historyValues,
+  type LookupOptions,
+} from "../operators/lookup_by_time.ts";
 
 /** The step of a table that is read from a topic. */
 export class TableSourceNode extends GraphNode {
@@ -22,9 +32,12 @@ export class TableSourceNode extends GraphNode {
 /** A table whose store exists only if it is needed. */
 export function sourceOrigin(state: TableSourceState): TableOrigin {
   return {
+    source: state,
     values() {
       state.isStored = true;
-      return storedValues(state.store);
+      return state.history
+        ? historyValues(state.store, state.history)
+        : storedValues(state.store);
     },
     sendOld(force) {
       if (!force && !state.isStored) return false;
@@ -105,7 +118,7 @@ export function addStreamTable(
   const store = options.store ?? graph.numberedStore("KSTREAM-TOTABLE-");
   const key = options.key ?? stream.key;
   const value = options.value ?? stream.value;
-  const state = {
+  const state: TableSourceState = {
     store,
     isStored: options.store !== undefined,
     sendsOld: false,
@@ -120,11 +133,36 @@ export function addStreamTable(
     topology.addProcessor(name, tableSource(state), parents);
     if (!state.isStored) return;
     const types = { key, value };
-    topology.addStore(tableStore(graph, name, store, types, options), [name]);
+    const draft = tableStore(graph, name, store, types, options);
+    topology.addStore(
+      state.isUncached ? { ...draft, hasCache: false } : draft,
+      [name],
+    );
+    if (state.history === undefined) return;
+    topology.addStore({
+      name: state.history.store,
+      of: "history",
+      key: draft.key,
+      value: draft.value,
+      retentionMs: state.history.retentionMs,
+    }, [name]);
   });
   node.isVersioned = options.kind === "versioned";
   graph.add([parent], node);
   return { name, key, value, sources, origin: sourceOrigin(state), node };
+}
+
+/** Has the next join with a table of `toTable` look up its rows by time. */
+export function keepHistory(
+  table: KTable<Any, Any>,
+  options: LookupOptions,
+): void {
+  tableOf(table).origin.source!.history = options;
+}
+
+/** Turns off the cache of a table of `toTable`, which would merge the changes of a key. */
+export function forwardEveryChange(table: KTable<Any, Any>): void {
+  tableOf(table).origin.source!.isUncached = true;
 }
 
 /** The source options that a topology keeps. */

@@ -6,18 +6,25 @@ import type { OperatorContext } from "../operator_context.ts";
 import type { Processor } from "../processor.ts";
 import type { TableStore } from "../stores/table_store.ts";
 import { type Update, UpdateForwarder } from "./update.ts";
+import type { TableHistory } from "../stores/table_history.ts";
+import type { LookupOptions } from "./lookup_by_time.ts";
 
 /** State that is decided while operators that need the table are added. */
 export interface TableSourceState {
   readonly store: string;
   isStored: boolean;
   sendsOld: boolean;
+  /** Set if a join looks up its rows by time. */
+  history?: LookupOptions;
+  /** Whether it must forward every change. */
+  isUncached?: boolean;
 }
 
 class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
   readonly #state: TableSourceState;
   #context!: OperatorContext<K, Update<V>>;
   #store: TableStore<K, V> | null = null;
+  #history: TableHistory<K, V> | null = null;
   #forwarder!: UpdateForwarder<K, V>;
 
   constructor(state: TableSourceState) {
@@ -25,10 +32,11 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
   }
 
   init(context: OperatorContext<K, Update<V>>): void {
-    const { isStored, store, sendsOld } = this.#state;
+    const { isStored, store, sendsOld, history } = this.#state;
     this.#context = context;
     if (!isStored) return;
     this.#store = context.store(store);
+    if (history) this.#history = context.store(history.store);
     this.#forwarder = new UpdateForwarder(context, this.#store, sendsOld);
   }
 
@@ -43,6 +51,7 @@ class TableSource<K, V> implements Processor<K, V | null, K, Update<V>> {
     const old = this.#forwarder.needsOld
       ? this.#store.entry(key)?.value ?? null
       : null;
+    this.#history?.beforePut(key, value, timestampMs);
     const isLatest = this.#store.put(key, value, timestampMs);
     if (isLatest === null) return this.#context.drop("late");
     const update = { value, old, isLatest };

@@ -22,6 +22,7 @@ import { createTask } from "../task/task.ts";
 import type { GlobalState, Task } from "../task/task_api.ts";
 import type { InputRecord, TaskHost } from "../task/task_host.ts";
 import {
+  clusterTopicName,
   internalTopicName,
   type StorePlan,
   type TopologyPlan,
@@ -31,6 +32,7 @@ import type { Outbox } from "./outbox.ts";
 import { partsOf, type TaskName } from "./task_name.ts";
 import type { CommittedTimes } from "./watermarks/progress.ts";
 import type { Place } from "./work_plan.ts";
+import { lookupTablesOf } from "./watermarks/pipeline.ts";
 
 /** A store's changelog, and how far the store has applied it. */
 export interface Changelog extends Place {
@@ -46,7 +48,7 @@ export interface Changelog extends Place {
 /** A task's part in the watermarks of its application. */
 export interface WatermarkRole {
   readonly hasWatermark: boolean;
-  /** Whether the watermark of other tasks depends on its commits. */
+  /** Whether other tasks may follow its commits. */
   readonly isUpstream: boolean;
 }
 
@@ -72,6 +74,12 @@ export class LocalTask {
   isRunning = false;
   /** Whether it waits for slower partitions during a replay. */
   isAhead = false;
+  /** The topics of the tables that it looks up by time. */
+  readonly tableTopics: readonly string[];
+  /** Whether its streams wait for those tables. */
+  isLoading = false;
+  /** Whether more commits would mean more output. */
+  readonly cachesResults: boolean;
   /** The offsets of its last commit. */
   committed: readonly OffsetToCommit[] = [];
   /** Records that were processed since the last commit, timers included. */
@@ -87,7 +95,14 @@ export class LocalTask {
   constructor(parts: LocalTaskParts) {
     const { plan, name, host, globals, instance, nowMs } = parts;
     const { subtopology, partition } = partsOf(name);
-    const { stores } = plan.subtopologies.find(({ id }) => id === subtopology)!;
+    const part = plan.subtopologies.find(({ id }) => id === subtopology)!;
+    const { stores } = part, lookups = lookupTablesOf(part);
+    this.tableTopics = lookups.map(({ topic }) =>
+      clusterTopicName(plan, host.applicationId, topic)
+    );
+    this.cachesResults = stores.some(({ name, hasCache }) =>
+      hasCache && !lookups.some(({ stores }) => stores.includes(name))
+    );
     const isKept = stores.some(({ isPersistent }) => isPersistent);
     const state = isKept ? instance.openFor(name, stores) : null;
     const memory = new MemoryTables();

@@ -89,9 +89,9 @@ export class TaskTurns {
   /** @returns The number of records processed; it stops at the one that makes a timer due. */
   #process(task: LocalTask): number {
     const { engine } = task;
-    const isAlone = task.inputs!.length === 1;
+    const needsNoOrder = task.inputs!.length === 1 || task.isLoading;
     let count = 0;
-    while (count < RECORDS_AT_ONCE && (isAlone || this.#isReady(task))) {
+    while (count < RECORDS_AT_ONCE && (needsNoOrder || this.#isReady(task))) {
       if (engine.process() === null) break;
       count++;
       if (engine.isTimerDue) break;

@@ -38,6 +38,7 @@ import { topicsToRead, topicsToWrite } from "./assignment/subscription.ts";
 import { TaskTurns } from "./task_turns.ts";
 import { WATERMARK_INTERVAL_MS, Watermarks } from "./watermarks/watermarks.ts";
 import type { Place } from "./work_plan.ts";
+import { TableLoads } from "./watermarks/table_loads.ts";
 
 /** The longest wait for records: timers may be due. */
 const POLL_MAX_MS = 100;
@@ -82,6 +83,7 @@ export class Worker {
   readonly #globals: GlobalTables | null;
   readonly #purge: Purge;
   readonly #watermarks: Watermarks;
+  readonly #tableLoads: TableLoads;
   readonly #drops: DropWarnings;
   #upstreamDueMs = 0;
   readonly #prepareDecode: DecodePreparer;
@@ -128,12 +130,9 @@ export class Worker {
     });
     this.#purge = new Purge(admin, plan, settings);
     this.#drops = new DropWarnings(parts.onWarning);
-    this.#watermarks = new Watermarks({
-      ...parts,
-      clock: host.clock,
-      admin,
-      consumer,
-    });
+    const following = { ...parts, clock: host.clock, admin, consumer };
+    this.#watermarks = new Watermarks(following);
+    this.#tableLoads = new TableLoads(following);
     this.#turns = new TaskTurns({
       clock: host.clock,
       meters: parts.meters,
@@ -308,6 +307,7 @@ export class Worker {
     this.#tasks.tend();
     const { running, areReady } = this.#tasks;
     onState(areReady ? "RUNNING" : "REBALANCING");
+    this.#tableLoads.run(running);
     const isBusy = this.#turns.run(
       running,
       () => !this.#commitTimes.isAsked && this.#outbox.hasSpace,
@@ -335,8 +335,9 @@ export class Worker {
     // A transaction covers all tasks.
     if (this.#parts.settings.isExactlyOnce) return;
     // Waiting for the calls of `mapValuesAsync` would stall all tasks.
-    const ready = tasks.filter(({ engine }) =>
-      !engine.hasPending && !engine.stores.some(({ hasCache }) => hasCache)
+    const ready = tasks.filter(({ engine, cachesResults, subtopology }) =>
+      !engine.hasPending && !cachesResults &&
+      this.#watermarks.isAwaited(subtopology)
     );
     this.#purge.note(await this.#committer.commit(ready));
   }

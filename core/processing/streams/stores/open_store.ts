@@ -7,6 +7,7 @@ import { SessionStore } from "./session_store.ts";
 import type { StoreContext, TaskStore } from "./store_context.ts";
 import { StreamBuffer } from "./stream_buffer.ts";
 import { SuppressStore } from "./suppress_store.ts";
+import { TableHistory } from "./table_history.ts";
 import { VersionedStore } from "./versioned_store.ts";
 import { WindowStore } from "./window_store.ts";
 
@@ -17,6 +18,7 @@ const STORES: Readonly<
   window: WindowStore,
   session: SessionStore,
   versioned: VersionedStore,
+  history: TableHistory,
   suppress: SuppressStore,
   buffer: StreamBuffer,
   outerJoin: OuterJoinStore,

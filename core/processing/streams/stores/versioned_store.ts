@@ -152,7 +152,7 @@ export class VersionedStore<K, V>
   }
 }
 
-function versionKey(key: Uint8Array, timestampMs: number): Uint8Array {
+export function versionKey(key: Uint8Array, timestampMs: number): Uint8Array {
   const bytes = newBytes(LENGTH_BYTES + key.length + TIME_BYTES);
   writeInt32(bytes, 0, key.length);
   bytes.set(key, LENGTH_BYTES);

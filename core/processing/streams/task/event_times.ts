@@ -12,6 +12,8 @@ export const MetadataKey = {
   streamTime: "kq:time",
   watermark: "kq:watermark",
   hold: "kq:hold",
+  /** The stream time from which the task has read its tables ahead of its streams. */
+  tablesAhead: "kq:ahead",
   /** With the task's id: the late records that it has ever dropped. */
   lateCount: "kq:late:",
   /** The prefix for each operator that has seen a timestamp beyond the watermark. */

@@ -28,6 +28,9 @@ export class Inputs {
   );
   /** Sources whose topics are only known from their records. */
   readonly #patterns: (SourceNode & { readonly topics: RegExp })[] = [];
+  #allowed: readonly string[] | null = null;
+  /** The queues that have a record, but are not allowed. */
+  readonly #held: RecordQueue[] = [];
 
   constructor(partition: number, rejects: Rejects) {
     this.#partition = partition;
@@ -53,7 +56,15 @@ export class Inputs {
     const queue = this.#queueOf(topic);
     const wasEmpty = queue.size === 0;
     queue.add(records);
-    if (wasEmpty && queue.size > 0) this.#ready.add(queue);
+    if (!wasEmpty || queue.size === 0) return;
+    if (this.#allowed?.includes(topic) ?? true) this.#ready.add(queue);
+    else this.#held.push(queue);
+  }
+
+  /** Lets the records that arrive from all other topics wait; `null` ends that. */
+  restrictTo(topics: readonly string[] | null): void {
+    this.#allowed = topics;
+    for (const queue of this.#held.splice(0)) this.#ready.add(queue);
   }
 
   buffered(topic: string): number {

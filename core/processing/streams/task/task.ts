@@ -135,6 +135,21 @@ class TaskRun implements Task, NodeHost {
     this.#inputs.add(topic, records);
   }
 
+  restrictTo(topics: readonly string[] | null): void {
+    this.#inputs.restrictTo(topics);
+  }
+
+  get areTablesAhead(): boolean {
+    return this.#emitted.has(MetadataKey.tablesAhead);
+  }
+
+  set areTablesAhead(areAhead: boolean) {
+    if (!areAhead) this.#emitted.delete(MetadataKey.tablesAhead);
+    else if (!this.areTablesAhead) {
+      this.#emitted.set(MetadataKey.tablesAhead, this.streamTimeMs);
+    }
+  }
+
   buffered(topic: string): number {
     return this.#inputs.buffered(topic);
   }

@@ -55,6 +55,11 @@ export interface Task {
   /** See `EventTimes.holdMs`. */
   readonly holdMs: number;
 
+  /** Whether its tables hold rows that it would not have read yet in timestamp order. This is committed. */
+  areTablesAhead: boolean;
+
+  /** Lets the records that arrive from all other topics wait; `null` ends that. */
+  restrictTo(topics: readonly string[] | null): void;
   /** Sets the watermark before the start. */
   restoreWatermark(timeMs: number): void;
   /** Raises the watermark, and emits the windows that close: now, or at the next flush. */

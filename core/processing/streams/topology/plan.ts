@@ -66,7 +66,9 @@ export type StoreKind =
   /** Records of a stream, held back until the table that they are joined with is complete. */
   | "buffer"
   /** Records of both sides that have found no match. */
-  | "outerJoin";
+  | "outerJoin"
+  /** The replaced rows of a table that a SQL query joins with a stream. */
+  | "history";
 
 /** The state of a processor. */
 export interface StorePlan {

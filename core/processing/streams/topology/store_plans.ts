@@ -59,7 +59,7 @@ function changelogOf(draft: StoreDraft): Changelog {
 
 function policyOf(draft: StoreDraft): Record<string, string> {
   const { of, retentionMs = null } = draft;
-  if (retentionMs === null || of === "buffer") {
+  if (retentionMs === null || of === "buffer" || of === "history") {
     return { "cleanup.policy": "compact" };
   }
   if (of === "versioned") {

@@ -4,8 +4,7 @@
 // repartition topic, read after the commits of its writers, form a barrier: the records
 // behind it come from input behind those commits, whose partition times are known.
 
-import type { Place } from "../work_plan.ts";
-import type { Progress, Snapshot } from "./progress.ts";
+import type { Input, Progress, Snapshot } from "./progress.ts";
 import type { Upstream } from "./upstream.ts";
 
 /**
@@ -21,7 +20,7 @@ export class Barrier {
   /** The lowest time of the upstream partitions that are not idle. */
   timeMs = Infinity;
   /** The partition that has this time. */
-  slowest: Place | null = null;
+  slowest: Input | null = null;
   /** Its end offsets are the barrier's position in the next repartition topic. */
   position: Snapshot;
   /**
@@ -29,9 +28,13 @@ export class Barrier {
    * barrier is then valid only up to the timestamps that existed at that snapshot.
    */
   readonly since: Snapshot | null;
-  readonly #stages: (readonly Place[])[];
+  readonly #stages: (readonly Input[])[];
 
-  constructor(upstream: Upstream, since: Snapshot | null, now: Snapshot) {
+  constructor(
+    readonly upstream: Upstream,
+    since: Snapshot | null,
+    now: Snapshot,
+  ) {
     this.since = since;
     this.position = now;
     this.#stages = [...upstream.stages];
@@ -44,9 +47,14 @@ export class Barrier {
     return this.#stages.length === 0;
   }
 
+  /** The partitions whose reader it waits for. */
+  get awaited(): readonly Input[] {
+    return this.#stages[0] ?? [];
+  }
+
   /** Moves it past the repartition topics whose readers have committed its position. */
   follow(now: Snapshot): void {
-    const isPassed = (place: Place): boolean =>
+    const isPassed = (place: Input): boolean =>
       hasReached(now, place, this.position.of(place).endOffset);
     while (this.#stages[0]?.every(isPassed)) {
       for (const place of this.#stages.shift()!) {
@@ -56,7 +64,7 @@ export class Barrier {
     }
   }
 
-  #limitBy(place: Place, now: Snapshot): void {
+  #limitBy(place: Input, now: Snapshot): void {
     const progress = now.of(place);
     const { partitionMs, watermarkMs, holdMs } = progress;
     const isIdle = this.since !== null &&
@@ -72,7 +80,21 @@ export class Barrier {
   }
 }
 
-function hasReached(now: Snapshot, place: Place, wanted: number): boolean {
+/** Leaves out the sources that have never had a record, and have stayed so for some time. */
+export function withoutUnused(
+  upstream: Upstream,
+  now: Snapshot,
+  unusedMs: number,
+): Upstream {
+  const sources = upstream.sources.filter((place) => {
+    const { partitionMs, offset, endOffset, endSinceMs } = now.of(place);
+    return partitionMs >= 0 || offset < endOffset ||
+      now.atMs - endSinceMs < unusedMs;
+  });
+  return sources.length === 0 ? upstream : { ...upstream, sources };
+}
+
+function hasReached(now: Snapshot, place: Input, wanted: number): boolean {
   const { offset, endOffset, isExact, offsetSinceMs } = now.of(place);
   return offset >= Math.min(wanted, endOffset) ||
     !isExact && now.atMs - offsetSinceMs >= STALLED_MS;
@@ -91,7 +113,7 @@ export function partitionsAhead(
   { sources }: Upstream,
   earlier: Snapshot,
   now: Snapshot,
-): Place[] {
+): Input[] {
   const lagOf = ({ offset, endOffset }: Progress): number => endOffset - offset;
   const replaying = sources.filter((place) => isBacklog(lagOf(now.of(place))));
   const slowestMs = Math.min(

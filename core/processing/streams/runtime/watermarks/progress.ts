@@ -1,9 +1,24 @@
-// The progress of an application in its partitions, as its committed offsets show it.
+// The progress of applications in their partitions, as their committed offsets show it.
 
+import type { Admin } from "../../../../client/admin.ts";
+import { OffsetAt } from "../../../../client/list_offsets.ts";
+import { valuesOf } from "../../../../client/results.ts";
+import type { Clock } from "../../../../platform/host/host.ts";
 import { partitionKey } from "../../../../client/metadata.ts";
 import { MetadataKey } from "../../task/event_times.ts";
 import { decodeOffsetMetadata } from "../offset_metadata.ts";
 import type { Place } from "../work_plan.ts";
+
+const REQUEST = { timeoutMs: 5000 };
+
+/** A partition, with the group that reads it. */
+export interface Input extends Place {
+  readonly group: string;
+}
+
+export function inputKey(input: Input): string {
+  return `${input.group} ${partitionKey(input)}`;
+}
 
 /** The event times that a task has committed with an offset. */
 export interface CommittedTimes {
@@ -36,18 +51,18 @@ export class Snapshot {
   /** @param atMs When it was read, by the monotonic clock. */
   constructor(readonly atMs: number) {}
 
-  of(place: Place): Progress {
-    return this.#partitions.get(partitionKey(place))!;
+  of(place: Input): Progress {
+    return this.#partitions.get(inputKey(place))!;
   }
 
   add(
-    committed: Place & { readonly offset: number; readonly metadata: string },
+    committed: Input & { readonly offset: number; readonly metadata: string },
     endOffset: number,
     previous: Snapshot | undefined,
   ): void {
     const offset = Math.max(committed.offset, 0);
     const before = previous?.of(committed);
-    this.#partitions.set(partitionKey(committed), {
+    this.#partitions.set(inputKey(committed), {
       ...committedTimes(committed.metadata),
       offset,
       endOffset,
@@ -60,6 +75,52 @@ export class Snapshot {
           : this.atMs,
     });
   }
+}
+
+/** Reads the committed offsets of all inputs, and then their end offsets. */
+export async function readSnapshot(
+  admin: Admin,
+  clock: Clock,
+  inputs: readonly Input[],
+  previous?: Snapshot,
+): Promise<Snapshot> {
+  const groups = [...Map.groupBy(inputs, ({ group }) => group)].map((
+    [group, own],
+  ) => ({ group, partitions: distinct(own) }));
+  const committed = (await admin.listGroupOffsets(groups, REQUEST)).flatMap(
+    ({ group, value, error }) => {
+      if (error !== null) throw error;
+      return value!.map((offset) => ({ ...offset, group }));
+    },
+  );
+  for (const { error } of committed) if (error !== null) throw error;
+  const ends = await offsetsAt(admin, inputs, OffsetAt.latest);
+  const snapshot = new Snapshot(clock.monotonicMs());
+  for (const offset of committed) {
+    snapshot.add(offset, ends.get(partitionKey(offset))!, previous);
+  }
+  return snapshot;
+}
+
+/** By `partitionKey`. */
+export async function offsetsAt(
+  admin: Admin,
+  places: readonly Place[],
+  timestampMs: number,
+): Promise<Map<string, number>> {
+  const queries = distinct(places).map((place) => ({ ...place, timestampMs }));
+  const found = valuesOf(await admin.listOffsets(queries, REQUEST));
+  return new Map(
+    queries.map((place, index) => [partitionKey(place), found[index].offset]),
+  );
+}
+
+function distinct(places: readonly Place[]): Place[] {
+  const byKey = new Map(places.map((place) => [partitionKey(place), place]));
+  return [...byKey.values()].map(({ topic, partition }) => ({
+    topic,
+    partition,
+  }));
 }
 
 export function committedTimes(metadata: string): CommittedTimes {

@@ -3,36 +3,48 @@
 // A repartition topic mixes the records of several partitions in the order in which their tasks
 // happened to run. Windows behind it therefore close by a watermark: the time that all upstream
 // partitions have reached. It comes from the group's committed offsets, so internal topics carry
-// nothing extra, and upstream tasks may run in Kafka Streams.
+// nothing extra, and upstream tasks may run in Kafka Streams. In a pipeline, the output topics of
+// other applications count as repartition topics, and their groups' offsets are read too.
 
 import type { Admin } from "../../../../client/admin.ts";
 import type { GroupConsumer } from "../../../../client/group_consumer.ts";
-import { OffsetAt } from "../../../../client/list_offsets.ts";
 import { partitionKey } from "../../../../client/metadata.ts";
-import { valuesOf } from "../../../../client/results.ts";
 import type { Clock } from "../../../../platform/host/host.ts";
-import type { TopologyPlan } from "../../topology/plan.ts";
-import { topicsToRead } from "../assignment/subscription.ts";
 import type { LocalTask, WatermarkRole } from "../local_task.ts";
 import type { StreamsSettings } from "../settings.ts";
-import type { Place } from "../work_plan.ts";
-import { Barrier, isBacklog, partitionsAhead } from "./barrier.ts";
-import { Snapshot } from "./progress.ts";
-import { type Upstream, upstreamsOf } from "./upstream.ts";
+import {
+  Barrier,
+  isBacklog,
+  partitionsAhead,
+  withoutUnused,
+} from "./barrier.ts";
+import { inputCounts, type PipelinePlan } from "./pipeline.ts";
+import {
+  type Input,
+  inputKey,
+  readSnapshot,
+  type Snapshot,
+} from "./progress.ts";
+import { hasWindows, type Upstream, upstreamsOf } from "./upstream.ts";
 
 /** The time between two snapshots while tasks wait, and between two commits of upstream tasks. */
 export const WATERMARK_INTERVAL_MS = 500;
 const STANDBY_INTERVAL_MS = 5000;
-/** How long a partition without lag must stay unchanged to be idle, unless `max.task.idle.ms` is longer. */
+/** For a task whose watermark only expires the history of a table. */
+const HISTORY_INTERVAL_MS = 30_000;
+/** For a task that holds no result back, and follows only the regular commits of other applications. */
+const PIPELINE_INTERVAL_MS = 2000;
+/** How long a partition without lag must stay unchanged to be idle, unless a setting says otherwise. */
 const IDLE_MS = 1000;
+/** `max.task.idle.ms` is mostly raised for joins, so it makes windows wait only this long for an unused partition. */
+const UNUSED_MS = 10_000;
 /** By how much processing time a partition may be ahead of the slowest during a replay. */
 const LEAD_MS = 5000;
 const BARRIERS_MAX = 64;
-const REQUEST = { timeoutMs: 5000 };
 const WARNING_MS = 60_000;
 
 export interface WatermarksParts {
-  readonly plan: TopologyPlan;
+  readonly plan: PipelinePlan;
   readonly settings: StreamsSettings;
   readonly clock: Clock;
   readonly admin: Admin;
@@ -53,6 +65,10 @@ interface Pending {
 export class Watermarks {
   readonly #parts: WatermarksParts;
   readonly #idleMs: number;
+  /** Whether a long idle time comes from `max.task.idle.ms`. */
+  readonly #inheritsIdle: boolean;
+  /** The subtopologies with windows. */
+  readonly #windowed: readonly number[];
   #upstreams = new Map<number, Upstream>();
   #pending = new WeakMap<LocalTask, Pending>();
   /** The recent snapshots, the oldest first. */
@@ -63,27 +79,29 @@ export class Watermarks {
   #isFetching = false;
   #obstacle = "";
   #warnedAtMs = -Infinity;
+  #hasExplainedIdle = false;
 
   constructor(parts: WatermarksParts) {
     this.#parts = parts;
-    this.#idleMs = Math.max(parts.settings.config["max.task.idle.ms"], IDLE_MS);
+    const { config } = parts.settings;
+    this.#idleMs = Math.max(
+      config["watermark.idle.ms"] ?? config["max.task.idle.ms"],
+      IDLE_MS,
+    );
+    this.#inheritsIdle = config["watermark.idle.ms"] === null &&
+      this.#idleMs > UNUSED_MS;
+    this.#windowed = parts.plan.subtopologies.filter(hasWindows).map(({ id }) =>
+      id
+    );
   }
 
   /** Looks up the upstream partitions, after each assignment. */
   async refresh(): Promise<void> {
-    const { plan, settings: { applicationId, config }, admin: { cluster } } =
-      this.#parts;
+    const { plan, settings: { applicationId, config }, admin } = this.#parts;
     if (config["max.task.idle.ms"] < 0) return;
-    if (upstreamsOf(plan, applicationId, new Map()).size === 0) return;
-    const read = topicsToRead(plan, applicationId);
-    const { topics } = await cluster.fetchMetadata(
-      read instanceof RegExp ? null : read,
-      { deadlineMs: cluster.deadline() },
-    );
-    const counts = new Map(
-      topics.map(({ name, partitions }) => [name ?? "", partitions.length]),
-    );
-    this.#upstreams = upstreamsOf(plan, applicationId, counts, [
+    const own = { plan, applicationId };
+    if (upstreamsOf(own, new Map()).size === 0) return;
+    this.#upstreams = upstreamsOf(own, await inputCounts(admin, own), [
       ...this.#upstreams.keys(),
     ]);
     this.#pending = new WeakMap();
@@ -92,12 +110,27 @@ export class Watermarks {
   }
 
   roleOf(subtopology: number): WatermarkRole {
+    const { pipeline, subtopologies } = this.#parts.plan;
+    const hasLookups = subtopologies.some(({ stores }) =>
+      stores.some(({ of }) => of === "history")
+    );
     return {
       hasWatermark: this.#upstreams.has(subtopology),
-      isUpstream: [...this.#upstreams.values()].some(({ feeders }) =>
-        feeders.has(subtopology)
-      ),
+      isUpstream: pipeline !== undefined || hasLookups ||
+        this.isAwaited(subtopology),
     };
+  }
+
+  /** Whether windows wait for the commits of a subtopology. */
+  isAwaited(subtopology: number): boolean {
+    return this.#parts.plan.pipeline?.isAwaited() ||
+      this.#feedsWindows(subtopology);
+  }
+
+  #feedsWindows(subtopology: number): boolean {
+    return this.#windowed.some((id) =>
+      this.#upstreams.get(id)?.feeders.has(subtopology)
+    );
   }
 
   /** Advances the tasks that have passed a barrier. Called in the instance's loop, as they may write. */
@@ -112,8 +145,10 @@ export class Watermarks {
     const needsSnapshot = (task: LocalTask): boolean =>
       task.inputs === null
         ? task.role.hasWatermark && ageMs >= STANDBY_INTERVAL_MS
-        : isWaiting(task) || task.isAhead ||
-          task.isRunning && task.role.isUpstream &&
+        : isWaiting(task) &&
+            ageMs >= this.#intervalMs(task) ||
+          task.isAhead ||
+          task.isRunning && this.#feedsWindows(task.subtopology) &&
             task.inputs.some((place) => isBacklog(consumer.lag(place) ?? 0));
     if (!tasks.some(needsSnapshot)) return;
     this.#isFetching = true;
@@ -123,6 +158,14 @@ export class Watermarks {
       this.#isFetching = false;
       if (snapshot === null) { for (const task of tasks) task.isAhead = false; }
     });
+  }
+
+  #intervalMs({ subtopology, engine }: LocalTask): number {
+    if (!this.#windowed.includes(subtopology)) return HISTORY_INTERVAL_MS;
+    return engine.holdMs === 0 &&
+        this.#upstreams.get(subtopology)!.feeders.size === 0
+      ? PIPELINE_INTERVAL_MS
+      : WATERMARK_INTERVAL_MS;
   }
 
   /** Before a stop: a job that has read all its input must not leave closed windows unemitted. */
@@ -143,44 +186,25 @@ export class Watermarks {
 
   /** Returns `null` if it fails: watermarks then stay, and the next attempt follows soon. */
   async #fetch(): Promise<Snapshot | null> {
-    const { admin, clock, settings: { applicationId: group } } = this.#parts;
+    const { admin, clock } = this.#parts;
     const upstreams = this.#upstreams;
     const all = [...upstreams.values()];
     const places = all.flatMap((
       { sources, stages, inputs },
     ) => [...sources, ...stages.flat(), ...inputs]);
-    const partitions = [
-      ...new Map(places.map((place) => [partitionKey(place), place])).values(),
-    ];
     try {
       if (!all.every(({ isComplete }) => isComplete)) {
         this.#obstacle = "a topic has no metadata";
         await this.refresh();
         return null;
       }
-      const [{ value, error }] = await admin.listGroupOffsets([{
-        group,
-        partitions,
-      }], REQUEST);
-      if (error !== null) throw error;
-      const committed = value!;
-      for (const { error } of committed) if (error !== null) throw error;
-      const ends = valuesOf(
-        await admin.listOffsets(
-          committed.map(({ topic, partition }) => ({
-            topic,
-            partition,
-            timestampMs: OffsetAt.latest,
-          })),
-          REQUEST,
-        ),
+      const snapshot = await readSnapshot(
+        admin,
+        clock,
+        places,
+        this.#snapshots.at(-1),
       );
-      if (upstreams !== this.#upstreams) return null;
-      const snapshot = new Snapshot(clock.monotonicMs());
-      for (const [index, offset] of committed.entries()) {
-        snapshot.add(offset, ends[index].offset, this.#snapshots.at(-1));
-      }
-      return snapshot;
+      return upstreams === this.#upstreams ? snapshot : null;
     } catch (error) {
       this.#obstacle = `offsets cannot be read (${(error as Error).message})`;
       return null;
@@ -200,12 +224,15 @@ export class Watermarks {
       );
     }
     const ahead = new Set<string>();
-    this.#obstacle = "a repartition topic has lag";
-    for (const [id, upstream] of this.#upstreams) {
-      for (
-        const place of earlier ? partitionsAhead(upstream, earlier, now) : []
-      ) {
-        ahead.add(partitionKey(place));
+    this.#obstacle = "a topic before it has lag";
+    for (const [id, whole] of this.#upstreams) {
+      const upstream = this.#inheritsIdle
+        ? withoutUnused(whole, now, UNUSED_MS)
+        : whole;
+      if (earlier && this.#windowed.includes(id)) {
+        for (const place of partitionsAhead(upstream, earlier, now)) {
+          ahead.add(inputKey(place));
+        }
       }
       const idle = since && new Barrier(upstream, since, now);
       // Needs no idle partition, and so does not wait for one.
@@ -224,9 +251,10 @@ export class Watermarks {
         }
       }
     }
+    const group = this.#parts.settings.applicationId;
     for (const task of tasks) {
       task.isAhead = task.inputs?.some((place) =>
-        ahead.has(partitionKey(place))
+        ahead.has(inputKey({ ...place, group }))
       ) ?? false;
     }
   }
@@ -272,11 +300,22 @@ export class Watermarks {
       engine.advanceWatermark(watermarkMs);
       task.hasChanged = true;
     }
+    if (!this.#windowed.includes(task.subtopology)) return;
     if (engine.watermarkMs >= pending.awaited.timeMs) {
       pending.awaited = { timeMs: engine.highestMs, sinceMs: nowMs };
     }
     const sinceMs = Math.max(pending.awaited.sinceMs, this.#warnedAtMs);
     const { commitIntervalMs } = this.#parts.settings;
+    if (
+      this.#inheritsIdle && !this.#hasExplainedIdle &&
+      nowMs - sinceMs > WARNING_MS + 3 * commitIntervalMs
+    ) {
+      this.#hasExplainedIdle = true;
+      onWarning(
+        `Task ${task.name} keeps its windows open for up to ${this.#idleMs} ms while a partition is quiet, ` +
+          "because of max.task.idle.ms: set watermark.idle.ms to give windows their own limit",
+      );
+    }
     if (nowMs - sinceMs < WARNING_MS + this.#idleMs + 3 * commitIntervalMs) {
       return;
     }
@@ -287,7 +326,7 @@ export class Watermarks {
     );
   }
 
-  #inputsOf({ subtopology, partition }: LocalTask): Place[] {
+  #inputsOf({ subtopology, partition }: LocalTask): Input[] {
     return this.#upstreams.get(subtopology)!.inputs.filter((place) =>
       place.partition === partition
     );

@@ -122,6 +122,33 @@ Deno.test("a warning names the partition whose old timestamps keep windows open"
     await streams.close();
   }));
 
+for (
+  const [name, records, config, wanted] of [
+    ["an unused partition does not hold", [], {}, "0 0=1"],
+    ["a paused producer holds", lines(1, 2), {}, "0 0=3"],
+    [
+      "watermark.idle.ms releases",
+      lines(1, 2),
+      { "watermark.idle.ms": "1000" },
+      "0 0=2",
+    ],
+    ["watermark.idle.ms holds", [], { "watermark.idle.ms": "60000" }, "0 0=2"],
+  ] as const
+) {
+  Deno.test(`with a long max.task.idle.ms, ${name} a window`, () =>
+    withWords(async (scene, world) => {
+      await scene.send(...lines(0, 1, 150), ...records);
+      const streams = await new StreamsInstance(world, "app1", 1).run(
+        counting(),
+        { ...AT_LEAST_ONCE, "max.task.idle.ms": "3600000", ...config },
+      );
+      await sleep(world.zk.host.clock, 14_000);
+      await scene.send(...lines(1, 3, 150), ...lines(2, 150));
+      deepEqual(await scene.output(1), [wanted]);
+      await streams.close();
+    }));
+}
+
 Deno.test("a stop emits the windows that only waited for the watermark", () =>
   withWords(async (scene, world) => {
     await scene.send(...lines(0, 1, 150), ...lines(1, 2));
@@ -286,7 +313,7 @@ Deno.test("commits for the watermark hardly slow down lookups", async () => {
 
 const UPSTREAM: Upstream = {
   feeders: new Set([0]),
-  sources: [0, 1].map((partition) => ({ topic: "t", partition })),
+  sources: [0, 1].map((partition) => ({ group: "g", topic: "t", partition })),
   stages: [],
   inputs: [],
   isComplete: true,
@@ -309,7 +336,7 @@ function snapshotOf(
     );
     const metadata = encodeOffsetMetadata({ partitionMs, emitted });
     snapshot.add(
-      { topic: "t", partition, offset, metadata },
+      { group: "g", topic: "t", partition, offset, metadata },
       endOffset,
       previous,
     );
