@@ -138,6 +138,20 @@ Deno.test("what a statement writes is visible to later statements", () =>
       '{"ID":"ben","TIER":"free"}',
     ]);
     match(stderr, /CSAS_RICH_0 wrote 2 records to RICH/);
+    const early = await rowsOf(
+      broker,
+      `CREATE TABLE users (id STRING PRIMARY KEY, tier STRING) WITH (kafka_topic='users', value_format='JSON');
+       CREATE STREAM old (id STRING KEY, page STRING) WITH (kafka_topic='old', value_format='JSON', partitions=2);
+       INSERT INTO old (ROWTIME, id, page) VALUES (0, 'ann', '/');
+       CREATE STREAM nothing AS SELECT * FROM old c JOIN users u ON c.id = u.id;
+       SELECT tier FROM old c JOIN users u ON c.id = u.id;
+       SELECT tier FROM old c JOIN (SELECT * FROM users) u ON c.id = u.id;`,
+    );
+    deepEqual(early.rows, ['{"TIER":"gold"}']);
+    match(
+      early.stderr,
+      /1 record met no row of USERS[^]*older than every row of USERS.*JOIN \(SELECT \* FROM USERS\)\n$/,
+    );
   }));
 
 Deno.test("files are streams: CSV, lines of JSON, a stopped broker's log", async () => {

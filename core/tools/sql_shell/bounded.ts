@@ -51,6 +51,7 @@ export async function* boundedRows(
       await pause();
       context.interrupted.throwIfAborted();
     }
+    for (const note of query.lookupNotes()) context.note(printable(note));
   } catch (error) {
     if (!isStringTooLong(error)) throw error;
     throw new HostError(

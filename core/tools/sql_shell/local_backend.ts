@@ -45,6 +45,8 @@ import type { Backend } from "./session.ts";
 import { explainBounded } from "../../processing/sql/batch/explain.ts";
 import { sourcesIn } from "../../processing/sql/batch/sources.ts";
 import { boundedRows } from "./bounded.ts";
+import { retentionWarning } from "../../processing/sql/cluster/retention.ts";
+import { noLookups } from "../../processing/sql/engine/lookups.ts";
 
 interface LocalOptions {
   readonly screen: SqlScreen;
@@ -285,7 +287,12 @@ export class LocalBackend implements Backend {
     const after = catalog.clone();
     const tried = apply(statement, after, sqlContext)!;
     if (tried.kind === "query") {
-      await provideTopic(await topics(), tried.query.sink, tried.query.plan);
+      const { sink, plan, isInsert } = tried.query;
+      await provideTopic(await topics(), sink, plan);
+      const warning = isInsert
+        ? null
+        : await retentionWarning(await topics(), sink, plan);
+      if (warning !== null) this.#inputs.context.note(warning);
     }
     const made = statement.kind === "create" &&
       after.sources.get(statement.name);
@@ -323,5 +330,8 @@ export class LocalBackend implements Backend {
     }
     sqlContext.faults.count = sqlContext.misfits.count = 0;
     sqlContext.drops.clear();
+    for (const counts of sqlContext.lookups.values()) {
+      Object.assign(counts, noLookups());
+    }
   }
 }

@@ -112,6 +112,7 @@ export class RemoteBackend implements Backend {
       columnTypes: string[];
       warning?: string;
       dropped?: string;
+      catchingUp?: string;
     } | null;
     if (head?.columnNames === undefined) throw this.#foreign();
     let warning = head.warning && printable(head.warning);
@@ -164,6 +165,7 @@ export class RemoteBackend implements Backend {
       head.columnNames.map((name, index) => ({ name, type: types[index] })),
       rows(),
     );
+    if (head.catchingUp) this.#context.note(printable(head.catchingUp));
     if (head.dropped) this.#context.note(printable(head.dropped));
     checkComplete();
     if (warning && hasEnd) this.#context.note(warning);

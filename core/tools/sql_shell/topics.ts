@@ -20,6 +20,7 @@ import {
   listsOf,
   type ReadOptions,
   type SqlCluster,
+  type TopicConfigs,
   type TopicRight,
   type TopicToMake,
 } from "../../processing/sql/cluster/cluster.ts";
@@ -163,17 +164,7 @@ export class SqlTopics implements UserCluster {
   async #warnIfCompacted(topic: string): Promise<void> {
     const { compactedTopics } = this.skipped;
     if (this.#policyChecked.has(topic) || compactedTopics.has(topic)) return;
-    const described = await this.#lookUp(() =>
-      ifAvailable(
-        this.admin.describeConfigs([{
-          type: ConfigResourceType.topic,
-          name: topic,
-        }], { keys: ["cleanup.policy"] }),
-      )
-    );
-    const policy =
-      described[0]?.entries.find(({ name }) => name === "cleanup.policy")
-        ?.value ?? null;
+    const policy = (await this.configs(topic))?.["cleanup.policy"] ?? null;
     if (policy?.includes("compact")) compactedTopics.add(topic);
     else this.#policyChecked.add(topic);
     if (policy !== null && !policy.includes("compact")) return;
@@ -357,6 +348,28 @@ export class SqlTopics implements UserCluster {
     throw new KafkaError(
       "UNKNOWN_TOPIC_OR_PARTITION",
       `topic ${topic} does not exist (SHOW TOPICS)`,
+    );
+  }
+
+  async configs(name: string): Promise<TopicConfigs | null> {
+    const [described] = await this.#lookUp(() =>
+      ifAvailable(
+        this.admin.describeConfigs([{ type: ConfigResourceType.topic, name }]),
+      )
+    );
+    return described?.error === null
+      ? Object.fromEntries(
+        described.entries.map(({ name, value }) => [name, value]),
+      )
+      : null;
+  }
+
+  async previewConfigs(topic: TopicToMake): Promise<TopicConfigs> {
+    const [created] = await this.#lookUp(() =>
+      ifAvailable(this.admin.createTopics([topic], { validateOnly: true }))
+    );
+    return Object.fromEntries(
+      created?.configs?.map(({ name, value }) => [name, value]) ?? [],
     );
   }
 

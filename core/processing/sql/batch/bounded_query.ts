@@ -85,10 +85,34 @@ export class BoundedQuery {
     );
   }
 
+  /** After the run: the joins whose table begins later than their stream. */
+  lookupNotes(): string[] {
+    const oldestMs = (wanted: Table): number =>
+      Math.min(
+        ...this.skipped.filter(({ table }) => table === wanted).map((
+          { oldestMs },
+        ) => oldestMs),
+      );
+    return this.planner.lookups
+      .filter(({ stream, table }) =>
+        oldestMs(stream) < oldestMs(table) && oldestMs(table) < Infinity
+      )
+      .map(({ stream, table: { source: { name } } }) =>
+        `${stream.source.name} has records that are older than every row of ${name}, and so match none; ` +
+        `to use the table's final rows, write JOIN (SELECT * FROM ${name})`
+      );
+  }
+
   async *rows(runtime: Runtime): AsyncGenerator<readonly Row[]> {
     const { planner, relation: { plan, results }, skipped } = this;
     const { scope, columnCount } = planner;
-    const context = { scope, columnCount, skipped, isStrict: runtime.isStrict };
+    const context = {
+      scope,
+      columnCount,
+      skipped,
+      isStrict: runtime.isStrict,
+      hasLookups: planner.lookups.length > 0,
+    };
     const reads = results.map(({ expression }) => compile(expression, scope).f);
     const rows: Row[] = [];
     const collect = (row: Row) =>

@@ -27,11 +27,14 @@ export interface Skipped {
   readonly misfits: Faults;
   tombstoneCount: number;
   keylessCount: number;
+  /** The lowest timestamp of the rows that it has not skipped, if the query has lookups. */
+  oldestMs: number;
 }
 
 export interface PipelineContext {
   readonly scope: Scope;
   readonly columnCount: number;
+  readonly hasLookups: boolean;
   /** Gets an entry for each scan. */
   readonly skipped: Skipped[];
   /** Whether a malformed record of a table fails the query. */
@@ -202,6 +205,7 @@ class Pipeline {
       misfits: { count: 0, last: null },
       tombstoneCount: 0,
       keylessCount: 0,
+      oldestMs: Infinity,
     };
     this.context.skipped.push(skipped);
     const row = this.#newRow();
@@ -220,6 +224,9 @@ class Pipeline {
           fillEarly(row, record);
           if (!passes(row)) continue;
           fillLate(row, record);
+          if (this.context.hasLookups) {
+            skipped.oldestMs = Math.min(skipped.oldestMs, reader.timestampMs);
+          }
         } catch (error) {
           this.#skip(error, record, skipped);
           observe?.(record, false);

@@ -273,12 +273,16 @@ export class FromPlanner {
     if (isLookup) {
       const version = versionAt(planner, versions, left.time!);
       rightPlan = version.plan;
+      if (left.table && right.table) {
+        planner.lookups.push({ stream: left.table, table: right.table });
+      }
       conditions.push(...version.conditions);
     }
     const times = [left.time, isLookup ? null : right.time].filter((time) =>
       time !== null
     );
     return {
+      table: left.table,
       plan: planner.join(kind, left.plan, rightPlan, conditions),
       columns,
       time: times.length < 2

@@ -10,10 +10,12 @@ import type { SourceColumn } from "./names.ts";
 import type { Plan } from "./plan.ts";
 import { currentRows, type TableVersions } from "./plan_time.ts";
 import type { Planner } from "./planner.ts";
-import { RECORD_COLUMNS, sourceColumns } from "./table.ts";
+import { RECORD_COLUMNS, sourceColumns, type Table } from "./table.ts";
 
 /** The rows of a FROM clause, or of one of its sources. */
 export interface From {
+  /** Its first source, if that is a topic or file. */
+  readonly table?: Table;
   readonly plan: Plan;
   readonly columns: readonly SourceColumn[];
   /** The record timestamp in milliseconds; `null` if the rows have none. */
@@ -84,6 +86,7 @@ export function planScan(planner: Planner, name: SourceName): From {
     time,
   };
   return {
+    table,
     plan: versions === null ? scan : currentRows(planner, versions),
     columns,
     time: table.hasMetadata ? time : null,

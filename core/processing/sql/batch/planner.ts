@@ -63,6 +63,8 @@ export class Planner {
   readonly subqueries = new Map<number, Subquery>();
   /** Messages for standard error. */
   readonly notes = new Set<string>();
+  /** The joins that use a table's row at the time of a stream's record. */
+  readonly lookups: { readonly stream: Table; readonly table: Table }[] = [];
   readonly #functions;
   columnCount = 0;
 

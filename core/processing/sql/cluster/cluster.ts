@@ -40,6 +40,8 @@ export interface InputSize {
   readonly sizeBytes: number | null;
 }
 
+export type TopicConfigs = Readonly<Record<string, string | null>>;
+
 export type TopicRight = "READ" | "WRITE" | "DELETE";
 
 export interface SqlCluster {
@@ -47,6 +49,10 @@ export interface SqlCluster {
   list(): Promise<readonly ListedTopic[]>;
   /** Changes when the topic is recreated; `null` if it does not exist. */
   topicId(topic: string): Promise<string | null>;
+  /** `null` if they cannot be read, as without the DescribeConfigs permission. */
+  configs(topic: string): Promise<TopicConfigs | null>;
+  /** The settings that a new topic would have, as far as the brokers report them. */
+  previewConfigs(topic: TopicToMake): Promise<TopicConfigs>;
   /** Leaves an existing topic unchanged. */
   make(topic: TopicToMake): Promise<void>;
   remove(topic: string): Promise<void>;

@@ -7,16 +7,25 @@ import type { StatementOf } from "../text/syntax.ts";
 import { expressionText } from "../text/format.ts";
 import { columnsRead } from "../text/walk.ts";
 import type { ListedTopic, SqlCluster } from "./cluster.ts";
+import {
+  declaredRetentionMs,
+  inheritsRetention,
+  inputConfigs,
+  raisedLimits,
+} from "./retention.ts";
+import { mayRejectSetting } from "../../../client/admin/internal_topics.ts";
 
 /**
  * @param plan The plan of the query that fills it: a new topic is modeled on its first
  * source.
+ * @param reader Reads the settings of the sources that `cluster` may not describe.
  * @throws {SqlError} If it cannot be created, or exists with a different layout.
  */
 export async function provideTopic(
   cluster: SqlCluster,
   source: Source,
   plan: QueryPlan | null,
+  reader = cluster,
 ): Promise<void> {
   const { topic, newTopic: { partitions, replicas } } = source;
   const topics = await cluster.list();
@@ -32,20 +41,33 @@ export async function provideTopic(
     );
   }
   const model = topics.find(({ name }) => name === plan?.source.topic);
-  await cluster.make({
+  const plain = {
     name: topic,
     partitionCount: partitions ?? model?.partitionCount,
     replicationFactor: replicas ?? model?.replicationFactor,
     configs: configsOf(source, plan),
-  });
+  };
+  if (plan === null || !inheritsRetention(source, plan)) {
+    return await cluster.make(plain);
+  }
+  const inputs = await inputConfigs(cluster, plan);
+  if (inputs.includes(null)) inputs.push(...await inputConfigs(reader, plan));
+  const raised = raisedLimits(await cluster.previewConfigs(plain), inputs);
+  try {
+    await cluster.make({ ...plain, configs: { ...plain.configs, ...raised } });
+  } catch (error) {
+    // A cluster's policy may limit the retention. The query then warns when it starts.
+    if (!mayRejectSetting(error)) throw error;
+    await cluster.make(plain);
+  }
 }
 
 function configsOf(
-  { what, window, newTopic }: Source,
+  source: Source,
   plan: QueryPlan | null,
 ): Record<string, string> {
-  const retentionMs = newTopic.retentionMs ??
-    plan?.group?.window?.retentionMs ?? null;
+  const { what, window } = source,
+    retentionMs = declaredRetentionMs(source, plan);
   return {
     "cleanup.policy": what === "STREAM"
       ? "delete"

@@ -18,6 +18,7 @@ import type { Catalog, PersistentQuery } from "./catalog.ts";
 import { insertSelect } from "./insert_select.ts";
 import { checkReplaced, checkReplacedQuery } from "./replace.ts";
 import type { Drops } from "../plan/scope.ts";
+import type { LookupCounts } from "../../streams/operators/lookup_by_time.ts";
 
 /** The functions that statements may call, and where failures are recorded. */
 export interface SqlContext {
@@ -27,6 +28,7 @@ export interface SqlContext {
   readonly faults: Faults;
   readonly misfits: Faults;
   readonly drops: Drops;
+  readonly lookups: Map<string, LookupCounts>;
 }
 
 /** Has all functions, and no failures recorded yet. */
@@ -38,6 +40,7 @@ export function newSqlContext(world: CallContext): SqlContext {
     faults: { count: 0, last: null },
     misfits: { count: 0, last: null },
     drops: new Map(),
+    lookups: new Map(),
   };
 }
 
@@ -48,7 +51,7 @@ export type Effect =
 
 export function scopeOf(
   catalog: Catalog,
-  { functions, world, faults, misfits, drops }: SqlContext,
+  { functions, world, faults, misfits, drops, lookups }: SqlContext,
 ): Scope {
   return {
     types: catalog.types,
@@ -57,6 +60,7 @@ export function scopeOf(
     faults,
     misfits,
     drops,
+    lookups,
     isStrict: isOn(catalog.settingTexts, "ksql.fail.on.deserialization.error"),
     row: { current: [] },
   };

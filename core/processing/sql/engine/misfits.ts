@@ -4,8 +4,9 @@
 import { RecordError, UnresolvedRecordError } from "../formats/format.ts";
 import type { Faults, Scope } from "../plan/scope.ts";
 import { SqlError } from "../sql_error.ts";
+import { lookupLines } from "./lookups.ts";
 
-type Counts = Pick<Scope, "misfits" | "faults" | "drops">;
+type Counts = Pick<Scope, "misfits" | "faults" | "drops" | "lookups">;
 
 export interface RecordPlace {
   readonly topic: string;
@@ -68,7 +69,7 @@ export function addCounts(total: Counts, own: Counts): void {
 
 /** Human-readable lines on the skipped records and the expressions that became NULL. */
 export function faultLines(
-  { misfits, faults, drops }: Counts,
+  { misfits, faults, drops, lookups }: Counts,
 ): string[] {
   const line = ({ count, last }: Faults, one: string, many: string) =>
     count === 0 ? [] : [
@@ -86,6 +87,9 @@ export function faultLines(
       "expressions failed and are NULL",
     ),
     ...dropLines(drops),
+    ...[...lookups ?? []].flatMap(([table, counts]) =>
+      lookupLines(table, counts)
+    ),
   ];
 }
 

@@ -5,6 +5,7 @@ import type { CallContext, FunctionTable } from "../functions/table.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, TypeName } from "../text/syntax.ts";
 import type { Row, SqlType, Value } from "../../values/sql_type.ts";
+import type { LookupCounts } from "../../streams/operators/lookup_by_time.ts";
 
 export type Evaluate = (row: Row) => Value;
 
@@ -61,6 +62,8 @@ export interface Scope {
   readonly isStandard?: boolean;
   /** Counts the rows that ksqlDB's semantics drop. */
   readonly drops?: Drops;
+  /** The outcomes of joins with tables, by table name. */
+  readonly lookups?: Map<string, LookupCounts>;
   readonly world: CallContext;
   /** The row that is being worked on, for lambdas that read its columns. */
   readonly row: { current: Row };

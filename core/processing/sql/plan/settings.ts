@@ -54,6 +54,7 @@ const SETTINGS: Readonly<Record<string, readonly [RegExp, string | null]>> = {
   ],
   "producer.transaction.timeout.ms": [WHOLE, "10000"],
   "replication.factor": [WHOLE, "-1"],
+  "watermark.idle.ms": [WHOLE, null],
 };
 
 export type SettingTexts = ReadonlyMap<string, string>;
@@ -129,8 +130,10 @@ export function applicationConfig(texts: SettingTexts): Map<string, string> {
     "max.task.idle.ms",
     "num.standby.replicas",
     "replication.factor",
-    // Its default must not override the client settings.
-    ...["producer.transaction.timeout.ms"].filter((name) => texts.has(name)),
+    // Their defaults must not override the client settings.
+    ...["producer.transaction.timeout.ms", "watermark.idle.ms"].filter((name) =>
+      texts.has(name)
+    ),
   ];
   return new Map([
     ...same.map((name) => [name, text(name)] as const),

@@ -2,10 +2,8 @@
 // increasing backoff.
 
 import { nextBackoffMs } from "../../../platform/base/backoff.ts";
-import { sum } from "../../../platform/base/sum.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { decodeOffsetMetadata } from "../../streams/runtime/offset_metadata.ts";
-import { MetadataKey } from "../../streams/task/event_times.ts";
 import type { Admin } from "../../../client/admin.ts";
 import {
   createStreams,
@@ -28,6 +26,11 @@ import {
   removeDatabases,
   type Runner,
 } from "./world.ts";
+import type {
+  Application,
+  PipelinePlan,
+} from "../../streams/runtime/watermarks/pipeline.ts";
+import { readBacklog } from "./backlog.ts";
 
 const PAUSE_MS = { first: 500, max: 60_000 };
 /** A query is running before it reads a record, so a bad record fails it only afterwards. */
@@ -56,13 +59,18 @@ export class Applications implements Runner {
   readonly hasStateTopics = true;
   readonly #options: ApplicationOptions;
   readonly #lives = new Map<string, Life>();
-  readonly #retentions: RecentValues;
-  readonly #lateCounts: RecentValues;
+  readonly #retentions: RecentValues<number>;
+  readonly #counts: RecentValues<ReadonlyMap<string, number>>;
+  readonly #backlogs: RecentValues<number | null>;
 
   constructor(options: ApplicationOptions) {
     this.#options = options;
     this.#retentions = new RecentValues(options.host.clock, Infinity);
-    this.#lateCounts = new RecentValues(options.host.clock, 0);
+    this.#counts = new RecentValues<ReadonlyMap<string, number>>(
+      options.host.clock,
+      new Map(),
+    );
+    this.#backlogs = new RecentValues<number | null>(options.host.clock, null);
   }
 
   start(job: Job): Promise<void> {
@@ -109,9 +117,10 @@ export class Applications implements Runner {
     if (state?.kind === "rows") await provideRowsTopic(cluster, state);
     await this.#commitStarts(job);
     if (life.isOver) return;
+    const plan: PipelinePlan = { ...topology.plan, pipeline: job.pipeline };
     const streams = createStreams(
       host,
-      topology,
+      { plan },
       new Map([
         // Until the query notices added partitions, its table silently lacks their records.
         ["main.consumer.metadata.max.age.ms", "10000"],
@@ -206,17 +215,29 @@ export class Applications implements Runner {
       : retentionMs;
   }
 
-  lateCount(id: string): Promise<number> {
-    return this.#lateCounts.get(id, async () => {
+  backlog(application: Application, commitMs: number): Promise<number | null> {
+    const { admin, host: { clock } } = this.#options;
+    return this.#backlogs.get(
+      application.applicationId,
+      () => readBacklog(admin, clock, application, commitMs),
+    );
+  }
+
+  counts(id: string): Promise<ReadonlyMap<string, number>> {
+    return this.#counts.get(id, async () => {
       // A task commits its count with each of its inputs.
       const byTask = new Map<string, number>();
       for (const { metadata } of await this.#offsetsOf(id)) {
         for (const [key, count] of decodeOffsetMetadata(metadata).emitted) {
-          if (!key.startsWith(MetadataKey.lateCount)) continue;
           byTask.set(key, Math.max(count, byTask.get(key) ?? 0));
         }
       }
-      return sum([...byTask.values()]);
+      const sums = new Map<string, number>();
+      for (const [key, count] of byTask) {
+        const name = /^(.*:)\d+_\d+$/.exec(key)?.[1];
+        if (name) sums.set(name, (sums.get(name) ?? 0) + count);
+      }
+      return sums;
     });
   }
 
@@ -247,7 +268,8 @@ export class Applications implements Runner {
     await life.ended;
     this.#lives.delete(id);
     this.#retentions.delete(id);
-    this.#lateCounts.delete(id);
+    this.#counts.delete(id);
+    this.#backlogs.delete(this.#groupOf(id));
   }
 
   async clean(id: string): Promise<void> {

@@ -84,6 +84,7 @@ export async function prepareChange(
   { statement, effect, before, after }: Change,
   user: SqlCluster,
   schemas: Schemas,
+  server: SqlCluster,
 ): Promise<Job["starts"]> {
   if (statement.kind === "create") {
     for (const source of only(after.sources, before.sources)) {
@@ -93,7 +94,7 @@ export async function prepareChange(
   if (effect.kind !== "query") return {};
   const { plan, sink } = effect.query;
   checkJoins(plan, await user.list());
-  await provideTopic(user, sink, plan);
+  await provideTopic(user, sink, plan, server);
   await user.require("WRITE", sink.topic);
   await schemas.forWriting(sink);
   // Fixed now, so that nothing is missed while the query starts, or its server is down.

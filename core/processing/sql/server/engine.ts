@@ -149,8 +149,8 @@ export class Engine {
           queryId: null,
         };
       }
-      const starts = await prepareChange(change, user, this.schemas);
       const { cluster, clock } = this.world;
+      const starts = await prepareChange(change, user, this.schemas, cluster);
       const record = commandRecord(
         { ...given, starts, schemas },
         clock.wallMs(),

@@ -240,12 +240,17 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
       state: queries.storedStateOf(table, catalog),
     }))
     : null;
+  const staleness = queries.stalenessOf(sourcesOf(plan), catalog);
+  // Before the rows are read, so that they are at least as current as this says.
+  const catchingUp = isPull && staleness === null
+    ? await queries.backlogOf(sourcesOf(plan), catalog)
+    : undefined;
   const rows = stored === null
     ? await openRows(opening, plan, scope, isPull)
     : await openStoredRows(opening, plan, scope, stored);
   const warning = [
     offline.size > 0 ? incompleteResult(offline) : null,
-    queries.stalenessOf(sourcesOf(plan), catalog),
+    staleness,
   ].filter((text) => text !== null).join("; ") || undefined;
   const dropped = isPull
     ? await queries.dropsBefore(sourcesOf(plan), catalog)
@@ -256,6 +261,7 @@ async function openSelect(opening: Opening, query: Query): Promise<Stream> {
     keys: isStored ? keys : [],
     warning,
     dropped,
+    catchingUp,
   };
   const writer = rowWriter(form, plan.columns, head);
   // These forms have no final message: in ksqlDB's protocol, an object after the header is an error.

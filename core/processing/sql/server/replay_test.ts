@@ -11,6 +11,7 @@ import {
   SimSqlServer,
   withSqlBroker,
 } from "../../../testing/fixtures/sim_sql_server.ts";
+import { replayChain } from "../../../testing/fixtures/sql_chains.ts";
 import { SqlSession } from "../../../testing/fixtures/sql_session.ts";
 import { StreamsInstance } from "../../../testing/fixtures/streams_fixture.ts";
 import { caseCount } from "../../../testing/thoroughness.ts";
@@ -71,8 +72,9 @@ async function storeHistory(world: BrokerWorld): Promise<void> {
 async function boundedRows(
   cluster: SqlCluster,
   text: string,
+  sources = SOURCES,
 ): Promise<string[]> {
-  const { catalog, sqlContext } = new SqlSession().run(SOURCES);
+  const { catalog, sqlContext } = new SqlSession().run(sources);
   const [{ statement }] = parseStatements(`${text};`);
   ok(statement.kind === "select");
   const query = new BoundedQuery(statement.query, {
@@ -302,6 +304,17 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + caseCount(3, 24); seed++) {
   const count = 1 + seed % 3;
   Deno.test(`replayed persistent queries equal bounded queries: ${count} servers, KQ_SEED=${seed}`, () =>
     withSqlBroker(seed, (world) => replayQueries(world, count)));
+  Deno.test(`a replayed chain of queries equals one bounded query: ${count} servers, KQ_SEED=${seed}`, () =>
+    withSqlBroker(seed, async (world) => {
+      const { chain: { statements, bounded, sources }, rows } =
+        await replayChain(world, count);
+      const { topics } = new SimSqlServer(world);
+      deepEqual({ statements, rows }, {
+        statements,
+        rows: await boundedRows(topics, bounded, sources),
+      });
+      await topics.close();
+    }));
   Deno.test(`a replayed topology equals bounded queries: ${count} instances, KQ_SEED=${seed}`, () =>
     withSqlBroker(seed, (world) => replayTopology(world, count)));
 }

@@ -45,6 +45,8 @@ interface Head {
   readonly warning?: string;
   /** The input that persistent queries have dropped. Unlike `warning`, it does not fail `kq sql`. */
   readonly dropped?: string;
+  /** Set while persistent queries work off a backlog. It does not fail `kq sql` either. */
+  readonly catchingUp?: string;
 }
 
 const text = JSON.stringify;
@@ -52,7 +54,7 @@ const text = JSON.stringify;
 export function rowWriter(
   form: RowForm,
   columns: readonly Field[],
-  { queryId, isPull, keys, warning, dropped }: Head,
+  { queryId, isPull, keys, warning, dropped, catchingUp }: Head,
 ): RowWriter {
   const writers = columns.map(({ type }) =>
     jsonWriter(type, { timesAsText: true })
@@ -68,6 +70,7 @@ export function rowWriter(
     schema: schemaText(columns, ({ name }) => keys.includes(name)),
     ...warning !== undefined && { warning },
     ...dropped !== undefined && { dropped },
+    ...catchingUp !== undefined && { catchingUp },
   };
   const head = text({
     // Clients close a query that has an id.
@@ -76,6 +79,7 @@ export function rowWriter(
     columnTypes: columns.map(({ type }) => typeText(type)),
     warning,
     dropped,
+    catchingUp,
   });
   switch (form) {
     case "objects":

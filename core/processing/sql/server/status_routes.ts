@@ -105,6 +105,17 @@ async function metrics({ engine, exchange, facts }: Call): Promise<void> {
       });
     }
   }
+  for (const { id } of engine.catalogFor().queries.values()) {
+    series.push({
+      name: "kq_sql_failed_expressions_total",
+      kind: "counter",
+      labels: { query: id },
+      help:
+        "Expressions of the persistent query that have failed on this server, and gave NULL",
+      subjects: only(null),
+      read: () => queries.failedCountOf(id),
+    });
+  }
   series.push(...facts.series ?? []);
   await sendMetrics(exchange, series, new JobTurn(world.clock));
 }

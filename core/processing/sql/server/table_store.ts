@@ -14,7 +14,11 @@ import { Serial } from "../../../platform/base/serial.ts";
 import { sum } from "../../../platform/base/sum.ts";
 import { giveWay, HostError } from "../../../platform/host/host.ts";
 import type { Database, EntryChange } from "../../../platform/host/database.ts";
-import { type TailPosition, TopicTail } from "../cluster/cluster.ts";
+import {
+  type TailPosition,
+  type TopicConfigs,
+  TopicTail,
+} from "../cluster/cluster.ts";
 import { leaveOut } from "../engine/misfits.ts";
 import type { TopicRecord } from "../engine/record_reader.ts";
 import { splitWindowedKey } from "../engine/windowed_keys.ts";
@@ -30,6 +34,7 @@ import type { QueryState } from "./query_state.ts";
 import { SortedChanges } from "./sorted_changes.ts";
 import { decodeStored, encodeStored } from "./stored_record.ts";
 import type { ServerWorld } from "./world.ts";
+import { RecentValues } from "./recent_values.ts";
 
 const PAGE_COUNT = 1000;
 /** Compaction removes tombstones after a day by default, so an idle store could miss deletions. */
@@ -68,6 +73,8 @@ export class TableStore {
   #isUnchecked = false;
   /** The topic's log start offsets after a restart. Retention has deleted the rows before them. */
   #startOffsets: readonly number[] = [];
+  #checkedEnds: readonly number[] = [];
+  readonly #configs: RecentValues<TopicConfigs | null>;
   #readChangelog: ChangelogReader | null = null;
   #waiting: Promise<ReadonlySet<string>> | null = null;
 
@@ -78,6 +85,7 @@ export class TableStore {
     readonly path: string,
   ) {
     this.#topic = state?.topic ?? source.topic;
+    this.#configs = new RecentValues<TopicConfigs | null>(world.clock, null);
     try {
       this.#open();
     } catch (error) {
@@ -145,13 +153,48 @@ export class TableStore {
         position !== null && hasTombstones &&
         clock.wallMs() - caughtUpAtMs > IDLE_MAX_MS
       ) this.#clear();
-      await this.#readOn(schemas, scope, offline);
-      if (this.#isUnchecked && offline.size === 0 && !await this.#check()) {
+      const isContinued = this.#progress.position !== null;
+      const hasGap = await this.#readOn(schemas, scope, offline);
+      const mayLackDeletions = isContinued && hasTombstones &&
+        clock.wallMs() - caughtUpAtMs >= await this.#tombstoneRetentionMs() &&
+        (hasGap ||
+          offline.size === 0 && await this.#endsInGap(schemas, scope, offline));
+      if (
+        mayLackDeletions ||
+        this.#isUnchecked && offline.size === 0 && !await this.#check()
+      ) {
         this.#clear();
         await this.#readOn(schemas, scope, offline);
       }
       return offline;
     });
+  }
+
+  async #tombstoneRetentionMs(): Promise<number> {
+    const configs = await this.#configs.get(
+      this.#topic,
+      () => this.world.cluster.configs(this.#topic),
+    );
+    // Without the DescribeConfigs permission, a restart is the remedy.
+    if (configs === null) return this.#isUnchecked ? 0 : IDLE_MAX_MS;
+    return Number(configs["delete.retention.ms"] ?? IDLE_MAX_MS);
+  }
+
+  /** Whether the last offsets of a partition have no record. Each such gap counts once. */
+  async #endsInGap(
+    schemas: Schemas,
+    scope: Scope,
+    offline: Set<string>,
+  ): Promise<boolean> {
+    const known = this.#checkedEnds;
+    const ends = await this.world.cluster.offsets(this.#topic, "latest");
+    const hasGap = await this.#readOn(schemas, scope, offline);
+    const { next } = this.#progress.position!;
+    this.#checkedEnds = ends;
+    return hasGap ||
+      ends.some((end, partition) =>
+        end !== known[partition] && end > (next[partition] ?? 0)
+      );
   }
 
   /** Whether the rows of an earlier run are still the topic's, and most of them have not expired. */
@@ -176,11 +219,12 @@ export class TableStore {
       2 * countUpTo(starts) <= countUpTo(next);
   }
 
+  /** Returns whether it has passed offsets without a record, which may have been tombstones. */
   async #readOn(
     schemas: Schemas,
     scope: Scope,
     offline: Set<string>,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { cluster, clock, databases } = this.world;
     const startMs = clock.wallMs();
     const tail = new TopicTail(
@@ -190,12 +234,15 @@ export class TableStore {
       this.#progress.position,
     );
     using changes = new SortedChanges(databases, `${this.path}.runs.db`);
-    let hasRead = false;
+    const next = [...tail.position.next];
+    let hasRead = false, hasGap = false;
     for await (const records of tail.news(offline)) {
       await schemas.forRecords([this.source], this.source.topic, records);
       hasRead = true;
       for (const record of records) {
         this.#progress.firstOffsets[record.partition] ??= record.offset;
+        hasGap ||= record.offset > (next[record.partition] ?? 0);
+        next[record.partition] = record.offset + 1;
         const change = this.#changeOf(record, scope);
         if (change !== null) changes.add(`p${record.partition}`, change);
       }
@@ -215,13 +262,14 @@ export class TableStore {
       caughtUpAtMs: startMs,
     };
     const isSaved = !hasRead && startMs - this.#progress.caughtUpAtMs < SAVE_MS;
-    if (isSaved) return;
+    if (isSaved) return hasGap;
     this.#database.write(PROGRESS, [[
       encodeUtf8(PROGRESS),
       encodeUtf8(JSON.stringify(progress)),
     ]]);
     this.#database.commit();
     this.#progress = progress;
+    return hasGap;
   }
 
   #changeOf(record: TopicRecord, scope: Scope): EntryChange | null {

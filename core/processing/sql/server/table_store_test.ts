@@ -111,6 +111,48 @@ Deno.test("a restarted server continues its copy of a table, unless the topic is
     await server.close();
   }));
 
+Deno.test("a row stays deleted if its tombstone is removed between two pull queries", () =>
+  withSqlBroker(1, async (world) => {
+    const { clock } = world.zk.host;
+    const server = await new SimSqlServer(world).start();
+    await server.topics.make({
+      name: "t",
+      configs: { "delete.retention.ms": "1000" },
+    });
+    await server.run(
+      "CREATE SOURCE TABLE t (id STRING PRIMARY KEY, n INT) WITH (kafka_topic='t', value_format='DELIMITED');",
+    );
+    const write = (
+      key: string,
+      value: Uint8Array | null = encodeUtf8("1"),
+    ): Promise<number> =>
+      server.topics.write("t", {
+        key: encodeUtf8(key),
+        value,
+        timestampMs: Math.floor(clock.wallMs()),
+        headers: [],
+      });
+    const keys = async (): Promise<string> =>
+      (await server.pull("SELECT id FROM t;")).rows.join("");
+    // This leaves the same gap in the offsets as compaction does.
+    const purge = async (key: string): Promise<void> => {
+      await server.topics.admin.deleteRecords([{
+        topic: "t",
+        partition: 0,
+        beforeOffset: await write(key, null) + 1,
+      }]);
+      await sleep(clock, 2000);
+    };
+    await write("a");
+    equal(await keys(), "a");
+    await purge("a");
+    await write("b");
+    equal(await keys(), "b");
+    await purge("b");
+    equal(await keys(), "");
+    await server.close();
+  }));
+
 Deno.test("windows stay as long as in the output topic, also without DescribeConfigs and Delete", async () => {
   for (const isDenied of [false, true]) {
     await withSqlBroker(1, async (world) => {
@@ -128,6 +170,7 @@ Deno.test("windows stay as long as in the output topic, also without DescribeCon
         name: "sales",
         configs: { "retention.ms": "-1" },
       });
+      await server.topics.make({ name: "DAILY", configs: {} });
       await server.run(DAILY + sale(28));
       await sleep(clock, 3000);
       await server.run(sale(15) + sale(1));
@@ -155,7 +198,10 @@ Deno.test("windows stay as long as in the output topic, also without DescribeCon
         "1",
         "15",
       ]);
-      match(server.notes.join(), isDenied ? /results are unaffected/ : /^$/);
+      match(
+        server.notes.join(),
+        isDenied ? /results are unaffected/ : /^[^,]*shorter retention.*=-1$/,
+      );
       await server.close();
     }, {
       "log.retention.ms": String(20 * DAY_MS),

@@ -9,6 +9,10 @@ import type { Scope } from "../plan/scope.ts";
 import type { SettingTexts } from "../plan/settings.ts";
 import type { Registry } from "../../schemas/registry/registry.ts";
 import type { QueryState } from "./query_state.ts";
+import type {
+  Application,
+  Pipeline,
+} from "../../streams/runtime/watermarks/pipeline.ts";
 
 /** A persistent query, to be run. */
 export interface Job {
@@ -18,6 +22,7 @@ export interface Job {
   /** Its initial start offsets, by topic and partition; other partitions are read from their start. */
   readonly starts: Readonly<Record<string, readonly number[]>>;
   readonly state: QueryState | null;
+  readonly pipeline?: Pipeline;
   /** The query, its schemas registered. */
   prepare(): Promise<PersistentQuery>;
   beforeRecords(
@@ -43,8 +48,10 @@ export interface Runner {
   failureOf(id: string): QueryFailure | null;
   /** How far behind the newest window a window expires; `Infinity` for never. */
   retentionMs(state: QueryState): Promise<number>;
-  /** The late rows that all servers have dropped since it was created, as far as that is known. */
-  lateCount(id: string): Promise<number>;
+  /** The sums of the counts that its tasks have committed, by their key without the task id. */
+  counts(id: string): Promise<ReadonlyMap<string, number>>;
+  /** The records that it and its feeders have yet to read; `null` unless they are known to be catching up. */
+  backlog(application: Application, commitMs: number): Promise<number | null>;
   /** Its committed offsets in a topic, by partition. */
   committed(id: string, topic: string): Promise<readonly number[]>;
 }

@@ -51,6 +51,7 @@ export function buildTopology(
   { plan, sink, state }: BuiltQuery,
   scope: Scope,
   place?: RowsOptions["place"],
+  keepsHistory = true,
 ): Topology {
   const builder = streamsBuilder();
   if (isRecordQuery(plan) && plan.what === "STREAM") {
@@ -70,6 +71,7 @@ export function buildTopology(
     {
       scope,
       place,
+      keepsHistory,
       needed: plan.joins.length === 0 && plan.source.what === "STREAM"
         ? columnsNeeded(plan)
         : undefined,

@@ -18,6 +18,8 @@ export function joinedStage(
   options: RowsOptions & {
     /** Drops the schema ids from the keys of tables. It needs all partitions in one task. */
     readonly keysByValue?: boolean;
+    /** Whether a table keeps its replaced rows for a stream. */
+    readonly keepsHistory?: boolean;
   },
   keyFormat: SideFormat,
 ): Stage {
@@ -43,6 +45,8 @@ export function joinedStage(
       key: keySerde,
       value: rowSerde(types, tailCount),
       store,
+      // A copy of a table must have every version, for the streams that join it.
+      cache: joins.length > 0 || plan.group !== null,
     });
     return { ...common, kind: "table", rows: table };
   };
@@ -58,6 +62,7 @@ export function joinedStage(
         scope: options.scope,
         keyFormat,
         prefix,
+        keepsHistory: options.keepsHistory ?? false,
       });
     },
     stageOf(plan.source, plan.relation.sources[0], firstTableStore(plan)),
@@ -72,6 +77,6 @@ export function firstTableStore(plan: QueryPlan): string {
 }
 
 /** The last join has none, the one before it `L_`, and so on. */
-function prefixOf({ joins }: QueryPlan, index: number): string {
+export function prefixOf({ joins }: QueryPlan, index: number): string {
   return "L_".repeat(joins.length - 1 - index);
 }

@@ -15,6 +15,11 @@ import { withTimeKeys } from "../../values/time_keys.ts";
 import { type Key, KeyForm, keySerde } from "./keys.ts";
 import { rowSerde } from "./row_serde.ts";
 import type { Rows, TableRows } from "./source_rows.ts";
+import {
+  forwardEveryChange,
+  keepHistory,
+} from "../../streams/builder/table_sources.ts";
+import { noLookups } from "../engine/lookups.ts";
 
 /** Rows so far: of a stream or of a table, their keys and the types of their columns. */
 export type Stage =
@@ -42,11 +47,20 @@ export function neutralKeyForm({ keys, window }: Source): KeyForm {
   return new KeyForm(keys, format, window);
 }
 
+/** How far a record may be behind its stream, and still meet the table's row of its time. */
+const HISTORY_MS = 3_600_000;
+
+export function historyStore(prefix: string): string {
+  return `${prefix}Join-History`;
+}
+
 export function addJoin(
   left: Stage,
   right: Stage,
   join: JoinPlan,
-  { scope, keyFormat, prefix }: {
+  { scope, keyFormat, prefix, keepsHistory }: {
+    /** Whether a table keeps its replaced rows for a stream. */
+    readonly keepsHistory: boolean;
     /** The prefix of its topic and store names. */
     readonly prefix: string;
     readonly scope: Scope;
@@ -120,6 +134,17 @@ export function addJoin(
     scope,
     name: `${prefix}Right`,
   });
+  if (a.kind === "stream" && b.kind === "table") {
+    const { name } = join.source,
+      counts = scope.lookups?.get(name) ?? noLookups();
+    scope.lookups?.set(name, counts);
+    if (b !== right) forwardEveryChange(right.rows as TableRows);
+    keepHistory(b.rows, {
+      store: historyStore(prefix),
+      retentionMs: keepsHistory ? HISTORY_MS : null,
+      counts,
+    });
+  }
   const joined = joinedRows(a, b, join, rowOf, `${prefix}Join`);
   if (!join.addsKey) return { ...joined, keys, types } as Stage;
   const withKey = (row: Row, key: Key | null) => [

@@ -40,7 +40,8 @@ export function persistentQuery(
     };
   }
   const run = new LocalRun(
-    (place) => buildTopology(query, scope, place),
+    // Without stores, it gets whole topics in timestamp order, whose history may not fit in memory.
+    (place) => buildTopology(query, scope, place, stores !== undefined),
     stores,
   );
   return {

@@ -1,0 +1,81 @@
+// The retention of a query's output topic. Records keep their timestamps, so a topic with a
+// shorter retention than its input loses replayed history at once.
+
+import { type QueryPlan, sourcesOf } from "../plan/query_plan.ts";
+import type { Source } from "../plan/source.ts";
+import type { SqlCluster, TopicConfigs } from "./cluster.ts";
+
+/** With Kafka's defaults, for brokers that do not report theirs. */
+const LIMITS = { "retention.ms": "604800000", "retention.bytes": "-1" };
+type Limit = keyof typeof LIMITS;
+
+/** The retention that the statement sets; `null` if it sets none. */
+export function declaredRetentionMs(
+  { newTopic }: Source,
+  plan: QueryPlan | null,
+): number | null {
+  return newTopic.retentionMs ?? plan?.group?.window?.retentionMs ?? null;
+}
+
+/** A table without windows is compacted, and keeps its rows. */
+export function inheritsRetention(sink: Source, plan: QueryPlan): boolean {
+  return (sink.what === "STREAM" || sink.window !== null) &&
+    declaredRetentionMs(sink, plan) === null;
+}
+
+/** The settings of a query's streams; `null` for those that cannot be read. A table that is only looked up adds no history. */
+export function inputConfigs(
+  cluster: SqlCluster,
+  plan: QueryPlan,
+): Promise<(TopicConfigs | null)[]> {
+  return Promise.all(
+    sourcesOf(plan).filter(({ what }) => what === "STREAM").map(({ topic }) =>
+      cluster.configs(topic)
+    ),
+  );
+}
+
+/** The settings that a topic needs, to keep as much as each input. */
+export function raisedLimits(
+  own: TopicConfigs,
+  inputs: readonly (TopicConfigs | null)[],
+): Record<string, string> {
+  return Object.fromEntries((Object.keys(LIMITS) as Limit[]).flatMap((name) => {
+    const wanted = Math.max(
+      ...inputs.map((input) => input === null ? 0 : limitOf(input, name)),
+    );
+    return wanted > limitOf(own, name)
+      ? [[name, String(wanted === Infinity ? -1 : wanted)]]
+      : [];
+  }));
+}
+
+function limitOf(configs: TopicConfigs, name: Limit): number {
+  const limit = Number(configs[name] ?? LIMITS[name]);
+  return limit < 0 || configs["cleanup.policy"] === "compact"
+    ? Infinity
+    : limit;
+}
+
+/** Why a query's output may lose records that its input keeps; `null` if it does not. */
+export async function retentionWarning(
+  cluster: SqlCluster,
+  sink: Source,
+  plan: QueryPlan,
+): Promise<string | null> {
+  if (!inheritsRetention(sink, plan)) return null;
+  const own = await cluster.configs(sink.topic),
+    inputs = await inputConfigs(cluster, plan);
+  if (own === null || inputs.includes(null)) {
+    return `cannot check that topic ${sink.topic} has the retention of its input: grant DescribeConfigs on both, or set RETENTION_MS`;
+  }
+  const settings = Object.entries(raisedLimits(own, inputs)).map((setting) =>
+    setting.join("=")
+  );
+  return settings.length === 0
+    ? null
+    : `topic ${sink.topic} has a shorter retention than its input, so it loses older records: ` +
+      `to keep them, run kq config set topic ${sink.topic} ${
+        settings.join(" ")
+      }`;
+}

@@ -1,0 +1,88 @@
+// How the persistent queries of a service feed each other.
+
+import {
+  type Application,
+  type Feed,
+  withFeeders,
+} from "../../streams/runtime/watermarks/pipeline.ts";
+import { usesEventTime } from "../../streams/runtime/watermarks/upstream.ts";
+import type { TopologyPlan } from "../../streams/topology/plan.ts";
+import type { PersistentQuery } from "../engine/catalog.ts";
+import { sourcesOf } from "../plan/query_plan.ts";
+import { groupOfQuery } from "./world.ts";
+
+export class Pipelines {
+  readonly #plans = new WeakMap<PersistentQuery, TopologyPlan>();
+  #applications = new Map<string, Application>();
+  /** The groups that feed a query whose results wait for its watermark. */
+  #awaited = new Set<string>();
+
+  constructor(
+    private readonly serviceId: string,
+    private readonly planOf: (query: PersistentQuery) => TopologyPlan,
+  ) {}
+
+  applicationOf(id: string): Application | undefined {
+    return this.#applications.get(id);
+  }
+
+  /** Returns the ids of the queries that must restart, because they follow other feeders now. */
+  update(queries: readonly PersistentQuery[]): Set<string> {
+    const before = this.#applications;
+    const feedsOf = new Map(
+      queries.map((query) => [query, new Map<string, Feed>()]),
+    );
+    this.#applications = new Map([...feedsOf].map(([query, feeds]) => {
+      if (!this.#plans.has(query)) this.#plans.set(query, this.planOf(query));
+      const applicationId = groupOfQuery(this.serviceId, query.id);
+      const pipeline = {
+        feeds,
+        isAwaited: () => this.#awaited.has(applicationId),
+      };
+      return [query.id, {
+        applicationId,
+        plan: { ...this.#plans.get(query)!, pipeline },
+      }];
+    }));
+    const byOutput = Map.groupBy(queries, ({ sink }) => sink.topic);
+    for (const [{ plan }, feeds] of feedsOf) {
+      for (const { topic, time, isQueried } of sourcesOf(plan)) {
+        const writers = byOutput.get(topic) ?? [];
+        // The output of a terminated query is still out of order.
+        if (writers.length === 0 && !isQueried) continue;
+        feeds.set(topic, {
+          writers: writers.map(({ id }) => this.#applications.get(id)!),
+          isShared: writers.every(({ isInsert }) => isInsert),
+          changesTime: time !== null ||
+            writers.some(({ sink }) => sink.time !== null),
+        });
+      }
+    }
+    this.#awaited = new Set(
+      queries.filter(holdsResults).flatMap(({ id }) =>
+        feederGroups(this.#applications.get(id)!)
+      ),
+    );
+    return new Set(
+      [...this.#applications].filter(([id, now]) =>
+        before.has(id) && now.plan.subtopologies.some(usesEventTime) &&
+        String(feederGroups(before.get(id)!)) !== String(feederGroups(now))
+      ).map(([id]) => id),
+    );
+  }
+}
+
+function holdsResults(
+  { plan: { emitsFinal, joins } }: PersistentQuery,
+): boolean {
+  return emitsFinal ||
+    joins.some(({ kind, within }) =>
+      kind !== "INNER" && within !== null && within.graceMs !== null
+    );
+}
+
+function feederGroups(application: Application): string[] {
+  return withFeeders(application).slice(1).map(({ applicationId }) =>
+    applicationId
+  ).sort();
+}

@@ -1,0 +1,228 @@
+// Joins by time, retention and the reports of pull queries. replay_test.ts compares whole pipelines.
+
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { ConfigResourceType } from "../../../client/admin.ts";
+import { DAY_MS } from "../../../platform/base/units.ts";
+import { sleep } from "../../../platform/host/host.ts";
+import {
+  SimSqlServer,
+  withSqlBroker,
+} from "../../../testing/fixtures/sim_sql_server.ts";
+import { request } from "../../../testing/fixtures/sql_world.ts";
+
+const topic = (name: string): string =>
+  `WITH (kafka_topic='${name}', value_format='JSON', partitions=2)`;
+const SOURCES = `CREATE STREAM orders (id STRING KEY, item STRING) ${
+  topic("orders")
+};
+  CREATE TABLE prices (k STRING PRIMARY KEY, price INT) ${topic("prices")};`;
+const order = (ms: number, id = "a"): string =>
+  `INSERT INTO orders (ROWTIME, id, item) VALUES (${ms}, '${id}', 'a');`;
+const price = (ms: number): string =>
+  `INSERT INTO prices (ROWTIME, k, price) VALUES (${ms}, 'a', ${ms});`;
+/** A join on `item` repartitions the orders, and a join on `id` does not. */
+const join = (name: string, on: string, table = "prices", rest = ""): string =>
+  `CREATE STREAM ${name} AS SELECT s.${on}, s.ROWTIME ms, t.price FROM orders s JOIN ${table} t ON s.${on} = t.k ${rest};`;
+
+interface Scene {
+  server: SimSqlServer;
+  /** Runs statements, and gives the queries some time. */
+  run(statements: string, waitMs?: number): Promise<void>;
+  pull(name: string): ReturnType<SimSqlServer["pull"]>;
+  /** Replaces the server by one without local state. */
+  restart(): Promise<void>;
+}
+
+function test(
+  name: string,
+  body: (scene: Scene) => Promise<void>,
+  retentionMs = -1,
+): void {
+  Deno.test(name, () =>
+    withSqlBroker(1, async (world) => {
+      const scene: Scene = {
+        server: await new SimSqlServer(world).start(),
+        async run(statements, waitMs = 3000) {
+          await scene.server.run(statements);
+          await sleep(world.zk.host.clock, waitMs);
+        },
+        pull: (name) => scene.server.pull(`SELECT * FROM ${name};`),
+        async restart() {
+          await scene.server.close();
+          scene.server = await new SimSqlServer(world).start();
+        },
+      };
+      await scene.server.run(SOURCES);
+      await body(scene);
+      await scene.server.close();
+    }, { "log.retention.ms": String(retentionMs) }));
+}
+
+test("a record meets the row of its time after an outage, and on another server", async ({ run, pull, restart }) => {
+  await run(price(10) + join("j", "item") + order(11));
+  await run(
+    `PAUSE ALL; ${order(19)} ${price(20)} ${order(20)} ${
+      price(30)
+    } RESUME ALL;`,
+  );
+  await restart();
+  await run(order(12) + order(31));
+  deepEqual(await pull("j"), {
+    rows: ["a,11,10", "a,12,10", "a,19,10", "a,20,20", "a,31,30"],
+    warning: "",
+  });
+});
+
+test("a table that was loaded after the events is explained, and the remedies work", async ({ run, pull, restart }) => {
+  await run(order(1) + order(2) + join("before", "id"));
+  await run(
+    price(10) + price(20) + join("moved", "item") + join("keyed", "id"),
+  );
+  await restart();
+  const moved = await pull("moved"), keyed = await pull("keyed");
+  deepEqual([moved.rows, keyed.rows], [["a,1,20", "a,2,20"], []]);
+  match(moved.dropped!, /2 records met a later row of PRICES/);
+  match(keyed.dropped!, /2 records met no row of PRICES/);
+  match((await pull("before")).dropped!, /2 records met no row of PRICES/);
+  await run(
+    `${/CREATE TABLE .*/.exec(keyed.dropped!)![0]};` +
+      join("all_rows", "id", "timeless") +
+      join(
+        "no_rows",
+        "item",
+        "prices",
+        /WHERE \S+ <= \S+/.exec(moved.dropped!)![0],
+      ),
+  );
+  deepEqual(await pull("all_rows"), { rows: moved.rows, warning: "" });
+  deepEqual((await pull("no_rows")).rows, []);
+  // A running join has read the whole table, so it matches old events that arrive now.
+  await run(order(3));
+  deepEqual((await pull("keyed")).rows, ["a,3,20"]);
+});
+
+test("the last row of a key wins over later timestamps, and that is reported", async ({ run, pull }) => {
+  await run(
+    price(10) + price(30) + price(40) + price(20) + price(50) + order(15) +
+      order(25) + order(45) + join("j", "id"),
+  );
+  const { rows, dropped } = await pull("j");
+  deepEqual(rows, ["a,15,10", "a,25,20", "a,45,20"]);
+  match(dropped!, /1 record of PRICES replaced a row with a later timestamp/);
+});
+
+test("a paused table query delays the start of a join only for a minute", async ({ run, pull, server }) => {
+  await run(`${price(10)} CREATE TABLE copy AS SELECT * FROM prices;`);
+  await run(
+    `PAUSE ALL; ${price(20)} ${order(15)} ${join("j", "id", "copy")}`,
+    63_000,
+  );
+  deepEqual((await pull("j")).rows, ["a,15,10"]);
+  match(
+    String(server.notes),
+    /The join continues .*CTAS_COPY_2 makes no progress in prices/,
+  );
+});
+
+test("a replay warns if the table's query merges changes", async ({ run, server }) => {
+  const table = (name: string): string =>
+    `CREATE TABLE ${name} AS SELECT id k, COUNT(*) price FROM orders GROUP BY id;`;
+  await run(
+    order(1) + order(2) + table("merged") + join("j1", "id", "merged"),
+    0,
+  );
+  await run(
+    `${/SET \S+/.exec(String(server.notes))![0]};` + table("whole") +
+      join("j2", "id", "whole"),
+  );
+  deepEqual(await server.pull("SELECT * FROM j2;"), {
+    rows: ["a,1,1", "a,2,2"],
+    warning: "",
+  });
+  ok(!String(server.notes).includes("J2"));
+});
+
+test("windows follow feeders that are added and terminated", async ({ run, pull }) => {
+  await run(
+    `CREATE STREAM merged (item STRING KEY, id STRING) ${topic("merged")};
+    CREATE TABLE n AS SELECT item, COUNT(*) c FROM merged WINDOW TUMBLING (SIZE 1 SECOND) GROUP BY item EMIT FINAL;`,
+  );
+  await run(
+    [..."abcd"].map((id) => order(1, id) + order(5000, id)).join("") +
+      "INSERT INTO merged WITH (QUERY_ID='feeder') SELECT item, id FROM orders PARTITION BY item;",
+    5000,
+  );
+  await run(
+    "TERMINATE feeder; INSERT INTO merged (ROWTIME, item, id) VALUES (9000, 'a', 'x');",
+  );
+  deepEqual(await pull("n"), {
+    rows: ["a,0,1000,4", "a,5000,6000,4"],
+    warning: "",
+  });
+});
+
+test(
+  "an output topic keeps what its streams keep, and at least the default",
+  async (scene) => {
+    const { topics } = scene.server;
+    const keepDays = (days: number): Promise<unknown> =>
+      topics.admin.incrementalAlterConfigs([{
+        resource: { type: ConfigResourceType.topic, name: "orders" },
+        changes: [{
+          name: "retention.ms",
+          operation: "set",
+          value: String(days * DAY_MS),
+        }],
+      }]);
+    await keepDays(8);
+    await scene.run(join("short", "id"), 0);
+    await keepDays(30);
+    await scene.run(
+      `${
+        join("long", "id")
+      } CREATE STREAM own WITH (retention_ms=${DAY_MS}) AS SELECT * FROM orders;
+    CREATE TABLE daily AS SELECT id, COUNT(*) FROM long WINDOW TUMBLING (SIZE 1 DAY) GROUP BY id;`,
+      0,
+    );
+    const configs = await Promise.all(
+      ["SHORT", "LONG", "OWN", "DAILY"].map((name) => topics.configs(name)),
+    );
+    deepEqual(configs.map((each) => Number(each!["retention.ms"]) / DAY_MS), [
+      10,
+      30,
+      1,
+      30,
+    ]);
+    await scene.restart();
+    await scene.run("SHOW QUERIES;", 1000);
+    equal(scene.server.notes.length, 1);
+    match(
+      scene.server.notes[0],
+      /kq config set topic SHORT retention.ms=2592000000$/,
+    );
+  },
+  10 * DAY_MS,
+);
+
+test("a pull query reports a backlog and failed expressions, but not live lag", async ({ run, pull, server }) => {
+  await run(
+    `${order(1)} SET 'commit.interval.ms'='2000';
+    CREATE TABLE sums AS SELECT item, SUM(CAST(id AS INT)) total FROM orders GROUP BY item;`,
+    0,
+  );
+  match(
+    (await pull("sums")).catchingUp!,
+    /^SUMS is still catching up: its queries have a lag of \d/,
+  );
+  await run("SHOW QUERIES;", 5000);
+  for (let id = 0; id < 6; id++) {
+    await run(`INSERT INTO orders VALUES ('${id}', 'a');`, 10);
+    equal((await pull("sums")).catchingUp, undefined);
+    await run("SHOW QUERIES;", 1000);
+  }
+  match((await pull("sums")).dropped!, /1 expression failed and gave NULL/);
+  match(
+    (await request(server.routes, "/metrics")).text,
+    /kq_sql_failed_expressions_total\{query="CTAS_SUMS_2"\} 1/,
+  );
+});
