@@ -120,7 +120,7 @@ const UNDO_CASES: Readonly<
       }],
       acls: [{
         principal: "ann",
-        operations: ["read", "write"],
+        operations: ["read", "delete"],
         group: "payments",
       }],
       quotas: [{
