@@ -52,6 +52,14 @@ export const moment = known((timeMs) => {
     : time.toLocaleString("sv");
 });
 
+/** A setting's value, with a time or size also in a unit that is easier to read. */
+export function setting(key: string, value: string | null): string | null {
+  const amount = Number(value);
+  if (!(amount >= 1000 && amount < Number.MAX_SAFE_INTEGER)) return value;
+  if (key.endsWith(".ms")) return `${value} (${duration(amount / 1000)})`;
+  return key.endsWith(".bytes") ? `${value} (${bytes(amount)})` : value;
+}
+
 export function counted(value: number, what: string): string {
   return `${count(value)} ${what}${value === 1 ? "" : "s"}`;
 }

@@ -1,5 +1,6 @@
 // A form that changes something, and shows the command that it ran.
 
+import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Call } from "../../core/platform/base/command_call.ts";
 import { useCall } from "../use_call.ts";
@@ -21,6 +22,8 @@ interface ActionProps extends Parent, Changes {
   /** With this, the form makes a dry run, and a second button applies it. */
   readonly confirm?: {
     readonly button: string;
+    /** Shows what the dry run's rows mean. */
+    readonly show?: (rows: readonly unknown[]) => ComponentChildren;
     /** The call for the dry run's rows, if it is not `call`. */
     readonly callOf?: (rows: readonly unknown[]) => Call;
   };
@@ -74,6 +77,7 @@ export function Action(
   );
   return (
     <Card title={title} of={result} form={form}>
+      {result.exitCode === 0 && isCurrent && confirm?.show?.(result.rows)}
       {result.exitCode === 0 && confirm && isCurrent && (
         <p class="empty">
           <button

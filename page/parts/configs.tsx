@@ -5,8 +5,9 @@ import { Badge } from "./basics.tsx";
 import { Card } from "./card.tsx";
 import { Check, useFields } from "./form.tsx";
 import { type Column, column, Table } from "./table.tsx";
+import { setting } from "../format.ts";
 
-interface Config {
+export interface Config {
   readonly name: string;
   readonly value: string | null;
   readonly source: string;
@@ -31,7 +32,10 @@ const COLUMNS: Column<Config>[] = [
     (row) => row.name,
     (row) => <code title={row.documentation ?? ""}>{row.name}</code>,
   ),
-  column("Value", (row) => row.isSensitive ? "(hidden)" : row.value),
+  column(
+    "Value",
+    (row) => row.isSensitive ? "(hidden)" : setting(row.name, row.value),
+  ),
   column("Set by", sourceOf, (row) => <Badge>{sourceOf(row)}</Badge>),
 ];
 

@@ -11,6 +11,8 @@ import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import { TIME_EXAMPLE, withZone } from "./message_search.tsx";
 import { UndoButton } from "../parts/undo.tsx";
+import { OneRecord } from "./messages.tsx";
+import { useNextRecord } from "./next_record.ts";
 
 interface Change {
   readonly topic: string;
@@ -29,7 +31,7 @@ interface ResetProps {
   readonly onChanged: () => void;
 }
 
-/** By their flags; `skip` is a shift by 1 in one partition. */
+/** By their flags; `skip` moves one partition past its next record. */
 const TARGETS: Readonly<
   Record<string, { name: string; asks?: string; example?: string }>
 > = {
@@ -44,6 +46,12 @@ const TARGETS: Readonly<
   },
   skip: { name: "past one record" },
 };
+
+const ISOLATION_LEVELS = [
+  ["", "either"],
+  ["read_committed", "read_committed"],
+  ["read_uncommitted", "read_uncommitted"],
+] as const;
 
 const COLUMNS: Column<Change>[] = [
   column("Topic", (row) => row.topic),
@@ -74,14 +82,27 @@ const COLUMNS: Column<Change>[] = [
 
 export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
   const { mayWrite } = useVisit();
-  const [flags, setFlags] = useState<CallFlags | null>(null);
+  const [request, setRequest] = useState<CallFlags | null>(null);
   const [fields, bind] = useFields({
     topic: "",
     partition: "",
     target: "to-earliest",
     value: "",
     live: "",
-  }, () => setFlags(null));
+    isolation: "",
+  }, () => setRequest(null));
+  const isSkip = fields.target === "skip";
+  const next = useNextRecord(
+    isSkip && request
+      ? { group, partition: `${request.topic}`, isolation: fields.isolation }
+      : null,
+  );
+  // If the group has moved on since the preview, a shift would skip another record.
+  const flags: CallFlags | null = !isSkip
+    ? request
+    : next.record
+    ? { ...request, "to-offset": `${next.record.offset + 1}` }
+    : null;
   const reset = useCall<Change>(
     flags && { command: "offset reset", args: [group], flags },
     "once",
@@ -90,27 +111,20 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
     if (flags?.execute && reset.exitCode !== null) onChanged();
   }, [reset.exitCode]);
   const { asks, example } = TARGETS[fields.target];
-  const isSkip = fields.target === "skip";
   const topic = fields.topic || (isSkip ? topics[0] ?? "" : "");
-  const apply = () =>
-    setFlags({
-      ...flags,
-      execute: true,
-      // If the group has moved on since the preview, a shift would skip another record.
-      ...isSkip &&
-        { "shift-by": undefined, "to-offset": `${reset.rows[0].new}` },
-    });
+  const apply = () => setRequest({ ...request, execute: true });
   const preview = () => {
     const { partition, target, value, live } = fields;
-    setFlags({
-      topic: topic && partition ? `${topic}:${partition}` : topic,
-      "all-topics": topic === "",
-      ...isSkip
-        ? { "shift-by": "1" }
-        : { [target]: asks ? withZone(value) : true },
-      live: live !== "",
-    });
-    reset.again();
+    // Once the earlier calls are gone from the screen, the same request runs them again.
+    setRequest(null);
+    setTimeout(() =>
+      setRequest({
+        topic: topic && partition ? `${topic}:${partition}` : topic,
+        "all-topics": topic === "",
+        ...!isSkip && { [target]: asks ? withZone(value) : true },
+        live: live !== "",
+      })
+    );
   };
   const form = (
     <Form onSubmit={preview}>
@@ -141,16 +155,40 @@ export function Reset({ group, topics, hasMembers, onChanged }: ResetProps) {
       {asks && (
         <Field label={asks} placeholder={example} required {...bind("value")} />
       )}
+      {isSkip && (
+        <Choice
+          label="Isolation level"
+          of={ISOLATION_LEVELS}
+          {...bind("isolation")}
+        />
+      )}
       {hasMembers && (
         <Check label="Make its members join again" {...bind("live")} />
       )}
       <button type="submit">Preview</button>
     </Form>
   );
+  if (isSkip && !next.record) {
+    return (
+      <Card title="Reset offsets" of={next.search} form={form}>
+        <p class="empty">{next.obstacle}</p>
+      </Card>
+    );
+  }
+  // Markers and gaps are no records.
+  const rows = reset.rows.map((row) =>
+    isSkip && row.difference! > 0 ? { ...row, difference: 1 } : row
+  );
   return (
-    <Card title="Reset offsets" of={reset} form={form}>
+    <Card
+      title="Reset offsets"
+      of={reset}
+      also={[next.search.call]}
+      form={form}
+    >
+      {next.record && <OneRecord of={next.record} />}
       <Table
-        rows={reset.rows}
+        rows={rows}
         columns={COLUMNS}
         empty="There is nothing to move."
       />

@@ -11,7 +11,7 @@ import { TAIL_ROWS, useCall } from "../use_call.ts";
 import { callOf, SearchForm, searchOf, startOf } from "./message_search.tsx";
 import { Pages } from "./message_pages.tsx";
 
-interface Message {
+export interface Message {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
@@ -170,4 +170,9 @@ function save(name: string, lines: readonly string[]): void {
   );
   anchor.click();
   setTimeout(() => URL.revokeObjectURL(anchor.href), 10_000);
+}
+
+/** One record, whose row opens like those of a search. */
+export function OneRecord({ of }: { of: Message }) {
+  return <Table rows={[of]} columns={COLUMNS} detail={detailOf} empty="" />;
 }

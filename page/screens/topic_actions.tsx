@@ -1,9 +1,9 @@
 // The forms that change topics. Each shows the command that it ran.
 
-import { bytes } from "../format.ts";
+import { bytes, setting } from "../format.ts";
 import { Card } from "../parts/card.tsx";
 import { Check, Choice, Field, TextArea, useFields } from "../parts/form.tsx";
-import { column, figure, Table } from "../parts/table.tsx";
+import { type Column, column, figure, Table } from "../parts/table.tsx";
 import { useCall } from "../use_call.ts";
 import { useVisit } from "../visit.ts";
 import { Action, type Changes, useAction } from "../parts/action.tsx";
@@ -46,35 +46,73 @@ export function CreateTopic({ onChanged }: Changes) {
   );
 }
 
+interface SettingChange {
+  readonly name: string;
+  readonly oldValue: string | null;
+  readonly newValue: string | null;
+}
+
+const CHANGE_COLUMNS: Column<SettingChange>[] = [
+  column("Setting", (row) => row.name),
+  column("Old value", (row) => setting(row.name, row.oldValue)),
+  column("New value", (row) => setting(row.name, row.newValue)),
+];
+
+function showChanges(rows: readonly unknown[]) {
+  return (
+    <Table rows={rows as SettingChange[]} columns={CHANGE_COLUMNS} empty="" />
+  );
+}
+
 export function ConfigureTopic(
   { name, onChanged }: Changes & { name: string },
 ) {
-  const [{ key, value, reset, partitions }, bind] = useFields({
+  const [{ key, value, reset }, bind] = useFields({
     key: "",
     value: "",
     reset: "",
-    partitions: "",
   });
-  const flags = {
-    partitions,
-    ...reset ? { "delete-config": key } : { config: key && `${key}=${value}` },
-  };
-  const call = key || partitions
-    ? { command: "topic alter", args: [name], flags }
-    : null;
+  const call = reset
+    ? { command: "config unset", args: ["topic", name, key] }
+    : { command: "config set", args: ["topic", name, `${key}=${value}`] };
   return (
     <Action
       title="Configure"
       button="Preview the change"
-      confirm={{ button: "Save" }}
+      confirm={{ button: "Save", show: showChanges }}
       canUndo
-      call={call}
+      call={key ? call : null}
       done={() => "Saved."}
       onChanged={onChanged}
     >
       <Field label="Setting" placeholder="retention.ms" {...bind("key")} />
       {!reset && <Field label="New value" {...bind("value")} />}
       <Check label="Reset to the default" {...bind("reset")} />
+    </Action>
+  );
+}
+
+export function AddPartitions(
+  { name, count, onChanged }: Changes & { name: string; count: number },
+) {
+  const [{ partitions }, bind] = useFields({ partitions: "" });
+  const show = () =>
+    showChanges([{
+      name: "partitions",
+      oldValue: `${count}`,
+      newValue: partitions,
+    }]);
+  return (
+    <Action
+      title="Add partitions"
+      button="Preview the increase"
+      confirm={{ button: "Add the partitions", show }}
+      call={partitions
+        ? { command: "topic alter", args: [name], flags: { partitions } }
+        : null}
+      done={() => "Added."}
+      onChanged={onChanged}
+    >
       <Field
         label="Increase partitions to"
         size="narrow"

@@ -12,6 +12,7 @@ import { link, type Params } from "../place.ts";
 import { useCall } from "../use_call.ts";
 import { GroupList } from "./group_list.tsx";
 import {
+  AddPartitions,
   ConfigureTopic,
   CreateTopic,
   DeletedTopics,
@@ -20,6 +21,8 @@ import {
 } from "./topic_actions.tsx";
 import { useState } from "preact/hooks";
 import { PurgeTopic } from "./topic_purge.tsx";
+import { TopicSummary } from "./topic_summary.tsx";
+import { useVisit } from "../visit.ts";
 
 interface TopicRow extends TopicUsage {
   readonly name: string;
@@ -36,8 +39,8 @@ interface Partition {
   readonly latestOffset?: number | null;
 }
 
-export function Topics({ params: { name } }: { params: Params }) {
-  return name ? <Topic key={name} name={name} /> : <TopicList />;
+export function Topics({ params: { name, tab } }: { params: Params }) {
+  return name ? <Topic key={name} name={name} tab={tab} /> : <TopicList />;
 }
 
 const TOPIC_COLUMNS: Column<TopicRow>[] = [
@@ -120,7 +123,12 @@ const PARTITION_COLUMNS: Column<Partition>[] = [
   figure("End offset", (row) => row.latestOffset),
 ];
 
-function Topic({ name }: { name: string }) {
+const READ_TABS = ["Partitions", "Consumers", "Settings"];
+const WRITE_TABS = ["Produce", "Purge or delete"];
+
+function Topic({ name, tab: wanted }: { name: string; tab?: string }) {
+  const tabs = [...READ_TABS, ...useVisit().mayWrite ? WRITE_TABS : []];
+  const tab = tabs.find((each) => each === wanted) ?? tabs[0];
   const described = useCall<{ partitions: readonly Partition[] }>({
     command: "topic describe",
     args: [name],
@@ -141,28 +149,59 @@ function Topic({ name }: { name: string }) {
           Browse messages
         </a>
       </Heading>
-      <Card title="Partitions" of={described}>
-        <Tiles
-          of={{
-            "Partitions": count(partitions.length),
-            "Replicas of each": count(partitions[0]?.replicas.length),
-            "Offsets kept": kept.some(Number.isNaN)
-              ? "unknown"
-              : count(sum(kept)),
-          }}
-        />
-        <Table
-          rows={partitions}
-          columns={PARTITION_COLUMNS}
-          empty="It has no partitions."
-        />
-      </Card>
-      <GroupList title="Groups that read it" topic={name} />
-      <Configs key={revision} type="topic" name={name} />
-      <ConfigureTopic name={name} onChanged={refresh} />
-      <ProduceRecord name={name} onChanged={described.again} />
-      <PurgeTopic name={name} onChanged={described.again} />
-      <DeleteTopic name={name} />
+      <TopicSummary key={revision} name={name} />
+      <nav class="tabs" aria-label="Views of the topic">
+        {tabs.map((each) => (
+          <a
+            key={each}
+            href={link("topics", { name, tab: each })}
+            aria-current={each === tab ? "page" : undefined}
+          >
+            {each}
+          </a>
+        ))}
+      </nav>
+      {tab === "Partitions" && (
+        <Card title="Partitions" of={described}>
+          <Tiles
+            of={{
+              "Partitions": count(partitions.length),
+              "Replicas of each": count(partitions[0]?.replicas.length),
+              "Offsets kept": kept.some(Number.isNaN)
+                ? "unknown"
+                : count(sum(kept)),
+            }}
+          />
+          <Table
+            rows={partitions}
+            columns={PARTITION_COLUMNS}
+            empty="It has no partitions."
+          />
+        </Card>
+      )}
+      {tab === "Consumers" && (
+        <GroupList title="Groups that read it" topic={name} />
+      )}
+      {tab === "Settings" && (
+        <>
+          <Configs key={revision} type="topic" name={name} />
+          <ConfigureTopic name={name} onChanged={refresh} />
+          <AddPartitions
+            name={name}
+            count={partitions.length}
+            onChanged={refresh}
+          />
+        </>
+      )}
+      {tab === "Produce" && (
+        <ProduceRecord name={name} onChanged={described.again} />
+      )}
+      {tab === "Purge or delete" && (
+        <>
+          <PurgeTopic name={name} onChanged={described.again} />
+          <DeleteTopic name={name} />
+        </>
+      )}
     </>
   );
 }

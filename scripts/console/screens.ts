@@ -49,9 +49,12 @@ async function topics(tab: Tab, shop: Shop) {
   await tab.sees("All topics", "1 of 5");
   await tab.follow("orders");
   await tab.sees("Partitions", "3: not in sync", "Offsets kept600");
-  await tab.sees("Groups that read it", /billing.*300\d+ min/);
-  await tab.sees("Configuration", "retention.ms86400000this topic");
+  await tab.sees("Summary", /On disk[\d.]+ kB/, "Retention24 h");
   await tab.picture("topic");
+  await tab.follow("Consumers");
+  await tab.sees("Groups that read it", /billing.*300\d+ min/);
+  await tab.follow("Settings");
+  await tab.sees("Configuration", "retention.ms86400000 (24 h)this topic");
 }
 
 async function search(tab: Tab) {
@@ -176,6 +179,29 @@ async function skipOneRecord(tab: Tab, shop: Shop) {
   equal(await shop.kq("offset export billing"), before);
 }
 
+async function skipAfterMarker(tab: Tab, shop: Shop) {
+  await shop.kq(
+    "topic create ledger --replica-assignment 1",
+  );
+  await shop.kq(
+    "produce ledger --transactional-id t --commit-every 1",
+    "first\npoison\nlast\n",
+  );
+  await shop.kq("offset seek books ledger:0 1 --execute");
+  await tab.follow("Groups", "books");
+  await tab.sees("Offsets and members", "ledger");
+  await tab.field("Move").selectOption("skip");
+  for (const [value, offset] of [["poison", 3], ["last", 5]] as const) {
+    await tab.submit("Preview", { Partition: "0" });
+    await tab.sees("Reset offsets", value, "skips 1 record");
+    await tab.submit("Reset 1 offset");
+    await tab.sees("Reset offsets", "To undo");
+    equal(await shop.kq("offset export books"), `ledger,0,${offset}\n`);
+  }
+  await tab.submit("Preview");
+  await tab.sees("Reset offsets", "has read all records");
+}
+
 async function paging(tab: Tab, shop: Shop) {
   await shop.kq("topic create events --replica-assignment 1,2");
   await shop.kq("produce events -p 0", "other\n");
@@ -197,20 +223,13 @@ async function paging(tab: Tab, shop: Shop) {
 async function retentionAndPurge(tab: Tab, shop: Shop) {
   await shop.kq("offset seek audit events:1 45 --execute");
   const settings = await shop.kq("config get topic events");
-  await tab.follow("Topics", "events");
+  await tab.follow("Topics", "events", "Settings");
   await tab.submit("Preview the change", {
     Setting: "retention.ms",
     "New value": "7",
   });
   await tab.sees("Configure", "deletes about 51 records", "audit (6 records)");
-  await tab.field("Records to delete").selectOption("all");
-  await tab.submit("Preview the purge", { "In partition": "1" });
-  await tab.sees(
-    "Purge records",
-    "up to 50 records",
-    "audit has not read 5",
-    "for good",
-  );
+  await tab.sees("Configure", "retention.ms604800000 (7 days)7");
   await tab.picture("costs");
   await tab.field("New value").fill("3d");
   await tab.page.getByRole("button", { name: "Save" }).waitFor({
@@ -221,6 +240,15 @@ async function retentionAndPurge(tab: Tab, shop: Shop) {
   await tab.submit("Undo");
   await tab.sees("Configure", "undone");
   equal(await shop.kq("config get topic events"), settings);
+  await tab.follow("Purge or delete");
+  await tab.field("Records to delete").selectOption("all");
+  await tab.submit("Preview the purge", { "In partition": "1" });
+  await tab.sees(
+    "Purge records",
+    "up to 50 records",
+    "audit has not read 5",
+    "for good",
+  );
   await shop.kq("produce events -p 1", "late\n");
   await tab.submit("Delete these records for good");
   await tab.sees("Purge records", "Purged");
@@ -314,7 +342,9 @@ async function topicActions(tab: Tab, shop: Shop) {
     Replicas: "1",
   });
   await tab.sees("Create a topic", "Created drafts");
-  await tab.follow("drafts");
+  await tab.follow("drafts", "Settings");
+  await tab.submit("Preview the increase", { "Increase partitions to": "2" });
+  await tab.sees("Add partitions", "partitions12");
   await tab.submit("Preview the change", {
     Setting: "retention.ms",
     "New value": "86400000",
@@ -323,8 +353,9 @@ async function topicActions(tab: Tab, shop: Shop) {
   await tab.sees(
     "Configure",
     "Saved",
-    "kq topic alter drafts --config retention.ms=86400000",
+    "kq config set topic drafts retention.ms=86400000",
   );
+  await tab.follow("Produce");
   await tab.submit("Produce", {
     Key: "k",
     Value: "it's here",
@@ -336,6 +367,7 @@ async function topicActions(tab: Tab, shop: Shop) {
     "a:1;b:x=y;",
   );
   await twin(tab, shop, "Produce a record");
+  await tab.follow("Purge or delete");
   await tab.submit("Delete", { "Type the topic's name": "drafts" });
   await tab.sees("Delete the topic", "Deleted drafts");
   await tab.follow("Topics");
@@ -371,7 +403,7 @@ async function schemas(tab: Tab, shop: Shop) {
   await tab.sees("Register a schema", "Registered with id 2");
   await tab.sees("Subjects", /notes-value.*PROTOBUF/);
   await tab.picture("schemas");
-  await tab.follow("Topics", "invoices");
+  await tab.follow("Topics", "invoices", "Produce");
   await tab.field("Encode").selectOption("value");
   await tab.submit("Produce", { Value: '{"total":"x"}' });
   await tab.sees("Produce a record", "field total");
@@ -412,6 +444,7 @@ export const STEPS = [
   groups,
   reset,
   skipOneRecord,
+  skipAfterMarker,
   paging,
   retentionAndPurge,
   brokers,

@@ -17,6 +17,7 @@ const KEYS = [
   "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
   "super.users=User:ANONYMOUS",
   "offsets.topic.num.partitions=3",
+  "transaction.state.log.num.partitions=1",
   "group.initial.rebalance.delay.ms=0",
   "http.console=write",
 ];
