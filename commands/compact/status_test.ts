@@ -1,5 +1,6 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { CommandCluster } from "../../core/testing/scenarios/commands/world.ts";
+import { sleep } from "../../core/platform/host/host.ts";
 
 const COMPACTED = " -c cleanup.policy=compact";
 
@@ -46,4 +47,19 @@ Deno.test("compact status reports an uncleanable follower", () =>
     const rows = await status(cluster, "--uncleanable");
     deepEqual(rows.map(({ state }) => state), ["uncleanable"]);
     match(rows[0].reason!, /^on broker 2: .*wrong checksum/);
+  }));
+
+Deno.test("compact status and doctor name a disk that is too full for compaction", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq(`topic create t --replica-assignment 2${COMPACTED}`);
+    await cluster.kq("produce t --key k", `first\n${"x".repeat(500_000)}\n`);
+    const { disk, host } = cluster.brokers.machines[1];
+    disk.capacityBytes = disk.usedBytes + 100_000;
+    equal((await cluster.attempt("compact t")).exitCode, 1);
+    const remedy = /too little free space.*free some space in "\/data\/logs"/;
+    match((await status(cluster, "t"))[0].reason!, remedy);
+    match((await cluster.attempt("doctor")).stdout, remedy);
+    disk.capacityBytes = Infinity;
+    await sleep(host.clock, 40_000);
+    deepEqual(await status(cluster, "--uncleanable"), []);
   }));

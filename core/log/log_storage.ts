@@ -122,6 +122,7 @@ export class LogStorage {
     this.#removals = new SegmentRemovals({
       clock: host.clock,
       directory,
+      delayed: environment.freeSpace?.removals,
       syncFolder: () => host.disk.syncDirectory(this.place.path),
       saveStart: async () => {
         // Without the segments, only a snapshot has their producers. A full disk cannot wait for it.
@@ -492,23 +493,22 @@ export class LogStorage {
     );
   }
 
-  /**
-   * Creates an empty segment that is not in the log, to replace others.
-   *
-   * @param first The first of the segments to replace.
-   */
-  createCleaned(first: Segment): Segment {
+  /** Creates an empty segment that is not in the log, to replace others or a part of one. */
+  createCleaned(baseOffset: number): Segment {
     const { host, pool } = this.#environment;
     const cleaned = Segment.create({
       ...newSegmentOptions(host, pool, {
         place: this.place,
         config: this.config,
-        baseOffset: first.baseOffset,
+        baseOffset,
       }),
       suffix: CLEANED_SUFFIX,
     });
     // It replaces the file of the old one, if only with an empty file.
-    if (first.transactions.file.exists()) cleaned.transactions.file.create();
+    const old = this.segments.at(this.segments.floorIndex(baseOffset))!;
+    if (old.baseOffset === baseOffset && old.transactions.file.exists()) {
+      cleaned.transactions.file.create();
+    }
     return cleaned;
   }
 
@@ -548,6 +548,33 @@ export class LogStorage {
     this.#wasWritten = true;
   }
 
+  /**
+   * Truncates a closed segment, and adds a copy of its last batches to the log. Until the
+   * copy has its final name, startup finishes this (`core/log/log_recovery/finish_split.ts`).
+   *
+   * @param tail Durable, under names that end with `.swap`.
+   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
+   */
+  async splitOff(head: Segment, tail: Segment): Promise<void> {
+    const { directory, host } = this.#environment;
+    directory.guardWhole(() => {
+      const modifiedMs = this.modifiedMs(head);
+      head.truncateAt(head.sizeBytes - tail.sizeBytes, tail.baseOffset);
+      this.segments.insert(tail);
+      head.finish();
+      host.disk.setModified(head.log.path, modifiedMs);
+    });
+    this.#wasWritten = true;
+    const isClosed = (): boolean => this.#isAbandoned || this.#isDeleted;
+    try {
+      await head.sync();
+    } catch (error) {
+      if (!isClosed() && !head.isDeleted) directory.fail(error as Error);
+    }
+    if (isClosed() || tail.isDeleted) return;
+    directory.guardWhole(() => tail.changeSuffix(SWAP_SUFFIX, ""));
+  }
+
   /** Closes a segment that was not swapped into the log, and unlinks it if that is still possible. */
   discard(cleaned: Segment): void {
     cleaned.close();
@@ -555,8 +582,9 @@ export class LogStorage {
     try {
       cleaned.remove();
     } catch (error) {
-      // The next start removes it as well.
       if (!(error instanceof HostError)) throw error;
+      // Leftover files would make the next start misread a later swap.
+      if (!this.#isDeleted) this.#environment.directory.fail(error);
     }
   }
 

@@ -27,6 +27,11 @@ export interface SegmentChunk {
   readonly hasOldFormat: boolean;
 }
 
+/** The memory that moves to a cleaner thread with these chunks. */
+export function buffersOf(reads: readonly SegmentChunk[]): ArrayBuffer[] {
+  return reads.map(({ chunk }) => chunk.bytes.buffer);
+}
+
 export class ChunkReader {
   readonly chunkBytes: number;
   readonly #spare: ArrayBuffer[] = [];
@@ -51,13 +56,17 @@ export class ChunkReader {
    *
    * @throws {CorruptFileError} If there is no valid batch at the position.
    */
-  read(segment: Segment, position: number): SegmentChunk {
+  read(segment: Segment, position: number, maxBytes: number): SegmentChunk {
     const { path } = segment.log;
     const leftBytes = segment.sizeBytes - position;
     let bytes = this.#load(
       segment,
       position,
-      Math.min(this.chunkBytes, leftBytes),
+      Math.min(
+        this.chunkBytes,
+        leftBytes,
+        Math.max(maxBytes, BATCH_PREFIX_BYTES),
+      ),
     );
     const fault = leftBytes < BATCH_PREFIX_BYTES
       ? `${leftBytes} bytes are no batch`

@@ -1,7 +1,10 @@
 import { deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import { sleep } from "../../platform/host/host.ts";
-import { CompactionModel } from "../../testing/sweeps/compaction_model.ts";
+import {
+  CompactionModel,
+  limitWorkSpace,
+} from "../../testing/sweeps/compaction_model.ts";
 import {
   openTestLogs,
   testTopicConfig,
@@ -86,6 +89,7 @@ const step = fc.oneof(
       kind: fc.constant("clean" as const),
       keysMax: fc.constantFrom(1000, 1000, 2, 4),
       chunkBytes: fc.constantFrom(0, 200, 4096),
+      workBytes: fc.constantFrom(Infinity, Infinity, 300),
     }),
   },
   {
@@ -131,7 +135,7 @@ Deno.test("of old-format messages without keys at a log's end, the last one is r
         magic: 0,
       },
       { kind: "roll" },
-      { kind: "clean", keysMax: 1000, chunkBytes: 4096 },
+      { kind: "clean", keysMax: 1000, chunkBytes: 4096, workBytes: Infinity },
     ])
   );
 });
@@ -200,6 +204,7 @@ class Life {
     } else if (each.kind === "roll") log.roll();
     else if (each.kind === "wait") await sleep(this.#sim.host.clock, each.ms);
     else if (each.kind === "clean") {
+      limitWorkSpace(log, each.workBytes);
       const result = await model.clean(log, {
         mapBytes: 24 * each.keysMax,
         loadFactor: 1,

@@ -30,6 +30,8 @@ interface LookOptions {
   readonly clock: Clock;
   /** False for logs to skip for now. */
   readonly isWanted: (log: PartitionLog) => boolean;
+  /** Called with a log that needs no cleaning. */
+  readonly onNotDue?: (log: PartitionLog) => void;
   /** Called with a log whose files are corrupt. */
   readonly onCorrupt: (log: PartitionLog, error: Error) => void;
 }
@@ -42,14 +44,18 @@ export function isCompacted(log: PartitionLog): boolean {
 /** Scans all logs, a few milliseconds at a time. */
 export async function lookForDirt(
   logs: Iterable<PartitionLog>,
-  { clock, isWanted, onCorrupt }: LookOptions,
+  { clock, isWanted, onNotDue, onCorrupt }: LookOptions,
 ): Promise<Look> {
   const due: DueLog[] = [];
   let maxDirtyRatio = 0;
   const turn = new JobTurn(clock);
   for (const log of logs) {
     // The active segment is never cleaned, so a log with one segment is skipped.
-    if (!isCompacted(log) || log.segments.count < 2 || !isWanted(log)) continue;
+    if (!isCompacted(log) || log.segments.count < 2) {
+      onNotDue?.(log);
+      continue;
+    }
+    if (!isWanted(log)) continue;
     // It would drop tombstones too early.
     if (log.isClockAhead(clock.wallMs())) continue;
     try {
@@ -58,6 +64,7 @@ export async function lookForDirt(
       const range = log.compaction.dirtyRange(clock.wallMs());
       maxDirtyRatio = Math.max(maxDirtyRatio, range.dirtyRatio);
       if (range.isDue) due.push({ log, range });
+      else onNotDue?.(log);
     } catch (error) {
       if (!isStorageError(error)) onCorrupt(log, error as Error);
     }

@@ -1,6 +1,7 @@
 // The compaction status of one log since the broker started.
 
-import type { CleanProgress, CleanResult } from "./clean_log.ts";
+import type { CleanResult } from "./clean_log.ts";
+import type { CleanProgress } from "./cleaner_run.ts";
 
 /** A run, or several that together served one request. */
 interface CompactionRun {
@@ -35,7 +36,10 @@ export class MutableCompactionState implements CompactionState {
   isRunning = false;
   progress: CleanProgress | null = null;
   lastRun: CompactionRun | null = null;
-  uncleanableReason: string | null = null;
+  /** Why the log is not cleaned again without a request, such as a corrupt batch. */
+  setAsideReason: string | null = null;
+  /** Why the last run failed on the disk; it is retried. */
+  postponedReason: string | null = null;
   endedRequestId = 0;
   requestError: Error | null = null;
   /** A queued request; 0 for none. */
@@ -44,6 +48,10 @@ export class MutableCompactionState implements CompactionState {
   servedRequestId = 0;
   /** No automatic run starts before this time, on the monotonic clock. */
   restsUntilMs = -Infinity;
+
+  get uncleanableReason(): string | null {
+    return this.setAsideReason ?? this.postponedReason;
+  }
 
   get openRequestId(): number {
     return this.servedRequestId || this.queuedRequestId;

@@ -30,6 +30,7 @@ import {
 } from "../../platform/compress/codecs.ts";
 import {
   BASE_TIMESTAMP_POSITION,
+  BATCH_HEADER_BYTES,
   batchAttributes,
   batchBaseOffset,
   type BatchHeaderFields,
@@ -58,6 +59,7 @@ import { CleanedBatches } from "./cleaned_batches.ts";
 import { CleanedTransactions } from "./cleaned_transactions.ts";
 import { KeptRecords } from "./kept_records.ts";
 import type { OffsetMap } from "./offset_map.ts";
+import type { RecordMarks } from "./record_marks.ts";
 
 /** What holds for a whole run. */
 export interface FilterRules {
@@ -102,11 +104,15 @@ export class BatchFilter {
   readonly transactions: CleanedTransactions = new CleanedTransactions(
     (transaction) => this.retainedAborted.push(transaction),
   );
+  /** Set when a batch is dropped or rewritten; the caller resets it. */
+  hasChanges = false;
   readonly #map: OffsetMap;
+  readonly #marks: RecordMarks | null;
   readonly #rules: FilterRules;
   readonly #kept = new KeptRecords();
 
-  constructor(map: OffsetMap, rules: FilterRules) {
+  constructor(map: OffsetMap, marks: RecordMarks | null, rules: FilterRules) {
+    this.#marks = marks;
     this.#map = map;
     this.#rules = rules;
   }
@@ -156,6 +162,8 @@ export class BatchFilter {
       recordCount,
       baseOffset,
       map: isControl ? null : this.#map,
+      marks: this.#marks,
+      firstNumber: this.counts.recordsRead - recordCount,
       keepsTombstones: !isPast,
     });
     if (!isValid) throw reader.fault("its records are corrupt");
@@ -180,7 +188,10 @@ export class BatchFilter {
     if (batchLastOffset(bytes, start) === this.#rules.lastOffset) {
       this.counts.recordsKept += batchRecordCount(bytes, start);
       this.output.add(bytes, start, end);
-    } else if (isLastOfProducer) {
+      return;
+    }
+    this.hasChanges ||= !isLastOfProducer || end - start > BATCH_HEADER_BYTES;
+    if (isLastOfProducer) {
       const fields = fieldsOf(reader, 0);
       fields.baseTimestampMs = NO_TIMESTAMP;
       fields.attributes &= ~(COMPRESSION_MASK | DELETE_HORIZON_FLAG);
@@ -194,6 +205,7 @@ export class BatchFilter {
     getsHorizon: boolean,
   ): void {
     this.#verify(reader);
+    this.hasChanges = true;
     const kept = this.#kept;
     const fields = fieldsOf(reader, kept.count);
     const { attributes, baseTimestampMs, maxTimestampMs } = fields;
@@ -217,13 +229,15 @@ export class BatchFilter {
     const { bytes, start, end } = reader;
     const message = readMessage(bytes.subarray(0, end), start);
     const records = recordsOfMessage(message);
-    const staying = records.filter((record) =>
+    const staying = records.filter((record, index) =>
+      !this.#marks?.has(this.counts.recordsRead + index) &&
       this.#keeps(record, keepsTombstones)
     );
     const isLast = records.at(-1)?.offset === this.#rules.lastOffset;
     const kept = staying.length === 0 && isLast ? records : staying;
     this.counts.recordsRead += records.length;
     this.counts.recordsKept += kept.length;
+    this.hasChanges ||= kept.length < records.length;
     if (kept.length === records.length) this.output.add(bytes, start, end);
     else if (kept.length > 0) {
       const set = encodeKept(message, kept);

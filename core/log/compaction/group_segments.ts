@@ -3,6 +3,7 @@
 
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import type { Segment } from "../segment/segment.ts";
+import type { SegmentList } from "../segment/segment_list.ts";
 
 /** A swap renames the files of its whole group in one step. The next run merges further. */
 export const GROUP_SEGMENTS_MAX = 32;
@@ -14,35 +15,38 @@ interface GroupLimits {
 }
 
 /**
- * The group that starts with `segments[first]`.
+ * The group that starts with the segment at index `first`. That segment always belongs to it.
  *
- * @param segments In order.
- * @param endOffset Exclusive end of the last one.
+ * @param bounds Further segments begin below `endOffset`, and keep the group within `maxBytes`.
  */
 export function groupFrom(
-  segments: readonly Segment[],
+  segments: SegmentList,
   first: number,
   limits: GroupLimits,
-  endOffset: number,
+  bounds: { readonly endOffset: number; readonly maxBytes: number },
 ): Segment[] {
   const indexMax = limits["segment.index.bytes"];
-  const endMax = Math.min(segments.length, first + GROUP_SEGMENTS_MAX);
+  const maxBytes = Math.min(limits["segment.bytes"], bounds.maxBytes);
+  const endMax = Math.min(
+    segments.floorIndex(bounds.endOffset - 1) + 1,
+    first + GROUP_SEGMENTS_MAX,
+  );
   let sizeBytes = 0;
   let offsetIndexBytes = 0;
   let timeIndexBytes = 0;
   let end = first;
   for (; end < endMax; end++) {
-    const segment = segments[end];
-    const lastOffset = (segments[end + 1]?.baseOffset ?? endOffset) - 1;
+    const segment = segments.at(end)!;
+    const lastOffset = segments.at(end + 1)!.baseOffset - 1;
     sizeBytes += segment.sizeBytes;
     offsetIndexBytes += segment.offsetFile.size();
     timeIndexBytes += segment.timeFile.size();
-    const fits = sizeBytes <= limits["segment.bytes"] &&
+    const fits = sizeBytes <= maxBytes &&
       offsetIndexBytes <= indexMax && timeIndexBytes <= indexMax &&
       // An empty segment always fits the group.
       (segment.sizeBytes === 0 ||
-        lastOffset - segments[first].baseOffset <= RELATIVE_OFFSET_MAX);
+        lastOffset - segments.at(first)!.baseOffset <= RELATIVE_OFFSET_MAX);
     if (!fits && end > first) break;
   }
-  return segments.slice(first, end);
+  return segments.all().slice(first, end);
 }

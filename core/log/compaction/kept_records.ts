@@ -9,6 +9,7 @@ import {
   writeVarlong,
 } from "../../platform/base/varint.ts";
 import type { OffsetMap } from "./offset_map.ts";
+import type { RecordMarks } from "./record_marks.ts";
 
 /** The inputs of a scan. */
 interface KeptWalk {
@@ -18,6 +19,9 @@ interface KeptWalk {
   readonly baseOffset: number;
   /** Keys' last offsets; `null` keeps all records. */
   readonly map: OffsetMap | null;
+  /** What earlier passes have found superseded, and the number of the first record there. */
+  readonly marks: RecordMarks | null;
+  readonly firstNumber: number;
   /** Whether tombstones are retained. */
   readonly keepsTombstones: boolean;
 }
@@ -42,7 +46,7 @@ export class KeptRecords {
    * @returns False if they are corrupt.
    */
   find(walk: KeptWalk): boolean {
-    const { cursor, baseOffset, map } = walk;
+    const { cursor, baseOffset, map, marks, firstNumber, recordCount } = walk;
     const content = this.#content = cursor.bytes;
     this.count =
       this.sizeBytes =
@@ -51,7 +55,7 @@ export class KeptRecords {
         0;
     this.hasTombstones = false;
     this.maxTimestampDelta = -Infinity;
-    for (let i = walk.recordCount; i > 0; i--) {
+    for (let i = 0; i < recordCount; i++) {
       const start = cursor.position;
       const bodySize = cursor.varint();
       const end = cursor.position + bodySize;
@@ -71,6 +75,7 @@ export class KeptRecords {
           continue;
         }
         if (!hasValue && !walk.keepsTombstones) continue;
+        if (marks !== null && marks.has(firstNumber + i)) continue;
         const keyEnd = keyStart + keySize;
         if (map.supersedes(content, keyStart, keyEnd, offset)) continue;
       }

@@ -6,9 +6,10 @@
 //    ▲           ▲                     │ none            │
 //    └───────────┴─────────────────────┴─────────────────┘
 //
-// A log that fails is set aside and reported once; the others continue. A full disk is
-// retried later, and a failed disk goes offline with its logs. Every run reads all keys
-// again. Memory is allocated per run and released afterwards.
+// A log that fails is set aside and reported once; the others continue. On a disk without
+// any usable space, a log counts as uncleanable until a retry works. A failed disk goes
+// offline with its logs. Every run reads all keys again.
+// Memory is allocated per run and released afterwards.
 //
 // Each task has a thread for the work on records (cleaner_worker.ts). Unlike Kafka, it
 // verifies each batch's checksum before it uses the keys.
@@ -21,7 +22,7 @@ import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts
 import type { Host } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import type { CleanOptions, CleanResult } from "./clean_log.ts";
+import type { CleanResult } from "./clean_log.ts";
 import { CleanerWorker } from "./cleaner_worker.ts";
 import {
   isCompacted,
@@ -39,6 +40,9 @@ import { Throttle, THROTTLE_STEP_MS } from "./throttle.ts";
 import { RETRY_BACKOFF_MS } from "../../platform/base/backoff.ts";
 import { KIB } from "../../platform/base/units.ts";
 import { JobTurn } from "../../platform/host/turns.ts";
+import type { CleanOptions } from "./cleaner_run.ts";
+import { folderOf } from "../../platform/host/replace_file.ts";
+import { NoWorkSpaceError } from "./cleaned_segment.ts";
 
 interface LogCleanerOptions {
   readonly host: Host;
@@ -216,12 +220,16 @@ export class LogCleaner {
     const { clock } = this.#options.host;
     const isFree = (log: PartitionLog) => {
       const state = this.state(log) as MutableCompactionState;
-      return state.uncleanableReason === null && !this.#running.has(log) &&
+      return state.setAsideReason === null && !this.#running.has(log) &&
         state.restsUntilMs <= clock.monotonicMs();
     };
     const { due, maxDirtyRatio } = await lookForDirt(this.#options.logs(), {
       clock,
       isWanted: isFree,
+      onNotDue: (log) => {
+        const state = this.#states.get(log);
+        if (state !== undefined) state.postponedReason = null;
+      },
       onCorrupt: (log, error) => this.#setAside(log, error),
     });
     this.#metrics.maxDirtyRatio = maxDirtyRatio;
@@ -249,7 +257,7 @@ export class LogCleaner {
     state.requestError = null;
     try {
       await this.#compactWhole(log, state, worker);
-      state.uncleanableReason = null;
+      state.setAsideReason = null;
     } catch (error) {
       state.requestError = error as Error;
       if (!(error instanceof Interrupted)) this.#failed(log, error as Error);
@@ -311,6 +319,7 @@ export class LogCleaner {
         this.#runOptions(log, range, state, worker),
       );
       if (result?.isDone) {
+        state.postponedReason = null;
         const metrics = this.#metrics;
         metrics.runs++;
         metrics.maxRunMs = Math.max(metrics.maxRunMs, result.elapsedMs);
@@ -344,6 +353,7 @@ export class LogCleaner {
       firstUncleanableOffset: range.firstUncleanableOffset,
       mapBytes: Math.floor(now["log.cleaner.dedupe.buffer.size"] / taskCount),
       loadFactor: now["log.cleaner.io.buffer.load.factor"],
+      runCount: taskCount,
       chunkBytes: Math.max(
         CHUNK_BYTES_MIN,
         now["log.cleaner.io.buffer.size"] / taskCount,
@@ -367,13 +377,20 @@ export class LogCleaner {
   #failed(log: PartitionLog, error: Error): void {
     if (!isStorageError(error)) return this.#setAside(log, error);
     const state = this.#stateOf(log);
-    const isRepeated = state.restsUntilMs > -Infinity;
     this.#letRest(state);
     // A failure on a deleted log need not be reported.
     const isGone = (error as KafkaError).errorName !== "KAFKA_STORAGE_ERROR";
-    if (isGone || !log.isOnline || this.#isStopped || isRepeated) return;
+    if (isGone || !log.isOnline || this.#isStopped) return;
+    const isRepeated = state.postponedReason !== null;
+    const remedy = error instanceof NoWorkSpaceError || log.freeSpace?.mayFillUp
+      ? `free some space in "${
+        folderOf(log.place.path)
+      }", or enlarge the disk, and compaction resumes`
+      : "will retry";
+    state.postponedReason = `${error.message}; ${remedy}`;
+    if (isRepeated) return;
     this.#options.report(
-      `Cannot compact ${log.name} now: ${error.message}; will retry`,
+      `Cannot compact ${log.name} now: ${state.postponedReason}`,
     );
   }
 
@@ -384,8 +401,8 @@ export class LogCleaner {
 
   #setAside(log: PartitionLog, error: Error): void {
     const state = this.#stateOf(log);
-    const isKnown = state.uncleanableReason !== null;
-    state.uncleanableReason = error.message;
+    const isKnown = state.setAsideReason !== null;
+    state.setAsideReason = error.message;
     if (isKnown) return;
     this.#options.report(
       `Cannot compact ${log.name}: ${error.message}; it is left as it is until the next start, or until "kq compact" works`,

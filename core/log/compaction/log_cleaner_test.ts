@@ -290,13 +290,17 @@ Deno.test("a full disk postpones a log, and is reported once", () =>
     const log = world.log("t");
     world.fill(log, 100);
     const { disk } = world.sim;
-    disk.capacityBytes = 0;
+    disk.capacityBytes = disk.usedBytes;
     world.cleaner.start();
     await sleep(world.clock, 40_000);
     equal(world.reports.length, 1);
     match(world.reports[0], /^Cannot compact t-0 now: /);
-    equal(world.cleaner.state(log).uncleanableReason, null);
+    match(
+      world.cleaner.state(log).uncleanableReason!,
+      /; free some space in "\/data\/logs"/,
+    );
     disk.capacityBytes = Infinity;
     await sleep(world.clock, 20_000);
+    equal(world.cleaner.state(log).uncleanableReason, null);
     ok(keyCount(log) < 40);
   }));

@@ -3,12 +3,7 @@
 import type { LogGuard } from "../log_guard.ts";
 import type { LogEnvironment } from "../log_parts.ts";
 import type { LogStorage } from "../log_storage.ts";
-import {
-  type CleanableLog,
-  cleanLog,
-  type CleanOptions,
-  type CleanResult,
-} from "./clean_log.ts";
+import { cleanLog, type CleanResult } from "./clean_log.ts";
 import {
   type CompactedLog,
   type DirtyRange,
@@ -18,6 +13,9 @@ import { DAY_MS } from "../../platform/base/units.ts";
 import type { LogIntegrity } from "../manifest/log_integrity.ts";
 import { CorruptFileError, isCorruption } from "../corrupt_file_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import type { CleanableLog, CleanOptions } from "./cleaner_run.ts";
+import { finalSync } from "../../platform/host/final_sync.ts";
+import { UNLIMITED_SPACE } from "../directories/free_space.ts";
 
 /** What a log says of itself. */
 type LogFacts =
@@ -118,7 +116,7 @@ export class LogCompaction {
 function cleanableLog(
   log: LogFacts,
   storage: LogStorage,
-  { host, directory, checkpoint }: LogEnvironment,
+  { host, directory, checkpoint, freeSpace }: LogEnvironment,
   holdMs: number,
 ): CleanableLog & CompactedLog {
   return {
@@ -137,7 +135,13 @@ function cleanableLog(
     modifiedMs: (segment) => storage.modifiedMs(segment),
     setModified: (segment, modifiedMs) =>
       host.disk.setModified(segment.log.path, modifiedMs),
-    createCleaned: (first) => storage.createCleaned(first),
+    createCleaned: (baseOffset) => storage.createCleaned(baseOffset),
+    splitOff: (head, tail) => storage.splitOff(head, tail),
+    syncFolder: () =>
+      finalSync(() => host.disk.syncDirectory(storage.place.path)),
+    isDiskTight: () => freeSpace?.mayFillUp === true,
+    workSpace: async (wantedBytes) =>
+      await freeSpace?.workSpace(wantedBytes) ?? UNLIMITED_SPACE,
     replaceSegments: (cleaned, replaced) =>
       storage.replaceSegments(cleaned, replaced),
     discard: (cleaned) => storage.discard(cleaned),

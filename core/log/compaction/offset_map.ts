@@ -20,6 +20,11 @@ const MAP_ENTRY_BYTES = 24;
 export interface OffsetMapOptions {
   /** `log.cleaner.dedupe.buffer.size`, divided by `log.cleaner.threads`. */
   readonly memoryBytes: number;
+  /**
+   * A map with much more memory starts at this size, and grows with its keys. Hashes spread
+   * over all its pages, so even few keys would otherwise make all of it resident.
+   */
+  readonly initialBytes?: number;
   /** `log.cleaner.io.buffer.load.factor`: the fraction of the slots that may be used. */
   readonly loadFactor: number;
   /** No key has a lower offset. */
@@ -34,8 +39,13 @@ export interface OffsetMapOptions {
 export class OffsetMap {
   /** The maximum number of keys. */
   readonly capacity: number;
-  readonly #slotCount: number;
-  readonly #entries: Int32Array;
+  #slotCount = 0;
+  #entries = new Int32Array(0);
+  /** The slot counts that it will grow to, in order. */
+  readonly #nextSlotCounts: number[];
+  readonly #loadFactor: number;
+  #growAtSize = 0;
+  #supersededCount = 0;
   readonly #hash: KeyHash;
   readonly #firstOffset: number;
   /** Empty if the dirty part has too many offsets. */
@@ -51,10 +61,8 @@ export class OffsetMap {
 
   /** @throws {RangeError} If the memory is too small for one key. */
   constructor(options: OffsetMapOptions) {
-    const slots = Math.floor(
-      Math.min(options.memoryBytes, MEMORY_BYTES_MAX) / MAP_ENTRY_BYTES,
-    );
-    this.capacity = Math.floor(slots * options.loadFactor);
+    const sizes = slotCountsOf(options);
+    this.capacity = Math.floor(sizes.at(-1)! * options.loadFactor);
     if (this.capacity < 1) {
       throw new RangeError(
         `A map of ${options.memoryBytes} bytes cannot hold a single key ` +
@@ -64,8 +72,11 @@ export class OffsetMap {
     const { firstOffset, endOffset } = options;
     const keyCountMax = Math.max(0, endOffset - firstOffset);
     const needed = Math.ceil((keyCountMax + 1) / options.loadFactor);
-    this.#slotCount = primeFrom(Math.min(slots, needed));
-    this.#entries = new Int32Array(this.#slotCount * ENTRY_WORDS);
+    this.#nextSlotCounts = [
+      ...new Set(sizes.map((count) => Math.min(count, needed))),
+    ];
+    this.#loadFactor = options.loadFactor;
+    this.#grow();
     this.#hash = new KeyHash(options.hashKey);
     this.#firstOffset = firstOffset;
     const bitBytes = Math.ceil(keyCountMax / 8);
@@ -88,6 +99,14 @@ export class OffsetMap {
   /** The fraction of the slots that is used. */
   get utilization(): number {
     return this.size / this.#slotCount;
+  }
+
+  /** The fraction of the inserted records that a later one has superseded. */
+  get supersededShare(): number {
+    const { size } = this;
+    return size === 0
+      ? 0
+      : this.#supersededCount / (size + this.#supersededCount);
   }
 
   /** The map covers no records after this offset; -1 if it covers none. */
@@ -162,7 +181,31 @@ export class OffsetMap {
     return (this.#superseded[Math.floor(bit / 8)] & 1 << (bit & 7)) !== 0;
   }
 
+  /** Moves the entries to an array of the next size. */
+  #grow(): void {
+    const old = this.#entries;
+    this.#slotCount = primeFrom(this.#nextSlotCounts.shift()!);
+    this.#growAtSize = this.#nextSlotCounts.length === 0
+      ? Infinity
+      : this.#slotCount * this.#loadFactor * GROW_AT_SHARE;
+    const entries = this.#entries = new Int32Array(
+      this.#slotCount * ENTRY_WORDS,
+    );
+    for (let from = 0; from < old.length; from += ENTRY_WORDS) {
+      if ((old[from + 4] | old[from + 5]) === 0) continue;
+      const to = this.#find(
+        old[from],
+        old[from + 1],
+        old[from + 2],
+        old[from + 3],
+      );
+      for (let k = 0; k < ENTRY_WORDS; k++) entries[to + k] = old[from + k];
+    }
+    freeBuffer(new Uint8Array(old.buffer));
+  }
+
   #supersede(offset: number): void {
+    this.#supersededCount++;
     const bit = offset - this.#firstOffset;
     const index = Math.floor(bit / 8);
     // The array ignores out-of-range writes.
@@ -174,6 +217,7 @@ export class OffsetMap {
     const count = this.#waitingCount;
     if (count === 0) return;
     this.#waitingCount = 0;
+    while (this.#size + count > this.#growAtSize) this.#grow();
     const entries = this.#entries;
     const hashes = this.#waitingHashes;
     let fetched = 0;
@@ -216,10 +260,28 @@ export class OffsetMap {
   }
 }
 
+/** The sizes that a map goes through. While it grows, the old and the new array fit its memory together. */
+function slotCountsOf(
+  { memoryBytes, initialBytes = Infinity }: OffsetMapOptions,
+): number[] {
+  const maxBytes = Math.min(memoryBytes, MEMORY_BYTES_MAX);
+  const sizes: number[] = [];
+  for (
+    let bytes = initialBytes;
+    bytes * GROWTH <= memoryBytes && bytes < maxBytes / 2;
+    bytes *= GROWTH
+  ) sizes.push(bytes);
+  sizes.push(Math.min(maxBytes, memoryBytes - (sizes.at(-1) ?? 0)));
+  return sizes.map((bytes) => Math.floor(bytes / MAP_ENTRY_BYTES));
+}
+
 function offsetAt(entries: Int32Array, at: number): number {
   return entries[at + 4] * TWO_32 + (entries[at + 5] >>> 0) - 1;
 }
 
+const GROWTH = 4;
+/** A map grows before it is full, because searches get long near that point. */
+const GROW_AT_SHARE = 0.8;
 const WAITING_MAX = 32;
 /** The bits use at most this fraction of the map's memory, in addition to it. */
 const BITS_PART = 8;

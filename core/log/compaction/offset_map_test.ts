@@ -116,3 +116,22 @@ Deno.test("the map holds as many keys as its memory and load factor allow, and s
   }
   ok(map.utilization > 0.8);
 });
+
+Deno.test("a map that grows keeps its keys, and stays within its memory", () => {
+  const map = new OffsetMap({
+    memoryBytes: 24 * 1600,
+    initialBytes: 24 * 100,
+    loadFactor: 0.9,
+    firstOffset: 0,
+    endOffset: 10_000,
+    hashKey: new Uint8Array(16),
+  });
+  const keyOf = (number: number) => Uint8Array.of(number >> 8, number);
+  let count = 0;
+  for (; !map.isFull; count++) map.put(keyOf(count), 0, 2, count);
+  // The last step, from 400 slots, leaves 1200.
+  strictEqual(count, 0.9 * 1200);
+  for (let number = 0; number < count; number++) {
+    strictEqual(map.get(keyOf(number), 0, 2), number);
+  }
+});

@@ -8,9 +8,10 @@
 // the limit has been appended. An append itself only increments a counter.
 
 import { ERROR, INFO, type Logger } from "../../platform/base/logger.ts";
-import { MIB } from "../../platform/base/units.ts";
+import { KIB, MIB } from "../../platform/base/units.ts";
 import { type Host, HostError } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { DelayedRemovals } from "./delayed_removals.ts";
 
 /** The default limit: enough for the broker's own writes, or a share of a small file system. */
 const DEFAULT_MIN_FREE_BYTES = 256 * MIB;
@@ -23,6 +24,8 @@ const MARGIN = 1 / 8;
 const LOOK_MIN_BYTES = MIB;
 /** With less free space than this, even small batches soon do not fit. */
 const EXHAUSTED_BYTES = 4096;
+/** Smaller steps of compaction would lose more to their index files than they free. */
+const WORK_BYTES_MIN = 32 * KIB;
 /** About a minute. */
 const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
@@ -37,8 +40,30 @@ interface DiskSpaceOptions {
   readonly report: Logger;
 }
 
+interface Measurement {
+  readonly freeBytes: number;
+  /** With less free space, clients' records are rejected. */
+  readonly limitBytes: number;
+  /** With less free space, the trash and delayed removals give way. */
+  readonly tightBytes: number;
+}
+
+/** How much compaction may write before it frees the files that it replaces. */
+export interface WorkSpace {
+  /** This much leaves space for the directory's other writes. */
+  readonly preferredBytes: number;
+  /** For a step that cannot be made smaller. */
+  readonly maxBytes: number;
+}
+
+export const UNLIMITED_SPACE: WorkSpace = {
+  preferredBytes: Infinity,
+  maxBytes: Infinity,
+};
+
 /** The free space of one directory. */
 export class FreeSpace {
+  readonly removals: DelayedRemovals;
   readonly #options: DiskSpaceOptions;
   /** Why records are rejected; `null` if they are not. */
   #rejection: string | null = null;
@@ -55,6 +80,10 @@ export class FreeSpace {
 
   constructor(options: DiskSpaceOptions) {
     this.#options = options;
+    this.removals = new DelayedRemovals(
+      options.host.clock,
+      () => this.mayFillUp,
+    );
   }
 
   /** Whether clients' records are rejected. */
@@ -115,25 +144,37 @@ export class FreeSpace {
     throw new KafkaError("KAFKA_STORAGE_ERROR", this.#rejection);
   }
 
+  /** The space for a rewrite. Runs the delayed removals first if the disk would become tight. */
+  async workSpace(wantedBytes: number): Promise<WorkSpace> {
+    let space = this.#measure();
+    if (
+      space !== null && space.freeBytes - 2 * wantedBytes < space.tightBytes
+    ) {
+      await this.removals.runNow();
+      space = this.#measure();
+    }
+    if (space === null) return UNLIMITED_SPACE;
+    const { freeBytes, limitBytes } = space;
+    // The reserve is used only if clients have all but reached it.
+    const aboveBytes = freeBytes - limitBytes;
+    const usableBytes = aboveBytes > limitBytes * MARGIN
+      ? aboveBytes
+      : freeBytes;
+    return {
+      preferredBytes: Math.max(WORK_BYTES_MIN, usableBytes / 2),
+      maxBytes: freeBytes * 3 / 4,
+    };
+  }
+
   /** Queries the file system. */
   look(): void {
-    const { host, path, report, minFreeBytes } = this.#options;
+    const { path, report } = this.#options;
     this.#appendedBytes = 0;
     if (this.#cautiousLooks > 0) this.#cautiousLooks--;
-    let space: { readonly totalBytes: number; readonly freeBytes: number };
-    try {
-      space = host.disk.space(path);
-    } catch (error) {
-      // A file system that reports nothing counts as large enough; a failed write will
-      // show otherwise.
-      if (!(error instanceof HostError)) throw error;
-      return;
-    }
-    const { freeBytes, totalBytes } = space;
-    const limitBytes = minFreeBytes ??
-      Math.min(DEFAULT_MIN_FREE_BYTES, Math.floor(totalBytes * DEFAULT_SHARE));
-    this.#isTight = freeBytes <
-      2 * limitBytes + Math.min(TIGHT_MAX_BYTES, totalBytes * DEFAULT_SHARE);
+    const space = this.#measure();
+    if (space === null) return;
+    const { freeBytes, limitBytes, tightBytes } = space;
+    this.#isTight = freeBytes < tightBytes;
     this.#lookAfterBytes = Math.max(
       Math.min(LOOK_MIN_BYTES, limitBytes / 4 || Infinity),
       (freeBytes - limitBytes) / 2,
@@ -144,6 +185,7 @@ export class FreeSpace {
     if (this.#waitingBytes <= this.#replicaBytes) this.#waitingBytes = 0;
     const isWaiting = this.#waitingBytes > 0;
     this.#isTight ||= isWaiting;
+    if (this.mayFillUp) void this.removals.runNow();
     const wasLow = this.isLow;
     if (
       isWaiting || freeBytes < (wasLow ? limitBytes * (1 + MARGIN) : limitBytes)
@@ -163,6 +205,22 @@ export class FreeSpace {
           "are free.",
         INFO,
       );
+    }
+  }
+
+  /** `null` if the file system reports nothing: it counts as large enough until a write fails. */
+  #measure(): Measurement | null {
+    const { host, path, minFreeBytes } = this.#options;
+    try {
+      const { freeBytes, totalBytes } = host.disk.space(path);
+      const shareBytes = Math.floor(totalBytes * DEFAULT_SHARE);
+      const limitBytes = minFreeBytes ??
+        Math.min(DEFAULT_MIN_FREE_BYTES, shareBytes);
+      const tightBytes = 2 * limitBytes + Math.min(TIGHT_MAX_BYTES, shareBytes);
+      return { freeBytes, limitBytes, tightBytes };
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return null;
     }
   }
 }

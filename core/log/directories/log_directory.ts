@@ -140,15 +140,16 @@ export class LogDirectory {
     };
     const manifest = this.manifest = new DirectoryManifest(shared);
     this.checkpoints = new DirectoryCheckpoints({ ...shared, manifest });
+    this.freeSpace = new FreeSpace(options);
     this.removals = new LogRemovals({
       ...shared,
+      delayed: this.freeSpace.removals,
       onRemoved: ({ name }) => {
         this.logs.delete(name);
         this.#forgetName(name);
       },
       syncNamesSoon: () => this.#syncNamesSoon(),
     });
-    this.freeSpace = new FreeSpace(options);
     this.writer = writerOf(options.host.disk, options.path);
     this.#environment = this.#createEnvironment();
     this.futures = new FutureLogs({

@@ -21,6 +21,7 @@ import {
   type UnmarkedLog,
 } from "./retired_logs.ts";
 import { assert } from "../../platform/base/assert.ts";
+import type { DelayedRemovals } from "./delayed_removals.ts";
 
 interface LogRemovalsOptions {
   readonly host: Host;
@@ -28,6 +29,7 @@ interface LogRemovalsOptions {
   readonly state: LogDirectoryState;
   /** Orders the directory's background writes. */
   readonly writes: Serial;
+  readonly delayed: DelayedRemovals;
   readonly report: Logger;
   /** Whether this process holds the directory's lock. */
   isOpen(): boolean;
@@ -88,18 +90,13 @@ export class LogRemovals {
 
   /**
    * Deletes a log: its folder is renamed now, and removed when its topic's
-   * `file.delete.delay.ms` has passed.
+   * `file.delete.delay.ms` has passed, or the disk is tight.
    *
    * @throws {KafkaError} KAFKA_STORAGE_ERROR.
    */
   delete(log: PartitionLog): void {
-    const { clock } = this.#options.host;
     this.#rename(log, deletedName);
-    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
-      this.#removals.delete(log.place);
-      void this.#options.writes.run(() => this.#remove(log));
-    });
-    this.#removals.set(log.place, { log, cancel });
+    this.#releaseLater(log, () => false);
   }
 
   /**
@@ -126,10 +123,17 @@ export class LogRemovals {
     const retired = markRetired(disk, log, clock.wallMs());
     this.#rename(log, retiredName);
     this.retired.add(retired);
-    const cancel = clock.after(log.config["file.delete.delay.ms"], () => {
+    this.#releaseLater(log, () => this.retired.has(retired));
+  }
+
+  /** Closes a log's files after their delay, and removes its folder unless it is kept. */
+  #releaseLater(log: PartitionLog, isKept: () => boolean): void {
+    const { delayed, writes } = this.#options;
+    const delayMs = log.config["file.delete.delay.ms"];
+    const cancel = delayed.after(delayMs, async () => {
       this.#removals.delete(log.place);
-      if (this.retired.has(retired)) log.abandon();
-      else void this.#options.writes.run(() => this.#remove(log));
+      if (isKept()) log.abandon();
+      else await writes.run(() => this.#remove(log));
     });
     this.#removals.set(log.place, { log, cancel });
   }

@@ -1,7 +1,8 @@
 // Tracks segments that were removed from a log until their files are deleted.
 //
 // Segments replaced by compaction are renamed at once, so that startup ignores them,
-// and unlinked when no read can still be using them (`file.delete.delay.ms`).
+// and unlinked when no read can still be using them (`file.delete.delay.ms`), or as soon as
+// the disk is tight.
 //
 // Segments removed from the front, when the log start offset advances, are deleted in
 // an order in which a crash at any step leaves no gap in the log:
@@ -20,6 +21,7 @@ import type { LogDirectoryState } from "../directories/log_directory_state.ts";
 import type { Segment } from "./segment.ts";
 import { JobTurn, runInTurn } from "../../platform/host/turns.ts";
 import { BACKGROUND_BACKOFF_MS } from "../../platform/base/backoff.ts";
+import type { DelayedRemovals } from "../directories/delayed_removals.ts";
 
 /** The files of this many segments are renamed in one step, or fewer if the disk is slow. */
 const STEP_SEGMENTS = 8;
@@ -28,6 +30,8 @@ const STEP_SEGMENTS = 8;
 interface RemovalsOptions {
   readonly clock: Clock;
   readonly directory: LogDirectoryState;
+  /** Without it, files always wait for their whole delay. */
+  readonly delayed?: DelayedRemovals;
   /** Makes names in the log's folder survive a crash. */
   readonly syncFolder: () => Promise<void>;
   /**
@@ -172,12 +176,13 @@ export class SegmentRemovals {
   }
 
   #unlinkLater(segments: readonly Segment[], delayMs: number): void {
-    this.#after(delayMs, () => {
-      void runInTurn(this.#options.clock, async () => {
-        await this.#unlink(segments);
-        if (this.#goesOn) this.#options.onUnlinked();
-      });
+    const { clock, delayed = clock } = this.#options;
+    const cancel = delayed.after(delayMs, async () => {
+      this.#cancels.delete(cancel);
+      await runInTurn(clock, () => this.#unlink(segments));
+      if (this.#goesOn) this.#options.onUnlinked();
     });
+    this.#cancels.add(cancel);
   }
 
   #after(delayMs: number, run: () => void): void {

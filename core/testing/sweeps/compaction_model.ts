@@ -9,10 +9,7 @@ import { encodeUtf8 } from "../../platform/base/bytes.ts";
 import type { CompressionName } from "../../platform/compress/codecs.ts";
 import { type Host, sleep } from "../../platform/host/host.ts";
 import { BatchScan, WHOLE_CHUNK_BYTES } from "../../log/segment/batch_scan.ts";
-import type {
-  CleanOptions,
-  CleanResult,
-} from "../../log/compaction/clean_log.ts";
+import type { CleanResult } from "../../log/compaction/clean_log.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { encodeEndTransactionMarker } from "../../platform/record/control_record.ts";
 import { encodeMessageSet } from "../../platform/record/message_set.ts";
@@ -30,6 +27,7 @@ import {
 } from "../../platform/record/record_stream.ts";
 import { bytesOf } from "../fixtures/log_fixture.ts";
 import { CleanerWorker } from "../../log/compaction/cleaner_worker.ts";
+import type { CleanOptions } from "../../log/compaction/cleaner_run.ts";
 
 /** A record to be appended. */
 interface ModelInput {
@@ -84,6 +82,15 @@ export function cleanNow(
     pause: () => sleep(host.clock, 0.1),
     ...options,
   }).finally(() => worker.close());
+}
+
+/** Makes the cleaner split every larger segment in a log's directory, as on a tight disk. */
+export function limitWorkSpace(
+  log: PartitionLog,
+  preferredBytes: number,
+): void {
+  log.freeSpace!.workSpace = () =>
+    Promise.resolve({ preferredBytes, maxBytes: Infinity });
 }
 
 /** The expected content of a compacted log. */
@@ -229,10 +236,10 @@ export class CompactionModel {
     log: PartitionLog,
     options: Partial<CleanOptions> = {},
   ): Promise<CleanResult | null> {
-    const bases = log.segments.all().map((segment) => segment.baseOffset);
     const nowMs = this.#host.clock.wallMs();
     const result = await cleanNow(this.#host, log, options);
     if (result?.isDone === true) {
+      const bases = log.segments.all().map((segment) => segment.baseOffset);
       const segmentEnd = bases.find((base) => base >= result.endOffset) ??
         log.logEndOffset;
       this.cleaned(

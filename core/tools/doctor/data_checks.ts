@@ -9,6 +9,7 @@ import {
 } from "../../log/directories/kraft_directory.ts";
 import type { Check } from "./check.ts";
 import { NotAvailableError } from "./examined_cluster.ts";
+import { noteUncleanableLogs } from "./uncleanable_logs.ts";
 
 export const dataChecks: readonly Check[] = [{
   name: "data",
@@ -20,11 +21,14 @@ export const dataChecks: readonly Check[] = [{
     if (reports.flat().length === 0) {
       throw new NotAvailableError("only kq brokers report this");
     }
-    return judgeDataHealth(reports.flat()).dataProblems.map((what) => ({
+    const findings = judgeDataHealth(reports.flat()).dataProblems.map((
+      what,
+    ) => ({
       what,
       why: "consumers may miss records",
       mend: "see docs/operate/disaster-recovery.md",
     }));
+    return [...findings, ...await noteUncleanableLogs(cluster)];
   },
   ofFile: ({ host, config }) => {
     if (kraftSettings(config) !== null) return [];

@@ -110,7 +110,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot compact some partitions."
-          description: "Run kq compact status."
+          description: "The disk is too full, or a segment is corrupt. Run kq compact status --uncleanable for the reason; on a full disk, free some space."
       - alert: KqTieringFailing
         expr: |-
           max by (job, instance) (kq_tiered_partition_failing{job=~"kq.*"} > 0
