@@ -108,14 +108,7 @@ export class ServerProcess {
   spawn(): void {
     const command = this.kind === "kq"
       ? [...this.kq, "coordinator", "start", this.configFile]
-      : [
-        ...JAVA,
-        ...this.javaOptions,
-        "-cp",
-        this.#classPath,
-        ZOOKEEPER_MAIN,
-        this.configFile,
-      ];
+      : zookeeperCommand(this.#classPath, this.configFile, this.javaOptions);
     this.#child = new ManagedProcess(command, {
       out: this.logFile,
       err: this.logFile,
@@ -316,4 +309,20 @@ export async function zookeeperClassPath(): Promise<string> {
     );
   }
   return classPath;
+}
+
+/** The command that starts a server of Apache ZooKeeper. */
+export function zookeeperCommand(
+  classPath: string,
+  configFile: string,
+  javaOptions: readonly string[] = [],
+): string[] {
+  return [
+    ...JAVA,
+    ...javaOptions,
+    "-cp",
+    classPath,
+    ZOOKEEPER_MAIN,
+    configFile,
+  ];
 }
