@@ -266,7 +266,12 @@ test("no client auto-creates a topic while a restore replaces it", async ({ a })
   const stop = cluster.onChange(({ topics }) => {
     if (topics.has("t")) return;
     requestCount++;
-    autoCreation.start("t", true, BROKER_ITSELF, () => true);
+    autoCreation.start(
+      "t",
+      { mayCreate: true, apiVersion: 12 },
+      BROKER_ITSELF,
+      () => true,
+    );
   });
   const { exitCode, stderr } = await a.attempt(OVERWRITE);
   stop();
