@@ -18,7 +18,10 @@ import { formatBytes } from "../../core/tools/cli/expressions/rate_expression.ts
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { nameList } from "../../core/tools/cli/item_errors.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
-import { configUndo } from "../../core/tools/configs/config_undo.ts";
+import {
+  configUndo,
+  settingsOf,
+} from "../../core/tools/configs/config_undo.ts";
 import { acceptsReplicas } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import {
   readReserve,
@@ -37,6 +40,7 @@ import {
   warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import type { PlanFlags } from "./_plan.ts";
+import { errorsOf } from "../../core/tools/change/effects.ts";
 
 /** A broker's log directories, and the one to empty. */
 interface Disks {
@@ -86,12 +90,17 @@ export async function drainDirectory(
           },
         ),
       ]),
-    run: async (isDryRun) => {
+    run: async (isDryRun, effects) => {
       if (changes.length > 0) {
-        const [{ error }] = await admin.incrementalAlterConfigs([{
-          resource,
-          changes,
-        }], { validateOnly: isDryRun });
+        const [{ error }] = await effects.track(
+          [settingsOf(resource)],
+          () =>
+            admin.incrementalAlterConfigs([{
+              resource,
+              changes,
+            }], { validateOnly: isDryRun }),
+          errorsOf,
+        );
         if (error !== null) throw error;
       }
       if (isDryRun) {
@@ -112,6 +121,7 @@ export async function drainDirectory(
       if (wanted.length > 0) {
         const exitCode = await runMoves(context, admin, wanted, {
           ...flags,
+          effects,
           bytesPerSecond: null,
           directoryBytesPerSecond: flags.rate,
           isDetached: flags.detach,

@@ -26,7 +26,10 @@ import {
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import { orderUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import {
+  byPartition,
+  orderUndo,
+} from "../../core/tools/reassignment/reassignment_undo.ts";
 import { existingBrokers } from "./_node_brokers.ts";
 import {
   changeMaintenance,
@@ -34,11 +37,13 @@ import {
   maintenanceLine,
   maintenanceUndo,
 } from "../../core/tools/brokers/maintenance.ts";
-import { joinUndos } from "../../core/tools/change/undo.ts";
+import { joinUndos, undoOf } from "../../core/tools/change/undo.ts";
 import { noteDryRun } from "../../core/tools/cli/dry_run.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
 import { ExitError } from "../../core/tools/cli/usage_error.ts";
 import { brokerList } from "../../core/replication/metadata/replica_logs.ts";
+import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
+import { replicasOf } from "../../core/tools/reassignment/move_effects.ts";
 
 export const leadershipFlags = {
   ...dryRunFlags,
@@ -109,17 +114,27 @@ export function changeLeadership(
       context.note("no partition needs another leader");
     }
     await warn?.(context, admin);
+    const subject = `the maintenance of broker ${change.ids.join(", ")}`;
     const errors = await runChange(context, admin, flags, {
-      undo: () => joinUndos([maintenanceUndo(change), orderUndo(moves)]),
+      undo: () =>
+        joinUndos([
+          undoOf(subject, maintenanceUndo(change)),
+          byPartition(moves, orderUndo),
+        ]),
       confirm: () => context.stopIfIncomplete(),
-      run: async (isDryRun) => {
+      run: async (isDryRun, effects) => {
         if (isDryRun) return null;
-        if (!isStart) await changeMaintenance(admin, change);
+        const setMaintenance = () =>
+          effects.track(
+            change.ids.map(() => subject),
+            () => changeMaintenance(admin, change),
+          );
+        if (!isStart) await setMaintenance();
         const errors = moves.length === 0
           ? null
-          : await reorderAndElect(admin, moves);
+          : await reorderAndElect(admin, effects, moves);
         // Last, or the controller would elect other leaders first.
-        if (isStart) await changeMaintenance(admin, change);
+        if (isStart) await setMaintenance();
         return errors;
       },
     });
@@ -166,14 +181,20 @@ function requireMaintenance({ unsupported }: Maintenance): void {
 /** Waits until the metadata shows the new leaders. Returns the errors by `partitionKey`. */
 async function reorderAndElect(
   admin: Admin,
+  effects: Effects,
   moves: readonly PlannedMove[],
 ): Promise<Map<string, Error | null>> {
-  const results = await admin.alterPartitionReassignments(
-    moves.map(({ topic, partition, to }) => ({
-      topic,
-      partition,
-      replicas: to,
-    })),
+  const results = await effects.track(
+    moves.map(replicasOf),
+    () =>
+      admin.alterPartitionReassignments(
+        moves.map(({ topic, partition, to }) => ({
+          topic,
+          partition,
+          replicas: to,
+        })),
+      ),
+    errorsOf,
   );
   const errors = new Map<string, Error | null>(
     results.map((each) => [partitionKey(each), each.error]),

@@ -23,12 +23,14 @@ import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import {
   cordonableBrokers,
   cordonChange,
+  cordonOf,
 } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import {
   ThrottleConfigs,
   warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { spaceWarnings } from "../../core/tools/reassignment/disk_space.ts";
+import type { Effects } from "../../core/tools/change/effects.ts";
 
 export const dryRunFlag = {
   "dry-run": {
@@ -84,6 +86,7 @@ export async function runPlan(
     readonly begun: readonly PartitionReassignment[];
   },
   flags: PlanFlags,
+  effects: Effects,
 ): Promise<number> {
   if (plan.moves.length > 0) context.note(summaryOf(plan, flags.rate));
   if (begun.length > 0) {
@@ -111,6 +114,7 @@ export async function runPlan(
     isDetached: flags.detach,
     output: flags.output,
     again: flags.again,
+    effects,
   });
 }
 
@@ -135,7 +139,7 @@ export async function planUndo(
   return joinUndos([
     await configUndo(admin, await cordonableBrokers(admin, brokers.ids), [
       cordonChange(brokers.isOpen),
-    ]),
+    ], ({ name }) => cordonOf(name)),
     await reassignmentUndo(admin, moves, paceOf(flags)),
   ]);
 }

@@ -95,11 +95,11 @@ export default command({
         undo: () =>
           planUndo(admin, { plan, begun }, { ids, isOpen: true }, flags),
         confirm: () => context.stopIfIncomplete(),
-        run: async (isDryRun) => {
+        run: async (isDryRun, effects) => {
           if (isDryRun) {
             return await previewPlan(context, admin, plan, { ...flags, rate });
           }
-          const isKq = await openBrokers(admin, ids, true);
+          const isKq = await openBrokers(admin, ids, true, effects);
           if (plan.moves.length + begun.length === 0) {
             context.note(
               `broker ${ids.join(", ")}: already has its share of replicas`,
@@ -110,7 +110,7 @@ export default command({
             ...flags,
             rate,
             again: `kq broker add ${text}`,
-          });
+          }, effects);
           if (!isKq && !flags.detach) {
             await clearEarlierThrottles(context, admin, ids);
           }

@@ -45,6 +45,10 @@ import { BROKER_ID_STEP } from "../../core/platform/config/broker/machine_broker
 import { runChange } from "../../core/tools/change/change.ts";
 import { commandLine } from "../../core/platform/base/command_call.ts";
 import { drainDirectory } from "./_drain_directory.ts";
+import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
+import { replicasOf } from "../../core/tools/reassignment/move_effects.ts";
+import { lossWarning } from "../../core/tools/change/undo.ts";
+import { nameList } from "../../core/tools/cli/item_errors.ts";
 
 /** If the cluster cannot exclude the broker from placement, new topics may land on it during the drain. */
 const ROUNDS_MAX = 5;
@@ -123,9 +127,14 @@ export default command({
             ids: online,
             isOpen: false,
           }, flags),
-        run: async (isDryRun) => {
+        run: async (isDryRun, effects) => {
           if (!isDryRun) {
-            return await drain(context, admin, { ids, placement, plan }, {
+            return await drain(context, admin, {
+              ids,
+              placement,
+              plan,
+              effects,
+            }, {
               ...flags,
               rate,
               again: `kq broker drain ${text}`,
@@ -143,25 +152,41 @@ export default command({
 async function drain(
   context: CommandContext,
   admin: Admin,
-  { ids, placement, plan }: {
+  { ids, placement, plan, effects }: {
+    readonly effects: Effects;
     readonly ids: readonly number[];
     readonly placement: Placement;
     readonly plan: MovePlan;
   },
   flags: PlanFlags,
 ): Promise<number | void> {
-  const isExcluded = await openBrokers(admin, ids, false);
+  const isExcluded = await openBrokers(admin, ids, false, effects);
   if (isExcluded) noteOffline(context, placement, ids);
   let round = 0;
   for (; round < ROUNDS_MAX; round++) {
     const begun = leavingOf(placement, ids);
     if (plan.moves.length + begun.length === 0) break;
-    await handOver(admin, placement, ids);
-    const exitCode = await runPlan(context, admin, { plan, begun }, flags);
+    await handOver(admin, effects, placement, ids);
+    const exitCode = await runPlan(
+      context,
+      admin,
+      { plan, begun },
+      flags,
+      effects,
+    );
     if (exitCode !== ExitCode.DONE) return exitCode;
     if (flags.detach) return checkNoneStays(placement, ids);
     placement = await readPlacement(admin);
     plan = planDrain(placement, ids);
+    if (plan.moves.length > 0) {
+      context.note(
+        lossWarning(
+          `the replicas of ${
+            nameList(plan.moves.map(partitionKey))
+          }, which were added during the drain`,
+        ),
+      );
+    }
   }
   // Right after a move, kq's controller is removing the throttles itself.
   if (round === 0 || !isExcluded) {
@@ -277,6 +302,7 @@ function planDrain(
 /** Moves leadership to other in-sync replicas before any data moves. */
 async function handOver(
   admin: Admin,
+  effects: Effects,
   { partitions, maintenance }: Placement,
   ids: readonly number[],
 ): Promise<void> {
@@ -298,7 +324,11 @@ async function handOver(
     }];
   });
   if (led.length === 0) return;
-  const results = await admin.alterPartitionReassignments(led);
+  const results = await effects.track(
+    led.map(replicasOf),
+    () => admin.alterPartitionReassignments(led),
+    errorsOf,
+  );
   const ordered = led.filter((_, index) => results[index].error === null);
   if (ordered.length > 0) await admin.electLeaders("preferred", ordered);
 }

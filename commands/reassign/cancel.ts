@@ -6,6 +6,7 @@ import {
   connectionFlags,
   dryRunFlags,
   outputFlags,
+  type OutputFormat,
 } from "../../core/tools/cli/args/flags.ts";
 import { readText, sourceName } from "../../core/tools/cli/read_text.ts";
 import { printRows } from "../../core/tools/cli/formats/rows.ts";
@@ -43,6 +44,9 @@ import {
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { runChange, undoFlags } from "../../core/tools/change/change.ts";
 import type { Undo } from "../../core/tools/change/undo.ts";
+import { type Effects, errorsOf } from "../../core/tools/change/effects.ts";
+import { replicasOf } from "../../core/tools/reassignment/move_effects.ts";
+import { byPartition } from "../../core/tools/reassignment/reassignment_undo.ts";
 
 export default command({
   details: `
@@ -90,77 +94,103 @@ export default command({
       const moves = [...observed.moving.values()].filter((move) =>
         wanted.has(partitionKey(move))
       );
-      const results = await runChange(context, admin, flags, {
-        undo: () => cancellationUndo(moves, plan),
-        run: async (isDryRun) =>
-          isDryRun || moves.length === 0
-            ? []
-            : await admin.alterPartitionReassignments(
-              moves.map(({ topic, partition }) => ({
-                topic,
-                partition,
-                replicas: null,
-              })),
-            ),
+      return await runChange(context, admin, flags, {
+        undo: () =>
+          byPartition(moves, (moves) => cancellationUndo(moves, plan)),
+        run: (isDryRun, effects) =>
+          isDryRun
+            ? preview(context, admin, { plan, moves })
+            : cancel(context, admin, { plan, moves, effects }, flags),
       });
-      if (flags["dry-run"]) {
-        const { replicas, unknown } = await directoryMoves(admin, plan, moves);
-        const names = new Set([...moves, ...replicas].map(partitionKey));
-        if (names.size > 0) await requireAlterCluster(admin);
-        noteDryRun(
-          context,
-          `cancel the reassignment of ${
-            [...names].join(", ") || "no partition"
-          }`,
-        );
-        for (const line of await cancelWarnings(admin, moves)) {
-          context.note(line);
-        }
-        return reportItems(context, unknown);
-      }
-      const canceled = moves.filter((_, index) =>
-        results[index].error === null
-      );
-      const throttles = new ThrottleConfigs(context, admin);
-      const uncleared = flags["preserve-throttles"]
-        ? []
-        : await clearingFailures(throttles.clear(canceled, "if-listed"));
-      // These come last, because a broker that hangs delays them.
-      const { replicas, unknown } = await directoryMoves(admin, plan, moves);
-      const returned = await keepDirectories(context, admin, replicas);
-      if (!flags["preserve-throttles"]) {
-        const ended = returned.filter(({ error }) => error === null);
-        const brokerIds = ended.map(({ brokerId }) => brokerId);
-        uncleared.push(
-          ...await clearingFailures(
-            throttles.clearDirectories(brokerIds, ended),
-          ),
-        );
-      }
-      await printRows(context.out, flags.output, {
-        columns: ["topic", "partition", "replicas"].map((field) => ({ field })),
-        nameField: "topic",
-        rows: moves.map((move, index) => ({
-          topic: move.topic,
-          partition: move.partition,
-          replicas: originOf(move),
-          ...errorField(results[index].error),
-        })),
-      });
-      for (const line of await cancelWarnings(admin, canceled)) {
-        context.note(line);
-      }
-      const items = [...results, ...returned].map((result) => ({
-        name: partitionKey(result),
-        error: result.error,
-      })).concat(unknown, uncleared);
-      if (items.length === 0) {
-        context.note("none of these partitions is being reassigned");
-      }
-      return reportItems(context, items);
     });
   },
 });
+
+interface Cancellation {
+  readonly plan: readonly Reassignment[] | null;
+  readonly moves: readonly PartitionReassignment[];
+}
+
+async function preview(
+  context: CommandContext,
+  admin: Admin,
+  { plan, moves }: Cancellation,
+): Promise<number> {
+  const { replicas, unknown } = await directoryMoves(admin, plan, moves);
+  const names = new Set([...moves, ...replicas].map(partitionKey));
+  if (names.size > 0) await requireAlterCluster(admin);
+  noteDryRun(
+    context,
+    `cancel the reassignment of ${[...names].join(", ") || "no partition"}`,
+  );
+  for (const line of await cancelWarnings(admin, moves)) {
+    context.note(line);
+  }
+  return reportItems(context, unknown);
+}
+
+async function cancel(
+  context: CommandContext,
+  admin: Admin,
+  { plan, moves, effects }: Cancellation & { readonly effects: Effects },
+  flags: {
+    readonly "preserve-throttles": boolean;
+    readonly output: OutputFormat;
+  },
+): Promise<number> {
+  const results = moves.length === 0
+    ? []
+    : await effects.track(moves.map(replicasOf), () =>
+      admin.alterPartitionReassignments(
+        moves.map(({ topic, partition }) => ({
+          topic,
+          partition,
+          replicas: null,
+        })),
+      ), errorsOf);
+  const canceled = moves.filter((_, index) => results[index].error === null);
+  const throttles = new ThrottleConfigs(context, admin);
+  const uncleared = flags["preserve-throttles"]
+    ? []
+    : await clearingFailures(throttles.clear(canceled, "if-listed"));
+  // These come last, because a broker that hangs delays them.
+  const { replicas, unknown } = await directoryMoves(admin, plan, moves);
+  const returned = await effects.track(
+    replicas.map(replicasOf),
+    () => keepDirectories(context, admin, replicas),
+    errorsOf,
+  );
+  if (!flags["preserve-throttles"]) {
+    const ended = returned.filter(({ error }) => error === null);
+    const brokerIds = ended.map(({ brokerId }) => brokerId);
+    uncleared.push(
+      ...await clearingFailures(
+        throttles.clearDirectories(brokerIds, ended),
+      ),
+    );
+  }
+  await printRows(context.out, flags.output, {
+    columns: ["topic", "partition", "replicas"].map((field) => ({ field })),
+    nameField: "topic",
+    rows: moves.map((move, index) => ({
+      topic: move.topic,
+      partition: move.partition,
+      replicas: originOf(move),
+      ...errorField(results[index].error),
+    })),
+  });
+  for (const line of await cancelWarnings(admin, canceled)) {
+    context.note(line);
+  }
+  const items = [...results, ...returned].map((result) => ({
+    name: partitionKey(result),
+    error: result.error,
+  })).concat(unknown, uncleared);
+  if (items.length === 0) {
+    context.note("none of these partitions is being reassigned");
+  }
+  return reportItems(context, items);
+}
 
 /** Starts the reassignments again. It reads nothing, so that a broker that hangs cannot delay the cancellation. */
 function cancellationUndo(

@@ -104,13 +104,14 @@ export default command({
             "replica-alter-log-dirs-throttle":
               flags["replica-alter-log-dirs-throttle"],
           }),
-        run: (isDryRun) =>
+        run: (isDryRun, effects) =>
           runMoves(context, admin, wanted, {
             bytesPerSecond,
             directoryBytesPerSecond,
             concurrency: flags.concurrency,
             isDetached: flags.detach,
             isDryRun,
+            effects,
             output: flags.output,
             again: `kq reassign execute ${path === "-" ? "PLAN" : path}`,
           }),

@@ -79,7 +79,7 @@ Deno.test("after a step fails, topic alter reports and undoes only the earlier s
         stderr,
         /^changed: the settings of topic t\nto undo.*: kq config /m,
       );
-      doesNotMatch(stderr, /nothing was changed/);
+      doesNotMatch(stderr, /nothing was changed|reassign execute/);
     }
     const script = decodeUtf8(
       readWhole(cluster.terminal.host.disk, "/undo.sh")!,

@@ -5,7 +5,7 @@
 //   2. asks for confirmation
 //   3. writes --undo-file
 //   4. applies the plan
-//   5. after a failure, reports what took effect, and limits the undo and its file to that
+//   5. after a failure, reports what took effect, and limits the printed undo to that
 //   6. prints the undo, after the command's output
 //
 // A script without --undo-file needs no permission to read the old state, and gets an undo only
@@ -20,12 +20,13 @@ import type { CommandContext } from "../cli/command.ts";
 import type { ConnectionFlags } from "../cli/connection.ts";
 import { noteDryRun } from "../cli/dry_run.ts";
 import { exitCodeOf } from "../cli/exit_code.ts";
-import { ExitError } from "../cli/usage_error.ts";
+import { ExitError, RejectedPlanError } from "../cli/usage_error.ts";
 import { bestEffort } from "./best_effort.ts";
 import {
   limitUndo,
   lossWarning,
   type Undo,
+  undoBy,
   undoLine,
   undoScript,
 } from "./undo.ts";
@@ -82,15 +83,11 @@ export async function runChange<T>(
     return await change.run(true, effects);
   }
   await change.confirm?.();
-  const saveAgain = path === undefined
+  const clearFile = path === undefined
     ? null
     : await required(() =>
       saveUndo(context, admin, flags, { path, undo: undo! })
     );
-  const neededUndo = (): Undo | null =>
-    undo !== null && effects.isTracked
-      ? limitUndo(undo, effects.touched)
-      : undo;
   const reportFailure = (note: Note): void => {
     const lines = effects.describe();
     for (const line of lines) note(line);
@@ -101,8 +98,8 @@ export async function runChange<T>(
           : "the change may be partly in effect",
       );
     }
-    const needed = neededUndo();
-    if (needed === null) return;
+    if (undo === null) return;
+    const needed = effects.isTracked ? limitUndo(undo, effects.touched) : undo;
     for (const loss of showsUndo ? [] : needed.losses) note(lossWarning(loss));
     showUndo(context, note, {
       undo: needed,
@@ -120,11 +117,16 @@ export async function runChange<T>(
     const result = await change.run(false, effects);
     hasFailed = effects.hasFailure;
     return result;
+  } catch (error) {
+    throw error instanceof RejectedPlanError && effects.touched.size > 0
+      ? new ExitError(error.exitCode, error.reason)
+      : error;
   } finally {
     isRunning = false;
     if (hasFailed) {
       reportFailure(context.noteAtEnd);
-      await saveAgain?.(neededUndo()!);
+      // Otherwise the file stays whole, because the user may repeat the command to finish it.
+      if (effects.isTracked && effects.touched.size === 0) await clearFile?.();
     } else if (undo !== null && showsUndo) {
       showUndo(context, context.noteAtEnd, {
         undo,
@@ -207,13 +209,13 @@ async function required<T>(step: () => T | Promise<T>): Promise<T> {
   }
 }
 
-/** @returns A function that replaces the saved undo. It needs no cluster, and never fails. */
+/** @returns A function that empties the saved undo, so that the command can be repeated. It never fails. */
 async function saveUndo(
   context: CommandContext,
   admin: Admin,
   flags: ChangeFlags,
   { path, undo }: { readonly path: string; readonly undo: Undo },
-): Promise<(part: Undo) => Promise<void>> {
+): Promise<() => Promise<void>> {
   const { clusterId } = await admin.describeCluster();
   if (!clusterId) throw new Error("the cluster reports no id");
   const origin = {
@@ -227,10 +229,10 @@ async function saveUndo(
       `${path} omits the -X flags, which may hold secrets: pass all connection flags to the script`,
     );
   }
-  return (part) =>
-    writeUndoFile(context, path, undoScript(part, origin)).catch((error) =>
+  return () =>
+    writeUndoFile(context, path, undoScript(undoBy(), origin)).catch((error) =>
       context.noteAtEnd(
-        `warning: cannot limit ${path} to what was changed, so read it before you run it: ${
+        `warning: ${path} is not needed, but cannot be emptied: ${
           asError(error).message
         }`,
       )

@@ -14,6 +14,13 @@ export class ExitError extends Error {
   }
 }
 
+/** A plan has failed a check. `runChange` drops the claim if an earlier step has changed something. */
+export class RejectedPlanError extends ExitError {
+  constructor(exitCode: number, readonly reason: string) {
+    super(exitCode, `${reason}; nothing was changed`);
+  }
+}
+
 /** The reader of standard output has closed the pipe; the command itself has not failed. */
 export class BrokenPipeError extends Error {
   override readonly name = "BrokenPipeError";

@@ -2,7 +2,7 @@
 // that a plan is never half applied.
 
 import { ExitCode } from "../cli/exit_code.ts";
-import { ExitError } from "../cli/usage_error.ts";
+import { RejectedPlanError } from "../cli/usage_error.ts";
 import type {
   BrokerLogDirs,
   PartitionReassignment,
@@ -51,14 +51,14 @@ export function checkMoves(
   if (rejections.length === 0) return;
   const [{ exitCode, place, reason }] = rejections;
   const others = rejections.length - 1;
-  throw new ExitError(
+  throw new RejectedPlanError(
     exitCode,
     `${partitionKey(place)}: ${reason}${
       others === 0
         ? ""
         : `; ${others} more partition${others === 1 ? " is" : "s are"} ` +
           "rejected"
-    }; nothing was changed`,
+    }`,
   );
 }
 

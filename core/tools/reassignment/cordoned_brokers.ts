@@ -11,6 +11,7 @@ import {
   type LogDirDescription,
 } from "../../client/admin/types.ts";
 import { apiRows } from "../../platform/wire/kafka/api_keys.ts";
+import { type Effects, errorsOf } from "../change/effects.ts";
 
 const KEY = "new.replicas.enable";
 
@@ -60,6 +61,7 @@ export async function openBrokers(
   admin: Admin,
   ids: readonly number[],
   isOpen: boolean,
+  effects: Effects,
 ): Promise<boolean> {
   const brokers = await admin.apiVersions();
   const isOfKq = brokers.every(({ apis, error }) =>
@@ -71,10 +73,15 @@ export async function openBrokers(
       node.id === id && (isOpen || error === null)
     )
   );
-  const results = await admin.incrementalAlterConfigs(live.map((id) => ({
+  const requests = live.map((id) => ({
     resource: { type: ConfigResourceType.broker, name: `${id}` },
     changes: [cordonChange(isOpen)],
-  })));
+  }));
+  const results = await effects.track(
+    live.map(cordonOf),
+    () => admin.incrementalAlterConfigs(requests),
+    errorsOf,
+  );
   const errors = results.flatMap(({ error }) => error ?? []);
   const isUnknown = errors.some(({ errorName }) =>
     errorName === "INVALID_CONFIG" || errorName === "INVALID_REQUEST"
@@ -94,4 +101,9 @@ export function acceptsReplicas(
 export function hasOnlyCordoned({ directories }: BrokerLogDirs): boolean {
   return directories.length > 0 &&
     directories.every(({ isCordoned }) => isCordoned);
+}
+
+/** The subject of opening or cordoning a broker. */
+export function cordonOf(id: number | string): string {
+  return `cordoned.log.dirs of broker ${id}`;
 }

@@ -25,6 +25,8 @@ import { clearingFailures } from "./throttle_configs.ts";
 import { undoFlags } from "../change/change.ts";
 import type { CallFlags } from "../../platform/base/command_call.ts";
 import { spaceWarnings } from "./disk_space.ts";
+import type { Effects } from "../change/effects.ts";
+import { replicasOf, THROTTLES } from "./move_effects.ts";
 
 export const moveFlags = {
   ...throttleFlag(
@@ -63,6 +65,7 @@ export function checkMoveFlags(
 }
 
 interface MoveRunOptions {
+  readonly effects: Effects;
   readonly bytesPerSecond: number | null;
   /** The limit for moves between the log directories of a broker. */
   readonly directoryBytesPerSecond?: number | null;
@@ -107,7 +110,12 @@ export async function runMoves(
     }
     return ExitCode.DONE;
   }
-  const start = new ReassignmentStart(context, admin, bytesPerSecond);
+  const { effects } = options;
+  if (directoryBytesPerSecond !== null) effects.mayHaveChanged(THROTTLES);
+  for (const move of wanted) {
+    if (move.isMoving) effects.mayHaveChanged(replicasOf(move));
+  }
+  const start = new ReassignmentStart(context, admin, bytesPerSecond, effects);
   const { errors, uncleared } = await applyPlan(context, admin, {
     moves: wanted,
     start,

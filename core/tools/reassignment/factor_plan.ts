@@ -8,11 +8,11 @@ import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
 import { ExitError } from "../cli/usage_error.ts";
 import { checkedPlan } from "./execute.ts";
-import { trackMoves } from "./move_effects.ts";
 import { planFactor } from "./replication_factor.ts";
 import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { summaryOf } from "./summary.ts";
 import { throttleWarnings } from "./throttle_warnings.ts";
+import { spaceWarnings } from "./disk_space.ts";
 
 export interface FactorRequest {
   readonly names: readonly string[];
@@ -79,6 +79,7 @@ export async function noteFactorPlan(
   bytesPerSecond: number | null,
 ): Promise<void> {
   note(summaryOf(plan, bytesPerSecond));
+  for (const line of await spaceWarnings(admin, plan.wanted)) note(line);
   if (bytesPerSecond === null) return;
   for (
     const line of await throttleWarnings(
@@ -105,27 +106,21 @@ export async function startFactorPlan(
   },
 ): Promise<Map<string, Error>> {
   if (wanted.length === 0) return new Map();
-  const start = new ReassignmentStart(context, admin, bytesPerSecond);
-  const errors = await trackMoves(
-    effects,
-    wanted,
-    () => start.begin(wanted, true),
-  ).finally(() => {
+  const start = new ReassignmentStart(context, admin, bytesPerSecond, effects);
+  const errors = await start.begin(wanted, true).finally(() => {
     start.throttles.noteReplacedRates();
     if (!start.hasOwnThrottles) return;
-    effects.mayHaveChanged("the replication throttles");
-    const partitions = wanted.map(({ topic, partition, replicas }) => ({
-      topic,
-      partition,
-      replicas,
-    }));
-    const verify = commandLine({
-      command: "reassign verify",
-      args: ["-"],
-      input: JSON.stringify({ partitions }),
+    const topics = [...new Set(wanted.map(({ topic }) => topic))];
+    const line = commandLine({
+      command: "topic alter",
+      args: topics,
+      flags: {
+        "replication-factor": `${wanted[0].replicas.length}`,
+        throttle: `${bytesPerSecond}`,
+      },
     });
     context.note(
-      `this cluster does not remove the throttles automatically; after completion, run with the same connection flags: ${verify}`,
+      `this cluster does not remove these throttles automatically: after completion, ${line} removes them`,
     );
   });
   if (

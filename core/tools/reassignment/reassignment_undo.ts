@@ -5,6 +5,7 @@ import type { Admin } from "../../client/admin.ts";
 import { partitionKey, type TopicPartition } from "../../client/metadata.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 import { cannotRestore, joinUndos, type Undo, undoBy } from "../change/undo.ts";
+import { replicasOf } from "./move_effects.ts";
 
 /** A partition's replicas before and after a change. */
 interface ReplicaChange extends TopicPartition {
@@ -25,6 +26,30 @@ export async function reassignmentUndo(
     admin.describeCluster(),
     currentDirectories(admin, moves),
   ]);
+  return byPartition(
+    moves,
+    (moves) => movesUndo(moves, { nodes, paths, flags }),
+  );
+}
+
+/** An undo that can be limited to the partitions whose change has started. */
+export function byPartition<T extends TopicPartition>(
+  moves: readonly T[],
+  undoFor: (moves: readonly T[]) => Undo,
+): Undo {
+  return {
+    ...undoFor(moves),
+    partFor: (subjects) =>
+      undoFor(moves.filter((move) => subjects.has(replicasOf(move)))),
+  };
+}
+
+function movesUndo(moves: readonly ReplicaChange[], { nodes, paths, flags }: {
+  readonly nodes: readonly { readonly id: number }[];
+  readonly paths: ReadonlyMap<string, string>;
+  readonly flags: CallFlags;
+}): Undo {
+  if (moves.length === 0) return undoBy();
   const lines = moves.map(({ topic, partition, from, to, logDirs }) => {
     // A replica that the change leaves alone stays wherever it is by then.
     const directories = from.map((id) =>

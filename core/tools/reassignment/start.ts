@@ -14,6 +14,8 @@ import type { ThrottledMove } from "./throttle.ts";
 import { directoriesOf } from "./replica_directories.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 import { ThrottleConfigs } from "./throttle_configs.ts";
+import { Effects, errorsOf } from "../change/effects.ts";
+import { replicasOf, THROTTLES } from "./move_effects.ts";
 
 /** A partition of a plan, with its current assignment. */
 export interface WantedMove extends Reassignment {
@@ -46,6 +48,7 @@ export class ReassignmentStart {
     context: CommandContext,
     admin: Admin,
     bytesPerSecond: number | null,
+    private readonly effects: Effects = new Effects(),
   ) {
     this.throttles = new ThrottleConfigs(context, admin);
     this.#admin = admin;
@@ -62,13 +65,21 @@ export class ReassignmentStart {
     isDetached: boolean = false,
   ): Promise<Map<string, Error>> {
     this.#directories.push(...moves.flatMap(directoriesOf));
+    for (const place of this.#directories) {
+      this.effects.mayHaveChanged(replicasOf(place));
+    }
     // Brokers remember the log directories for replicas that they do not have yet.
     await this.placeReplicas();
     const errors = new Map(isDetached ? this.unaccepted() : []);
     const accepted = moves.filter((move) => !errors.has(partitionKey(move)));
     // An empty request would change the throttle of all reassignments in progress.
     if (accepted.length === 0) return errors;
-    for (const result of await this.#alter(accepted, isDetached)) {
+    const results = await this.effects.track(
+      accepted.map(replicasOf),
+      () => this.#alter(accepted, isDetached),
+      errorsOf,
+    );
+    for (const result of results) {
       if (result.error !== null) errors.set(partitionKey(result), result.error);
     }
     return errors;
@@ -87,6 +98,7 @@ export class ReassignmentStart {
       }
     }
     if (bytesPerSecond !== null) {
+      this.effects.mayHaveChanged(THROTTLES);
       await this.throttles.set(
         moves.map(throttledOf),
         bytesPerSecond,

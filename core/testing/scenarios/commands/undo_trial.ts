@@ -30,10 +30,11 @@ import { commands } from "../../../../commands/mod.ts";
 /** The calls of kq that a shell makes for a script or a line. */
 export function callsOfScript(
   script: string,
+  shell: "sh" | "bash" = "sh",
 ): { words: string[]; stdin: string }[] {
   const recorder =
     `exec 3>&1; kq() { { printf '%s\\0' "$@"; cat; printf '\\1'; } >&3; }`;
-  const { code, stdout, stderr } = new Deno.Command("sh", {
+  const { code, stdout, stderr } = new Deno.Command(shell, {
     args: ["-c", `${recorder}\n${script}`],
     stdin: "null",
   }).outputSync();
@@ -179,29 +180,40 @@ export class UndoTrial implements Disposable {
     const script = decodeUtf8(readWhole(host.disk, path) ?? new Uint8Array());
     const isKept = (fact: string): boolean =>
       !change.loss?.warning.test(script) || !change.loss.facts.test(fact);
-    const before = new Set([...original].filter(isKept));
-    const stateNow = async () =>
-      new Set([...await this.#state()].filter(isKept));
-    for (const { words, stdin } of callsOfScript(script)) {
-      await this.#run(words, stdin);
-    }
-    let after = await stateNow();
-    for (
-      let poll = 0;
-      poll < POLLS_MAX && !isDeepStrictEqual(after, before);
-      poll++
-    ) after = await stateNow();
-    const difference = {
-      lost: [...before.difference(after)],
-      added: [...after.difference(before)],
-    };
-    deepEqual(
-      difference,
-      { lost: [], added: [] },
-      `${report}${JSON.stringify(difference)} after\n${script}`,
+    const expected = { original, isKept, report: `${report}\n${script}` };
+    const line = /^to undo: (.*)/m.exec(stderr)?.[1];
+    // After a failure, the printed line has only a part of the file. Each must be enough.
+    const usesLine = outage?.hasBegun && line !== undefined &&
+      host.random() < 0.6;
+    await this.#checkUndo(
+      usesLine ? callsOfScript(line, "bash") : callsOfScript(script),
+      expected,
     );
     for (const step of change.cleanup ?? []) await this.#kq(...step);
     return isChanged;
+  }
+
+  async #checkUndo(
+    calls: ReturnType<typeof callsOfScript>,
+    { original, isKept, report }: {
+      readonly original: ReadonlySet<string>;
+      readonly isKept: (fact: string) => boolean;
+      readonly report: string;
+    },
+  ): Promise<void> {
+    for (const { words, stdin } of calls) await this.#run(words, stdin);
+    let differences: string[] = [];
+    for (let poll = 0; poll <= POLLS_MAX; poll++) {
+      differences = [...(await this.#state()).symmetricDifference(original)]
+        .filter(isKept)
+        .map((fact) => `${original.has(fact) ? "lost" : "added"} ${fact}`);
+      if (differences.length === 0) break;
+    }
+    deepEqual(
+      differences,
+      [],
+      `${differences.join(", ")} after the undo of ${report}`,
+    );
   }
 
   #kq(command: string, input: CommandInput): Promise<void> {
