@@ -80,3 +80,15 @@ test("drain and add remove the throttles of their detached call", async (kq) => 
     doesNotMatch(await settings(), /throttled/);
   }
 });
+
+test("topic alter prints the command that removes its throttles", async (kq) => {
+  await kq("topic create t --replica-assignment 1");
+  const settings = async (): Promise<string> =>
+    await kq("config get topic t") + await kq("config get broker 2");
+  const output = await kq(
+    "topic alter t --replication-factor 2 --throttle 1MB/s",
+  );
+  match(await settings(), /throttled/);
+  await kq(/after completion, kq (.*) removes them/.exec(output)![1]);
+  doesNotMatch(await settings(), /throttled/);
+});

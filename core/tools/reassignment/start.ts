@@ -14,7 +14,7 @@ import type { ThrottledMove } from "./throttle.ts";
 import { directoriesOf } from "./replica_directories.ts";
 import type { Reassignment } from "./reassignment_file.ts";
 import { ThrottleConfigs } from "./throttle_configs.ts";
-import { Effects, errorsOf } from "../change/effects.ts";
+import { type Effects, errorsOf } from "../change/effects.ts";
 import { replicasOf, THROTTLES } from "./move_effects.ts";
 
 /** A partition of a plan, with its current assignment. */
@@ -48,7 +48,7 @@ export class ReassignmentStart {
     context: CommandContext,
     admin: Admin,
     bytesPerSecond: number | null,
-    private readonly effects: Effects = new Effects(),
+    private readonly effects: Effects,
   ) {
     this.throttles = new ThrottleConfigs(context, admin);
     this.#admin = admin;
