@@ -15,7 +15,6 @@ from confluent_kafka.admin import AdminClient, NewTopic
 bootstrap, name = sys.argv[1:]
 settings = {"bootstrap.servers": bootstrap}
 producer = Producer(settings)
-admin = AdminClient(settings)
 
 
 def report(line: str) -> None:
@@ -50,6 +49,8 @@ def write(number: int) -> None:
 
 def create(number: int) -> None:
     topic = f"{name}-{number}"
+    # A long-lived admin client keeps connecting to the controller that it knows, even if that broker has stopped.
+    admin = AdminClient(settings)
     admin.create_topics([NewTopic(topic, 1, 3)])[topic].result()
     send(topic, "first")
     with closing(values("create", topic)) as records:
