@@ -21,7 +21,8 @@ import {
   type ReassignmentStep,
 } from "./decide_reassignment.ts";
 import { originOf } from "../../metadata/reassigning_replicas.ts";
-import { writeMoves } from "./reassignment_writes.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
+import { TOPIC_WRITES_IN_FLIGHT, writeMoves } from "./reassignment_writes.ts";
 import type { ReassignmentThrottles } from "./reassignment_throttles.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
 import { deleteTopicPath } from "../../metadata/znode_layout.ts";
@@ -82,11 +83,11 @@ export async function moveReplicas(
     if (bytesPerSecond !== null) {
       await throttle(options, all, bytesPerSecond, controllerEpoch);
     }
-    const begun: Decided[] = [];
-    for (const each of all) {
-      begun.push(await begin(options, each, controllerEpoch));
-    }
-    return begun;
+    return await mapConcurrently(
+      all,
+      TOPIC_WRITES_IN_FLIGHT,
+      (each) => begin(options, each, controllerEpoch),
+    );
   });
   const isSeen = (image: ClusterImage) =>
     all.every(({ topic }, place) =>

@@ -1,10 +1,11 @@
 // Reassignments as the controller sees them; the test plays the brokers' part.
 
-import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { encodeUtf8 } from "../../../platform/base/bytes.ts";
 import { sleep } from "../../../platform/host/host.ts";
 import {
   moveIn,
+  sessionWith,
   settled,
   withCoordinator,
 } from "../../../testing/fixtures/cluster_fixture.ts";
@@ -173,4 +174,26 @@ Deno.test("a topic gets its target replication factor, a few partitions at a tim
     );
     equal(lines.length, 1);
     await two.close();
+  }));
+
+Deno.test("the reassignments of many topics do not take one write's time each", () =>
+  withCoordinator(async ({ host: { clock } }, coordinator, join) => {
+    const real = await coordinator.connect();
+    const writeMs = 100;
+    const znodes = sessionWith(real, {
+      multi: (operations) =>
+        sleep(clock, writeMs).then(() => real.multi(operations)),
+    });
+    const { cluster } = await join(1, { znodes });
+    await join(2);
+    const names = Array.from({ length: 20 }, (_, index) => `t${index}`);
+    for (const name of names) {
+      await cluster.createTopic({ name, assignments: new Map([[0, [1]]]) });
+    }
+    const startMs = clock.monotonicMs();
+    const rejections = await cluster.moveReplicas(
+      new Map(names.map((name) => [name, [{ index: 0, replicas: [1, 2] }]])),
+    );
+    deepEqual([...rejections.values()], names.map(() => [null]));
+    ok(clock.monotonicMs() - startMs < 5 * writeMs);
   }));

@@ -12,6 +12,9 @@ import {
   topicPath,
 } from "../../metadata/znode_layout.ts";
 
+/** Topics that are written together share round trips and fsyncs. Elections and new topics wait for all of them. */
+export const TOPIC_WRITES_IN_FLIGHT = 50;
+
 /**
  * Writes the steps of one topic.
  *

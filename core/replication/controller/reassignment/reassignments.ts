@@ -15,7 +15,8 @@ import {
   decideDomainSpread,
   decideReplicationFactor,
 } from "./decide_replication_factor.ts";
-import { writeMoves } from "./reassignment_writes.ts";
+import { mapConcurrently } from "../../../platform/base/concurrency.ts";
+import { TOPIC_WRITES_IN_FLIGHT, writeMoves } from "./reassignment_writes.ts";
 import { openBrokers } from "../../metadata/cordoned_brokers.ts";
 import type { ControllerEpoch } from "../fenced_writes.ts";
 import type { Handovers } from "../election/handovers.ts";
@@ -101,11 +102,12 @@ export class Reassignments {
         steps.set(name, [...steps.get(name) ?? [], ...begun]);
       }
     }
-    for (const [name, each] of steps) {
-      if (each.length > 0) {
-        await writeMoves(znodes, { name, steps: each }, controllerEpoch);
-      }
-    }
+    await mapConcurrently(
+      [...steps].filter(([, each]) => each.length > 0),
+      TOPIC_WRITES_IN_FLIGHT,
+      ([name, each]) =>
+        writeMoves(znodes, { name, steps: each }, controllerEpoch),
+    );
   }
 
   #raise(
