@@ -31,5 +31,5 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         return
     fixtures = getattr(item, "funcargs", None) or {}
     for broker in dict.fromkeys(value for value in fixtures.values() if isinstance(value, Broker)):
-        lines = list(broker.log)[-_REPORTED_LINES:]
+        lines = list(broker.log)[-_REPORTED_LINES:] or ["(empty)"]
         report.sections.append((f"Captured log of the kq broker at {broker.bootstrap_servers}", "\n".join(lines)))

@@ -26,5 +26,6 @@ def test_faults():
         faults.clear()
 
 
+@pytest.mark.parametrize("kq_options", [{"topics": ["orders"]}])
 def test_that_fails(kq_broker):
     kq_broker.faults.clear()

@@ -13,7 +13,7 @@ expect "the fixture deletes its data" "" "$(find tmp -name '*.log')"
 cp "$root/scripts/packaging/trials/test_faults.py" .
 "$bin/pytest" -W error test_faults.py >report || true
 expect "fault injection" 2 "$(grep -cE '^E .*option faults=True|1 failed, 1 passed' report)"
-expect "a failed test shows the broker's log" 1 "$(grep -A1 'Captured log of the kq broker at 127' report | grep -c '^broker 1: ')"
+expect "a failed test shows the broker's log" 1 "$(grep -A1 'Captured log of the kq broker at 127' report | grep -c orders)"
 expect "a misspelled option is an error" 1 \
   "$("$bin/python" -c 'import kq_kafka; kq_kafka.start_broker(topic=["a"])' 2>&1 | grep -c 'BrokerError: Cannot start.*topic')"
 expect "kq run" orders "$(output "$bin/kq" run --topic orders -- "$bin/kq" topic list -o name)"
