@@ -14,7 +14,7 @@ import { groupOfQuery } from "./world.ts";
 export class Pipelines {
   readonly #plans = new WeakMap<PersistentQuery, TopologyPlan>();
   #applications = new Map<string, Application>();
-  /** The groups that feed a query whose results wait for its watermark. */
+  /** The groups of the queries whose results wait for a watermark of other queries, and of those queries. */
   #awaited = new Set<string>();
 
   constructor(
@@ -59,9 +59,11 @@ export class Pipelines {
       }
     }
     this.#awaited = new Set(
-      queries.filter(holdsResults).flatMap(({ id }) =>
-        feederGroups(this.#applications.get(id)!)
-      ),
+      queries.filter((query) =>
+        holdsResults(query) && feedsOf.get(query)!.size > 0
+      )
+        .flatMap(({ id }) => withFeeders(this.#applications.get(id)!))
+        .map(({ applicationId }) => applicationId),
     );
     return new Set(
       [...this.#applications].filter(([id, now]) =>

@@ -26,6 +26,7 @@ const TIME_BYTES = 8, HEAD_BYTES = 2 * TIME_BYTES;
 /** A sweep checks more versions than were written since the last one, so expired versions cannot pile up. */
 const SWEEP = { writeCount: 256, checkCount: 512 };
 const RECENT_MAX = 1024;
+const UNLOGGED_MAX = 64;
 
 /** A row from one time until before another; `null` while its key was deleted. */
 export interface Version<V> {
@@ -45,6 +46,8 @@ export class TableHistory<K, V> implements TaskStore {
     string,
     Version<V> & { readonly sinceMs: number }
   >();
+  /** Changes go to the changelog together, which saves Produce requests. */
+  readonly #unlogged: [key: Uint8Array, stored: Uint8Array | null][] = [];
   #isEmpty: boolean;
   #unsweptCount = 0;
   #sweepFrom: Uint8Array | null = null;
@@ -135,7 +138,11 @@ export class TableHistory<K, V> implements TaskStore {
     for (const { key, value } of changes) this.#apply(key, value);
   }
 
-  flush(): void {}
+  flush(): void {
+    for (const [key, stored] of this.#unlogged.splice(0)) {
+      this.#context.log(key, stored, null);
+    }
+  }
 
   *#endingAfter(key: Uint8Array, timeMs: number): Generator<Version<V>> {
     for (
@@ -179,7 +186,7 @@ export class TableHistory<K, V> implements TaskStore {
 
   #write(key: Uint8Array, stored: Uint8Array | null): void {
     this.#apply(key, stored);
-    this.#context.log(key, stored, null);
+    if (this.#unlogged.push([key, stored]) >= UNLOGGED_MAX) this.flush();
   }
 
   #apply(key: Uint8Array, stored: Uint8Array | null): void {

@@ -17,7 +17,7 @@ export interface PipelinePlan extends TopologyPlan {
 export interface Pipeline {
   /** Its input topics that other applications write or have written. */
   readonly feeds: ReadonlyMap<string, Feed>;
-  /** Whether the results of another application wait for its commits. */
+  /** Whether its own results, or those of another application, wait for its commits. */
   isAwaited(): boolean;
 }
 

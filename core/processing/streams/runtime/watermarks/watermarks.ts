@@ -32,7 +32,7 @@ export const WATERMARK_INTERVAL_MS = 500;
 const STANDBY_INTERVAL_MS = 5000;
 /** For a task whose watermark only expires the history of a table. */
 const HISTORY_INTERVAL_MS = 30_000;
-/** For a task that holds no result back, and follows only the regular commits of other applications. */
+/** For a task that holds no result back, and follows the regular commits of other applications. */
 const PIPELINE_INTERVAL_MS = 2000;
 /** How long a partition without lag must stay unchanged to be idle, unless a setting says otherwise. */
 const IDLE_MS = 1000;
@@ -124,7 +124,11 @@ export class Watermarks {
   /** Whether windows wait for the commits of a subtopology. */
   isAwaited(subtopology: number): boolean {
     return this.#parts.plan.pipeline?.isAwaited() ||
-      this.#feedsWindows(subtopology);
+      !this.#isFed && this.#feedsWindows(subtopology);
+  }
+
+  get #isFed(): boolean {
+    return (this.#parts.plan.pipeline?.feeds.size ?? 0) > 0;
   }
 
   #feedsWindows(subtopology: number): boolean {
@@ -163,7 +167,7 @@ export class Watermarks {
   #intervalMs({ subtopology, engine }: LocalTask): number {
     if (!this.#windowed.includes(subtopology)) return HISTORY_INTERVAL_MS;
     return engine.holdMs === 0 &&
-        this.#upstreams.get(subtopology)!.feeders.size === 0
+        this.#isFed
       ? PIPELINE_INTERVAL_MS
       : WATERMARK_INTERVAL_MS;
   }
