@@ -5,7 +5,10 @@ import { commands } from "./commands/mod.ts";
 import { run } from "./core/tools/cli/run.ts";
 import { RUNNER_WORD } from "./core/broker/features/console/runner_orders.ts";
 import { denoHost } from "./core/platform/host/deno_host.ts";
-import { disableDebuggerSignal } from "./core/platform/host/deno/debugger_signal.ts";
+import {
+  closeInheritedDebugger,
+  disableDebuggerSignal,
+} from "./core/platform/host/deno/debugger_signal.ts";
 import { useCheapFirstTimers } from "./core/platform/host/deno/first_timers.ts";
 import { denoProcess } from "./core/platform/host/deno/process.ts";
 import { tuneAllocator } from "./core/platform/host/linux/allocator.ts";
@@ -23,7 +26,10 @@ const args = Deno.build.standalone && KAFKA_SCRIPT.test(process.argv0)
 tuneAllocator(args);
 // `deno run` raises the limit itself, and only it has the debugger.
 if (Deno.build.standalone) raiseOpenFilesLimit();
-else disableDebuggerSignal();
+else {
+  closeInheritedDebugger();
+  disableDebuggerSignal();
+}
 notePollInterval(Deno.env.get("DENO_TOKIO_EVENT_INTERVAL"));
 const world = {
   host: denoHost(),

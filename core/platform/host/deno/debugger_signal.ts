@@ -12,3 +12,9 @@ export function disableDebuggerSignal(): void {
   Deno.removeSignalListener("SIGUSR1", listener);
   discardSignal(Deno.build.os === "darwin" ? 30 : 10);
 }
+
+/** Closes a debugger that `NODE_OPTIONS` has opened, in the package without a launcher. */
+export function closeInheritedDebugger(): void {
+  if (!Deno.env.get("NODE_OPTIONS")?.includes("--inspect")) return;
+  process.getBuiltinModule("node:inspector").close();
+}

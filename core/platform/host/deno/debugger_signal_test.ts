@@ -1,15 +1,17 @@
 import { strictEqual } from "node:assert/strict";
+import { freePorts } from "../../../testing/free_ports.ts";
 
-Deno.test("SIGUSR1 opens no debugger, and still ends a child", async () => {
+Deno.test("NODE_OPTIONS and SIGUSR1 leave no debugger, and the signal still ends a child", async () => {
   const path = await Deno.makeTempFile({ suffix: ".js" });
   Deno.writeTextFileSync(
     path,
     `
     import { url } from "node:inspector";
     import { setTimeout as sleep } from "node:timers/promises";
-    import { disableDebuggerSignal } from "${
+    import { closeInheritedDebugger, disableDebuggerSignal } from "${
       import.meta.resolve("./debugger_signal.ts")
     }";
+    closeInheritedDebugger();
     disableDebuggerSignal();
     for (let count = 0; count < 8; count++) {
       Deno.kill(Deno.pid, "SIGUSR1");
@@ -20,6 +22,7 @@ Deno.test("SIGUSR1 opens no debugger, and still ends a child", async () => {
   );
   const { stdout } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", path],
+    env: { NODE_OPTIONS: `--inspect=127.0.0.1:${freePorts()}` },
   }).output();
   await Deno.remove(path);
   strictEqual(new TextDecoder().decode(stdout), "undefined SIGUSR1\n");
