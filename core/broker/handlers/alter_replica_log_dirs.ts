@@ -80,8 +80,11 @@ function move(
   broker: BrokerView<Uses>,
   { topic, partition, path }: Wanted,
 ): void {
-  const { logDirs, partitions } = broker;
-  logDirs.moves.move({ topic, partition }, path);
+  const { logDirs, partitions, host: { disk } } = broker;
+  const named = logDirs.directories.find((each) =>
+    disk.absolutePath?.(each.path) === path
+  );
+  logDirs.moves.move({ topic, partition }, named?.path ?? path);
   if (logDirs.isOffline(topic, partition)) {
     throw new KafkaError("KAFKA_STORAGE_ERROR");
   }

@@ -511,3 +511,28 @@ Deno.test("DescribeLogDirs shows directories, sizes and free space", async () =>
     deepStrictEqual(none.results[0].topics, []);
   });
 });
+
+Deno.test("DescribeConfigs lists throttle rates and internal settings only once they are set", () =>
+  withBroker(async (client, { broker }) => {
+    const cases: [[number, string], string][] = [
+      [[BROKER, `${broker.brokerId}`], "leader.replication.throttled.rate"],
+      [[TOPIC, "t"], "internal.segment.bytes"],
+    ];
+    for (const [resource, key] of cases) {
+      ok(!(await describe(client, resource)).configs.has(key));
+      await change(client, resource, { configs: [[SET, key, "1000"]] });
+      strictEqual(
+        (await describe(client, resource)).configs.get(key)?.value,
+        "1000",
+      );
+    }
+  }));
+
+Deno.test("DescribeConfigs shows a repeated cleanup policy once", () =>
+  withBroker(async (client) => {
+    await change(client, [TOPIC, "t"], {
+      configs: [[SET, "cleanup.policy", "delete,delete"]],
+    });
+    const { configs } = await describe(client, [TOPIC, "t"]);
+    strictEqual(configs.get("cleanup.policy")?.value, "delete");
+  }));

@@ -14,6 +14,7 @@ import {
   describeLogDirsResponse,
 } from "../../platform/wire/kafka/messages/describe_log_dirs.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
+import { OWN_NAME } from "../api/api_negotiation.ts";
 import type { BrokerView } from "../api/broker.ts";
 import { type HandlerContext, serve } from "../api/context.ts";
 
@@ -30,13 +31,19 @@ export const describeLogDirs = serve(
   {
     versions: [0, 5],
     requires: [["Describe", "Cluster"]],
-    handle: (request, { broker }: HandlerContext<"logDirs">) => {
+    handle: (request, { broker, connection }: HandlerContext<"logDirs">) => {
       const isWanted = filterOf(request);
+      // Kafka's reassignment tool accepts only absolute paths. kq's commands show those of log.dirs.
+      const shown = (path: string) =>
+        connection.clientSoftwareName === OWN_NAME
+          ? path
+          : broker.host.disk.absolutePath?.(path) ?? path;
       return {
         throttleTimeMs: 0,
-        results: broker.logDirs.directories.map((directory) =>
-          describe(directory, isWanted, broker)
-        ),
+        results: broker.logDirs.directories.map((directory) => ({
+          ...describe(directory, isWanted, broker),
+          logDir: shown(directory.path),
+        })),
       };
     },
     failure: ({ errorCode }, _request, { apiVersion }) =>
@@ -62,18 +69,16 @@ function describe(
   directory: LogDirectory,
   isWanted: Filter,
   { host, logDirs, config }: BrokerView<"logDirs">,
-): DirectoryResponse {
+): Omit<DirectoryResponse, "logDir"> {
   const { path, state, writer } = directory;
   if (!state.isOnline || writer?.isStalled) {
     return {
       errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
-      logDir: path,
       topics: [],
     };
   }
   return {
     errorCode: ErrorCode.NONE,
-    logDir: path,
     isCordoned: logDirs.isCordoned(path),
     topics: topicsIn(directory, isWanted, logDirs.moves),
     ...spaceOf(host, path, config["brokers.per.machine"]),

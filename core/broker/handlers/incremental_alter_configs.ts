@@ -86,6 +86,12 @@ function changedList(
   current: ReadonlyMap<string, string>,
 ): string {
   const { name, configOperation } = operation;
+  if (resourceType === ResourceType.BROKER_LOGGER) {
+    throw new KafkaError(
+      "INVALID_REQUEST",
+      `Cannot append to or subtract from logger ${name}: set or delete its level.`,
+    );
+  }
   const table = resourceType === ResourceType.TOPIC
     ? topicConfig
     : resourceType === ResourceType.GROUP

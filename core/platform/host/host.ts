@@ -173,6 +173,8 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Makes new names, renames and removals in a directory survive a crash. */
   syncDirectory(path: string): Promise<void>;
+  /** Resolves a path against the working directory, where there is one. */
+  absolutePath?(path: string): string;
   /** The size and the free bytes of the file system that holds a path. */
   space(
     path: string,

@@ -314,6 +314,16 @@ export class DenoDisk implements Disk {
     }
   }
 
+  absolutePath(path: string): string {
+    if (path.startsWith("/")) return path;
+    try {
+      return `${Deno.cwd().replace(/\/$/, "")}/${path}`;
+    } catch {
+      // The working directory has been deleted.
+      return path;
+    }
+  }
+
   space(path: string): { totalBytes: number; freeBytes: number } {
     return attempt(
       "ask for the free space of",
