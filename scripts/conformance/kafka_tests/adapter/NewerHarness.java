@@ -148,6 +148,7 @@ public final class NewerHarness implements ClusterInstance {
   public void restartBroker(int id, Map<String, Object> changes) {
     shutdownBroker(id);
     cluster.nodes.get(id).configure(changes);
+    brokers.put(id, StandIns.broker(cluster, cluster.nodes.get(id)));
     startBroker(id);
   }
 

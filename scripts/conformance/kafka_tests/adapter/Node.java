@@ -68,7 +68,7 @@ final class Node {
     boolean hasAcls = !settings.getProperty("authorizer.class.name", "").isEmpty();
     if (hasAcls) append("super.users", ";", "User:" + OWN_USER);
     adapterListener = listeners().get(0);
-    if (broker && (hasAcls || !"PLAINTEXT".equals(protocols().get(adapterListener)))) {
+    if (broker && (hasAcls || !listeners().stream().map(protocols()::get).allMatch("PLAINTEXT"::equals))) {
       adapterListener = OWN_LISTENER;
       append("listeners", ",", OWN_LISTENER);
       requireLogin(OWN_LISTENER, OWN_USER);

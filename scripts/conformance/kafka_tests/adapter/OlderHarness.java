@@ -95,9 +95,13 @@ public final class OlderHarness extends KRaftQuorumImplementation {
     Cluster.rejectPlugins(node.settings);
     node.bindListeners();
     node.settings.put("advertised.listeners", node.settings.get("listeners"));
+    // The tests' certificates have no extensions, so kq can present them to clients, but cannot verify another broker's.
+    if (needsProxies || config.interBrokerSecurityProtocol().name.endsWith("SSL") && node.listeners().contains(Node.OWN_LISTENER)) {
+      node.settings.remove("security.inter.broker.protocol");
+      node.configure(Map.of("inter.broker.listener.name", Node.OWN_LISTENER, "sasl.mechanism.inter.broker.protocol", "PLAIN"));
+    }
     if (needsProxies) {
-      node.configure(Map.of("inter.broker.listener.name", Node.OWN_LISTENER, "sasl.mechanism.inter.broker.protocol", "PLAIN",
-          "listeners", node.listeners().stream().map(name -> name + "://localhost:" + addProxy(node, name, config)).collect(joining(","))));
+      node.settings.put("listeners", node.listeners().stream().map(name -> name + "://localhost:" + addProxy(node, name, config)).collect(joining(",")));
     }
     var broker = StandIns.broker(cluster, node);
     if (startup) broker.startup();

@@ -29,6 +29,7 @@ public final class Runner implements TestExecutionListener {
   public static void main(String[] args) throws Exception {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
     OlderHarness.Hook.install();
+    KeyPairs.install();
     // This starts a thread of the JDK now, which Kafka would otherwise blame on the first test as a leak.
     new CompletableFuture<>().orTimeout(1, TimeUnit.MILLISECONDS);
     var launcher = LauncherFactory.create();
@@ -74,6 +75,7 @@ public final class Runner implements TestExecutionListener {
   public void executionStarted(TestIdentifier test) {
     String id = test.getUniqueIdObject().getLastSegment().getValue();
     variant = id.startsWith("#") ? "[" + id.substring(1) + "]" : "";
+    KeyPairs.beginTest();
     NotApplicable.reason = null;
     deadlineMs = System.currentTimeMillis() + LIMIT_MS;
   }
