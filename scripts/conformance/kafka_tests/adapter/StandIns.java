@@ -47,7 +47,7 @@ final class StandIns {
   static KafkaBroker broker(Cluster cluster, Node node) {
     var config = new KafkaConfig(node.settings, false);
     return standIn(BrokerServer.class, (method, call) -> switch (method) {
-      case "config" -> config;
+      case "config" -> new KafkaConfig(node.settings, false);
       case "clusterId" -> cluster.id;
       case "socketServer" -> sockets(node, call);
       case "boundPort" -> node.port(call.<ListenerName>getArgument(0).value());
