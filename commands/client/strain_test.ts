@@ -87,6 +87,10 @@ test("a restarted node and the administrator get past leaked connections", 2, {
     doctor.stdout,
     /connection limit.*User:ANONYMOUS at 127.0.0.1, client id "test"/s,
   );
+  match(
+    (await kq(world, "cluster health")).stderr,
+    /warning: broker 1: the connection limit/,
+  );
   equal(strainLines(world).length, 1);
   for (const { io } of served) io.close();
   await sleep(world.zk.host.clock, 120_000);
@@ -189,4 +193,14 @@ test("producers wait for a slow disk without errors, and are named", 1, {
     strainLines(world).join(),
     /wait for memory.*client id "test", with \d+ MiB.*producer_byte_rate/,
   );
+});
+
+test("a request that can never fit is rejected with the reason", 1, {
+  "memory.limit.bytes": 256 * MIB,
+}, async (world) => {
+  const { warnings } = world.broker(1);
+  const client = await world.broker(1).connect();
+  await client.io.write(Uint8Array.of(2, 0, 0, 0));
+  ok(await client.isClosed());
+  match(warnings.join(), /33554432 bytes exceeds what fits this node's memory/);
 });

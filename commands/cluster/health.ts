@@ -24,6 +24,7 @@ import {
 import { describesCluster } from "../../core/tools/access/visibility.ts";
 import { maintenanceLine } from "../../core/tools/brokers/maintenance.ts";
 import { colored } from "../../core/tools/cli/formats/color.ts";
+import { fullBrokers } from "../../core/tools/brokers/connections.ts";
 
 export default command({
   details: `
@@ -50,6 +51,13 @@ export default command({
       if (problems.length > 0) return { ...health, problems };
       if (!await describesCluster(admin)) {
         context.note(`warning: ${NOT_CHECKED}`);
+      } else {
+        for (
+          const line of await fullBrokers(
+            admin.cluster,
+            health.facts.liveBrokers,
+          )
+        ) context.note(`warning: ${line}`);
       }
       return {
         ...health,

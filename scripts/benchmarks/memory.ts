@@ -97,7 +97,12 @@ async function startSite(
       ],
       ...limit ? [] : ["--override", `memory.limit.bytes=${limitMb * MIB}`],
     ], { out: log, err: log });
-    stack.defer(async () => void await node.end("SIGKILL"));
+    stack.defer(async () => {
+      if (node.hasEnded) console.error(`The node on port ${port} has ended`);
+      await node.end("SIGKILL");
+      const closed = /WARN Closed .*/.exec(Deno.readTextFileSync(log));
+      if (closed !== null) console.error(closed[0]);
+    });
     return node;
   });
   const env = { KQ_PROFILE_FILE: `${site}/admin.toml` };

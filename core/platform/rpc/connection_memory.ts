@@ -3,13 +3,27 @@
 import { KIB, SECOND_MS } from "../base/units.ts";
 import type { MemoryBudget, MemoryWait } from "./memory_budget.ts";
 
-/** While others wait, a client that holds memory may be silent for this long. */
-export const STALL_MS = 10 * SECOND_MS;
-const BYTES_PER_SECOND_MIN = 256 * KIB;
+const STALL_SECONDS = 10;
+/** Low, because a saturated broker or link slows every client down. */
+const BYTES_PER_SECOND_MIN = 16 * KIB;
 
-/** While others wait, the time that a client gets to send a request or to read its responses. */
-export function transferMaxMs(sizeBytes: number): number {
-  return STALL_MS + sizeBytes / BYTES_PER_SECOND_MIN * SECOND_MS;
+/** A request that is arriving, or responses that are leaving. */
+interface Transfer {
+  readonly sizeBytes: number;
+  readonly tookMs: number;
+  /** Since its last visible progress. */
+  readonly silentMs: number;
+}
+
+/** Whether a transfer must give up its memory to those who wait. The budget ticks once a second. */
+export function isTooSlow(
+  budget: MemoryBudget,
+  { sizeBytes, tookMs, silentMs }: Transfer,
+): boolean {
+  if (sizeBytes === 0) return false;
+  return tookMs / SECOND_MS >
+      STALL_SECONDS + sizeBytes / BYTES_PER_SECOND_MIN ||
+    Math.min(silentMs / SECOND_MS, budget.stuckTickCount) > STALL_SECONDS;
 }
 
 /** A buffer that the caller must give back. After a wait, `null` if the connection has ended. */

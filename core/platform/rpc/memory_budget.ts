@@ -33,6 +33,8 @@ interface Waiter {
 export class MemoryBudget extends BufferPool {
   readonly maxBytes: number;
   waitingCount = 0;
+  /** For how many calls of `tick` in a row there have been waiters, and none got its buffer. */
+  stuckTickCount = 0;
   /** By the logarithm of the size. */
   readonly #queues = Array.from({ length: 32 }, () => new FairQueue<Waiter>());
   #overdraft: Uint8Array | null = null;
@@ -70,6 +72,10 @@ export class MemoryBudget extends BufferPool {
     };
   }
 
+  tick(): void {
+    this.stuckTickCount = this.waitingCount > 0 ? this.stuckTickCount + 1 : 0;
+  }
+
   override give(buffer: Uint8Array): void {
     if (buffer === this.#overdraft) this.#overdraft = null;
     super.give(buffer);
@@ -97,6 +103,7 @@ export class MemoryBudget extends BufferPool {
 
   #end(waiter: Waiter, buffer: Uint8Array | null): void {
     if (waiter.resolve === null) return;
+    if (buffer !== null) this.stuckTickCount = 0;
     waiter.resolve(buffer);
     waiter.resolve = null;
     if (--this.waitingCount === 0) this.#queues.forEach(firstOf);

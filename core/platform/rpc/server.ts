@@ -456,6 +456,8 @@ export class RpcServer {
 
   /** A short wait is ordinary backpressure. */
   #checkMemory(): void {
+    this.requestMemory.tick();
+    this.responseMemory.tick();
     const hasWaiters =
       this.requestMemory.waitingCount + this.responseMemory.waitingCount > 0;
     if (hasWaiters && this.#hadWaiters) {

@@ -22,12 +22,7 @@ import type { FileRange } from "../base/file_range.ts";
 import { type Connection, HostError, WRITTEN } from "../host/host.ts";
 import type { Turn } from "../host/turns.ts";
 import type { LeftOut } from "../wire/writer.ts";
-import {
-  type Granted,
-  MemoryWaits,
-  STALL_MS,
-  transferMaxMs,
-} from "./connection_memory.ts";
+import { type Granted, isTooSlow, MemoryWaits } from "./connection_memory.ts";
 import {
   type Frame,
   FrameError,
@@ -429,19 +424,24 @@ export class ServerConnection {
 
   /** Whether the client has held memory that others wait for longer than it may. */
   #blocksMemory(nowMs: number): boolean {
-    const responseBytes = this.#shared.responseMemory.waitingCount > 0
+    const { responseMemory } = this.#shared;
+    const sizeBytes = responseMemory.waitingCount > 0
       ? this.#responseBytes()
       : 0;
-    if (responseBytes === 0) this.#blockingSinceMs = null;
-    else if (
-      nowMs - (this.#blockingSinceMs ??= nowMs) > transferMaxMs(responseBytes)
-    ) return true;
+    if (sizeBytes === 0) this.#blockingSinceMs = null;
+    else {
+      const tookMs = nowMs - (this.#blockingSinceMs ??= nowMs);
+      if (isTooSlow(responseMemory, { sizeBytes, tookMs, silentMs: tookMs })) {
+        return true;
+      }
+    }
     const beganMs = this.#frameBeganMs;
     if (beganMs === null || this.#budget.waitingCount === 0) return false;
-    const { pooledBytes } = this.#reader;
-    return pooledBytes > 0 &&
-      (nowMs - Math.max(beganMs, this.receivedMs) > STALL_MS ||
-        nowMs - beganMs > transferMaxMs(pooledBytes));
+    return isTooSlow(this.#budget, {
+      sizeBytes: this.#reader.pooledBytes,
+      tookMs: nowMs - beganMs,
+      silentMs: nowMs - Math.max(beganMs, this.receivedMs),
+    });
   }
 
   #responseBytes(): number {

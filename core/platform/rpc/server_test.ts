@@ -295,6 +295,30 @@ Deno.test("RpcServer reads frames one at a time when memory is short", async () 
   deepStrictEqual(lines, []);
 });
 
+Deno.test("RpcServer closes a frozen client whose memory others wait for, but not a slow one", async () => {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { server, connect, lines } = await start(() => respond(1), {
+      memoryMaxBytes: 100_000,
+      handshakeMs: 60_000,
+    }, sim.host);
+    const bytes = frame(1, 900_000);
+    const frozen = await connect();
+    await frozen.write(bytes.subarray(0, 100_000));
+    await Promise.all([0, 1].map(async () => {
+      const slow = await connect();
+      for (let at = 0; at < bytes.length; at += 30_000) {
+        await sleep(sim.host.clock, 1000);
+        await slow.write(bytes.subarray(at, at + 30_000));
+      }
+      deepStrictEqual(await readBytes(slow, 1), [1]);
+    }));
+    ok(await isClosed(frozen));
+    deepStrictEqual(lines.map((line) => line.includes("too slow")), [true]);
+    await server.close(1000);
+  });
+});
+
 Deno.test("RpcServer limits the rate of new connections", async () => {
   const { server, connect } = await start(() => respond(1), {
     connectionsPerSecondMax: 20,

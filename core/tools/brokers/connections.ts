@@ -38,6 +38,25 @@ export async function strainsOf(
   return (await describe(cluster, broker, { onlyStrains: true })).strains;
 }
 
+/** Whether the broker is at a connection limit. With any other strain, it still serves all clients. */
+export function rejectsClients({ resource, ageMs }: Strain): boolean {
+  return resource === "connections" && ageMs < MINUTE_MS;
+}
+
+/** One line for each broker that reports being at a connection limit. */
+export async function fullBrokers(
+  cluster: Cluster,
+  brokers: Iterable<number>,
+): Promise<string[]> {
+  const lines = await Promise.all(Array.from(brokers, async (id) => {
+    const strains = await strainsOf(cluster, id).catch(() => []);
+    return strains.filter(rejectsClients).map((each) =>
+      `${describeStrain(id, each)}: ${each.remedy}`
+    );
+  }));
+  return lines.flat();
+}
+
 /** One line, without the remedy. */
 export function describeStrain(
   broker: number,
