@@ -37,18 +37,12 @@ export interface KeyMapping {
  * @throws {KafkaError} If compressed records are corrupt.
  */
 export function mapKeys(reader: BatchReader, mapping: KeyMapping): boolean {
-  const { transactions, map, firstOffset } = mapping;
-  const put: KeyVisitor = (bytes, start, end, offset) => {
-    if (offset < firstOffset) return true;
-    if (map.isFull) return false;
-    map.put(bytes, start, end, offset);
-    return true;
-  };
+  const { transactions, map } = mapping;
   while (reader.next()) {
     const { bytes, start } = reader;
     if (!checksumIsValid(bytes, start)) throw reader.fault("wrong checksum");
     if (batchMagic(bytes, start) < 2) {
-      if (visitKeys(reader, put) === null) return false;
+      if (visitKeys(reader, mapping, putKey) === null) return false;
       // A compressed message has the offset of its last record.
       map.latestOffset = batchBaseOffset(bytes, start);
       continue;
@@ -56,12 +50,25 @@ export function mapKeys(reader: BatchReader, mapping: KeyMapping): boolean {
     if (batchIsControl(bytes, start)) transactions.hasOutlived(bytes, start);
     else if (
       !transactions.meetsAborted(bytes, start) &&
-      visitKeys(reader, put) === null
+      visitKeys(reader, mapping, putKey) === null
     ) return false;
     map.latestOffset = batchLastOffset(bytes, start);
   }
   return true;
 }
+
+const putKey: KeyVisitor<KeyMapping> = (
+  { map, firstOffset },
+  bytes,
+  start,
+  end,
+  offset,
+) => {
+  if (offset < firstOffset) return true;
+  if (map.isFull) return false;
+  map.put(bytes, start, end, offset);
+  return true;
+};
 
 /** A scan from the start of the log to the end of a map. */
 export interface Marking {
@@ -79,7 +86,14 @@ export function markKeys(
   marking: Marking,
 ): void {
   const { marks } = marking;
-  const mark: KeyVisitor = (bytes, start, end, offset, index) => {
+  const mark: KeyVisitor<OffsetMap> = (
+    map,
+    bytes,
+    start,
+    end,
+    offset,
+    index,
+  ) => {
     const number = marking.recordCount + index;
     if (offset > map.latestOffset) marking.state = "done";
     else if (number >= marks.capacity) marking.state = "full";
@@ -95,12 +109,13 @@ export function markKeys(
       batchIsControl(bytes, start);
     marking.recordCount += isControl
       ? batchRecordCount(bytes, start)
-      : visitKeys(reader, mark) ?? 0;
+      : visitKeys(reader, map, mark) ?? 0;
   }
 }
 
 /** Gets a key in `bytes`, and its record's offset and index in the batch. Returns false to stop. */
-type KeyVisitor = (
+type KeyVisitor<State> = (
+  state: State,
   bytes: Uint8Array,
   start: number,
   end: number,
@@ -109,9 +124,13 @@ type KeyVisitor = (
 ) => boolean;
 
 /** @returns The batch's number of records, with those that have no key; `null` if it was stopped. */
-function visitKeys(reader: BatchReader, visit: KeyVisitor): number | null {
+function visitKeys<State>(
+  reader: BatchReader,
+  state: State,
+  visit: KeyVisitor<State>,
+): number | null {
   const { bytes, start } = reader;
-  if (batchMagic(bytes, start) < 2) return visitMessage(reader, visit);
+  if (batchMagic(bytes, start) < 2) return visitMessage(reader, state, visit);
   const recordCount = batchRecordCount(bytes, start);
   if (recordCount === 0) return 0;
   const baseOffset = batchBaseOffset(bytes, start);
@@ -129,21 +148,27 @@ function visitKeys(reader: BatchReader, visit: KeyVisitor): number | null {
     }
     if (keySize >= 0) {
       if (keyEnd > bodyEnd) throw reader.fault("its records are corrupt");
-      if (!visit(cursor.bytes, cursor.position, keyEnd, offset, i)) return null;
+      if (!visit(state, cursor.bytes, cursor.position, keyEnd, offset, i)) {
+        return null;
+      }
     }
     cursor.position = bodyEnd;
   }
   return recordCount;
 }
 
-function visitMessage(reader: BatchReader, visit: KeyVisitor): number | null {
+function visitMessage<State>(
+  reader: BatchReader,
+  state: State,
+  visit: KeyVisitor<State>,
+): number | null {
   const message = readMessage(
     reader.bytes.subarray(0, reader.end),
     reader.start,
   );
   const records = recordsOfMessage(message);
   const isWhole = records.every(({ key, offset }, index) =>
-    key === null || visit(key, 0, key.length, offset, index)
+    key === null || visit(state, key, 0, key.length, offset, index)
   );
   return isWhole ? records.length : null;
 }
