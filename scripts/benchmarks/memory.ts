@@ -28,6 +28,8 @@ import {
 } from "./loads/bursts.ts";
 import { printHead, printRow } from "./report/table.ts";
 
+const NODE_COUNT = 3;
+const LIMIT_MB = 512;
 const PEAK_MAX_MB = 450;
 const P99_MAX_MS = 1000;
 const KEPT_MAX_MB = 50;
@@ -69,7 +71,6 @@ async function consuming(clients: TestClient[]): Promise<void> {
 
 async function startSite(
   stack: AsyncDisposableStack,
-  nodeCount: number,
   limitMb: number,
 ): Promise<Site> {
   const work = await Deno.makeTempDir({ prefix: "kq-bench-" });
@@ -79,7 +80,7 @@ async function startSite(
     const { exitCode, stderr } = await runCommand(line.split(" "), { env });
     equal(exitCode, 0, stderr);
   };
-  const ports = Array.from({ length: nodeCount }, () => freePorts(5));
+  const ports = Array.from({ length: NODE_COUNT }, () => freePorts(5));
   await kq(
     `cluster init ${
       ports.map((port) => `localhost:${port}`).join(" ")
@@ -106,7 +107,7 @@ async function startSite(
     return node;
   });
   const env = { KQ_PROFILE_FILE: `${site}/admin.toml` };
-  const wait = `wait cluster --brokers ${nodeCount} --healthy --for 120s`;
+  const wait = `wait cluster --brokers ${NODE_COUNT} --healthy --for 120s`;
   const replicas = ports.map((_, index) => index + 1).join(":");
   await kq(wait, env);
   for (const topic of [TOPIC, "neighbor"]) {
@@ -163,18 +164,18 @@ async function measure(site: Site, [title, clientCount, run]: Load) {
   printRow(title, peakMb.toFixed(0), String(p99Ms), seconds.toFixed(1));
 }
 
-async function measureSite(nodeCount: number, limitMb: number, all: Load[]) {
+async function measureSite(limitMb: number, all: Load[]) {
   const loads = all.filter(([title]) => only.test(title));
   if (loads.length === 0) return;
   await using stack = new AsyncDisposableStack();
-  const site = await startSite(stack, nodeCount, limitMb);
+  const site = await startSite(stack, limitMb);
   const resident = () =>
     site.nodes.map(({ pid }) => Math.round(memoryMb(pid, "VmRSS")));
   // A node in use has started its threads.
   await withNeighbor(site, () => sleep(systemHost.clock, 3000));
   const before = resident();
   for (const load of loads) await measure(site, load);
-  if (nodeCount === 1) return;
+  if (limitMb < LIMIT_MB) return;
   await sleep(systemHost.clock, MINUTE_MS);
   const after = resident();
   if (after.some((mb, index) => mb - before[index] > KEPT_MAX_MB)) {
@@ -185,15 +186,15 @@ async function measureSite(nodeCount: number, limitMb: number, all: Load[]) {
 }
 
 printHead("load", "peak RSS, MB", "another client's p99, ms", "seconds");
-await measureSite(3, 512, [
+await measureSite(LIMIT_MB, [
   ["200 producers, two batches of 1 MB each", 200, producing(2, 1e6)],
   ["2,000 producers, a batch of 1 MB each", 2000, producing(1, 1e6)],
   ["12 producers, two records of 20 MB each", 12, producing(2, 20e6)],
   ["the same records of 20 MB with lz4", 12, producing(2, 20e6, "lz4")],
   ["1,000 consumers with fetches of 50 MB, 100 frozen", 1000, consuming],
 ]);
-await measureSite(1, 256, [[
-  "one node in 256 MB, the first load",
+await measureSite(256, [[
+  "the first load, with nodes of 256 MB",
   200,
   producing(2, 1e6),
 ]]);

@@ -11,7 +11,7 @@ const SPARE_MIN_BYTES = 32 * MIB;
 /** The most that one producer id takes. */
 const PRODUCER_ID_BYTES = 160;
 /** Each kind of worker thread gets one thread for this much spare memory. */
-const BYTES_PER_THREAD = 128 * MIB;
+const BYTES_PER_THREAD = 192 * MIB;
 /** A TLS connection in use, with the smallest buffers. */
 const TLS_CONNECTION_BYTES = 80 * KIB;
 
@@ -56,7 +56,7 @@ export function memoryBudgets(
   const producerBytes = Math.max(share(4), share(2) - 80 * MIB);
   return {
     limitBytes,
-    requestBytes: share(8, 256 * MIB),
+    requestBytes: share(10, 256 * MIB),
     requestMaxBytes: share(3),
     decompressedBytes: share(2),
     responseBytes: share(10, 256 * MIB),
