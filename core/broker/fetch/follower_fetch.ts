@@ -282,6 +282,7 @@ class FollowerFetch {
       if (partitions === undefined) topics.set(topicKey, [fields]);
       else partitions.push(fields);
     };
+    let byteCount = 0;
     for (const each of this.#found) {
       const { followed, highWatermark, startOffset, fields } = each;
       if (each.isHeld && !this.#isFull && this.#isYoung(followed)) continue;
@@ -289,8 +290,12 @@ class FollowerFetch {
       const isNews = this.#isFull || each.isNews || each.bytes > 0 ||
         highWatermark !== followed.sentHighWatermark ||
         startOffset !== followed.sentStartOffset;
+      // Only the first records are sure to hold a whole batch. A follower that gets less does
+      // not advance, and so does not name the partition again. It stays marked until it is first.
+      const mayBePartial = each.bytes > 0 && byteCount > 0;
+      byteCount += each.bytes;
       if (!each.isStarved) {
-        session.sent(followed, { highWatermark, startOffset });
+        session.sent(followed, { highWatermark, startOffset }, mayBePartial);
       }
       if (!isNews) continue;
       const { partition } = followed;

@@ -164,10 +164,11 @@ export class FollowerSession<P> {
       readonly highWatermark: number;
       readonly startOffset: number;
     },
+    staysMarked = false,
   ): void {
     followed.sentHighWatermark = highWatermark;
     followed.sentStartOffset = startOffset;
-    this.#marked.delete(followed);
+    if (!staysMarked) this.#marked.delete(followed);
   }
 
   /** Clears the urgent flag until the next mark; called when a response is built. */
