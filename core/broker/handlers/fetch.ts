@@ -314,6 +314,7 @@ class Fetch {
   #respond(): Response {
     const leaders = new CurrentLeaders(this.#context, LEADERS_SINCE);
     const topics = new Map<string, TopicBuilder>();
+    const responses: TopicBuilder[] = [];
     const usesTopicIds = this.#context.apiVersion >= TOPIC_IDS_SINCE;
     const { session } = this.#plan;
     const isFull = this.#request.sessionEpoch <= 0;
@@ -323,11 +324,13 @@ class Fetch {
         countRead(this.#context.broker.metrics, partition.topic, read);
       }
       let topic = topics.get(wanted.topicKey);
-      if (topic === undefined) {
+      // A full response has the order of its request, which may name a topic several times.
+      if (topic === undefined || (isFull && topic !== responses.at(-1))) {
         topic = usesTopicIds
           ? { topicId: wanted.topicKey, partitions: [] }
           : { topic: wanted.topicKey, partitions: [] };
         topics.set(wanted.topicKey, topic);
+        responses.push(topic);
       }
       const { fields, conversion } = read;
       topic.partitions.push(leaders.namedIn(
@@ -340,7 +343,7 @@ class Fetch {
     return {
       errorCode: ErrorCode.NONE,
       sessionId: session?.id ?? 0,
-      responses: [...topics.values()],
+      responses,
       nodeEndpoints: leaders.endpoints(),
     };
   }

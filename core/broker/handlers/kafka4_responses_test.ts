@@ -1,6 +1,10 @@
 // Responses that Apache Kafka 4.4's integration tests expect.
 
 import { deepEqual, equal } from "node:assert/strict";
+import {
+  fetchRequest,
+  fetchResponse,
+} from "../../platform/wire/kafka/messages/fetch.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { ErrorCode } from "../../platform/wire/kafka/errors.ts";
 import {
@@ -155,4 +159,19 @@ Deno.test("Kafka's clients see and name a log directory by its absolute path", (
       },
     );
     equal(results[0].partitions[0].errorCode, ErrorCode.NONE);
+  }));
+
+Deno.test("a Fetch response keeps the order of a request that names a topic twice", () =>
+  withKraftWorld(ONE_NODE, async (world) => {
+    const client = await start(world);
+    const names = ["t", "u", "t"];
+    const { responses } = await client.call([fetchRequest, fetchResponse], 11, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      topics: names.map((topic, partition) => ({
+        topic,
+        partitions: [{ partition, fetchOffset: 0, partitionMaxBytes: 1000 }],
+      })),
+    });
+    deepEqual(responses.map(({ topic }) => topic), names);
   }));
