@@ -142,8 +142,8 @@ Deno.test("DeleteTopics reveals that a topic is unknown only with Describe", () 
 Deno.test("Kafka's clients see and name a log directory by its absolute path", () =>
   withKraftWorld(ONE_NODE, async (world) => {
     const client = await start(world);
-    const { host, logDirs } = world.broker(1);
-    host.disk.absolutePath = (path) => `/home${path}`;
+    const { logDirs } = world.broker(1);
+    world.machine(1).host.disk.absolutePath = (path) => `/home${path}`;
     const path = `/home${logDirs.directories[0].path}`;
     const described = await client.call(
       [describeLogDirsRequest, describeLogDirsResponse],

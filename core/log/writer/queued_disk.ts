@@ -120,6 +120,10 @@ export class QueuedDisk implements Disk {
     return this.#disk.prefetch?.(range, aheadBytes) ?? null;
   }
 
+  absolutePath(path: string): string {
+    return this.#disk.absolutePath?.(path) ?? path;
+  }
+
   space(path: string): ReturnType<Disk["space"]> {
     return this.#at(path).space(path);
   }
