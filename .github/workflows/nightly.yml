@@ -20,6 +20,7 @@ jobs:
           - ensemble
           - no_workers
           - kafka
+          - kafka_tests
           - clients
           - recovery
           - upgrades

@@ -33,7 +33,7 @@ import {
 
 /** Quick tests that together use each part of the adapter. */
 const SAMPLE = [
-  "AuthorizerIntegrationTest#testAuthorizationWithTopicExisting",
+  "AuthorizerIntegrationTest#shouldInitTransactionsWhenAclSet",
   "BootstrapControllersIntegrationTest#testAclsByControllers",
   "ConsumerGroupHeartbeatRequestTest#testFencedMemberCanRejoinWithEpochZero",
   "PlaintextAdminIntegrationTest#testLogStartOffsetAfterDeleteRecords",

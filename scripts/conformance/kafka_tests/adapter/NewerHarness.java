@@ -71,9 +71,9 @@ public final class NewerHarness implements ClusterInstance {
     Cluster.rejectPlugins(config.serverProperties());
   }
 
-  /** Whether the compiled class names one of these methods or classes. */
+  /** Whether the compiled top-level class names one of these methods or classes. */
   private static boolean mentions(Class<?> test, String... names) throws IOException {
-    try (var in = test.getResourceAsStream(test.getSimpleName() + ".class")) {
+    try (var in = test.getResourceAsStream("/" + test.getName().split("\\$")[0].replace('.', '/') + ".class")) {
       return Stream.of(names).anyMatch(new String(in.readAllBytes(), ISO_8859_1)::contains);
     }
   }
