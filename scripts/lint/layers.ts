@@ -55,7 +55,8 @@ const GROUPS: readonly Group[] = [
   },
   {
     name: "tools",
-    description: "the commands' logic",
+    description:
+      "the commands' logic, with a folder for each subject, such as offsets, configs, groups and health",
     folders:
       "cli connection change access inventory topics groups offsets transactions records queues brokers health mirror reassignment configs " +
       "doctor top sql_shell registry apply backup site servers zookeeper console_runner test_cluster",
@@ -154,14 +155,14 @@ function isPrivateOfAnother(from: string, to: string): boolean {
     from.slice(0, from.lastIndexOf("/")) !== to.slice(0, slash);
 }
 
-/** The groups as a Markdown table. The broker's folders have a section of their own. */
+/** The groups as a Markdown table. The broker and the tools have too many folders to list. */
 export function formatMap(): string {
   return [
     "| group | what |",
     "| --- | --- |",
     ...GROUPS.map(({ name, description, folders }) =>
       `| \`core/${name}/\` | ${description}${
-        folders === undefined || name === "broker"
+        folders === undefined || name === "broker" || name === "tools"
           ? ""
           : `: ${folders.replaceAll(" ", ", ")}`
       } |`
