@@ -27,13 +27,13 @@ export class Pipelines {
   }
 
   /** Returns the ids of the queries that must restart, because they follow other feeders now. */
-  update(queries: readonly PersistentQuery[]): Set<string> {
+  update(all: readonly PersistentQuery[]): Set<string> {
+    const queries = all.filter((query) => this.#tryPlan(query));
     const before = this.#applications;
     const feedsOf = new Map(
       queries.map((query) => [query, new Map<string, Feed>()]),
     );
     this.#applications = new Map([...feedsOf].map(([query, feeds]) => {
-      if (!this.#plans.has(query)) this.#plans.set(query, this.planOf(query));
       const applicationId = groupOfQuery(this.serviceId, query.id);
       const pipeline = {
         feeds,
@@ -71,6 +71,16 @@ export class Pipelines {
         String(feederGroups(before.get(id)!)) !== String(feederGroups(now))
       ).map(([id]) => id),
     );
+  }
+
+  /** A query without a valid topology must not stop the others. It reports the error when it runs. */
+  #tryPlan(query: PersistentQuery): boolean {
+    try {
+      if (!this.#plans.has(query)) this.#plans.set(query, this.planOf(query));
+      return true;
+    } catch {
+      return false;
+    }
   }
 }
 

@@ -226,3 +226,13 @@ test("a pull query reports a backlog and failed expressions, but not live lag", 
     /kq_sql_failed_expressions_total\{query="CTAS_SUMS_2"\} 1/,
   );
 });
+
+test("a query without a valid topology fails alone, and can be terminated", async ({ run, pull, restart, server }) => {
+  await run(`CREATE TABLE bad AS SELECT item, COUNT(*) FROM orders
+    WINDOW TUMBLING (SIZE 1 HOUR, GRACE PERIOD 999999999 DAYS) GROUP BY item;`);
+  match(String(server.notes), /CTAS_BAD_\d+ restarts.*graceMs/);
+  await restart();
+  await run(price(10) + join("j", "id") + order(11));
+  deepEqual((await pull("j")).rows, ["a,11,10"]);
+  await run("TERMINATE ALL; DROP TABLE bad;", 0);
+});
