@@ -18,7 +18,9 @@ export function isOnAllReplicas(
   partition: Partition,
   { durable, endOffset }: AppendEnd,
 ): boolean {
-  return durable === null && partition.isVisible(endOffset);
+  // A broker that has become a follower since the append may have truncated the records.
+  return durable === null && partition.isLeader &&
+    partition.isVisible(endOffset);
 }
 
 /**
