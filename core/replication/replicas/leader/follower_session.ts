@@ -107,6 +107,10 @@ export class FollowerSession<P> {
       if (wanted.fetchOffset <= followed.sentHighWatermark) {
         followed.sentHighWatermark = -1;
       }
+      // It has had its turn, so it goes behind the partitions that still wait.
+      if (wanted.fetchOffset > followed.fetchOffset) {
+        this.#marked.delete(followed);
+      }
       followed.fetchOffset = wanted.fetchOffset;
       followed.startOffset = wanted.startOffset;
       followed.maxBytes = wanted.maxBytes;

@@ -123,3 +123,13 @@ Deno.test("a follower that lists a partition at the high watermark is sent it ag
   tellAll(session, 5);
   strictEqual(session.want(wanted("a", 0, 5), find).sentHighWatermark, -1);
 });
+
+Deno.test("a partition that stays marked keeps its place only until the follower advances", () => {
+  const session = sessionOf("whole", "partial", "starved");
+  for (const each of session.marked().slice(0, 2)) {
+    session.sent(each, { highWatermark: 5, startOffset: 0 }, true);
+  }
+  session.want(wanted("whole", 0, 9), find);
+  session.want(wanted("partial"), find);
+  strictEqual(names(session), "partial-0,starved-0,whole-0");
+});
