@@ -43,6 +43,19 @@ Deno.test("an offline broker counts for placement, and gets its replicas when it
     await kq("cluster health");
   }));
 
+Deno.test("new topics and the first group work while a rack is offline", () =>
+  withThreeNodes(async ({ world, kq }) => {
+    await world.stop(3);
+    await world.untilSettled();
+    await kq("topic create pair --replication-factor 2");
+    await kq("produce pair", { stdin: "a\n" });
+    await kq("offset reset g --topic pair --to-earliest --execute");
+  }, (id) => ({
+    "broker.rack": id === 3 ? "b" : "a",
+    "offsets.topic.replication.factor": 3,
+    "offsets.topic.num.partitions": 4,
+  })));
+
 Deno.test("cordoned log directories get no new replicas", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
     match(

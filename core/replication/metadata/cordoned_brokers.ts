@@ -3,7 +3,8 @@
 //   broker                            gets new replicas
 //   all log directories cordoned      never
 //   being drained                     if it is live, and there are too few others
-//   offline, or with a full disk      if there are too few others, or for its failure domain
+//   offline                           if there are too few live ones
+//   with a full disk                  if there are too few others, or for its failure domain
 
 import {
   CORDONED_KEY,
@@ -51,9 +52,13 @@ export function openBrokers(
   { isDiskFull = () => false, offline = [] }: PlacementFacts = {},
 ): RegisteredBroker[] {
   const isLive = ({ id }: RegisteredBroker): boolean => image.brokers.has(id);
+  // An offline replica in place of a live one could leave a new partition below min.insync.replicas.
+  const hasEnoughLive =
+    [...image.brokers.keys()].filter((id) => !isCordoned(image, id)).length >=
+      replicationFactor;
   const all = [
     ...image.brokers.values(),
-    ...offline.filter(({ id }) => !isDrained(image, id)),
+    ...offline.filter(({ id }) => !hasEnoughLive && !isDrained(image, id)),
   ]
     .filter((broker) => !isFullyCordoned(image, broker));
   if (!all.some(isLive)) return [];

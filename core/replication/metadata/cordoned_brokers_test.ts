@@ -39,19 +39,19 @@ Deno.test("new replicas avoid a full disk, unless a partition would miss its rac
   deepEqual([2, 3, 5].map(ids), [[3, 4, 5], [1, 3, 4, 5], [1, 2, 3, 4, 5]]);
 });
 
-Deno.test("an offline broker gets replicas only for the count or its rack, and never after a drain", () => {
+Deno.test("an offline broker gets replicas only if the live ones are too few, and never after a drain", () => {
   const [live, offline] = [["a", "a", "b"], ["b", "c"]].map((racks, group) =>
     racks.map((rack, index) => testBroker(3 * group + index + 1, { rack }))
   );
   const ids = (factor: number, brokerConfigs = new Map()) =>
     openBrokers({ ...testImage(live, []), brokerConfigs }, factor, { offline })
       .map(({ id }) => id);
-  deepEqual([ids(2), ids(3), ids(5)], [[1, 2, 3], [1, 2, 3, 5], [
+  deepEqual([ids(3), ids(4), ids(5)], [[1, 2, 3], [1, 2, 3, 5], [
     1,
     2,
     3,
     4,
     5,
   ]]);
-  deepEqual(ids(3, new Map([[5, image.brokerConfigs.get(2)]])), [1, 2, 3]);
+  deepEqual(ids(4, new Map([[5, image.brokerConfigs.get(2)]])), [1, 2, 3, 4]);
 });
