@@ -2,6 +2,7 @@
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { withThreeNodes } from "../../core/testing/fixtures/three_nodes.ts";
+import { CHECKS } from "../../core/tools/doctor/checks.ts";
 
 const RECORDS = `${"x".repeat(500_000)}\n`.repeat(8);
 
@@ -106,6 +107,9 @@ Deno.test("a throttle that was left is reported, and removed by the remedy or th
       await kq("config set broker 2 follower.replication.throttled.rate=9000");
       await settled("t");
       const { stdout } = await kq("doctor --only throttles", { exitCode: 1 });
+      const skips = CHECKS.filter(({ name }) => name !== "throttles")
+        .map(({ name }) => `--skip ${name}`).join(" ");
+      equal((await kq(`doctor ${skips}`)).stdout, stdout);
       const remedies = stdout.match(/config unset .*/g)!;
       equal(remedies.length, 2);
       if (usesRemedy) {

@@ -19,6 +19,7 @@ import {
   namedBrokerConfig,
 } from "../../core/tools/servers/broker_config.ts";
 import {
+  asAdvice,
   type Check,
   examine,
   type Examined,
@@ -195,5 +196,9 @@ async function both(
   if (isSelection && !outcomes.some(isUnwell)) {
     for (const gap of await cluster.gaps()) incomplete(gap);
   }
-  return outcomes;
+  if (isSelection) return outcomes;
+  const advisory = checks.filter(({ isAdvisory }) => isAdvisory);
+  return outcomes.map((each) =>
+    advisory.some(({ name }) => name === each.check) ? asAdvice(each) : each
+  );
 }

@@ -55,6 +55,8 @@ export interface Examined {
 
 export interface Check {
   readonly name: string;
+  /** True if it affects the exit code only when `--only` names it. */
+  readonly isAdvisory?: boolean;
   readonly ofFile?: (file: ExaminedFile) => Findings | Promise<Findings>;
   readonly ofZooCfg?: (file: ExaminedZooCfg) => Findings | Promise<Findings>;
   readonly ofCluster?: (cluster: ExaminedCluster) => Promise<Findings>;
@@ -112,6 +114,14 @@ export function outcomesOf(check: string, findings: Findings): Outcome[] {
   });
   if (rows.length === 0) return [ok];
   return [...new Map(rows.map((row) => [row.what, row])).values()];
+}
+
+/** An outcome that is still reported, but does not fail the command. */
+export function asAdvice(outcome: Outcome): Outcome {
+  const { check, status, what, why, mend } = outcome;
+  if (status === "failed") return { ...outcome, status: "skipped" };
+  if (status !== "found") return outcome;
+  return outcomesOf(check, [{ note: `${what}; ${why}. Fix: ${mend}` }])[0];
 }
 
 /** Checks several items concurrently; one failure does not hide the others. */

@@ -21,6 +21,7 @@ import type { ExaminedCluster } from "./examined_cluster.ts";
 
 export const throttleCheck: Check = {
   name: "throttles",
+  isAdvisory: true,
   ofCluster: idleThrottles,
 };
 
