@@ -9,6 +9,7 @@ import { type Check, ofEach } from "./check.ts";
 
 export const clientCheck: Check = {
   name: "clients",
+  isAdvisory: true,
   ofCluster: ({ admin, brokers }) =>
     ofEach(
       brokers,
