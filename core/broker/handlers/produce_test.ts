@@ -504,3 +504,21 @@ Deno.test("max.decompressed.message.bytes limits each record of a compressed bat
     strictEqual(await codeOf(94, "none"), ErrorCode.NONE);
   }, { "max.decompressed.message.bytes": 100 });
 });
+
+Deno.test("Produce lets an idempotent producer continue in a recreated topic", async () => {
+  await withBroker(async ({ broker, client }) => {
+    const send = async (baseSequence: number): Promise<number> => {
+      const batch = batchOf(["a"], {
+        producerId: 7,
+        producerEpoch: 0,
+        baseSequence,
+      });
+      return (await produceOne(client, "t", batch)).errorCode;
+    };
+    strictEqual(await send(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    strictEqual(await send(0), ErrorCode.NONE);
+    await broker.broker.cluster.deleteTopic({ name: "t" });
+    await broker.createTopic("t");
+    strictEqual(await send(1), ErrorCode.NONE);
+  });
+});
