@@ -92,3 +92,19 @@ test("topic alter prints the command that removes its throttles", async (kq) => 
   await kq(/after completion, kq (.*) removes them/.exec(output)![1]);
   doesNotMatch(await settings(), /throttled/);
 });
+
+test("the commands that remove the throttles of apply keep each topic's factor", async (kq) => {
+  await kq("topic create a --replica-assignment 1:2");
+  await kq("topic create b --replica-assignment 1");
+  const file = JSON.stringify({
+    topics: [{ name: "a", replicationFactor: 1 }, {
+      name: "b",
+      replicationFactor: 2,
+    }],
+  });
+  const output = await kq("apply - --throttle 1MB/s", file);
+  const [, lines] = /after completion, kq (.*) removes them/.exec(output)!;
+  for (const line of lines.split(" && kq ")) await kq(line);
+  match(await kq("apply - --dry-run", file), /no changes/);
+  doesNotMatch(await kq("config get topic b"), /throttled/);
+});

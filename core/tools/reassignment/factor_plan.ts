@@ -110,17 +110,19 @@ export async function startFactorPlan(
   const errors = await start.begin(wanted, true).finally(() => {
     start.throttles.noteReplacedRates();
     if (!start.hasOwnThrottles) return;
-    const topics = [...new Set(wanted.map(({ topic }) => topic))];
-    const line = commandLine({
-      command: "topic alter",
-      args: topics,
-      flags: {
-        "replication-factor": `${wanted[0].replicas.length}`,
-        throttle: `${bytesPerSecond}`,
-      },
-    });
+    const byFactor = Map.groupBy(wanted, ({ replicas }) => replicas.length);
+    const line = [...byFactor].map(([factor, moves]) =>
+      commandLine({
+        command: "topic alter",
+        args: [...new Set(moves.map(({ topic }) => topic))],
+        flags: {
+          "replication-factor": `${factor}`,
+          throttle: `${bytesPerSecond}`,
+        },
+      })
+    ).join(" && ");
     context.note(
-      `this cluster does not remove these throttles automatically: after completion, ${line} removes them`,
+      `this cluster does not remove these throttles automatically: after completion, ${line} removes them (add the same connection flags)`,
     );
   });
   if (
