@@ -160,7 +160,7 @@ export default command({
         );
       }
       await warnOfUnlisted(context, admin, file, flags.prune);
-      await warnOfTrash(context, admin, changes, flags["dry-run"]);
+      await warnOfTrash(context, admin, changes, flags);
       if (changes.length === 0) {
         // A job that saves its undo file expects one in any case.
         await runChange(context, admin, flags, {

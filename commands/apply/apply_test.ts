@@ -86,7 +86,9 @@ test("the printed commands restore a topic that returns to the file", async (clu
       stdin: "topics: [{name: t}]",
     });
     for (const line of /run: kq (.*)/.exec(stderr)![1].split(" && kq ")) {
-      await cluster.kq(line.replace("topic delete", "$& --yes"));
+      const [call, clientFile] = line.split(" --command-config ");
+      equal(clientFile, "/admin.properties");
+      await cluster.kq(call.replace("topic delete", "$& --yes"));
     }
     equal(await cluster.kq("consume t --count"), "9\n");
   }

@@ -3,6 +3,7 @@
 import type { Admin } from "../../client/admin.ts";
 import { commandLine } from "../../platform/base/command_call.ts";
 import { bestEffort } from "../change/best_effort.ts";
+import { type ChangeFlags, connectionOf } from "../change/change.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { nameList } from "../cli/item_errors.ts";
 import { quotaName } from "../inventory/quota_name.ts";
@@ -74,28 +75,34 @@ export async function warnOfUnlisted(
 
 /** Warns of new topics whose earlier records are in the trash. */
 export async function warnOfTrash(
-  { note }: CommandContext,
+  context: CommandContext,
   admin: Admin,
   changes: readonly Change[],
-  isDryRun: boolean,
+  flags: ChangeFlags,
 ): Promise<void> {
   const created = changes.filter(({ step }) => step.type === "createTopic");
   if (created.length === 0) return;
   const trash = await listed(admin, () => admin.listDeletedTopics());
+  const connection = connectionOf(context, admin, flags);
+  const run = flags.X.length > 0 ? "run with the same -X flags" : "run";
   for (const { name } of created) {
     const id = trash.find((topic) => topic.name === name)?.topicId;
     if (id === undefined) continue;
     const undelete = commandLine({
       command: "topic undelete",
       args: [name],
-      flags: { id },
+      flags: { id, ...connection },
     });
-    note(
+    context.note(
       `warning: topic ${name} will be empty, and its earlier records are in the trash; ` +
-        (isDryRun
-          ? `to restore them, first run: ${undelete}`
-          : `to replace it with them, run: ${
-            commandLine({ command: "topic delete", args: [name] })
+        (flags["dry-run"]
+          ? `to restore them, first ${run}: ${undelete}`
+          : `to replace it with them, ${run}: ${
+            commandLine({
+              command: "topic delete",
+              args: [name],
+              flags: connection,
+            })
           } && ${undelete}`),
     );
   }

@@ -240,7 +240,7 @@ async function saveUndo(
 }
 
 /** The connection flags that hold no secret, in a form that works in any directory. */
-function connectionOf(
+export function connectionOf(
   context: CommandContext,
   admin: Admin,
   flags: ConnectionFlags,
