@@ -105,5 +105,5 @@ export function hasOnlyCordoned({ directories }: BrokerLogDirs): boolean {
 
 /** The subject of opening or cordoning a broker. */
 export function cordonOf(id: number | string): string {
-  return `cordoned.log.dirs of broker ${id}`;
+  return `${KEY} of broker ${id}`;
 }
