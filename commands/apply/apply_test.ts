@@ -35,6 +35,7 @@ test("a file changes only its cluster and its prefixes", async (cluster) => {
     await cluster.kq(`acl add ann read --group ${name}`);
     await cluster.kq(`quota set --user ${name} produce=1MB/s`);
   }
+  await cluster.kq("quota set --user other --client shop.x produce=1MB/s");
   const { clusterId } = JSON.parse(await cluster.kq("cluster info -o json"));
   const apply = (fields: string) =>
     cluster.attempt("apply - --prune --yes", {

@@ -7,10 +7,7 @@ import {
   claimTieredStoreRequest,
   claimTieredStoreResponse,
 } from "../../core/platform/wire/kafka/messages/store_claims.ts";
-import {
-  isYesOrForced,
-  requireConfirmation,
-} from "../../core/tools/cli/confirmation.ts";
+import { confirmUnlessForced } from "../../core/tools/cli/confirmation.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
   connectionFlags,
@@ -67,9 +64,9 @@ export default command({
         );
       }
       if (flags["dry-run"]) return noteDryRun(context, `claim ${url}`);
-      await requireConfirmation(
+      await confirmUnlessForced(
         context,
-        isYesOrForced(context, flags),
+        flags,
         `Claim ${url} for this cluster?`,
       );
       await claim(admin, false);

@@ -27,10 +27,7 @@ import {
   withSurveys,
 } from "./_mirror.ts";
 import { sum } from "../../core/platform/base/sum.ts";
-import {
-  isYesOrForced,
-  requireConfirmation,
-} from "../../core/tools/cli/confirmation.ts";
+import { confirmUnlessForced } from "../../core/tools/cli/confirmation.ts";
 import { requireOnTopics } from "../../core/tools/access/permissions.ts";
 import { compareClusters } from "../../core/tools/mirror/compare/compare.ts";
 import { forwardOf } from "../../core/tools/mirror/direction.ts";
@@ -155,7 +152,7 @@ async function promote(
     await requireOnTopics(link.target, "Alter", names);
     return await requireOnTopics(link.target, "Write", names);
   }
-  await requireConfirmation(context, isYesOrForced(context, flags), question);
+  await confirmUnlessForced(context, flags, question);
   await catchUp(context, promotion, completed, flags.strict);
   let failures: CutoverFailure[] = [];
   const active = await promotion.run(async () => {

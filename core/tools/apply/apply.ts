@@ -358,7 +358,7 @@ export class Execution {
       }cannot ${action} ${kind} ${name}: ${errorText(errors[index]!)}; ` +
         `${this.#appliedCount} of ${this.changes.length} changes were applied` +
         (validateOnly && isDenied(errors[index])
-          ? "; --plan-only previews without this permission"
+          ? "; for only a preview without this permission, use --plan-only"
           : ""),
     );
   }

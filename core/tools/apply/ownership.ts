@@ -29,7 +29,10 @@ export function isOwned(
       ? []
       : [item.entry.resourceName]
     : "entity" in item
-    ? item.entity.map(({ entityName }) => entityName ?? "")
+    ? [
+      (item.entity.find(({ entityType }) => entityType === "user") ??
+        item.entity[0]).entityName ?? "",
+    ]
     : [item.name];
   return names.some((name) =>
     prefixes.some((prefix) => name.startsWith(prefix))

@@ -30,13 +30,15 @@ export async function requireConfirmation(
 
 /**
  * For a command whose `--force` meant only `--yes` in an earlier release, as it does in Kafka's
- * tools. It still confirms in a script, and a person is asked.
+ * tools. It still lets a script continue.
  */
-export function isYesOrForced(
-  { process }: CommandContext,
+export async function confirmUnlessForced(
+  context: CommandContext,
   { yes, force }: { readonly yes: boolean; readonly force: boolean },
-): boolean {
-  return yes || (force && process.caller !== "person");
+  question: string,
+): Promise<void> {
+  await requireConfirmation(context, yes || force, question);
+  if (force && !yes) await offerToCancel(context, question);
 }
 
 /** Whether `requireConfirmation` will ask the user. */
