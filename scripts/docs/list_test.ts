@@ -23,8 +23,11 @@ Deno.test("describeScript() reads a script's own header", () => {
 });
 
 Deno.test("every kill run and benchmark documents how to run a short form of it", () => {
-  // This one is a process that transaction_kills.ts starts.
-  const parts = ["kills/transactions/copier.ts"];
+  // These are processes that other scripts start.
+  const parts = [
+    "kills/transactions/copier.ts",
+    "benchmarks/loads/burst_neighbor.ts",
+  ];
   let count = 0;
   for (const folder of ["kills", "benchmarks"]) {
     for (const path of filesOf(`${ROOT}scripts/${folder}`)) {

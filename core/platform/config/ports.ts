@@ -26,7 +26,10 @@ export const PORTS = {
     checkedIn: "core/platform/config/broker/open_listeners.ts",
   },
   "controller listener": {
-    openedIn: ["core/broker/kraft/controller_listeners.ts"],
+    openedIn: [
+      "core/broker/kraft/controller_listeners.ts",
+      "core/broker/kraft/relay.ts",
+    ],
     fix: "use SASL_SSL, or SSL with ssl.client.auth=required",
     checkedIn: "core/platform/config/broker/open_listeners.ts",
   },
