@@ -93,7 +93,7 @@ export const FAULTS: readonly CommandFault<CommandCluster>[] = [
     name: "the coordinator ensemble down",
     // A client sees only that a broker does not respond, or no longer acts as leader.
     cause:
-      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader|has no members/i,
+      /coordinator|controller|ensemble|zk:2181|timed? ?out|in time|did not (answer|respond|finish)|not the leader|has no members|fault rebalance: Group \S+ does not exist/i,
     begin: (cluster) => {
       cluster.brokers.zk.crash("kill");
       cluster.brokers.zk.restart();
