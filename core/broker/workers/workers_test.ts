@@ -178,7 +178,9 @@ Deno.test("batches that expand to more than 16 MiB are checked one at a time", (
     const pendingAtLargeJobs: number[] = [];
     let pendingCount = 0;
     workers.run = (...args) => {
-      if ("maxDecompressedBytes" in args[2]) return run(...args);
+      if (Reflect.get(args[2], "maxDecompressedBytes") === 16 * MIB) {
+        return run(...args);
+      }
       pendingAtLargeJobs.push(pendingCount++);
       return run(...args).finally(() => pendingCount--);
     };
