@@ -9,7 +9,9 @@ const page = await Deno.readTextFile(
 
 Deno.test("the test in docs/develop/sql.md passes", async () => {
   const file = await Deno.makeTempFile({ suffix: ".sql" });
-  const [, text] = /```sql\n([^]*?)```/.exec(page)!;
+  const [, text] = page.matchAll(/```sql\n([^]*?)```/g).find(([block]) =>
+    block.includes("ASSERT")
+  )!;
   await Deno.writeTextFile(file, text);
   const { stdout } = await runCommand(["sql", "test", file]);
   equal(stdout, "ok      large orders\n1 passed, 0 failed\n");

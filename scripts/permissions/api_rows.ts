@@ -211,8 +211,20 @@ export const API_ROWS: Readonly<Record<string, ApiRow | null>> = {
   },
 };
 
-/** The APIs of a controller listener, where ClusterAction also allows all the others. */
+/** A broker authorizes these for the controller. */
+const RELAYED = [
+  "AlterPartitionReassignments",
+  "CreateAcls",
+  "DeleteAcls",
+  "DescribeAcls",
+  "DescribeConfigs",
+  "IncrementalAlterConfigs",
+  "ListPartitionReassignments",
+];
+
+/** The APIs of a controller listener, where ClusterAction also allows those that are not relayed. */
 export const CONTROLLER_ROWS: Readonly<Record<string, Permissions>> = {
+  ...Object.fromEntries(RELAYED.map((name) => [name, API_ROWS[name]!])),
   AddRaftVoter: { needs: "Alter Cluster" },
   ApiVersions: { needs: "" },
   DescribeCluster: { needs: "Alter Cluster" },

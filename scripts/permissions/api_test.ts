@@ -166,7 +166,7 @@ Deno.test("every API of a controller needs exactly its documented permissions", 
         const result = await client.call(
           [request, response] as never,
           version,
-          body as never,
+          { ...body, ...API_ROWS[name]?.fields } as never,
         )
           .finally(() => client.io.close());
         return isDenied(result) ? "denied" : null;
