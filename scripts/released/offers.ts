@@ -106,6 +106,8 @@ function flagEntries(command: string, flag: string, row: FlagRow): Entry[] {
 function factsOf(row: ReturnType<typeof brokerConfig.row> & object): string[] {
   return [
     row.type,
+    // A setting without effect has its default as text, so an empty list is the same default.
+    ...JSON.stringify(row.default) === "[]" ? ['default ""'] : [],
     ...limitsOf(row),
     ...row.oneOf ?? (row.type === "boolean" ? ["true", "false"] : []),
     ...row.dynamic === "cluster-wide" ? ["per-broker", "cluster-wide"] : [],

@@ -58,6 +58,7 @@ function withFollower(
       return list.shift()!;
     };
     const peers = {
+      memory: { give: () => {}, noteUnused: () => {} },
       ask: (_id: number, _api: unknown, { topics }: PlacesAsked) => {
         const [{ partitions: [{ timestamp }] }] = topics;
         // Its records are from 12 to 20.
