@@ -546,9 +546,9 @@ onTopic(
       return [response.errorCode, response.baseOffset];
     };
     strictEqual(await producerIds.next(), 0);
-    deepStrictEqual(await send(1, 10), [ErrorCode.NONE, 0]);
-    deepStrictEqual(await send(1, 10), [ErrorCode.NONE, 0], "sent again");
-    deepStrictEqual(await send(1, 11), [ErrorCode.NONE, 1]);
+    deepStrictEqual(await send(1, 0), [ErrorCode.NONE, 0]);
+    deepStrictEqual(await send(1, 0), [ErrorCode.NONE, 0], "sent again");
+    deepStrictEqual(await send(1, 1), [ErrorCode.NONE, 1]);
     deepStrictEqual(await send(1000, 7), [ErrorCode.NONE, 2]);
     const given = new Set<number>();
     for (let i = 0; i < 1000; i++) given.add(await producerIds.next());
