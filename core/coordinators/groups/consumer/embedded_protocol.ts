@@ -37,13 +37,24 @@ export function parseSubscription(
   );
 }
 
+/** Their members need no user data, although librdkafka copies a subscription's into its assignment. */
+const STANDARD_ASSIGNORS: ReadonlySet<string | null> = new Set([
+  "range",
+  "roundrobin",
+  "sticky",
+  "cooperative-sticky",
+]);
+
 /**
  * The assigned partitions of existing topics. null if the bytes are not an assignment, or
- * have user data, which a server-side assignor cannot provide.
+ * have user data that matters: a server-side assignor cannot provide it.
+ *
+ * @param protocolName The assignor that has computed the assignment.
  */
 export function parseAssignment(
   bytes: Uint8Array,
   view: TopicsView,
+  protocolName: string | null = null,
 ): Assignment | null {
   // A member that has no assignment yet.
   if (bytes.length === 0) return NOTHING;
@@ -52,7 +63,10 @@ export function parseAssignment(
     (reader, version): ConsumerProtocolAssignment =>
       codecFor(consumerProtocolAssignment, version).decode(reader),
   );
-  if (found === null || found.userData?.length) return null;
+  if (found === null) return null;
+  if (found.userData?.length && !STANDARD_ASSIGNORS.has(protocolName)) {
+    return null;
+  }
   return byTopicId(found.assignedPartitions, view);
 }
 

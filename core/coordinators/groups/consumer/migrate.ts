@@ -55,7 +55,7 @@ export function upgrade(
   if (protocolType !== CONSUMER_PROTOCOL_TYPE) return null;
   const members: ConsumerMember[] = [];
   for (const each of classicGroup.members.values()) {
-    const member = upgradedMember(each, { generation, view });
+    const member = upgradedMember(each, classicGroup, view);
     if (member === null) return null;
     members.push(member);
   }
@@ -80,17 +80,15 @@ export function upgrade(
 
 function upgradedMember(
   member: ClassicMember,
-  { generation, view }: {
-    readonly generation: number;
-    readonly view: TopicsView;
-  },
+  { generation, protocolName }: ClassicGroup,
+  view: TopicsView,
 ): ConsumerMember | null {
   const { memberId, groupInstanceId, clientId, clientHost, protocols } = member;
   if (protocols.some(({ name }) => name === STREAMS_PROTOCOL)) return null;
   const subscription = protocols.length === 0
     ? null
     : parseSubscription(protocols[0].metadata);
-  const assigned = parseAssignment(member.assignment, view);
+  const assigned = parseAssignment(member.assignment, view, protocolName);
   if (subscription === null || assigned === null) return null;
   return {
     ...newMember(memberId),

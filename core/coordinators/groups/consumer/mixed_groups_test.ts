@@ -236,28 +236,37 @@ Deno.test("a classic member that joins a KIP-848 group gets its id first, a stat
   });
 });
 
+/** Version 0, no partitions, and one byte of user data. */
+const WITH_USER_DATA = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 7);
+
+async function formClassic(
+  test: TestCoordinator,
+  assignor: string,
+  assignment: Uint8Array,
+): Promise<void> {
+  const { memberId } = await joinClassic(test, {
+    protocols: { [assignor]: ["t"] },
+  });
+  await syncGroup(test.coordinator, {
+    groupId: "g",
+    generationId: 1,
+    memberId,
+    groupInstanceId: null,
+    protocolType: null,
+    protocolName: null,
+    assignments: [{ memberId, assignment }],
+  });
+}
+
 Deno.test("a group that depends on a custom assignor is not converted", async () => {
-  // Version 0, no partitions, and one byte of user data.
-  const withUserData = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 7);
   for (
-    const [name, assignment] of [["custom", withUserData], [
+    const [name, assignment] of [["custom", WITH_USER_DATA], [
       "stream",
       new Uint8Array(),
     ]] as const
   ) {
     await withGroup(async (test) => {
-      const { memberId } = await joinClassic(test, {
-        protocols: { [name]: ["t"] },
-      });
-      await syncGroup(test.coordinator, {
-        groupId: "g",
-        generationId: 1,
-        memberId,
-        groupInstanceId: null,
-        protocolType: null,
-        protocolName: null,
-        assignments: [{ memberId, assignment }],
-      });
+      await formClassic(test, name, assignment);
       await rejects(beat(test, "n"), {
         errorName: "GROUP_ID_NOT_FOUND",
         message: /custom assignor/,
@@ -265,6 +274,13 @@ Deno.test("a group that depends on a custom assignor is not converted", async ()
       strictEqual(testClassicGroup(test).state, "Stable");
     });
   }
+});
+
+Deno.test("librdkafka's cooperative-sticky group is converted despite its user data", async () => {
+  await withGroup(async (test) => {
+    await formClassic(test, "cooperative-sticky", WITH_USER_DATA);
+    strictEqual((await beat(test, "n")).memberEpoch, 2);
+  });
 });
 
 Deno.test("no classic member joins a KIP-848 group while migration is disabled", async () => {
