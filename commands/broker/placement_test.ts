@@ -56,6 +56,15 @@ Deno.test("new topics and the first group work while a rack is offline", () =>
     "offsets.topic.num.partitions": 4,
   })));
 
+Deno.test("kq produce names a replication factor that prevents auto-creation", () =>
+  withThreeNodes(async ({ kq }) => {
+    match(
+      (await kq("produce new --timeout 2s", { stdin: "a\n", exitCode: 1 }))
+        .stderr,
+      /INVALID_REPLICATION_FACTOR/,
+    );
+  }, () => ({ "default.replication.factor": 4 })));
+
 Deno.test("cordoned log directories get no new replicas", () =>
   withThreeNodes(async ({ world, kq, settled }) => {
     match(

@@ -36,7 +36,7 @@ export class AutoCreation {
   /** Topics that a restore is about to create, with the end of their pause. */
   readonly #pausedUntilMs = new Map<string, number>();
   /** The reason for which creations currently fail. It is logged once, although clients retry. */
-  #rejection: string | null = null;
+  #rejection: KafkaError | null = null;
 
   constructor(broker: AutoCreator) {
     this.#broker = broker;
@@ -45,15 +45,16 @@ export class AutoCreation {
   /**
    * Starts to create a missing topic, if that is allowed.
    *
-   * @param request Whether the client allows auto-creation, and its version of Metadata.
+   * @param request Whether the client allows auto-creation, its version of Metadata, and whether it is kq's.
    * @param takeQuota Counts the new partitions; `false` postpones the creation to a retry.
    * @returns The error code that the client gets for the topic now.
    */
   start(
     name: string,
-    { mayCreate, apiVersion }: {
+    { mayCreate, apiVersion, isOwnClient }: {
       readonly mayCreate: boolean;
       readonly apiVersion: number;
+      readonly isOwnClient: boolean;
     },
     actor: AuditActor,
     takeQuota: (partitionCount: number) => boolean,
@@ -80,6 +81,12 @@ export class AutoCreation {
     if (!this.#creating.has(name) && takeQuota(config["num.partitions"])) {
       this.#creating.add(name);
       this.#create(name, actor).finally(() => this.#creating.delete(name));
+    }
+    // kq's clients retry both errors. An unknown topic has another exit code, and hides the reason.
+    if (isOwnClient) {
+      return this.#rejection?.errorName === "INVALID_REPLICATION_FACTOR"
+        ? ErrorCode.INVALID_REPLICATION_FACTOR
+        : ErrorCode.LEADER_NOT_AVAILABLE;
     }
     const isRetried = apiVersion < STRICT_VERSIONS.min ||
       apiVersion > STRICT_VERSIONS.max;
@@ -128,9 +135,9 @@ export class AutoCreation {
         );
       } else if (
         error.errorName !== "TOPIC_ALREADY_EXISTS" &&
-        error.message !== this.#rejection
+        error.message !== this.#rejection?.message
       ) {
-        this.#rejection = error.message;
+        this.#rejection = error;
         logger(`Cannot create the topic "${name}" on demand: ${error.message}`);
       }
     }

@@ -32,6 +32,7 @@ import {
   operationsOn,
   operationsOnCluster,
 } from "../auth/authorized_operations.ts";
+import { OWN_NAME } from "../api/api_negotiation.ts";
 import { brokersFor } from "../api/broker_endpoints.ts";
 import { type HandlerContext, serve } from "../api/context.ts";
 import { offlineReplicas } from "./offline_replicas.ts";
@@ -175,7 +176,11 @@ function respondToOne(wanted: TopicRequest, view: View): TopicResponse {
       wanted,
       autoCreation.start(
         name,
-        { mayCreate, apiVersion: view.context.apiVersion },
+        {
+          mayCreate,
+          apiVersion: view.context.apiVersion,
+          isOwnClient: view.context.connection.clientSoftwareName === OWN_NAME,
+        },
         actorOf(view.context.connection, view.context.clientId),
         (count) => takeMutationQuota(view.context, count),
       ),
