@@ -30,6 +30,8 @@ import {
 } from "../producers/producer_expiry.ts";
 import { isCordonedDirectory } from "../../platform/config/broker/cordoned_directories.ts";
 
+/** Replaces a `producer.id.expiration.check.interval.ms` below 1, which would keep the broker busy. */
+const PRODUCER_CHECK_MS = 600_000;
 const PRODUCER_LIMIT_CHECK_MS = 10_000;
 const SPACE_CHECK_MS = 1000;
 const MANIFEST_INTERVAL_MS = 5000;
@@ -511,9 +513,10 @@ export class LogDirs {
       return Promise.resolve();
     });
     const { host: { clock }, report = () => {} } = this.#options;
+    const checkMs = this.#now["producer.id.expiration.check.interval.ms"];
     this.#every(
       "producers",
-      this.#now["producer.id.expiration.check.interval.ms"],
+      checkMs > 0 ? checkMs : PRODUCER_CHECK_MS,
       () => this.#expireProducers(),
     );
     this.#every(

@@ -85,6 +85,31 @@ Deno.test("past the limit, the oldest idle ids of the largest partition expire, 
   });
 });
 
+Deno.test("idle ids expire at the check interval, or at its default if it is not positive", async () => {
+  for (const [interval, countLater] of [["1000", 0], ["-1", 1]] as const) {
+    const sim = simHost(1);
+    await sim.run(async () => {
+      const dirs = await openTestLogs(sim.host, {
+        broker: {
+          "producer.id.expiration.ms": "1000",
+          "producer.id.expiration.check.interval.ms": interval,
+        },
+      });
+      const log = dirs.createLog({
+        topic: "t",
+        partition: 0,
+        topicId: TOPIC_ID,
+        config: CONFIG,
+      });
+      send(log, 1, { timestampMs: sim.host.clock.wallMs() });
+      await sleep(sim.host.clock, 5000);
+      strictEqual(log.producers.count, countLater);
+      await sleep(sim.host.clock, 600_000);
+      strictEqual(log.producers.count, 0);
+    });
+  }
+});
+
 Deno.test("a large snapshot has the state of its roll, also if a truncation replaces it during the write", async () => {
   const sim = simHost(1);
   await sim.run(async () => {
