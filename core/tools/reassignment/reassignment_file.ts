@@ -125,12 +125,10 @@ function directoriesOf(
 ): (string | null)[] {
   if (value === undefined) return Array(count).fill(null);
   const isRight = Array.isArray(value) && value.length === count &&
-    value.every((path) =>
-      typeof path === "string" && (path === ANY || path.startsWith("/"))
-    );
+    value.every((path) => typeof path === "string" && path !== "");
   if (isRight) return value.map((path) => path === ANY ? null : path);
   throw new UsageError(
-    `${label}: log_dirs: expected an absolute path or "any" for each of ${count} replicas, got ${
+    `${label}: log_dirs: expected a path as in kq log dirs, or "any", for each of ${count} replicas, got ${
       JSON.stringify(value)
     }`,
   );

@@ -37,6 +37,11 @@ Deno.test("plans are read as kq and Apache Kafka write them", () => {
   deepEqual(parseReassignments(short, "p"), [PLAN[1]]);
 });
 
+Deno.test("a plan may name a relative entry of log.dirs, as the undo of a drain does", () => {
+  const plan = [{ ...PLAN[1], logDirs: ["./data"] }];
+  deepEqual(parseReassignments(formatReassignments(plan), "p"), plan);
+});
+
 Deno.test("an invalid plan is rejected with the partition's name", () => {
   const one = (fields: string) =>
     `{"version":1,"partitions":[{"topic":"a","partition":0${fields}}]}`;
@@ -61,7 +66,7 @@ Deno.test("an invalid plan is rejected with the partition's name", () => {
       ],
       [
         one(',"replicas":[1,2],"log_dirs":["any"]'),
-        /^p: a-0: log_dirs: expected an absolute path or "any" for each of 2/,
+        /^p: a-0: log_dirs: expected a path as in kq log dirs, or "any", for each of 2/,
       ],
       [`{"partitions":[${row},${row}]}`, /^p: a-0 is there twice$/],
     ] as const
