@@ -45,7 +45,8 @@ export default command({
   details: `
     Checks every change first: a topic for which one is rejected stays as it is. Then it changes the
     settings, the partition count and the replication factor, in that order. It does not wait for
-    new replicas.`,
+    new replicas. If a topic already has that many partitions or more, only its settings change,
+    and the command exits with 1.`,
   args: [{
     name: "TOPIC",
     flag: "topic",
@@ -210,7 +211,8 @@ export default command({
 async function showCost(
   context: CommandContext,
   admin: Admin,
-  { names, changes, partitionCount, replicas, bytesPerSecond }: AlterationPlan,
+  { names, configured, changes, partitionCount, replicas, bytesPerSecond }:
+    AlterationPlan,
 ): Promise<boolean> {
   if (partitionCount !== undefined) {
     await warnOfMovedKeys(context, admin, names);
@@ -221,7 +223,7 @@ async function showCost(
   return await warnOfRetention(
     context,
     admin,
-    names.map((name) => ({ resource: topicResource(name), changes })),
+    configured.map((name) => ({ resource: topicResource(name), changes })),
   );
 }
 

@@ -20,7 +20,6 @@ Deno.test("topic alter checks every step before the first", () =>
         ["-p 2 --replication-factor 1"],
         ["-c min.insync.replicas=3 --replication-factor 1"],
         ["--replication-factor 9"],
-        ["-p 1"],
         ["-p 2", "tenant"],
         ["--replication-factor 3", "tenant"],
       ] as const
@@ -32,6 +31,27 @@ Deno.test("topic alter checks every step before the first", () =>
       notEqual(exitCode, 0, flags);
       await cluster.sleep(500);
       equal(await cluster.kq("topic describe t"), before, flags);
+    }
+  }));
+
+Deno.test("topic alter applies the settings to a topic that has enough partitions, and says so", () =>
+  CommandCluster.run(async (cluster) => {
+    await cluster.kq("topic create t -p 2");
+    for (const count of [2, 1]) {
+      const line = `topic alter t -p ${count} -c segment.ms=${count}000000`;
+      equal((await cluster.attempt(`${line} --dry-run`)).exitCode, 1);
+      const { exitCode, stderr } = await cluster.attempt(line);
+      equal(exitCode, 1);
+      match(stderr, /INVALID_PARTITIONS/);
+      match(
+        stderr,
+        /^changed: the settings of topic t\nto undo.*: kq config /m,
+      );
+      await cluster.sleep(500);
+      match(
+        await cluster.kq("config get topic t"),
+        new RegExp(`segment.ms +${count}000000`),
+      );
     }
   }));
 

@@ -1,5 +1,6 @@
 // Changes the settings, the partition count and the replication factor of topics, in that order.
 // Every step is checked before the first one runs. A topic that fails a step skips the rest.
+// A topic that already has enough partitions still gets its settings, because scripts repeat such a command.
 
 import type { Admin } from "../../client/admin.ts";
 import {
@@ -50,6 +51,8 @@ interface Step {
 export interface AlterationPlan extends Alteration {
   /** The topics that have passed all checks. */
   readonly names: readonly string[];
+  /** `names`, and the rejected topics that still get the settings. */
+  readonly configured: readonly string[];
   readonly rejected: ReadonlyMap<string, Error>;
   /** Each step, with the topics for which the user lacks its permission. */
   readonly steps: readonly (Step & { readonly denied: readonly string[] })[];
@@ -134,9 +137,21 @@ export async function planAlteration(
   if (replicas?.wanted.length && (isDryRun || steps.length > 0)) {
     await requireAlterCluster(admin);
   }
+  const configured = topics.filter((name) =>
+    !rejected.has(name) ||
+    (changes.length > 0 && hasName(rejected.get(name), "INVALID_PARTITIONS"))
+  );
   const isCompound =
-    names.length * (steps.length + (replicas === null ? 0 : 1)) > 1;
-  return { ...alteration, names, rejected, steps, replicas, isCompound };
+    configured.length * (steps.length + (replicas === null ? 0 : 1)) > 1;
+  return {
+    ...alteration,
+    names,
+    configured,
+    rejected,
+    steps,
+    replicas,
+    isCompound,
+  };
 }
 
 /** Adds the errors to `failed`, and returns the other topics. */
@@ -152,7 +167,7 @@ function withoutFailed(
 }
 
 /** The new `min.insync.replicas` of the topics; `undefined` if it stays, or is unknown. */
-async function minInSyncAfter(
+export async function minInSyncAfter(
   admin: Admin,
   names: readonly string[],
   changes: readonly ConfigChange[],
@@ -170,7 +185,7 @@ async function minInSyncAfter(
 /** @param pace For the reassignment back, such as its throttle. */
 export async function alterationUndo(
   admin: Admin,
-  { names, changes, partitionCount, replicas }: AlterationPlan,
+  { names, configured, changes, partitionCount, replicas }: AlterationPlan,
   pace: CallFlags,
 ): Promise<Undo> {
   const added = cannotRestore(
@@ -180,7 +195,7 @@ export async function alterationUndo(
         : ""),
   );
   return joinUndos([
-    await configUndo(admin, names.map(topicResource), changes),
+    await configUndo(admin, configured.map(topicResource), changes),
     await reassignmentUndo(admin, replicas?.moves ?? [], pace),
     ...partitionCount === undefined
       ? []
@@ -195,8 +210,9 @@ export async function applyAlteration(
   plan: AlterationPlan,
   effects: Effects,
 ): Promise<Map<string, Error>> {
+  let names = plan.configured;
   const failed = new Map(plan.rejected);
-  let { names } = plan;
+  for (const name of names) failed.delete(name);
   for (const { subjectOf, send, denied } of plan.steps) {
     // A denied change is still sent, because the audit log omits validations.
     const sent = [...names, ...denied];
