@@ -55,6 +55,32 @@ test("a file changes only its cluster and its prefixes", async (cluster) => {
   match((await apply("quotas: []")).stdout, /^delete quota .*shop.old.*\n$/);
 });
 
+test("a new replication factor is checked against the file's min.insync.replicas", async (cluster) => {
+  await cluster.kq(
+    "topic create lowered --replica-assignment 1:2:3 -c min.insync.replicas=3",
+  );
+  await cluster.kq("topic create raised --replica-assignment 1:2:3");
+  const apply = (name: string, minInSync: number) =>
+    cluster.attempt("apply -", {
+      stdin:
+        `topics: [{name: ${name}, replicationFactor: 2, config: {min.insync.replicas: ${minInSync}}}]`,
+    });
+  const lowered = await apply("lowered", 2);
+  equal(lowered.exitCode, 0, lowered.stderr);
+  const raised = await apply("raised", 3);
+  equal(raised.exitCode, 1);
+  match(raised.stderr, /below the new min.insync.replicas.*0 of 2 changes/);
+  await cluster.sleep(3000);
+  match(
+    await cluster.kq("topic describe lowered -o ndjson"),
+    /"replicas":\[\d,\d\]/,
+  );
+  match(
+    await cluster.kq("topic describe raised -o ndjson"),
+    /"replicas":\[1,2,3\]/,
+  );
+});
+
 test("a user who may only read gets a preview", async (cluster) => {
   await cluster.fill("t");
   await cluster.kq("topic create old");

@@ -20,6 +20,7 @@ import {
 import { Secret } from "../../platform/config/secret.ts";
 import { sleep } from "../../platform/host/host.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
+import { minInSyncAfter } from "../configs/topic_alteration.ts";
 import { readGroups, readTopics, type TopicState } from "./cluster_state.ts";
 import type { Definition, UserDefinition } from "./definition.ts";
 import {
@@ -274,17 +275,35 @@ export class Execution {
   }
 
   async #planFactors(): Promise<void> {
+    const settings = new Map(
+      this.#of("configure").map(({ name, step }) => [name, step.changes]),
+    );
+    const requests = await Promise.all(
+      this.#of("setReplicas").map(async (change) => ({
+        change,
+        factor: change.step.count,
+        // The settings change first.
+        minInSync: await minInSyncAfter(
+          this.admin,
+          [change.name],
+          settings.get(change.name) ?? [],
+        ),
+      })),
+    );
     for (
-      const [factor, group] of Map.groupBy(
-        this.#of("setReplicas"),
-        ({ step }) => step.count,
-      )
+      const alike of Map.groupBy(
+        requests,
+        ({ factor, minInSync }) => `${factor} ${minInSync}`,
+      ).values()
     ) {
+      const [{ factor, minInSync }] = alike;
+      const group = alike.map(({ change }) => change);
+      const names = group.map(({ name }) => name);
       const error = this.factors === undefined
         ? new Error(
           "this needs a reassignment: run kq apply on the running cluster",
         )
-        : await this.factors.plan(group.map(({ name }) => name), factor).then(
+        : await this.factors.plan({ names, factor, minInSync }).then(
           () => null,
           asError,
         );

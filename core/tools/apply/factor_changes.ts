@@ -8,6 +8,7 @@ import type { CommandContext } from "../cli/command.ts";
 import {
   checkedFactorPlan,
   type FactorPlan,
+  type FactorRequest,
   movesOfAddedPartitions,
   noteFactorPlan,
   startFactorPlan,
@@ -24,9 +25,9 @@ export class FactorChanges {
   ) {}
 
   /** Changes nothing. @throws If the factor is rejected for any partition. */
-  async plan(names: readonly string[], factor: number): Promise<void> {
+  async plan(request: FactorRequest): Promise<void> {
     const { context, admin, bytesPerSecond } = this;
-    const plan = await checkedFactorPlan(admin, { names, factor });
+    const plan = await checkedFactorPlan(admin, request);
     await noteFactorPlan(context, admin, plan, bytesPerSecond);
     if (plan.wanted.length > 0) await requireAlterCluster(admin);
     this.#plans.push(plan);
