@@ -157,7 +157,7 @@ async function unlistedItems(
     isRegex: true,
   }) !== null;
   const detail = isHidden
-    ? `this user is not authorized to list all groups on ${fromAlias}`
+    ? `this user is not authorized to list all groups on ${fromAlias}; choose groups with --groups, or pass --allow-hidden`
     : await offlineCoordinators(from, "groups");
   return detail === null ? [] : [{
     kind: "group",
