@@ -28,8 +28,7 @@ tuneAllocator(args);
 if (Deno.build.standalone) raiseOpenFilesLimit();
 else {
   closeInheritedDebugger();
-  // An application may have its own listener for that signal.
-  if (args[0] !== "streams" || args[1] !== "run") disableDebuggerSignal();
+  disableDebuggerSignal();
 }
 notePollInterval(Deno.env.get("DENO_TOKIO_EVENT_INTERVAL"));
 const world = {

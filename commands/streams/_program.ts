@@ -6,6 +6,7 @@ import {
   importFailureOf,
   importProject,
 } from "../../core/platform/host/deno/project/import_project.ts";
+import { shareSignals } from "../../core/platform/host/deno/signals.ts";
 import type { CommandContext } from "../../core/tools/cli/command.ts";
 import { readText } from "../../core/tools/cli/read_text.ts";
 import { UsageError } from "../../core/tools/cli/usage_error.ts";
@@ -40,6 +41,7 @@ export async function loadProgram(
     : `${context.process.workingDirectory}/${file}`;
   // A file that cannot be read gets the same error as in every command.
   await readText(context, path);
+  shareSignals();
   const loaded = await importProject(
     path,
     urlOf("core/platform/host/deno/project/project_thread.ts"),

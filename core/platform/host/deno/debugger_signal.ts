@@ -3,18 +3,32 @@
 // after half a second, and installs its handler for a signal only once.
 
 import { discardSignal } from "../linux/posix.ts";
-import { addSignalListener } from "./signals.ts";
+import { addSignalListener, onHandover } from "./signals.ts";
 
-/** Makes SIGUSR1 do nothing. */
+/** The runtime opens the debugger just before or after it calls a listener. */
+const CLOSE_DELAYS_MS = [0, 10, 100, 1000];
+
+/** Makes SIGUSR1 do nothing. If an application listens for it, each signal opens the debugger, and kq closes it. */
 export function disableDebuggerSignal(): void {
   const listener = (): void => {};
   addSignalListener("SIGUSR1", listener);
   Deno.removeSignalListener("SIGUSR1", listener);
-  discardSignal(Deno.build.os === "darwin" ? 30 : 10);
+  const restore = discardSignal(Deno.build.os === "darwin" ? 30 : 10);
+  onHandover("SIGUSR1", () => {
+    addSignalListener("SIGUSR1", () => {
+      for (const delayMs of CLOSE_DELAYS_MS) {
+        Deno.unrefTimer(setTimeout(closeDebugger, delayMs));
+      }
+    });
+    restore();
+  });
 }
 
 /** Closes a debugger that `NODE_OPTIONS` has opened, in the package without a launcher. */
 export function closeInheritedDebugger(): void {
-  if (!Deno.env.get("NODE_OPTIONS")?.includes("--inspect")) return;
+  if (Deno.env.get("NODE_OPTIONS")?.includes("--inspect")) closeDebugger();
+}
+
+function closeDebugger(): void {
   process.getBuiltinModule("node:inspector").close();
 }

@@ -27,3 +27,30 @@ Deno.test("NODE_OPTIONS and SIGUSR1 leave no debugger, and the signal still ends
   await Deno.remove(path);
   strictEqual(new TextDecoder().decode(stdout), "undefined SIGUSR1\n");
 });
+
+Deno.test("an application that listens for SIGUSR1 gets it, and no debugger stays open", async () => {
+  const path = await Deno.makeTempFile({ suffix: ".js" });
+  Deno.writeTextFileSync(
+    path,
+    `
+    import { url } from "node:inspector";
+    import { setTimeout as sleep } from "node:timers/promises";
+    import { disableDebuggerSignal } from "${
+      import.meta.resolve("./debugger_signal.ts")
+    }";
+    import { shareSignals } from "${import.meta.resolve("./signals.ts")}";
+    disableDebuggerSignal();
+    shareSignals();
+    let count = 0;
+    process.on("SIGUSR1", () => count++);
+    await sleep(700);
+    Deno.kill(Deno.pid, "SIGUSR1");
+    await sleep(1500);
+    console.log(url() + " " + count);`,
+  );
+  const { stdout } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", path],
+  }).output();
+  await Deno.remove(path);
+  strictEqual(new TextDecoder().decode(stdout), "undefined 1\n");
+});

@@ -1,4 +1,4 @@
-// Listens for signals, and keeps `nohup` in effect.
+// Listens for signals, keeps `nohup` in effect, and shares signals with an application in this process.
 //
 // With its first listener for any signal, Deno installs a handler for SIGHUP that ends the
 // process, even if the process was started with that signal ignored.
@@ -7,19 +7,51 @@ import { ignoreSignal, isSignalIgnored } from "../linux/posix.ts";
 
 const SIGHUP = 1;
 
+/** The runtime's function, which `shareSignals` replaces. */
+const listen = Deno.addSignalListener;
+/** What kq must undo when an application first listens for a signal. */
+const handovers = new Map<Deno.Signal, (() => void)[]>();
+
 let ignoresHangups: boolean | undefined;
 
-/** Like `Deno.addSignalListener`. Under `nohup`, a listener for SIGHUP never runs. */
+/** Like `Deno.addSignalListener`. A listener for SIGHUP never runs under `nohup`, or if an application has its own. */
 export function addSignalListener(name: Deno.Signal, run: () => void): void {
   if (ignoresHangups === undefined) {
     ignoresHangups = wasStartedWithNohup();
     if (ignoresHangups) {
-      Deno.addSignalListener("SIGHUP", () => {});
+      listen("SIGHUP", () => {});
       // Child processes inherit only this.
-      ignoreSignal(SIGHUP);
+      onHandover("SIGHUP", ignoreSignal(SIGHUP));
     }
   }
-  if (name !== "SIGHUP" || !ignoresHangups) Deno.addSignalListener(name, run);
+  if (name !== "SIGHUP") return listen(name, run);
+  if (ignoresHangups) return;
+  listen(name, run);
+  onHandover(name, () => {
+    ignoresHangups = true;
+    Deno.removeSignalListener(name, run);
+  });
+}
+
+/** Runs `step` once, when an application starts to listen for the signal. */
+export function onHandover(name: Deno.Signal, step: () => void): void {
+  handovers.set(name, [...handovers.get(name) ?? [], step]);
+}
+
+/** Call it before loading an application. Node's `process.on` uses the same function of the runtime. */
+export function shareSignals(): void {
+  Deno.addSignalListener = (name, run) => {
+    listen(name, run);
+    handOver(name);
+  };
+  // A preloaded module has started before kq.
+  for (const name of handovers.keys()) {
+    if (process.listenerCount(name) > 0) handOver(name);
+  }
+}
+
+function handOver(name: Deno.Signal): void {
+  for (const step of handovers.get(name)?.splice(0) ?? []) step();
 }
 
 function wasStartedWithNohup(): boolean {

@@ -14,11 +14,14 @@ const CALLS = {
   statfs: { parameters: ["buffer", "buffer"], result: "i32" },
 } as const;
 const SIGNAL_CALLS = {
+  sigaction: CALLS.sigaction,
   signal: { parameters: ["i32", "pointer"], result: "pointer" },
   getpid: { type: "pointer" },
 } as const;
 type Posix = Deno.DynamicLibrary<typeof CALLS>["symbols"];
 
+/** struct sigaction starts with the handler, and is smaller than this on every system. */
+const SIGACTION_BYTES_MAX = 256;
 const SIG_IGN = 1n;
 const POLLOUT = 4;
 const POLLERR = 8;
@@ -45,14 +48,14 @@ export function hasReader(fd: number): boolean {
 
 /** False also if the system cannot tell. */
 export function isSignalIgnored(signal: number): boolean {
-  // struct sigaction starts with the handler, and is smaller than this on every system.
-  const action = new BigUint64Array(new ArrayBuffer(256));
+  const action = new BigUint64Array(new ArrayBuffer(SIGACTION_BYTES_MAX));
   return posix()?.sigaction(signal, null, action) === 0 &&
     action[0] === SIG_IGN;
 }
 
-export function ignoreSignal(signal: number): void {
-  open(SIGNAL_CALLS)?.signal(signal, Deno.UnsafePointer.create(SIG_IGN));
+/** @returns A function that restores the signal's handler. */
+export function ignoreSignal(signal: number): () => void {
+  return replaceHandler(signal, () => Deno.UnsafePointer.create(SIG_IGN));
 }
 
 /** How many files this process may open; `null` if the system cannot tell. */
@@ -76,10 +79,24 @@ export function raiseOpenFilesLimit(): void {
   }
 }
 
-/** Replaces a signal's handler with a function that has no effect. Unlike SIG_IGN, child processes do not inherit that. */
-export function discardSignal(number: number): void {
+/**
+ * Replaces a signal's handler with a function that has no effect. Unlike SIG_IGN, child processes do not inherit that.
+ *
+ * @returns A function that restores the handler.
+ */
+export function discardSignal(signal: number): () => void {
+  return replaceHandler(signal, (noEffect) => noEffect);
+}
+
+function replaceHandler(
+  signal: number,
+  choose: (noEffect: Deno.PointerValue) => Deno.PointerValue,
+): () => void {
   const system = open(SIGNAL_CALLS);
-  system?.signal(number, system.getpid);
+  const before = new Uint8Array(SIGACTION_BYTES_MAX);
+  if (system?.sigaction(signal, null, before) !== 0) return () => {};
+  system.signal(signal, choose(system.getpid));
+  return () => void system.sigaction(signal, before, null);
 }
 
 interface Space {
