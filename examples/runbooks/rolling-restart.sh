@@ -3,6 +3,7 @@
 # argument, and must not return before the old process has stopped. With brokers.per.machine,
 # it gets the id of each machine's first broker.
 # --yes accepts that a partition is unavailable during a restart, as one with a single replica is.
+# The last step, a preferred leader election, needs Alter on the cluster.
 # If a separate coordinator ensemble needs TLS, set ZK_TLS_CONFIG_FILE as for --zk-tls-config-file.
 set -euo pipefail
 accept=
@@ -19,6 +20,9 @@ wait_until_safe() {
 order=$(kq cluster restart-order $accept -o name)
 brokers=$(kq broker list -o name | wc -l)
 wait_until_safe
+if ! problem=$(kq election preferred --dry-run 2>&1); then
+  echo "warning: the last step, which restores the preferred leaders, will fail: $problem" >&2
+fi
 for id in $order; do
   before=$(start_time "$id")
   [ -n "$before" ] || echo "warning: broker $id does not report its start time, so its restart is not verified" >&2

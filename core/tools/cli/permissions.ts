@@ -58,3 +58,8 @@ export function describePermissions({ needs, note }: Permissions): string {
   ).join(", ");
   return (text || "none") + (note ? ` (${note})` : "");
 }
+
+/** `describePermissions` without Markdown links, for a terminal. */
+export function plainPermissions(permissions: Permissions): string {
+  return describePermissions(permissions).replaceAll(/\[(.*?)\]\(.*?\)/g, "$1");
+}

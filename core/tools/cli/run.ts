@@ -231,6 +231,10 @@ async function runCommand(
     return code === ExitCode.DONE && isIncomplete && !flags["allow-partial"]
       ? ExitCode.FAILED
       : code;
+  } catch (error) {
+    if (!command.permissions || entry.name.endsWith(".sh")) throw error;
+    const { explainClusterDenial } = await import("./cluster_denial.ts");
+    throw explainClusterDenial(error, command.permissions);
   } finally {
     await out.finish().finally(() => lastNotes.forEach(note));
   }

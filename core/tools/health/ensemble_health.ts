@@ -6,7 +6,9 @@ import {
   serverText,
 } from "../../client/zookeeper/connect_string.ts";
 import { ensembleStatus, serverStatus } from "../../ensemble/server_status.ts";
+import { METADATA_VERSION } from "../../log/metadata_log/feature_levels.ts";
 import type { Address, Host } from "../../platform/host/host.ts";
+import { describeFeatures, featureLevel } from "../../client/admin/features.ts";
 import { ifAvailable } from "../topics/replica_status.ts";
 
 export const CONNECT = "zookeeper.connect";
@@ -20,7 +22,7 @@ export function serversOf(
   return connect ? parseConnectString(connect).servers : [];
 }
 
-/** The servers in a broker's `zookeeper.connect`; `null` if the user may not read that setting. */
+/** The servers in a broker's `zookeeper.connect`; `null` if there may be some, but the user may not read that setting. */
 async function configuredServers(
   admin: Admin,
   brokerId: number,
@@ -31,7 +33,11 @@ async function configuredServers(
       name: `${brokerId}`,
     }], { keys: [CONNECT] }),
   );
-  if (described === undefined || described.error) return null;
+  if (described === undefined || described.error) {
+    // Any user may read the features, and only a cluster without an ensemble has this one.
+    const features = await describeFeatures(admin.cluster);
+    return featureLevel(features, METADATA_VERSION) > 0 ? [] : null;
+  }
   return serversOf(
     new Map(described.entries.map(({ name, value }) => [name, value ?? ""])),
   );

@@ -2,7 +2,7 @@
 
 import type { AnyCommand, CommandEntry, CommandTable } from "../command.ts";
 import { allFlags, type FlagRow } from "./flags.ts";
-import { describePermissions } from "../permissions.ts";
+import { plainPermissions } from "../permissions.ts";
 import { wrapParagraphs } from "./paragraphs.ts";
 
 /** The help of one command. */
@@ -52,7 +52,7 @@ export function helpParts(name: string, command: AnyCommand) {
 
 function detailsOf({ details, noUndo, permissions }: AnyCommand): string {
   const needs = permissions &&
-    describePermissions(permissions).replaceAll(/\[(.*?)\]\(.*?\)/g, "$1");
+    plainPermissions(permissions);
   return [
     details,
     noUndo && `This command has no undo: ${noUndo}.`,
