@@ -51,7 +51,8 @@ export default command({
   },
   permissions: {
     needs: "Describe Cluster",
-    note: "progress needs Describe on the topics",
+    note:
+      "progress needs Describe on the topics, and recognizing a throttle needs DescribeConfigs on them",
   },
   examples: ["kq reassign status", "kq reassign status --watch"],
   run: (context, { flags }) =>

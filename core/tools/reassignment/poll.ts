@@ -11,6 +11,7 @@ import {
   assignedReplicas,
   misplacedPartitions,
 } from "./replica_directories.ts";
+import { deniedTopics } from "../access/permissions.ts";
 import { fullDisks } from "./disk_space.ts";
 
 /** Lists all reassignments in progress, and locates the replicas of `moves`. */
@@ -73,13 +74,21 @@ export async function lookAtMoves(
     partitions: moving,
   });
   const atMs = clock.monotonicMs();
+  const names = topics.map(({ name }) => name);
+  const throttled = await throttledReplicas(admin, names);
+  const denied = await deniedTopics(
+    admin,
+    "DescribeConfigs",
+    names.filter((name) => !throttled.get(name)?.length),
+  );
   return {
     atMs,
     moving,
     liveBrokers,
     leaders,
     fullDisks: await fullDisks(admin, brokers),
-    throttled: await throttledReplicas(admin, topics.map(({ name }) => name)),
+    throttled,
+    unreadTopics: new Set(denied.keys()),
     sizes: new Map(
       brokers.flatMap(({ brokerId, directories }) =>
         directories.flatMap(({ replicas }) => replicas)

@@ -27,6 +27,8 @@ export interface MoveLook {
   readonly fullDisks?: ReadonlyMap<string, string>;
   /** Topics with throttled replicas: `P:B` each, or `*`. */
   readonly throttled: ReadonlyMap<string, readonly string[]>;
+  /** Topics whose throttled replicas this user may not read. */
+  readonly unreadTopics?: ReadonlySet<string>;
 }
 
 export interface MoveProgress extends TopicPartition {
@@ -117,6 +119,9 @@ function whyStuck(
     late.some((id) => throttled.includes(`${move.partition}:${id}`));
   if (isThrottled) {
     return "it waits for its share of the throttle; if this lasts, run kq cluster health";
+  }
+  if (look.unreadTopics?.has(move.topic)) {
+    return "it may be throttled; checking that needs DescribeConfigs on the topic";
   }
   return copiedBytes(look, move) < totalBytes(look, move)
     ? `broker ${late.join(", ")} is receiving no data`
