@@ -16,6 +16,7 @@ import {
 import { undoFlags } from "../../core/tools/change/change.ts";
 import { retentionFlags } from "../../core/tools/configs/retention_cost.ts";
 import { completeSettings } from "../../core/tools/configs/setting_names.ts";
+import { MAINTENANCE_KEY } from "../../core/replication/metadata/maintenance.ts";
 import { skipMissingFlags } from "../../core/tools/topics/missing_topics.ts";
 
 const OPERATIONS: { readonly [sign: string]: ConfigOperation } = {
@@ -80,5 +81,16 @@ export default command({
       ...changes,
       ...deletionsOf(flags.unset),
     ]);
+    // This is how the undo of `kq broker demote --maintenance` ends a maintenance.
+    for (const { name, operation, value } of changes) {
+      if (
+        name === MAINTENANCE_KEY && operation === "subtract" &&
+        !flags["dry-run"]
+      ) {
+        context.note(
+          `to let broker ${value} also lead its share of the partitions created during the maintenance, run kq broker promote ${value}`,
+        );
+      }
+    }
   },
 });

@@ -90,6 +90,13 @@ export async function readJob(
       context.process.stdoutIsTerminal || context.process.caller === "person",
     hasOtherMembers: (group) =>
       withAdminOf(context, config, (admin) => hasOtherMembers(admin, group)),
+    mayHaveOffsets: (group) =>
+      withAdminOf(context, config, async (admin) => {
+        const [{ error, value }] = await admin.listGroupOffsets([
+          { group, partitions: null },
+        ]);
+        return error !== null || value!.length > 0;
+      }),
     survey: summary ??
       (flags.output === "parquet"
         ? "-o parquet"

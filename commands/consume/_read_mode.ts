@@ -19,6 +19,8 @@ interface ReadRequest {
   readonly isForPerson: () => boolean;
   /** Whether another program has live members in the group. */
   readonly hasOtherMembers: (group: string) => Promise<boolean>;
+  /** Whether the group has committed offsets, or that is unknown. */
+  readonly mayHaveOffsets: (group: string) => Promise<boolean>;
 }
 
 interface ReadMode {
@@ -89,7 +91,10 @@ export async function readMode(
           : ""),
     );
     // Such a read is often meant as a dump of the whole topic.
-    if (isImplied && source !== undefined && request.hasEnd) {
+    if (
+      isImplied && source !== undefined && request.hasEnd &&
+      await request.mayHaveOffsets(group)
+    ) {
       notes.push(
         "warning: records that the group has already read are left out; --from-beginning includes them",
       );

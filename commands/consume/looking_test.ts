@@ -33,6 +33,12 @@ Deno.test("consume commits only when asked to, and says what it chose", () =>
       /offsets of group app from the client file.*\nwarning: .* --from-beginning/,
     );
     await expect(
+      "--until-end",
+      ["group.id=new"],
+      "abc",
+      /^starting at the offsets of group new [^\n]*\n$/,
+    );
+    await expect(
       "-s -1 --until-end",
       [...app, off],
       "c",

@@ -117,12 +117,17 @@ export default command({
         return { items: await withCounts(admin, items), perBroker };
       },
     );
+    // Scripts get -1 for a count that is unknown.
+    const isForPerson = context.out.isTerminal &&
+      (flags.output === "table" || flags.output === "wide");
+    const shown = (count: number): number | null =>
+      isForPerson && count < 0 ? null : count;
     const rows = items.filter(({ error }) =>
       error === null || flags.output === "json"
     ).map((topic) => ({
       name: topic.name,
-      partitionCount: topic.partitionCount,
-      replicationFactor: topic.replicationFactor,
+      partitionCount: shown(topic.partitionCount),
+      replicationFactor: shown(topic.replicationFactor),
       topicId: topic.topicId,
       created: topic.error === null && !topic.exists && !flags["dry-run"],
       ...errorField(topic.error),
@@ -148,13 +153,15 @@ interface CreatedItem extends CreatedTopic {
   readonly exists: boolean;
 }
 
-/** Fetches the counts that the response omits: for existing topics, and on brokers before 2.4. */
+/** Fetches the counts that the response omits: for existing topics, without DescribeConfigs, and on brokers before 2.4. */
 async function withCounts(
   admin: Admin,
   items: readonly CreatedItem[],
 ): Promise<CreatedItem[]> {
-  const unreported = items.filter(({ error, exists, partitionCount }) =>
-    error === null && (exists || partitionCount < 0)
+  const unreported = items.filter((
+    { error, exists, partitionCount, replicationFactor },
+  ) =>
+    error === null && (exists || partitionCount < 0 || replicationFactor < 0)
   );
   const described = new Map(
     (await admin.describeTopics(unreported.map(({ name }) => name)))

@@ -84,7 +84,7 @@ export function ownNameOf(net: Net, logger: Logger): OwnName {
     name ??= net.ownName().catch((error) => {
       if (!(error instanceof HostError)) throw error;
       logger(
-        `${error.message}: clients are told localhost, which only this machine ` +
+        `${error.message}: the broker advertises localhost, which only this machine ` +
           "can use; set advertised.listeners for others",
       );
       return "localhost";
