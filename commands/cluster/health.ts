@@ -41,7 +41,8 @@ export default command({
   },
   permissions: {
     needs: "Describe Topic *",
-    note: "for the full check, also Describe on the cluster",
+    note:
+      "for the full check, also Describe on the cluster and DescribeConfigs on the topics",
   },
   examples: ["kq cluster health", "kq cluster health --json"],
   run: async (context, { flags }) => {
@@ -64,6 +65,7 @@ export default command({
         dataProblems: await furtherProblems(context, admin, health),
       };
     });
+    for (const line of health.caveats) context.note(`warning: ${line}`);
     const problems = [...health.problems, ...health.dataProblems];
     const format = flags.json ? "json" : flags.output;
     if (format === "table" || format === "wide") {

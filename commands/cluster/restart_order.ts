@@ -37,7 +37,8 @@ export default command({
   },
   permissions: {
     needs: "Describe Topic *",
-    note: "for the full check, also Describe on the cluster",
+    note:
+      "for the full check, also Describe on the cluster and DescribeConfigs on the topics",
   },
   examples: ["kq cluster restart-order", "kq cluster restart-order -o name"],
   run: async (context, { flags }) => {
@@ -61,15 +62,20 @@ export default command({
       },
     );
     context.out.isPartial = health.isPartial;
-    const rows = nodeRestarts(health).toSorted((a, b) =>
+    const isTable = flags.output === "table" || flags.output === "wide";
+    const restarts = nodeRestarts(health).toSorted((a, b) =>
       Number(a.ids.includes(controllerId)) -
       Number(b.ids.includes(controllerId))
-    ).map(({ id, ids, host, port, hurts }, index) => ({
+    );
+    const rows = restarts.map((
+      { id, ids, host, port, hurts, impact },
+      index,
+    ) => ({
       step: index + 1,
       broker: id,
       address: `${host}:${port}`,
       isController: ids.includes(controllerId),
-      hurts,
+      hurts: isTable ? impact : hurts,
     }));
     await printRows(context.out, flags.output, {
       columns: ["step", "broker", "address", "isController", "hurts"]
@@ -78,14 +84,15 @@ export default command({
       rows,
     });
     if (flags.output === "name") {
-      for (const { broker, hurts } of rows) {
-        if (hurts !== null) {
-          context.note(`while broker ${broker} restarts: ${hurts}`);
+      for (const { id, impact } of restarts) {
+        if (impact !== null) {
+          context.note(`while broker ${id} restarts: ${impact}`);
         }
       }
     }
     for (const line of toleranceLines(health)) context.note(line);
     for (const line of warnings) context.note(line);
+    for (const line of health.caveats) context.note(`warning: ${line}`);
     const controllers = health.voters.map(({ id }) => id).filter((id) =>
       !health.facts.liveBrokers.has(id)
     );

@@ -16,10 +16,17 @@ import {
 } from "../../core/tools/cli/item_errors.ts";
 import { withAdmin } from "../../core/tools/connection/connect.ts";
 import {
+  type ReplicaFacts,
   replicaFacts,
   type Trouble,
   troublesOf,
 } from "../../core/tools/topics/replica_status.ts";
+import {
+  minIsrBounds,
+  uncertainTopics,
+  uncheckedMinIsrLine,
+} from "../../core/tools/health/min_isr_bounds.ts";
+import type { Admin } from "../../core/client/admin.ts";
 import { describeWhole, type WholeTopic } from "./_details.ts";
 import { chosenTopics } from "../../core/tools/topics/name_patterns.ts";
 import { withUnit } from "../../core/tools/cli/expressions/setting_units.ts";
@@ -91,7 +98,9 @@ export default command({
         : await chosenTopics(context, admin, args, flags);
       if (names.length === 0) return [];
       if (wanted.length === 0) return await describeWhole(admin, names);
-      const facts = await replicaFacts(admin, names);
+      const facts = flags["under-min-isr"] || flags["at-min-isr"]
+        ? await factsWithMinIsr(context, admin, names)
+        : await replicaFacts(admin, names);
       const described = await describeWhole(admin, names, (partition) => {
         const troubles = troublesOf(partition, facts);
         return wanted.some((trouble) => troubles.has(trouble));
@@ -197,4 +206,28 @@ async function printTopics(
     })),
   });
   if (found.length > 0) await out.line("");
+}
+
+/** Warns of the topics whose partitions cannot be compared with `min.insync.replicas`. */
+async function factsWithMinIsr(
+  context: CommandContext,
+  admin: Admin,
+  names: readonly string[],
+): Promise<ReplicaFacts> {
+  const bounds = await minIsrBounds(
+    admin,
+    names,
+    await replicaFacts(admin, names),
+  );
+  const unbounded = await admin.describeTopics(
+    names.filter((name) => bounds.minInSyncMax.get(name) === Infinity),
+  );
+  const unchecked = uncertainTopics(
+    unbounded.flatMap(({ partitions }) => partitions),
+    bounds,
+  );
+  if (unchecked.length > 0) {
+    context.note(`warning: ${uncheckedMinIsrLine(unchecked)}`);
+  }
+  return bounds.facts;
 }

@@ -36,7 +36,7 @@ export default command({
     ...zkTlsFlags,
     strict: {
       kind: "switch",
-      doc: "Like --healthy, but also wait until there is no such warning",
+      doc: "Like --healthy, but also wait until there is no such risk",
     },
     brokers: {
       kind: "whole",
@@ -79,7 +79,9 @@ export default command({
           "warning: the coordinator ensemble was not checked, because this machine reaches no quorum of it or this user may not read zookeeper.connect; pass --zk-tls-config-file, or run kq wait coordinator on a broker's machine",
         );
       }
-      if (health === undefined || flags.strict) return;
+      if (health === undefined) return;
+      for (const line of health.caveats) context.note(`warning: ${line}`);
+      if (flags.strict) return;
       for (const line of await risksOf(context, admin, health)) {
         context.note(`warning: ${line}`);
       }

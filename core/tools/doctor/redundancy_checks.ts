@@ -8,7 +8,7 @@ import { type Check, type Findings, ofEach } from "./check.ts";
 export const redundancyChecks: readonly Check[] = [{
   name: "failure-domains",
   ofCluster: async (cluster) => {
-    const { tolerance, brokers } = await cluster.health();
+    const { tolerance, brokers, caveats } = await cluster.health();
     const { sharingDomain, domainKind, domainCount, nodes, domains } =
       tolerance;
     const findings: Findings[number][] = [];
@@ -32,7 +32,8 @@ export const redundancyChecks: readonly Check[] = [{
       });
     }
     const note = brokers.length > 1 ? describeTolerance(tolerance) : null;
-    return findings.length === 0 && note !== null ? [{ note }] : findings;
+    if (findings.length === 0 && note !== null) findings.push({ note });
+    return [...findings, ...caveats.map((note) => ({ note }))];
   },
 }, {
   name: "rebuilt-replicas",

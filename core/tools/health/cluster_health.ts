@@ -16,6 +16,11 @@ import {
   type Trouble,
   troublesOf,
 } from "../topics/replica_status.ts";
+import {
+  minIsrBounds,
+  uncertainTopics,
+  uncheckedMinIsrLine,
+} from "./min_isr_bounds.ts";
 import { hiddenByAcls } from "../access/visibility.ts";
 import { voterFindings } from "./voters.ts";
 
@@ -40,6 +45,8 @@ export interface ClusterHealth {
   /** Lost records and logs set aside; waiting does not repair these. */
   readonly dataProblems: readonly string[];
   readonly badReplicas: readonly BadReplica[];
+  /** Why `troubled` and `tolerance` may be too optimistic, one line each. These fail no check. */
+  readonly caveats: readonly string[];
 }
 
 /** Requests all topics, including internal ones. */
@@ -50,7 +57,12 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     admin.describeTopics(names),
     admin.describeCluster(),
   ]);
-  const facts = await replicaFacts(admin, names);
+  const bounds = await minIsrBounds(
+    admin,
+    names,
+    await replicaFacts(admin, names),
+  );
+  const { facts, minInSyncMax } = bounds;
   // A topic that was deleted in the meantime has none.
   const partitions = await refreshUnderReplicated(
     admin,
@@ -85,27 +97,32 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     }
   }
   const missingBrokers = [...missing].sort((a, b) => a - b);
+  const minInSyncAtWorst = new Map([...facts.minInSync, ...minInSyncMax]);
   const fragile = [...data.growingTopics].filter((name) =>
     faultTolerance({
       brokers,
       voters: [],
       partitions: partitions.filter(({ topic }) => topic === name),
-      // Without permission to read the setting, assume that every replica is needed.
-      minInSync: new Map([[name, facts.minInSync.get(name) ?? Infinity]]),
+      minInSync: minInSyncAtWorst,
     }).nodes?.failureCount === 0
+  );
+  const toleranceWith = (
+    minInSync: ReadonlyMap<string, number>,
+  ): FaultTolerance =>
+    faultTolerance({ brokers, voters, isQuorumDown, partitions, minInSync });
+  const tolerance = toleranceWith(facts.minInSync);
+  const uncertain = uncertainTopics(partitions, bounds);
+  const isToleranceCertain = uncertain.length === 0 ||
+    survivesAsMany(toleranceWith(minInSyncAtWorst), tolerance);
+  const unchecked = uncertain.filter((name) =>
+    !isToleranceCertain || minInSyncMax.get(name) === Infinity
   );
   return {
     isPartial: hidden !== null,
     facts,
     brokers,
     voters,
-    tolerance: faultTolerance({
-      brokers,
-      voters,
-      isQuorumDown,
-      partitions,
-      minInSync: facts.minInSync,
-    }),
+    tolerance,
     topicCount: described.filter(({ error }) => error === null).length,
     partitions,
     missingBrokers,
@@ -123,7 +140,13 @@ export async function clusterHealth(admin: Admin): Promise<ClusterHealth> {
     dataProblems: [...data.dataProblems, ...data.clockProblems, ...differences],
     maintenanceBrokers: data.maintenanceBrokers,
     badReplicas: data.badReplicas,
+    caveats: unchecked.length === 0 ? [] : [uncheckedMinIsrLine(unchecked)],
   };
+}
+
+function survivesAsMany(a: FaultTolerance, b: FaultTolerance): boolean {
+  return a.nodes?.failureCount === b.nodes?.failureCount &&
+    a.domains?.failureCount === b.domains?.failureCount;
 }
 
 /**

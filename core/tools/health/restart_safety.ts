@@ -11,6 +11,8 @@ export interface NodeRestart extends ClusterNode {
   /** The brokers of `brokers.per.machine` restart together. */
   readonly ids: readonly number[];
   /** What fails while the node is offline; `null` for nothing. */
+  readonly impact: string | null;
+  /** `impact` in the short wording that scripts read. */
   readonly hurts: string | null;
 }
 
@@ -18,25 +20,25 @@ export function nodeRestarts(health: ClusterHealth): NodeRestart[] {
   return nodesOf(health.brokers.map((each) => ({ ...each, endpoints: [each] })))
     .map((node) => {
       const ids = node.map(({ id }) => id);
-      return { ...node[0], ids, hurts: hurtsOf(ids, health) };
+      return { ...node[0], ids, ...impactOf(ids, health) };
     });
 }
 
 /** One line for each node that cannot stop without affecting clients. A single node has none. */
 export function restartRisks(health: ClusterHealth): string[] {
   const nodes = nodeRestarts(health);
-  return nodes.flatMap(({ id, hurts }) =>
-    hurts === null || nodes.length === 1
+  return nodes.flatMap(({ id, impact }) =>
+    impact === null || nodes.length === 1
       ? []
-      : `while broker ${id} restarts: ${hurts}`
+      : `while broker ${id} restarts: ${impact}`
   );
 }
 
-/** What is worse while a node's brokers are offline; `null` for nothing. */
-function hurtsOf(
+/** What is worse while a node's brokers are offline. */
+function impactOf(
   ids: readonly number[],
   { partitions, facts, troubled, voters, badReplicas }: ClusterHealth,
-): string | null {
+): Pick<NodeRestart, "impact" | "hurts"> {
   const leaderless: DescribedPartition[] = [];
   const rejecting: DescribedPartition[] = [];
   const endangered: DescribedPartition[] = [];
@@ -76,9 +78,14 @@ function hurtsOf(
       : `a bad replica may lead ${
         someNames(endangered)
       } (kq cluster verify --repair)`,
-    rejecting.length === 0
-      ? []
-      : `acks=all rejected by ${someNames(rejecting)}`,
   ].flat();
-  return texts.length === 0 ? null : texts.join("; ");
+  const withRejecting = (text: string): string | null =>
+    [...texts, ...rejecting.length === 0 ? [] : [text]].join("; ") || null;
+  const names = someNames(rejecting);
+  return {
+    impact: withRejecting(
+      `acks=all writes fail for ${names} (ISR below min.insync.replicas)`,
+    ),
+    hurts: withRejecting(`acks=all rejected by ${names}`),
+  };
 }
