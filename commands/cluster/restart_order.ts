@@ -62,7 +62,8 @@ export default command({
       },
     );
     context.out.isPartial = health.isPartial;
-    const isTable = flags.output === "table" || flags.output === "wide";
+    const isForPerson = context.out.isTerminal &&
+      (flags.output === "table" || flags.output === "wide");
     const restarts = nodeRestarts(health).toSorted((a, b) =>
       Number(a.ids.includes(controllerId)) -
       Number(b.ids.includes(controllerId))
@@ -75,7 +76,7 @@ export default command({
       broker: id,
       address: `${host}:${port}`,
       isController: ids.includes(controllerId),
-      hurts: isTable ? impact : hurts,
+      hurts: isForPerson ? impact : hurts,
     }));
     await printRows(context.out, flags.output, {
       columns: ["step", "broker", "address", "isController", "hurts"]

@@ -49,7 +49,7 @@ Deno.test("restart checks respect min.insync.replicas without DescribeConfigs on
     await cluster.kq("topic create bulk --replica-assignment 1:2");
     await cluster.sleep(2000);
     match(
-      await kq(3, "cluster restart-order"),
+      await kq(3, "cluster restart-order -o name"),
       /acks=all writes fail for bulk:0 \(ISR below min.insync.replicas\)/,
     );
     match(
