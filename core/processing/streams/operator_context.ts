@@ -37,6 +37,8 @@ export interface EventTime {
 export interface EventTimeOptions {
   /** How long after a record's timestamp its last window closes. */
   readonly spanMs: number;
+  /** For windows that start at fixed times: the time between two starts. */
+  readonly advanceMs?: number;
   /** For an operator that holds results back: the watermark has advanced its time. */
   readonly onAdvance?: (nowMs: number) => void;
 }

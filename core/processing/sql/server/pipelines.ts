@@ -3,6 +3,7 @@
 import {
   type Application,
   type Feed,
+  type Pipeline,
   withFeeders,
 } from "../../streams/runtime/watermarks/pipeline.ts";
 import { usesEventTime } from "../../streams/runtime/watermarks/upstream.ts";
@@ -16,6 +17,8 @@ export class Pipelines {
   #applications = new Map<string, Application>();
   /** The groups of the queries whose results wait for a watermark of other queries, and of those queries. */
   #awaited = new Set<string>();
+  /** By group. A running query keeps its `Pipeline` when `update` replaces it. */
+  readonly #commitListeners = new Map<string, () => void>();
 
   constructor(
     private readonly serviceId: string,
@@ -35,9 +38,14 @@ export class Pipelines {
     );
     this.#applications = new Map([...feedsOf].map(([query, feeds]) => {
       const applicationId = groupOfQuery(this.serviceId, query.id);
-      const pipeline = {
+      const pipeline: Pipeline = {
         feeds,
         isAwaited: () => this.#awaited.has(applicationId),
+        requestCommits: () => this.#requestCommits(query.id),
+        onCommitRequest: (listener) => {
+          if (listener === null) this.#commitListeners.delete(applicationId);
+          else this.#commitListeners.set(applicationId, listener);
+        },
       };
       return [query.id, {
         applicationId,
@@ -71,6 +79,13 @@ export class Pipelines {
         String(feederGroups(before.get(id)!)) !== String(feederGroups(now))
       ).map(([id]) => id),
     );
+  }
+
+  #requestCommits(id: string): void {
+    const own = this.#applications.get(id);
+    for (const { applicationId } of own ? withFeeders(own) : []) {
+      this.#commitListeners.get(applicationId)?.();
+    }
   }
 
   /** A query without a valid topology must not stop the others. It reports the error when it runs. */

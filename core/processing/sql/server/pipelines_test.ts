@@ -236,3 +236,20 @@ test("a query without a valid topology fails alone, and can be terminated", asyn
   deepEqual((await pull("j")).rows, ["a,11,10"]);
   await run("TERMINATE ALL; DROP TABLE bad;", 0);
 });
+
+test("a live window closes without an interval for each query before it", async ({ run, pull }) => {
+  await run(
+    `${
+      price(1)
+    } CREATE STREAM j AS SELECT s.item, s.id FROM orders s JOIN prices t ON s.item = t.k;
+    CREATE TABLE n AS SELECT id, COUNT(*) c FROM j WINDOW TUMBLING (SIZE 1 SECOND) GROUP BY id EMIT FINAL;`,
+  );
+  // These two keys cover both partitions, so the window waits for no idle partition.
+  const both = (ms: number): string => order(ms, "a") + order(ms, "d");
+  await run(both(10));
+  for (const count of [1, 2, 3]) {
+    await run(both(1000 * count), 500);
+    equal((await pull("n")).rows.length, 2 * count);
+    await run("SHOW QUERIES;", 2100);
+  }
+});

@@ -62,6 +62,7 @@ class AggregateWindows<K, V, A>
     this.#time = this.#results.followEventTime(
       this.#windows.graceMs,
       (closeMs) => this.#giveOut({}, closeMs),
+      this.#windows.advanceMs ?? this.#windows.sizeMs,
     );
   }
 

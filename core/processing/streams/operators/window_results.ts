@@ -68,12 +68,14 @@ export class WindowResults<K, A> {
   followEventTime(
     graceMs: number,
     onDue: (closeMs: number) => void,
+    advanceMs?: number,
   ): EventTime {
     const onAdvance = (nowMs: number): void => {
       if (this.areDue(nowMs - graceMs)) onDue(nowMs - graceMs);
     };
     const time = this.#context.eventTime({
       spanMs: this.#lengthMs + graceMs,
+      advanceMs,
       onAdvance: this.areLate ? onAdvance : undefined,
     });
     if (this.areLate) this.#context.atEnd(() => onDue(ALL_CLOSED_MS));

@@ -14,7 +14,6 @@ import type { InstanceMeters } from "../metrics/instance_meters.ts";
 import { plainRecord } from "../task/input_fields.ts";
 import type { GlobalState } from "../task/task_api.ts";
 import type { BadRecordHook, TaskHost } from "../task/task_host.ts";
-import type { TopologyPlan } from "../topology/plan.ts";
 import type { Serde } from "../serde.ts";
 import {
   type DecodePreparer,
@@ -38,6 +37,7 @@ import { topicsToRead, topicsToWrite } from "./assignment/subscription.ts";
 import { TaskTurns } from "./task_turns.ts";
 import { WATERMARK_INTERVAL_MS, Watermarks } from "./watermarks/watermarks.ts";
 import type { Place } from "./work_plan.ts";
+import type { PipelinePlan } from "./watermarks/pipeline.ts";
 import { TableLoads } from "./watermarks/table_loads.ts";
 
 /** The longest wait for records: timers may be due. */
@@ -46,7 +46,7 @@ const POLL_MAX_MS = 100;
 const STOP_ALL_MS = 60_000;
 
 export interface WorkerParts extends ClientsParts {
-  readonly plan: TopologyPlan;
+  readonly plan: PipelinePlan;
   readonly meters: InstanceMeters;
   readonly onWarning: (message: string) => void;
   readonly onBadRecord?: BadRecordHook;
@@ -190,6 +190,10 @@ export class Worker {
     const { plan, settings, onState } = this.#parts;
     try {
       onState("REBALANCING");
+      plan.pipeline?.onCommitRequest(() => {
+        this.#upstreamDueMs = 0;
+        this.#consumer.wakeup();
+      });
       const isExactlyOnce = settings.isExactlyOnce;
       this.#preparedSerdes = await prepareSerdes(plan, settings.applicationId);
       await Promise.all([
@@ -223,6 +227,7 @@ export class Worker {
       if (this.#parts.leavesAfter(error as Error)) await this.#clients.leave();
       throw error;
     } finally {
+      plan.pipeline?.onCommitRequest(null);
       await this.#end();
     }
   }

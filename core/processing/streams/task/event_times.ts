@@ -71,6 +71,16 @@ export class EventTimes {
       : 0;
   }
 
+  /** The watermark that would emit all results that are due; `null` unless only fixed windows hold results back. */
+  get closingMs(): number | null {
+    const holding = this.#times.filter(({ options }) => options.onAdvance);
+    if (holding.length !== 1) return null;
+    const [{ highestMs, options: { spanMs, advanceMs } }] = holding;
+    return advanceMs === undefined
+      ? null
+      : Math.floor((highestMs - spanMs) / advanceMs) * advanceMs + spanMs;
+  }
+
   /**
    * Advances one operator after the other, so that the results of each are on time for the next.
    *

@@ -265,6 +265,10 @@ class TaskRun implements Task, NodeHost {
     return this.#eventTimes.holdMs;
   }
 
+  get closingMs(): number | null {
+    return this.#eventTimes.closingMs;
+  }
+
   restoreWatermark(timeMs: number): void {
     this.watermarkMs = timeMs;
     if (timeMs < Infinity) this.#stores.expire(timeMs);
@@ -279,9 +283,12 @@ class TaskRun implements Task, NodeHost {
     ) this.flush();
   }
 
-  eventTime(node: string, { spanMs, onAdvance }: EventTimeOptions): EventTime {
+  eventTime(
+    node: string,
+    { onAdvance, ...options }: EventTimeOptions,
+  ): EventTime {
     return this.#eventTimes.add(node, {
-      spanMs,
+      ...options,
       onAdvance: onAdvance &&
         ((nowMs) => this.#runFree(node, nowMs, () => onAdvance(nowMs))),
     }, this.watermarkMs);

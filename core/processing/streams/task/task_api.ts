@@ -54,6 +54,8 @@ export interface Task {
   readonly streamTimeMs: number;
   /** See `EventTimes.holdMs`. */
   readonly holdMs: number;
+  /** See `EventTimes.closingMs`. */
+  readonly closingMs: number | null;
 
   /** Whether its tables hold rows that it would not have read yet in timestamp order. This is committed. */
   areTablesAhead: boolean;

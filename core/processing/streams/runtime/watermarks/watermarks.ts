@@ -5,11 +5,14 @@
 // partitions have reached. It comes from the group's committed offsets, so internal topics carry
 // nothing extra, and upstream tasks may run in Kafka Streams. In a pipeline, the output topics of
 // other applications count as repartition topics, and their groups' offsets are read too.
+//
+// A barrier needs one commit and one snapshot for each topic that it passes. So that these
+// intervals do not add up in a pipeline, a task whose window is due requests the commits.
 
 import type { Admin } from "../../../../client/admin.ts";
 import type { GroupConsumer } from "../../../../client/group_consumer.ts";
 import { partitionKey } from "../../../../client/metadata.ts";
-import type { Clock } from "../../../../platform/host/host.ts";
+import { type Clock, sleep } from "../../../../platform/host/host.ts";
 import type { LocalTask, WatermarkRole } from "../local_task.ts";
 import type { StreamsSettings } from "../settings.ts";
 import {
@@ -32,8 +35,12 @@ export const WATERMARK_INTERVAL_MS = 500;
 const STANDBY_INTERVAL_MS = 5000;
 /** For a task whose watermark only expires the history of a table. */
 const HISTORY_INTERVAL_MS = 30_000;
-/** For a task that holds no result back, and follows the regular commits of other applications. */
+/** For a task that has no result due, and follows the regular commits of other applications. */
 const PIPELINE_INTERVAL_MS = 2000;
+/** While a window is due in a pipeline: the time between two requests for commits, and the wait for those commits. */
+const URGENT = { intervalMs: 80, commitMs: 20 };
+/** A window that has been due for longer waits for a replay or a stalled feeder, where more commits do not help. */
+const URGENT_MAX_MS = 3000;
 /** How long a partition without lag must stay unchanged to be idle, unless a setting says otherwise. */
 const IDLE_MS = 1000;
 /** `max.task.idle.ms` is mostly raised for joins, so it makes windows wait only this long for an unused partition. */
@@ -60,6 +67,8 @@ interface Pending {
   readonly highestMs: WeakMap<Snapshot, number>;
   /** A timestamp that the watermark has yet to reach, and since when. */
   awaited: { readonly timeMs: number; readonly sinceMs: number };
+  /** Since when a fixed window waits only for the watermark; `null` if none does. */
+  dueSinceMs: number | null;
 }
 
 export class Watermarks {
@@ -76,6 +85,8 @@ export class Watermarks {
   /** A snapshot that the instance's loop has yet to use. */
   #fetched: Snapshot | null = null;
   #fetchedAtMs = -Infinity;
+  /** When it last requested commits. */
+  #requestedAtMs = -Infinity;
   #isFetching = false;
   #obstacle = "";
   #warnedAtMs = -Infinity;
@@ -145,7 +156,10 @@ export class Watermarks {
     for (const task of tasks) this.#advance(task);
     const { clock, consumer } = this.#parts;
     const ageMs = clock.monotonicMs() - this.#fetchedAtMs;
-    if (this.#isFetching || ageMs < WATERMARK_INTERVAL_MS) return;
+    if (this.#isFetching) return;
+    const isUrgent = this.#isFed &&
+      tasks.some((task) => ageMs >= this.#urgentIntervalMs(task));
+    if (!isUrgent && ageMs < WATERMARK_INTERVAL_MS) return;
     const needsSnapshot = (task: LocalTask): boolean =>
       task.inputs === null
         ? task.role.hasWatermark && ageMs >= STANDBY_INTERVAL_MS
@@ -154,22 +168,51 @@ export class Watermarks {
           task.isAhead ||
           task.isRunning && this.#feedsWindows(task.subtopology) &&
             task.inputs.some((place) => isBacklog(consumer.lag(place) ?? 0));
-    if (!tasks.some(needsSnapshot)) return;
+    if (!isUrgent && !tasks.some(needsSnapshot)) return;
     this.#isFetching = true;
-    void this.#fetch().then((snapshot) => {
+    const fetching = isUrgent ? this.#fetchAfterCommits() : this.#fetch();
+    void fetching.then((snapshot) => {
       this.#fetched = snapshot;
       this.#fetchedAtMs = clock.monotonicMs();
       this.#isFetching = false;
       if (snapshot === null) { for (const task of tasks) task.isAhead = false; }
+      if (isUrgent) consumer.wakeup();
     });
   }
 
   #intervalMs({ subtopology, engine }: LocalTask): number {
     if (!this.#windowed.includes(subtopology)) return HISTORY_INTERVAL_MS;
-    return engine.holdMs === 0 &&
-        this.#isFed
+    const mayBeDue = engine.holdMs > 0 &&
+      engine.watermarkMs < (engine.closingMs ?? Infinity);
+    return this.#isFed && !mayBeDue
       ? PIPELINE_INTERVAL_MS
       : WATERMARK_INTERVAL_MS;
+  }
+
+  /** `Infinity` unless a window of the task has recently become due. */
+  #urgentIntervalMs(task: LocalTask): number {
+    const pending = this.#pending.get(task);
+    if (!task.isRunning || !pending || pending.dueSinceMs === null) {
+      return Infinity;
+    }
+    const waitedMs = this.#parts.clock.monotonicMs() - pending.dueSinceMs;
+    if (waitedMs > URGENT_MAX_MS) return Infinity;
+    const closingMs = task.engine.closingMs!;
+    const closing = pending.barriers.find((barrier) =>
+      watermarkOf(barrier, task, pending) >= closingMs
+    );
+    // As long as it passes a topic with each snapshot, nothing else delays it.
+    const isMoving = closing !== undefined && !closing.hasArrived &&
+      closing.position.atMs >= this.#requestedAtMs;
+    return isMoving ? 0 : URGENT.intervalMs;
+  }
+
+  async #fetchAfterCommits(): Promise<Snapshot | null> {
+    const { plan, clock } = this.#parts;
+    this.#requestedAtMs = clock.monotonicMs();
+    plan.pipeline!.requestCommits();
+    await sleep(clock, URGENT.commitMs);
+    return await this.#fetch();
   }
 
   /** Before a stop: a job that has read all its input must not leave closed windows unemitted. */
@@ -294,17 +337,18 @@ export class Watermarks {
     }
     let watermarkMs = -1;
     while (barriers[0]?.hasArrived && hasPassed(barriers[0].position)) {
-      const { timeMs, since } = barriers.shift()!;
-      const limitMs = since === null
-        ? engine.highestMs
-        : highestMs.get(since) ?? -1;
-      watermarkMs = Math.max(watermarkMs, Math.min(timeMs, limitMs));
+      watermarkMs = Math.max(
+        watermarkMs,
+        watermarkOf(barriers.shift()!, task, pending),
+      );
     }
     if (watermarkMs > engine.watermarkMs) {
       engine.advanceWatermark(watermarkMs);
       task.hasChanged = true;
     }
     if (!this.#windowed.includes(task.subtopology)) return;
+    const isDue = this.#isFed && engine.watermarkMs < (engine.closingMs ?? -1);
+    pending.dueSinceMs = isDue ? pending.dueSinceMs ?? nowMs : null;
     if (engine.watermarkMs >= pending.awaited.timeMs) {
       pending.awaited = { timeMs: engine.highestMs, sinceMs: nowMs };
     }
@@ -345,11 +389,24 @@ export class Watermarks {
         barriers: [],
         highestMs: new WeakMap(),
         awaited,
+        dueSinceMs: null,
       };
       this.#pending.set(task, pending);
     }
     return pending;
   }
+}
+
+/** The watermark that a barrier gives a task that has passed it. */
+function watermarkOf(
+  { timeMs, since }: Barrier,
+  { engine }: LocalTask,
+  { highestMs }: Pending,
+): number {
+  return Math.min(
+    timeMs,
+    since === null ? engine.highestMs : highestMs.get(since) ?? -1,
+  );
 }
 
 function isWaiting({ isRunning, engine }: LocalTask): boolean {
