@@ -8,6 +8,7 @@ import type { SqlCluster, TopicConfigs } from "./cluster.ts";
 /** With Kafka's defaults, for brokers that do not report theirs. */
 const LIMITS = { "retention.ms": "604800000", "retention.bytes": "-1" };
 type Limit = keyof typeof LIMITS;
+const LIMIT_NAMES = Object.keys(LIMITS) as Limit[];
 
 /** The retention that the statement sets; `null` if it sets none. */
 export function declaredRetentionMs(
@@ -40,7 +41,7 @@ export function raisedLimits(
   own: TopicConfigs,
   inputs: readonly (TopicConfigs | null)[],
 ): Record<string, string> {
-  return Object.fromEntries((Object.keys(LIMITS) as Limit[]).flatMap((name) => {
+  return Object.fromEntries(LIMIT_NAMES.flatMap((name) => {
     const wanted = Math.max(
       ...inputs.map((input) => input === null ? 0 : limitOf(input, name)),
     );
@@ -50,32 +51,44 @@ export function raisedLimits(
   }));
 }
 
-function limitOf(configs: TopicConfigs, name: Limit): number {
-  const limit = Number(configs[name] ?? LIMITS[name]);
-  return limit < 0 || configs["cleanup.policy"] === "compact"
-    ? Infinity
-    : limit;
+function isCompacted(configs: TopicConfigs): boolean {
+  return configs["cleanup.policy"] === "compact";
 }
 
-/** Why a query's output may lose records that its input keeps; `null` if it does not. */
+function limitOf(configs: TopicConfigs, name: Limit): number {
+  const limit = Number(configs[name] ?? LIMITS[name]);
+  return limit < 0 || isCompacted(configs) ? Infinity : limit;
+}
+
+/** Why a query's output may lose records that its input keeps, or outgrow a compacted input; `null` for neither. */
 export async function retentionWarning(
   cluster: SqlCluster,
   sink: Source,
   plan: QueryPlan,
 ): Promise<string | null> {
   if (!inheritsRetention(sink, plan)) return null;
-  const own = await cluster.configs(sink.topic),
+  const { topic } = sink;
+  const own = await cluster.configs(topic),
     inputs = await inputConfigs(cluster, plan);
   if (own === null || inputs.includes(null)) {
-    return `cannot check that topic ${sink.topic} has the retention of its input: grant DescribeConfigs on both, or set RETENTION_MS`;
+    return `cannot check that topic ${topic} has the retention of its input: grant DescribeConfigs on both, or set RETENTION_MS`;
   }
+  // Compacting the output too would remove events, and reject those without a key.
+  const outgrowsInput = !isCompacted(own) &&
+    inputs.some((input) => isCompacted(input!));
   const settings = Object.entries(raisedLimits(own, inputs)).map((setting) =>
     setting.join("=")
   );
-  return settings.length === 0
-    ? null
-    : `topic ${sink.topic} has a shorter retention than its input, so it loses older records: ` +
-      `to keep them, run kq config set topic ${sink.topic} ${
-        settings.join(" ")
-      }`;
+  if (settings.length > 0) {
+    return `topic ${topic} has a shorter retention than its input, so it loses older records: ` +
+      `to keep them${
+        outgrowsInput ? " and let the topic grow without limit" : ""
+      }, run kq config set topic ${topic} ${settings.join(" ")}`;
+  }
+  return outgrowsInput
+    ? `topic ${topic} grows without limit, because its input is compacted and keeps records of any age: ` +
+      `to keep only 7 days, run kq config set topic ${topic} retention.ms=${
+        LIMITS["retention.ms"]
+      }`
+    : null;
 }

@@ -1,6 +1,7 @@
 // /ksql: runs statements in order and returns an entity for each that has a result.
 
 import { awaitAssertion } from "../cluster/assertions.ts";
+import { retentionWarning } from "../cluster/retention.ts";
 import { changeSetting } from "../plan/settings.ts";
 import {
   changeVariable,
@@ -50,7 +51,13 @@ async function runStatements(call: Call, asked: Asked): Promise<Entity[]> {
           ...asked,
           text: statementText,
         });
-        if (entity) entities.push({ ...entity, statementText, warnings: [] });
+        if (entity) {
+          entities.push({
+            ...entity,
+            statementText,
+            warnings: entity.warnings ?? [],
+          });
+        }
       }
     } catch (error) {
       throw statementError(error, `${given};`, entities);
@@ -119,7 +126,23 @@ async function runStatement(
     commandId: key,
     commandStatus: { status, message, queryId },
     commandSequenceNumber: offset,
+    warnings: await warningsOf(call, queryId),
   };
+}
+
+/** The warnings about a new query. Its statement has succeeded, so a failure to find them is no error. */
+async function warningsOf(
+  { engine }: Call,
+  queryId: string | null,
+): Promise<Entity[]> {
+  const query = queryId && engine.catalogFor().queries.get(queryId);
+  if (!query || query.isInsert) return [];
+  const message = await retentionWarning(
+    engine.world.cluster,
+    query.sink,
+    query.plan,
+  ).catch(() => null);
+  return message === null ? [] : [{ message }];
 }
 
 async function assertionEntity(
