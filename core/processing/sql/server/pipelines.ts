@@ -39,6 +39,7 @@ export class Pipelines {
     this.#applications = new Map([...feedsOf].map(([query, feeds]) => {
       const applicationId = groupOfQuery(this.serviceId, query.id);
       const pipeline: Pipeline = {
+        queryId: query.id,
         feeds,
         isAwaited: () => this.#awaited.has(applicationId),
         requestCommits: () => this.#requestCommits(query.id),

@@ -161,6 +161,45 @@ test("windows follow feeders that are added and terminated", async ({ run, pull 
   });
 });
 
+const MERGED = `CREATE STREAM merged (item STRING KEY, id STRING) ${
+  topic("merged")
+};
+  CREATE TABLE n AS SELECT item, COUNT(*) c FROM merged WINDOW TUMBLING (SIZE 1 SECOND) GROUP BY item EMIT FINAL;
+  INSERT INTO merged WITH (QUERY_ID='feeder') SELECT item, id FROM orders PARTITION BY item;`;
+const direct = (ms: number): string =>
+  `INSERT INTO merged (ROWTIME, item, id) VALUES (${ms}, 'a', 'x');`;
+
+test("windows wait for a paused feeder, until other writers have gone on for five minutes", async ({ run, pull, server }) => {
+  await run(MERGED + order(1));
+  await run(`PAUSE feeder; ${order(2)} ${direct(1000)}`, 65_000);
+  deepEqual((await pull("n")).rows, []);
+  match(
+    String(server.notes),
+    /waits for query FEEDER, where orders-\d has lag .*: if that query is paused or has failed, RESUME or TERMINATE it/,
+  );
+  await run("RESUME feeder;");
+  deepEqual((await pull("n")).rows, ["a,0,1000,2"]);
+  await run(`PAUSE feeder; ${order(1001)} ${direct(2000)}`, 305_000);
+  equal((await pull("n")).rows.length, 1);
+  await run(direct(2001));
+  deepEqual((await pull("n")).rows, ["a,0,1000,2", "a,1000,2000,1"]);
+  match(String(server.notes), /Windows no longer wait for query FEEDER/);
+  await run("RESUME feeder;");
+  match((await pull("n")).dropped!, /1 row was dropped: late/);
+});
+
+test("windows wait only five minutes for a feeder whose topic was deleted", async ({ run, pull, server }) => {
+  await run(MERGED + order(1));
+  await run("PAUSE feeder;", 0);
+  await server.topics.remove("orders");
+  await run(direct(1000), 345_000);
+  deepEqual((await pull("n")).rows, ["a,0,1000,1"]);
+  match(
+    String(server.notes),
+    /waits for query FEEDER, where topic orders has no metadata/,
+  );
+});
+
 test(
   "an output topic keeps what its streams keep, and at least the default",
   async (scene) => {
@@ -202,6 +241,40 @@ test(
     );
   },
   10 * DAY_MS,
+);
+
+test(
+  "a statement says that the output of a compacted stream grows without limit",
+  async ({ server }) => {
+    const warningsOf = async (ksql: string): Promise<unknown> =>
+      JSON.parse(
+        (await request(server.routes, "/ksql", JSON.stringify({ ksql }))).text,
+      ).at(-1).warnings;
+    await server.run(
+      `CREATE STREAM changes (k STRING KEY, price INT) ${topic("prices")};`,
+    );
+    await server.topics.admin.incrementalAlterConfigs([{
+      resource: { type: ConfigResourceType.topic, name: "prices" },
+      changes: [{ name: "cleanup.policy", operation: "set", value: "compact" }],
+    }]);
+    deepEqual(
+      await warningsOf("CREATE STREAM kept AS SELECT * FROM changes;"),
+      [{
+        message:
+          "topic KEPT grows without limit, because its input is compacted and keeps records of any age: " +
+          "to keep only 7 days, run kq config set topic KEPT retention.ms=604800000",
+      }],
+    );
+    equal((await server.topics.configs("KEPT"))!["retention.ms"], "-1");
+    deepEqual(
+      await warningsOf(
+        `CREATE STREAM own WITH (retention_ms=${DAY_MS}) AS SELECT * FROM changes;`,
+      ),
+      [],
+    );
+    deepEqual(await warningsOf(join("looked_up", "id")), []);
+  },
+  7 * DAY_MS,
 );
 
 test("a pull query reports a backlog and failed expressions, but not live lag", async ({ run, pull, server }) => {

@@ -4,14 +4,16 @@
 // repartition topic, read after the commits of its writers, form a barrier: the records
 // behind it come from input behind those commits, whose partition times are known.
 
+import { groupBy } from "../../../../platform/base/older_runtimes.ts";
 import type { Input, Progress, Snapshot } from "./progress.ts";
 import type { Upstream } from "./upstream.ts";
 
 /**
  * Kafka Streams commits no position without a record, so a transaction marker can look like lag
- * forever. Lag that such an instance has not reduced for this long is ignored.
+ * forever. Lag that such an instance has not reduced for this long is ignored. The same limit
+ * applies to another application that does not run.
  */
-const STALLED_MS = 300_000;
+export const STALLED_MS = 300_000;
 /** The lag from which a partition counts as replaying history. */
 const BACKLOG_RECORDS = 10_000;
 
@@ -94,10 +96,40 @@ export function withoutUnused(
   return sources.length === 0 ? upstream : { ...upstream, sources };
 }
 
+/**
+ * The other applications that have lag and make no progress, while other writers keep sending
+ * records. Without other writers, no result is delayed that could be complete, so nothing is stalled.
+ */
+export function stalledGroups(
+  { sources, stages, inputs }: Upstream,
+  now: Snapshot,
+): string[] {
+  const limitMs = Math.max(...inputs.map((place) => now.of(place).endSinceMs)) -
+    STALLED_MS;
+  return [...groupBy([...sources, ...stages.flat()], ({ group }) => group)]
+    .filter(([group, places]) =>
+      group !== inputs[0].group &&
+      places.every((place) => now.of(place).offsetSinceMs <= limitMs) &&
+      places.some((place) => now.of(place).stalledSinceMs <= limitMs)
+    ).map(([group]) => group);
+}
+
+export function withoutGroups(
+  upstream: Upstream,
+  groups: readonly string[],
+): Upstream {
+  const isKept = ({ group }: Input): boolean => !groups.includes(group);
+  return {
+    ...upstream,
+    sources: upstream.sources.filter(isKept),
+    stages: upstream.stages.map((stage) => stage.filter(isKept)),
+  };
+}
+
 function hasReached(now: Snapshot, place: Input, wanted: number): boolean {
-  const { offset, endOffset, isExact, offsetSinceMs } = now.of(place);
+  const { offset, endOffset, isExact, stalledSinceMs } = now.of(place);
   return offset >= Math.min(wanted, endOffset) ||
-    !isExact && now.atMs - offsetSinceMs >= STALLED_MS;
+    !isExact && now.atMs - stalledSinceMs >= STALLED_MS;
 }
 
 export function isBacklog(lag: number): boolean {

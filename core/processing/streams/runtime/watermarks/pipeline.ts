@@ -15,6 +15,8 @@ export interface PipelinePlan extends TopologyPlan {
 }
 
 export interface Pipeline {
+  /** The id of its query. */
+  readonly queryId: string;
   /** Its input topics that other applications write or have written. */
   readonly feeds: ReadonlyMap<string, Feed>;
   /** Whether its own results, or those of another application, wait for its commits. */
@@ -46,6 +48,13 @@ export function withFeeders(own: Application): Application[] {
     }
   }
   return [...all.values()];
+}
+
+/** The id of the feeding query that has a group; `undefined` for the application's own group. */
+export function feederOf(own: Application, group: string): string | undefined {
+  return withFeeders(own).slice(1).find(({ applicationId }) =>
+    applicationId === group
+  )?.plan.pipeline?.queryId;
 }
 
 /** The partition counts of the topics that an application and its feeders read. */

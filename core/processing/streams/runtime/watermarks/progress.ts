@@ -43,6 +43,8 @@ export interface Progress extends CommittedTimes {
   readonly endSinceMs: number;
   /** Since when `offset` is known to be unchanged. */
   readonly offsetSinceMs: number;
+  /** Since when `offset` is known to be unchanged, and before the end. */
+  readonly stalledSinceMs: number;
 }
 
 /** The progress in all relevant partitions at one moment. */
@@ -70,9 +72,12 @@ export class Snapshot {
       endSinceMs: before?.endOffset === endOffset
         ? before.endSinceMs
         : this.atMs,
-      offsetSinceMs:
+      offsetSinceMs: before?.offset === offset
+        ? before.offsetSinceMs
+        : this.atMs,
+      stalledSinceMs:
         before?.offset === offset && before.offset < before.endOffset
-          ? before.offsetSinceMs
+          ? before.stalledSinceMs
           : this.atMs,
     });
   }

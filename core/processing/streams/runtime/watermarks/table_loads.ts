@@ -124,7 +124,7 @@ export class TableLoads {
     )!;
     const upstream = load.barrier?.upstream ??
       tableUpstreamOf(own, part, await inputCounts(admin, own));
-    if (!upstream.isComplete) return;
+    if (upstream.missing !== null) return;
     const now = await readSnapshot(admin, clock, [
       ...upstream.stages.flat(),
       ...upstream.inputs,

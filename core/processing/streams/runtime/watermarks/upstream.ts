@@ -21,8 +21,8 @@ export interface Upstream {
   readonly stages: readonly (readonly Input[])[];
   /** The subtopology's own partitions at the end of those paths. */
   readonly inputs: readonly Input[];
-  /** False if the partition count of a topic was not known. */
-  readonly isComplete: boolean;
+  /** A topic whose partition count was not known, with the group that reads it. */
+  readonly missing: Omit<Input, "partition"> | null;
 }
 
 /** Whether results depend on the watermark. Otherwise it only expires a table's history, which can wait. */
@@ -89,7 +89,7 @@ class Paths implements Upstream {
   readonly sources: Input[] = [];
   readonly stages: Input[][] = [];
   readonly inputs: Input[] = [];
-  isComplete = true;
+  missing: Upstream["missing"] = null;
   /** Whether all records come from one partition, and stay in their order. */
   isSingle = true;
   readonly #own: Application;
@@ -155,7 +155,7 @@ class Paths implements Upstream {
   ): Input[] {
     const topic = clusterTopicName(plan, group, name);
     const length = this.#counts.get(topic) ?? 0;
-    if (length === 0) this.isComplete = false;
+    if (length === 0) this.missing = { group, topic };
     return Array.from(
       { length },
       (_, partition) => ({ group, topic, partition }),

@@ -13,15 +13,24 @@ import type { Admin } from "../../../../client/admin.ts";
 import type { GroupConsumer } from "../../../../client/group_consumer.ts";
 import { partitionKey } from "../../../../client/metadata.ts";
 import { type Clock, sleep } from "../../../../platform/host/host.ts";
+import { MINUTE_MS } from "../../../../platform/base/units.ts";
 import type { LocalTask, WatermarkRole } from "../local_task.ts";
 import type { StreamsSettings } from "../settings.ts";
 import {
   Barrier,
   isBacklog,
   partitionsAhead,
+  STALLED_MS,
+  stalledGroups,
+  withoutGroups,
   withoutUnused,
 } from "./barrier.ts";
-import { inputCounts, type PipelinePlan } from "./pipeline.ts";
+import {
+  type Application,
+  feederOf,
+  inputCounts,
+  type PipelinePlan,
+} from "./pipeline.ts";
 import {
   type Input,
   inputKey,
@@ -47,6 +56,8 @@ const IDLE_MS = 1000;
 const UNUSED_MS = 10_000;
 /** By how much processing time a partition may be ahead of the slowest during a replay. */
 const LEAD_MS = 5000;
+/** A feeder's topics can change without a rebalance of this application. */
+const TOPICS_INTERVAL_MS = 30_000;
 const BARRIERS_MAX = 64;
 const WARNING_MS = 60_000;
 
@@ -71,8 +82,16 @@ interface Pending {
   dueSinceMs: number | null;
 }
 
+/** Why the watermark does not advance. */
+interface Obstacle {
+  readonly reason: string;
+  /** The group that it waits for, if that is known. */
+  readonly group?: string;
+}
+
 export class Watermarks {
   readonly #parts: WatermarksParts;
+  readonly #own: Application;
   readonly #idleMs: number;
   /** Whether a long idle time comes from `max.task.idle.ms`. */
   readonly #inheritsIdle: boolean;
@@ -88,13 +107,18 @@ export class Watermarks {
   /** When it last requested commits. */
   #requestedAtMs = -Infinity;
   #isFetching = false;
-  #obstacle = "";
+  /** The partition counts that `#upstreams` is based on. */
+  #topics = { counts: "", changedAtMs: 0, checkedAtMs: 0 };
+  /** The feeders that each subtopology does not wait for. */
+  readonly #stalled = new Map<number, readonly string[]>();
+  #obstacle: Obstacle = { reason: "" };
   #warnedAtMs = -Infinity;
   #hasExplainedIdle = false;
 
   constructor(parts: WatermarksParts) {
     this.#parts = parts;
-    const { config } = parts.settings;
+    const { config, applicationId } = parts.settings;
+    this.#own = { plan: parts.plan, applicationId };
     this.#idleMs = Math.max(
       config["watermark.idle.ms"] ?? config["max.task.idle.ms"],
       IDLE_MS,
@@ -108,11 +132,26 @@ export class Watermarks {
 
   /** Looks up the upstream partitions, after each assignment. */
   async refresh(): Promise<void> {
-    const { plan, settings: { applicationId, config }, admin } = this.#parts;
-    if (config["max.task.idle.ms"] < 0) return;
-    const own = { plan, applicationId };
-    if (upstreamsOf(own, new Map()).size === 0) return;
-    this.#upstreams = upstreamsOf(own, await inputCounts(admin, own), [
+    if (this.#parts.settings.config["max.task.idle.ms"] < 0) return;
+    if (upstreamsOf(this.#own, new Map()).size === 0) return;
+    this.#follow(await this.#readCounts());
+  }
+
+  async #readCounts(): Promise<Map<string, number>> {
+    const { admin, clock } = this.#parts;
+    const counts = await inputCounts(admin, this.#own);
+    const text = String([...counts].sort()), nowMs = clock.monotonicMs();
+    const { counts: before, changedAtMs } = this.#topics;
+    this.#topics = {
+      counts: text,
+      changedAtMs: text === before ? changedAtMs : nowMs,
+      checkedAtMs: nowMs,
+    };
+    return counts;
+  }
+
+  #follow(counts: ReadonlyMap<string, number>): void {
+    this.#upstreams = upstreamsOf(this.#own, counts, [
       ...this.#upstreams.keys(),
     ]);
     this.#pending = new WeakMap();
@@ -240,11 +279,7 @@ export class Watermarks {
       { sources, stages, inputs },
     ) => [...sources, ...stages.flat(), ...inputs]);
     try {
-      if (!all.every(({ isComplete }) => isComplete)) {
-        this.#obstacle = "a topic has no metadata";
-        await this.refresh();
-        return null;
-      }
+      if (!await this.#knowsTopics()) return null;
       const snapshot = await readSnapshot(
         admin,
         clock,
@@ -253,9 +288,33 @@ export class Watermarks {
       );
       return upstreams === this.#upstreams ? snapshot : null;
     } catch (error) {
-      this.#obstacle = `offsets cannot be read (${(error as Error).message})`;
+      this.#obstacle = {
+        reason: `offsets cannot be read (${(error as Error).message})`,
+      };
       return null;
     }
+  }
+
+  /** Whether `#upstreams` is complete and current. A feeder's topic that stays missing has no records to wait for. */
+  async #knowsTopics(): Promise<boolean> {
+    const { counts, changedAtMs, checkedAtMs } = this.#topics;
+    const nowMs = this.#parts.clock.monotonicMs();
+    const missing = [...this.#upstreams.values()].find(({ missing }) => missing)
+      ?.missing;
+    const mustWait = !!missing &&
+      !(this.#isFed && nowMs - changedAtMs >= STALLED_MS);
+    if (mustWait) {
+      this.#obstacle = {
+        reason: `topic ${missing.topic} has no metadata`,
+        group: missing.group,
+      };
+    } else if (!this.#isFed || nowMs - checkedAtMs < TOPICS_INTERVAL_MS) {
+      return true;
+    }
+    const current = await this.#readCounts();
+    if (this.#topics.counts === counts) return !mustWait;
+    this.#follow(current);
+    return false;
   }
 
   #use(now: Snapshot, tasks: readonly LocalTask[], idleMs: number): void {
@@ -271,11 +330,12 @@ export class Watermarks {
       );
     }
     const ahead = new Set<string>();
-    this.#obstacle = "a topic before it has lag";
+    this.#obstacle = { reason: "a topic before it has lag" };
     for (const [id, whole] of this.#upstreams) {
+      const running = this.#withoutStalled(id, whole, now, tasks);
       const upstream = this.#inheritsIdle
-        ? withoutUnused(whole, now, UNUSED_MS)
-        : whole;
+        ? withoutUnused(running, now, UNUSED_MS)
+        : running;
       if (earlier && this.#windowed.includes(id)) {
         for (const place of partitionsAhead(upstream, earlier, now)) {
           ahead.add(inputKey(place));
@@ -285,9 +345,10 @@ export class Watermarks {
       // Needs no idle partition, and so does not wait for one.
       const busy = new Barrier(upstream, null, now);
       if (idle?.slowest) {
-        this.#obstacle = `${
-          partitionKey(idle.slowest)
-        } has lag or older timestamps`;
+        this.#obstacle = {
+          reason: `${partitionKey(idle.slowest)} has lag or older timestamps`,
+          group: idle.slowest.group,
+        };
       }
       for (const task of tasks) {
         if (task.subtopology !== id || !task.role.hasWatermark) continue;
@@ -304,6 +365,33 @@ export class Watermarks {
         ahead.has(inputKey({ ...place, group }))
       ) ?? false;
     }
+  }
+
+  /** A paused or failed feeder must not keep the results of other writers back for good. */
+  #withoutStalled(
+    id: number,
+    upstream: Upstream,
+    now: Snapshot,
+    tasks: readonly LocalTask[],
+  ): Upstream {
+    if (!this.#isFed) return upstream;
+    const groups = stalledGroups(upstream, now), known = this.#stalled.get(id);
+    this.#stalled.set(id, groups);
+    for (const group of groups.filter((group) => !known?.includes(group))) {
+      for (const task of tasks) {
+        if (task.subtopology === id) {
+          this.#pending.get(task)?.barriers.splice(0);
+        }
+      }
+      if (!this.#windowed.includes(id)) continue;
+      this.#parts.onWarning(
+        `Windows no longer wait for query ${
+          feederOf(this.#own, group)
+        }, which has made no progress for ${STALLED_MS / MINUTE_MS} minutes ` +
+          "while other records arrived: when it continues, its rows for closed windows are dropped as late",
+      );
+    }
+    return withoutGroups(upstream, groups);
   }
 
   #enqueue(task: LocalTask, now: Snapshot, added: readonly Barrier[]): void {
@@ -369,9 +457,25 @@ export class Watermarks {
     }
     this.#warnedAtMs = nowMs;
     onWarning(
-      `Task ${task.name} keeps its windows open, because ${this.#obstacle}: ` +
-        "check the application's lag with `kq streams status`",
+      `Task ${task.name} keeps its windows open, because ${
+        this.#explain(barriers[0])
+      }`,
     );
+  }
+
+  /** @param oldest The barrier that a task waits for. */
+  #explain(oldest: Barrier | undefined): string {
+    const lastMs = this.#snapshots.at(-1)?.atMs ?? -Infinity;
+    const stage = oldest && lastMs - oldest.position.atMs > WARNING_MS / 2
+      ? oldest.awaited[0]
+      : undefined;
+    const { reason, group }: Obstacle = stage
+      ? { reason: `topic ${stage.topic} has lag`, group: stage.group }
+      : this.#obstacle;
+    const query = group && feederOf(this.#own, group);
+    return query
+      ? `it waits for query ${query}, where ${reason}: if that query is paused or has failed, RESUME or TERMINATE it`
+      : `${reason}: check the application's lag with \`kq streams status\``;
   }
 
   #inputsOf({ subtopology, partition }: LocalTask): Input[] {

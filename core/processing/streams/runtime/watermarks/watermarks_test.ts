@@ -316,7 +316,7 @@ const UPSTREAM: Upstream = {
   sources: [0, 1].map((partition) => ({ group: "g", topic: "t", partition })),
   stages: [],
   inputs: [],
-  isComplete: true,
+  missing: null,
 };
 
 type Commit = readonly [offset: number, endOffset: number, partitionMs: number];
