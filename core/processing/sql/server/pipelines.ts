@@ -18,7 +18,7 @@ export class Pipelines {
   /** The groups of the queries whose results wait for a watermark of other queries, and of those queries. */
   #awaited = new Set<string>();
   /** By group. A running query keeps its `Pipeline` when `update` replaces it. */
-  readonly #commitListeners = new Map<string, () => void>();
+  readonly #commitListeners = new Map<string, () => Promise<void>>();
 
   constructor(
     private readonly serviceId: string,
@@ -82,11 +82,14 @@ export class Pipelines {
     );
   }
 
-  #requestCommits(id: string): void {
+  async #requestCommits(id: string): Promise<void> {
     const own = this.#applications.get(id);
-    for (const { applicationId } of own ? withFeeders(own) : []) {
-      this.#commitListeners.get(applicationId)?.();
-    }
+    if (own === undefined) return;
+    await Promise.all(
+      withFeeders(own).map(({ applicationId }) =>
+        this.#commitListeners.get(applicationId)?.()
+      ),
+    );
   }
 
   /** A query without a valid topology must not stop the others. It reports the error when it runs. */

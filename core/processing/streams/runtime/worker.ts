@@ -86,6 +86,8 @@ export class Worker {
   readonly #tableLoads: TableLoads;
   readonly #drops: DropWarnings;
   #upstreamDueMs = 0;
+  /** Each resolves a request for an early commit. */
+  readonly #commitRequests: (() => void)[] = [];
   readonly #prepareDecode: DecodePreparer;
   #preparedSerdes: readonly Serde<unknown>[] = [];
   readonly #commitTimes: CommitTimes;
@@ -190,10 +192,12 @@ export class Worker {
     const { plan, settings, onState } = this.#parts;
     try {
       onState("REBALANCING");
-      plan.pipeline?.onCommitRequest(() => {
-        this.#upstreamDueMs = 0;
-        this.#consumer.wakeup();
-      });
+      plan.pipeline?.onCommitRequest(() =>
+        new Promise((resolve) => {
+          this.#commitRequests.push(resolve);
+          this.#consumer.wakeup();
+        })
+      );
       const isExactlyOnce = settings.isExactlyOnce;
       this.#preparedSerdes = await prepareSerdes(plan, settings.applicationId);
       await Promise.all([
@@ -269,12 +273,14 @@ export class Worker {
     if (pause !== null) await pause;
     if (isBusy) await giveWay(clock);
     const nowMs = clock.monotonicMs();
+    const requests = this.#commitRequests.splice(0);
     if (this.#commitTimes.leftMs(nowMs) === 0) {
       await inPassing(this.#commit());
-    } else if (nowMs >= this.#upstreamDueMs) {
+    } else if (nowMs >= this.#upstreamDueMs || requests.length > 0) {
       this.#upstreamDueMs = nowMs + WATERMARK_INTERVAL_MS;
       await inPassing(this.#commitUpstream());
     }
+    for (const resolve of requests) resolve();
     this.#drops.run(nowMs);
     this.#purge.run(nowMs);
     this.#rejoinWhenDue();

@@ -21,10 +21,10 @@ export interface Pipeline {
   readonly feeds: ReadonlyMap<string, Feed>;
   /** Whether its own results, or those of another application, wait for its commits. */
   isAwaited(): boolean;
-  /** Asks its instance and those of its feeders to commit now, as far as they run in this process. */
-  requestCommits(): void;
+  /** Has its instance and those of its feeders commit now, as far as they run in this process. May never resolve. */
+  requestCommits(): Promise<void>;
   /** Sets the function that `requestCommits` calls for its instance; `null` removes it. */
-  onCommitRequest(listener: (() => void) | null): void;
+  onCommitRequest(listener: (() => Promise<void>) | null): void;
 }
 
 export interface Feed {

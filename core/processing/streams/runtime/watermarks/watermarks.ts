@@ -12,7 +12,8 @@
 import type { Admin } from "../../../../client/admin.ts";
 import type { GroupConsumer } from "../../../../client/group_consumer.ts";
 import { partitionKey } from "../../../../client/metadata.ts";
-import { type Clock, sleep } from "../../../../platform/host/host.ts";
+import { withDeadline } from "../../../../platform/host/deadline.ts";
+import type { Clock } from "../../../../platform/host/host.ts";
 import { MINUTE_MS } from "../../../../platform/base/units.ts";
 import type { LocalTask, WatermarkRole } from "../local_task.ts";
 import type { StreamsSettings } from "../settings.ts";
@@ -46,8 +47,8 @@ const STANDBY_INTERVAL_MS = 5000;
 const HISTORY_INTERVAL_MS = 30_000;
 /** For a task that has no result due, and follows the regular commits of other applications. */
 const PIPELINE_INTERVAL_MS = 2000;
-/** While a window is due in a pipeline: the time between two requests for commits, and the wait for those commits. */
-const URGENT = { intervalMs: 80, commitMs: 20 };
+/** While a window is due in a pipeline: the time between two requests for commits, and the longest wait for those commits. */
+const URGENT = { intervalMs: 80, commitMs: 200 };
 /** A window that has been due for longer waits for a replay or a stalled feeder, where more commits do not help. */
 const URGENT_MAX_MS = 3000;
 /** How long a partition without lag must stay unchanged to be idle, unless a setting says otherwise. */
@@ -249,8 +250,12 @@ export class Watermarks {
   async #fetchAfterCommits(): Promise<Snapshot | null> {
     const { plan, clock } = this.#parts;
     this.#requestedAtMs = clock.monotonicMs();
-    plan.pipeline!.requestCommits();
-    await sleep(clock, URGENT.commitMs);
+    await withDeadline(
+      clock,
+      URGENT.commitMs,
+      plan.pipeline!.requestCommits(),
+      () => {},
+    );
     return await this.#fetch();
   }
 
