@@ -92,6 +92,9 @@ export class RemoteBackend implements Backend {
       else this.#settings.set(statement.name, statement.value);
     }
     for (const entity of Object.values(entities) as JsonObject[]) {
+      for (const { message } of (entity.warnings ?? []) as JsonObject[]) {
+        this.#context.note(printable(String(message)));
+      }
       if (screen.isJson) await screen.document(entity, []);
       else {for (const part of entityParts(entity)) {
           await (typeof part === "string"
