@@ -493,22 +493,23 @@ export class LogStorage {
     );
   }
 
-  /** Creates an empty segment that is not in the log, to replace others or a part of one. */
-  createCleaned(baseOffset: number): Segment {
+  /**
+   * Creates an empty segment that is not in the log, to replace others.
+   *
+   * @param first The first of the segments to replace.
+   */
+  createCleaned(first: Segment): Segment {
     const { host, pool } = this.#environment;
     const cleaned = Segment.create({
       ...newSegmentOptions(host, pool, {
         place: this.place,
         config: this.config,
-        baseOffset,
+        baseOffset: first.baseOffset,
       }),
       suffix: CLEANED_SUFFIX,
     });
     // It replaces the file of the old one, if only with an empty file.
-    const old = this.segments.at(this.segments.floorIndex(baseOffset))!;
-    if (old.baseOffset === baseOffset && old.transactions.file.exists()) {
-      cleaned.transactions.file.create();
-    }
+    if (first.transactions.file.exists()) cleaned.transactions.file.create();
     return cleaned;
   }
 
@@ -546,33 +547,6 @@ export class LogStorage {
       cleaned.changeSuffix(SWAP_SUFFIX, "");
     });
     this.#wasWritten = true;
-  }
-
-  /**
-   * Truncates a closed segment, and adds a copy of its last batches to the log. Until the
-   * copy has its final name, startup finishes this (`core/log/log_recovery/finish_split.ts`).
-   *
-   * @param tail Durable, under names that end with `.swap`.
-   * @throws {KafkaError} KAFKA_STORAGE_ERROR if the disk failed.
-   */
-  async splitOff(head: Segment, tail: Segment): Promise<void> {
-    const { directory, host } = this.#environment;
-    directory.guardWhole(() => {
-      const modifiedMs = this.modifiedMs(head);
-      head.truncateAt(head.sizeBytes - tail.sizeBytes, tail.baseOffset);
-      this.segments.insert(tail);
-      head.finish();
-      host.disk.setModified(head.log.path, modifiedMs);
-    });
-    this.#wasWritten = true;
-    const isClosed = (): boolean => this.#isAbandoned || this.#isDeleted;
-    try {
-      await head.sync();
-    } catch (error) {
-      if (!isClosed() && !head.isDeleted) directory.fail(error as Error);
-    }
-    if (isClosed() || tail.isDeleted) return;
-    directory.guardWhole(() => tail.changeSuffix(SWAP_SUFFIX, ""));
   }
 
   /** Closes a segment that was not swapped into the log, and unlinks it if that is still possible. */

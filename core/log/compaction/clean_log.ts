@@ -7,7 +7,10 @@
 //   3. each group's new segment is synced and replaces the old ones. A segment in which
 //      nothing changes stays, so a repeated run does not write the same again
 //
-// A group is no larger than the free space allows, and a larger segment is split first.
+// A group is no larger than the free space allows. A larger segment is skipped, and only what
+// it would retain is measured. If that fits once the other groups have freed their space, the
+// three steps are repeated. A closed segment's file is never changed in place: sendfile
+// leaves its pages in socket buffers, where a truncation would zero them.
 //
 // The main thread moves chunks between the files and a cleaner thread, which does the work
 // on records (cleaner_jobs.ts), and swaps the segments. The log is served from its old
@@ -22,7 +25,7 @@ import type { AbortedTransaction } from "../index/transaction_index.ts";
 import type { Segment } from "../segment/segment.ts";
 import { BatchReader, type Chunk, faultIn } from "./batch_reader.ts";
 import { buffersOf } from "./chunk_reader.ts";
-import { CleanedSegment } from "./cleaned_segment.ts";
+import { CleanedSegment, NoWorkSpaceError } from "./cleaned_segment.ts";
 import type { FilteredChunk } from "./cleaner_jobs.ts";
 import {
   type CleanableLog,
@@ -34,7 +37,6 @@ import { findSuperseded } from "./find_superseded.ts";
 import { groupFrom } from "./group_segments.ts";
 import { HASH_KEY_BYTES } from "./key_hash.ts";
 import { type MaintenanceRun, RunAborted } from "./maintenance.ts";
-import { splitToFit } from "./split_segment.ts";
 
 /** Kafka's default for the whole map. */
 const INITIAL_MAP_BYTES = 128 * MIB;
@@ -91,6 +93,10 @@ class Cleaning {
   readonly #run: CleanerRun;
   readonly #options: CleanOptions;
   readonly #startMs: number;
+  /** What the segments that were skipped in any round would retain. */
+  readonly #retainedBytes = new Map<Segment, number>();
+  /** The same sizes, for the segments that this round has skipped. */
+  #skippedBytes: number[] = [];
   #result = {
     bytesBefore: 0,
     bytesAfter: 0,
@@ -133,7 +139,35 @@ class Cleaning {
   /** @returns The offset below which the log is clean. */
   async #cleanAll(): Promise<number> {
     const log = this.#log;
+    let endOffset = await this.#cleanRound();
+    const { bytesBefore, recordsBefore, segmentsBefore } = this.#result;
+    for (let skippedCount = Infinity; this.#skippedBytes.length > 0;) {
+      const neededBytes = Math.min(...this.#skippedBytes);
+      const { maxBytes } = await log.workSpace(neededBytes);
+      this.#run.assertWanted();
+      const hasProgress = this.#skippedBytes.length < skippedCount;
+      if (neededBytes > maxBytes || !hasProgress) {
+        throw new NoWorkSpaceError(neededBytes);
+      }
+      skippedCount = this.#skippedBytes.length;
+      await this.#options.worker.run("end", undefined);
+      this.#run.assertWanted();
+      endOffset = await this.#cleanRound();
+    }
+    Object.assign(this.#result, { bytesBefore, recordsBefore, segmentsBefore });
+    await log.settle();
+    this.#run.assertWanted();
+    await log.noteCleaned(endOffset);
+    return endOffset;
+  }
+
+  /** Maps the keys, and cleans each group that fits. @returns The offset at which the map ends. */
+  async #cleanRound(): Promise<number> {
+    const log = this.#log;
     const run = this.#run;
+    this.#skippedBytes = [];
+    this.#result.bytesAfter = this.#result.segmentsAfter = 0;
+    run.phase = "map";
     const started = this.#startJobs();
     await log.settle();
     await started;
@@ -152,9 +186,6 @@ class Cleaning {
       await run.pause();
       run.assertWanted();
     }
-    await log.settle();
-    run.assertWanted();
-    await log.noteCleaned(endOffset);
     return endOffset;
   }
 
@@ -193,7 +224,8 @@ class Cleaning {
       firstUncleanableOffset,
     );
     const toClean = segmentsBetween(segments, 0, firstUncleanableOffset);
-    this.#run.totalBytes = bytesOf([...dirty, ...toClean]);
+    this.#run.totalBytes = this.#run.readBytes +
+      bytesOf([...dirty, ...toClean]);
     this.#rejectCorrupt(toClean);
     const map = await findSuperseded(this.#run);
     this.#result.passCount = map.passCount;
@@ -234,15 +266,14 @@ class Cleaning {
       this.#run.onDisk(() =>
         groupFrom(segments, index, config, { endOffset, maxBytes })
       );
-    const whole = groupOf(Infinity);
+    const whole = groupOf(this.#log.segmentMaxBytes);
     const sizeBytes = bytesOf(whole);
     const space = await this.#log.workSpace(sizeBytes * runCount);
     this.#run.assertWanted();
     const { maxBytes } = space;
-    const preferredBytes = space.preferredBytes / runCount;
-    if (sizeBytes <= preferredBytes) return { group: whole, maxBytes };
-    await splitToFit(this.#run, whole[0], { preferredBytes, maxBytes });
-    return { group: groupOf(preferredBytes), maxBytes };
+    const groupBytes = Math.min(space.preferredBytes / runCount, maxBytes);
+    const group = sizeBytes <= groupBytes ? whole : groupOf(groupBytes);
+    return { group, maxBytes };
   }
 
   /** Writes a group's retained records to `.cleaned` files, which then replace the group. */
@@ -255,10 +286,12 @@ class Cleaning {
     const [first] = group;
     const bytesBefore = bytesOf(group);
     const create = (): CleanedSegment =>
-      new CleanedSegment(run, first.baseOffset, maxBytes);
+      new CleanedSegment(run, first, maxBytes);
+    const fits = (this.#retainedBytes.get(first) ?? bytesBefore) <= maxBytes;
     // A single segment is written only once something in it changes.
     let cleaned = group.length > 1 ? create() : null;
-    let unchangedBytes = 0;
+    let unwrittenBytes = 0;
+    let isChanged = false;
     const aborted: (readonly AbortedTransaction[])[] = [];
     try {
       for await (const filtered of this.#filter(group, oldHorizonMs)) {
@@ -267,12 +300,13 @@ class Cleaning {
         this.#result.recordsAfter = counts.recordsKept;
         this.#result.invalidRecords = counts.recordsInvalid;
         aborted.push(filtered.aborted);
-        if (cleaned === null && hasChanges) {
+        isChanged ||= hasChanges;
+        if (cleaned === null && hasChanges && fits) {
           cleaned = create();
-          await cleaned.copy(first, 0, unchangedBytes);
+          await cleaned.copy(first, unwrittenBytes);
         }
         if (cleaned === null) {
-          unchangedBytes += bytes.length;
+          unwrittenBytes += bytes.length;
           run.reader.recycle(bytes);
           await run.pause();
         } else {
@@ -287,6 +321,10 @@ class Cleaning {
       throw error;
     }
     if (cleaned !== null) this.#log.replaceSegments(cleaned.segment, group);
+    else if (isChanged) {
+      this.#retainedBytes.set(first, unwrittenBytes);
+      this.#skippedBytes.push(unwrittenBytes);
+    }
     this.#result.bytesBefore += bytesBefore;
     this.#result.bytesAfter += cleaned?.segment.sizeBytes ?? bytesBefore;
     this.#result.segmentsBefore += group.length;
@@ -305,6 +343,7 @@ class Cleaning {
         lastOfProducers: findLastOfProducers(read.chunk, log.producers),
         keepsOldTombstones: read.hasOldFormat &&
           log.modifiedMs(read.segment) > oldHorizonMs,
+        followsSkipped: this.#skippedBytes.length > 0,
       }));
       return this.#options.worker.run("filter", inputs, buffersOf(reads));
     });

@@ -1,4 +1,4 @@
-// Writes the `.cleaned` files that will replace a group of segments, or the tail of one.
+// Writes the `.cleaned` files that will replace a group of segments.
 
 import { RELATIVE_OFFSET_MAX } from "../index/offset_index.ts";
 import { type BatchSummary, summarize } from "../segment/batch_summary.ts";
@@ -6,16 +6,20 @@ import type { Segment, SegmentConfig } from "../segment/segment.ts";
 import { MIB } from "../../platform/base/units.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { AbortedTransaction } from "../index/transaction_index.ts";
+import { freeBytesToRewrite } from "../directories/free_space.ts";
 import type { CleanerRun } from "./cleaner_run.ts";
 
 const SYNC_BYTES = 32 * MIB;
 
 /** Even the smallest step of a run does not fit the disk. */
 export class NoWorkSpaceError extends KafkaError {
-  constructor() {
+  /** @param sizeBytes Of the segment that it would write. */
+  constructor(sizeBytes: number) {
     super(
       "KAFKA_STORAGE_ERROR",
-      "the disk has too little free space to rewrite a segment",
+      `the disk has too little free space to rewrite a segment, which needs ${
+        freeBytesToRewrite(sizeBytes)
+      } free bytes`,
     );
   }
 }
@@ -29,18 +33,17 @@ export class CleanedSegment {
   #earlySyncedBytes = 0;
 
   /** @param maxBytes Beyond this size, it fails instead of filling the disk. */
-  constructor(run: CleanerRun, baseOffset: number, maxBytes: number) {
+  constructor(run: CleanerRun, first: Segment, maxBytes: number) {
     this.#run = run;
     this.#maxBytes = maxBytes;
-    this.segment = run.onDisk(() => run.log.createCleaned(baseOffset));
+    this.segment = run.onDisk(() => run.log.createCleaned(first));
   }
 
   /** Appends whole batches, and takes over their memory. */
   async append(bytes: Uint8Array<ArrayBuffer>): Promise<void> {
     const run = this.#run;
-    if (this.segment.sizeBytes + bytes.length > this.#maxBytes) {
-      throw new NoWorkSpaceError();
-    }
+    const sizeBytes = this.segment.sizeBytes + bytes.length;
+    if (sizeBytes > this.#maxBytes) throw new NoWorkSpaceError(sizeBytes);
     run.onDisk(() => appendBatches(this.segment, bytes, run.log.config));
     run.writtenBytes += bytes.length;
     run.reader.recycle(bytes);
@@ -48,10 +51,10 @@ export class CleanedSegment {
     await this.#syncEarly();
   }
 
-  /** Appends the batches between two positions of a segment, as they are. */
-  async copy(source: Segment, start: number, end: number): Promise<void> {
-    this.#run.totalBytes += end - start;
-    for (let position = start; position < end;) {
+  /** Appends the batches before a position of a segment, as they are. */
+  async copy(source: Segment, end: number): Promise<void> {
+    this.#run.totalBytes += end;
+    for (let position = 0; position < end;) {
       const { chunk } = await this.#run.read(source, position, end - position);
       position += chunk.bytes.length;
       await this.append(chunk.bytes);

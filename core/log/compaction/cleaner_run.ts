@@ -66,20 +66,18 @@ export interface CleanableLog {
   readonly clock: Clock;
   /** How long tombstones and markers are kept beyond `delete.retention.ms`. */
   readonly holdMs: number;
+  /** See `FreeSpace.compactedSegmentBytes`. */
+  readonly segmentMaxBytes: number;
   randomBytes(count: number): Uint8Array;
   modifiedMs(segment: Segment): number;
   /** Preserves the modification time, which old message formats depend on. */
   setModified(segment: Segment, modifiedMs: number): void;
-  /** Creates the segment that will replace a group, or the tail of a segment. */
-  createCleaned(baseOffset: number): Segment;
+  /** Creates the segment that will replace a group. */
+  createCleaned(first: Segment): Segment;
   /** Makes the log's content durable, and records that it is. */
   settle(): Promise<void>;
   /** Replaces segments with a synced one, in one step. */
   replaceSegments(cleaned: Segment, replaced: readonly Segment[]): void;
-  /** Replaces the last batches of a segment with a durable copy of them. */
-  splitOff(head: Segment, tail: Segment): Promise<void>;
-  /** Makes the names of the log's files durable. */
-  syncFolder(): Promise<void>;
   /** Whether space should be freed soon, even if that takes more rewrites. */
   isDiskTight(): boolean;
   workSpace(wantedBytes: number): Promise<WorkSpace>;

@@ -81,6 +81,11 @@ export interface ChunkFacts {
   readonly lastOfProducers: Int32Array;
   /** Whether tombstones in old formats are retained. */
   readonly keepsOldTombstones: boolean;
+  /**
+   * Whether the run has skipped an earlier segment. Tombstones and markers then neither
+   * expire nor get a delete horizon, because that segment may still need them.
+   */
+  readonly followsSkipped: boolean;
 }
 
 /** What a filter has read and kept. */
@@ -124,20 +129,22 @@ export class BatchFilter {
    * @throws {KafkaError} If its compressed records are corrupt.
    */
   filter(reader: BatchReader, facts: ChunkFacts): void {
-    const { lastOfProducers, keepsOldTombstones } = facts;
+    const { lastOfProducers, keepsOldTombstones, followsSkipped } = facts;
     for (let next = 0; reader.next();) {
       const { bytes, start } = reader;
       const isLastOfProducer = next < lastOfProducers.length &&
         lastOfProducers[next] === start;
       if (isLastOfProducer) next++;
       if (batchMagic(bytes, start) < 2) {
-        this.#filterMessage(reader, keepsOldTombstones);
-      } else if (!this.#retain(reader)) this.#drop(reader, isLastOfProducer);
+        this.#filterMessage(reader, keepsOldTombstones || followsSkipped);
+      } else if (!this.#retain(reader, followsSkipped)) {
+        this.#drop(reader, isLastOfProducer);
+      }
     }
   }
 
   /** Writes the retained records of a batch. @returns False if there are none. */
-  #retain(reader: BatchReader): boolean {
+  #retain(reader: BatchReader, followsSkipped: boolean): boolean {
     const { bytes, start, end } = reader;
     // An object for the header would cost as much as all other work on a small batch.
     const recordCount = batchRecordCount(bytes, start);
@@ -149,7 +156,7 @@ export class BatchFilter {
     const mayGo = isControl
       ? this.transactions.hasOutlived(bytes, start)
       : this.transactions.meetsAborted(bytes, start);
-    const isPast = hasHorizon &&
+    const isPast = hasHorizon && !followsSkipped &&
       readInt64(bytes, start + BASE_TIMESTAMP_POSITION) <=
         this.#rules.expiredMs;
     if (recordCount === 0 || (mayGo && (!isControl || isPast))) return false;
@@ -170,7 +177,7 @@ export class BatchFilter {
     this.counts.recordsInvalid += kept.invalidCount;
     if (kept.count === 0) return false;
     this.counts.recordsKept += kept.count;
-    const getsHorizon = !hasHorizon &&
+    const getsHorizon = !hasHorizon && !followsSkipped &&
       (kept.hasTombstones || (isControl && mayGo));
     if (kept.count === recordCount && !getsHorizon) {
       this.output.add(bytes, start, end);

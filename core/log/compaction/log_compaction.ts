@@ -14,7 +14,6 @@ import type { LogIntegrity } from "../manifest/log_integrity.ts";
 import { CorruptFileError, isCorruption } from "../corrupt_file_error.ts";
 import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import type { CleanableLog, CleanOptions } from "./cleaner_run.ts";
-import { finalSync } from "../../platform/host/final_sync.ts";
 import { UNLIMITED_SPACE } from "../directories/free_space.ts";
 
 /** What a log says of itself. */
@@ -135,10 +134,8 @@ function cleanableLog(
     modifiedMs: (segment) => storage.modifiedMs(segment),
     setModified: (segment, modifiedMs) =>
       host.disk.setModified(segment.log.path, modifiedMs),
-    createCleaned: (baseOffset) => storage.createCleaned(baseOffset),
-    splitOff: (head, tail) => storage.splitOff(head, tail),
-    syncFolder: () =>
-      finalSync(() => host.disk.syncDirectory(storage.place.path)),
+    createCleaned: (first) => storage.createCleaned(first),
+    segmentMaxBytes: freeSpace?.compactedSegmentBytes ?? Infinity,
     isDiskTight: () => freeSpace?.mayFillUp === true,
     workSpace: async (wantedBytes) =>
       await freeSpace?.workSpace(wantedBytes) ?? UNLIMITED_SPACE,

@@ -1,8 +1,8 @@
 // A seeded simulation of the cleaner on disks of any fill, with crashes. It finishes whenever
-// half of the reserve is free, whatever the segment size. With less, it finishes or says why
+// half of the reserve is free, whatever `segment.bytes` is. With less, it finishes or says why
 // not, and resumes by itself when there is space.
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { decodeUtf8 } from "../../platform/base/bytes.ts";
 import { DAY_MS, KIB, MINUTE_MS } from "../../platform/base/units.ts";
 import { sleep } from "../../platform/host/host.ts";
@@ -12,13 +12,16 @@ import {
   openTestLogs,
   testTopicConfig,
 } from "../../testing/fixtures/log_fixture.ts";
-import { simHost } from "../../testing/sim/host.ts";
+import { type SimHost, simHost } from "../../testing/sim/host.ts";
 import { SimRandom } from "../../testing/sim/random.ts";
 import {
+  allRecords,
+  cleanNow,
   CompactionModel,
   readCommitted,
 } from "../../testing/sweeps/compaction_model.ts";
 import { caseCount } from "../../testing/thoroughness.ts";
+import type { LogSlice } from "../log_slice.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 const RESERVE_BYTES = 256 * KIB;
@@ -69,7 +72,10 @@ async function simulate(seed: number): Promise<void> {
     "log.cleaner.dedupe.buffer.size": `${random.pick([8, 1000]) * KIB}`,
     "log.dirs.min.free.bytes": `${RESERVE_BYTES}`,
   };
+  // As if they had been written on a disk with a larger reserve.
+  const hasLargeSegments = seed % 3 === 0;
   const expected = await sim.run(async () => {
+    if (!hasLargeSegments) sim.disk.capacityBytes = 20 * RESERVE_BYTES;
     const { dirs, log } = await createTestLog(sim.host, topicConfig);
     fill(log, new CompactionModel(sim.host), random);
     const offsets = latestOffsets(log);
@@ -82,7 +88,7 @@ async function simulate(seed: number): Promise<void> {
   );
   const capacityBytes = sim.disk.usedBytes + freeBytes;
   const start = async () => {
-    sim.disk.capacityBytes = Infinity;
+    sim.disk.capacityBytes = 20 * RESERVE_BYTES;
     const dirs = await openTestLogs(sim.host, { topicConfig, broker });
     sim.disk.capacityBytes = capacityBytes;
     const log = dirs.log("t", 0)!;
@@ -105,11 +111,12 @@ async function simulate(seed: number): Promise<void> {
     if (log.cleanedOffset !== log.logEndOffset) {
       const { uncleanableReason } = dirs.cleaner.state(log);
       ok(
-        freeBytes < RESERVE_BYTES / 2,
+        freeBytes < RESERVE_BYTES / 2 || hasLargeSegments,
         `${freeBytes} bytes: ${uncleanableReason}`,
       );
       match(uncleanableReason ?? "", /free some space/);
-      sim.disk.capacityBytes += RESERVE_BYTES / 2;
+      deepEqual(latestOffsets(log), expected);
+      sim.disk.capacityBytes += RESERVE_BYTES * (hasLargeSegments ? 8 : 0.5);
       await sleep(sim.host.clock, MINUTE_MS);
     }
     equal(dirs.cleaner.state(log).uncleanableReason, null);
@@ -125,6 +132,82 @@ Deno.test("disks of any fill never stop the cleaner for good", async () => {
     });
   }
 });
+
+/** A log whose first segment is far larger than the free space, and has a record `gone`. */
+async function withLargeSegment(
+  test: (
+    world: { sim: SimHost; log: PartitionLog; model: CompactionModel },
+  ) => Promise<void>,
+): Promise<void> {
+  const sim = simHost(1);
+  await sim.run(async () => {
+    const { dirs, log } = await createTestLog(
+      sim.host,
+      testTopicConfig({
+        "cleanup.policy": "compact",
+        "delete.retention.ms": 0,
+      }),
+    );
+    const model = new CompactionModel(sim.host);
+    model.append(log, [{ key: "gone", value: "old" }]);
+    for (let key = 0; key < 50; key++) {
+      model.append(log, [{ key: `${key}`, value: "v".repeat(10 * KIB) }]);
+    }
+    log.roll();
+    sim.disk.capacityBytes = sim.disk.usedBytes + 200 * KIB;
+    await test({ sim, log, model });
+    await dirs.close();
+  });
+}
+
+Deno.test("a large segment without changes needs no space, and stays as it is", () =>
+  withLargeSegment(async ({ sim, log }) => {
+    const { first } = log.segments;
+    const result = await cleanNow(sim.host, log);
+    deepEqual([result?.isDone, result?.writtenBytes], [true, 0]);
+    deepEqual(log.segments.all(), [first, log.segments.active]);
+  }));
+
+Deno.test("a large segment is rewritten if its retained records fit, and is not truncated under a reader", () =>
+  withLargeSegment(async ({ sim, log, model }) => {
+    for (let key = 5; key < 50; key++) {
+      model.append(log, [{ key: `${key}`, value: "new" }]);
+    }
+    log.roll();
+    const slice = log.read(0, {
+      maxBytes: log.sizeBytes,
+      minOneBatch: true,
+      upToOffset: log.logEndOffset,
+    }).source as LogSlice;
+    const result = await cleanNow(sim.host, log);
+    deepEqual([result?.recordsBefore, result?.recordsAfter], [96, 51]);
+    equal(allRecords(log).length, 51);
+    ok(slice.sizeBytes > 500 * KIB && !slice.isTruncated);
+  }));
+
+Deno.test("segments after one that does not fit are compacted, but keep their tombstones", () =>
+  withLargeSegment(async ({ sim, log, model }) => {
+    model.append(log, [{ key: "gone", value: null }]);
+    for (const value of ["1", "2", "3"]) {
+      model.append(log, [{ key: "k", value }]);
+    }
+    log.roll();
+    const offsetsOf = (name: string): number[] =>
+      allRecords(log).filter(({ key }) => decodeUtf8(key!) === name)
+        .map(({ offset }) => offset);
+    let neededBytes = 0;
+    for (let count = 0; count < 3; count++) {
+      await rejects(cleanNow(sim.host, log), ({ message }: Error) => {
+        neededBytes = Number(/needs (\d+) free bytes/.exec(message)?.[1]);
+        return neededBytes > 500 * KIB;
+      });
+      deepEqual([offsetsOf("gone"), offsetsOf("k")], [[0, 51], [54]]);
+      await sleep(sim.host.clock, 1000);
+    }
+    sim.disk.capacityBytes = sim.disk.usedBytes + neededBytes;
+    ok((await cleanNow(sim.host, log))?.isDone);
+    deepEqual(offsetsOf("gone"), [51], "its delete horizon starts only now");
+  }));
 
 Deno.test("purged segments and deleted logs stop waiting for their delay when the disk gets tight", async () => {
   for (const isWholeLog of [false, true]) {

@@ -26,6 +26,10 @@ const LOOK_MIN_BYTES = MIB;
 const EXHAUSTED_BYTES = 4096;
 /** Smaller steps of compaction would lose more to their index files than they free. */
 const WORK_BYTES_MIN = 32 * KIB;
+/** One step of compaction may write this share of the free space. */
+const WORK_SHARE = 3 / 4;
+/** A compacted segment of this share of the reserve can be rewritten in the half that replication leaves. */
+const SEGMENT_SHARE = 1 / 3;
 /** About a minute. */
 const CAUTIOUS_LOOKS = 60;
 /** Batches that were in flight behind a rejected one arrive within this time. */
@@ -46,6 +50,7 @@ interface Measurement {
   readonly limitBytes: number;
   /** With less free space, the trash and delayed removals give way. */
   readonly tightBytes: number;
+  readonly compactedSegmentBytes: number;
 }
 
 /** How much compaction may write before it frees the files that it replaces. */
@@ -61,6 +66,11 @@ export const UNLIMITED_SPACE: WorkSpace = {
   maxBytes: Infinity,
 };
 
+/** The free space with which compaction may write a segment of this size. */
+export function freeBytesToRewrite(sizeBytes: number): number {
+  return Math.ceil(sizeBytes / WORK_SHARE);
+}
+
 /** The free space of one directory. */
 export class FreeSpace {
   readonly removals: DelayedRemovals;
@@ -75,6 +85,7 @@ export class FreeSpace {
   #waitingBytes = 0;
   #cautiousLooks = 0;
   #rejectedMs = -Infinity;
+  #compactedSegmentBytes: number | null = null;
   /** Appended bytes after which to check again. */
   #lookAfterBytes = LOOK_MIN_BYTES;
 
@@ -94,6 +105,12 @@ export class FreeSpace {
   /** Whether replication has used up its half of the reserved space. */
   get isExhausted(): boolean {
     return this.#replicaBytes < Math.max(EXHAUSTED_BYTES, this.#waitingBytes);
+  }
+
+  /** The size up to which segments of compacted logs grow, so that the reserve is enough to rewrite each. */
+  get compactedSegmentBytes(): number {
+    return this.#compactedSegmentBytes ??=
+      this.#measure()?.compactedSegmentBytes ?? Infinity;
   }
 
   /** Whether a follower may append this much. */
@@ -162,7 +179,7 @@ export class FreeSpace {
       : freeBytes;
     return {
       preferredBytes: Math.max(WORK_BYTES_MIN, usableBytes / 2),
-      maxBytes: freeBytes * 3 / 4,
+      maxBytes: freeBytes * WORK_SHARE,
     };
   }
 
@@ -174,6 +191,7 @@ export class FreeSpace {
     const space = this.#measure();
     if (space === null) return;
     const { freeBytes, limitBytes, tightBytes } = space;
+    this.#compactedSegmentBytes = space.compactedSegmentBytes;
     this.#isTight = freeBytes < tightBytes;
     this.#lookAfterBytes = Math.max(
       Math.min(LOOK_MIN_BYTES, limitBytes / 4 || Infinity),
@@ -214,10 +232,15 @@ export class FreeSpace {
     try {
       const { freeBytes, totalBytes } = host.disk.space(path);
       const shareBytes = Math.floor(totalBytes * DEFAULT_SHARE);
-      const limitBytes = minFreeBytes ??
-        Math.min(DEFAULT_MIN_FREE_BYTES, shareBytes);
+      const defaultBytes = Math.min(DEFAULT_MIN_FREE_BYTES, shareBytes);
+      const limitBytes = minFreeBytes ?? defaultBytes;
       const tightBytes = 2 * limitBytes + Math.min(TIGHT_MAX_BYTES, shareBytes);
-      return { freeBytes, limitBytes, tightBytes };
+      // A lower limit than the default would create too many files.
+      const compactedSegmentBytes = Math.max(
+        WORK_BYTES_MIN,
+        Math.floor(Math.max(limitBytes, defaultBytes) * SEGMENT_SHARE),
+      );
+      return { freeBytes, limitBytes, tightBytes, compactedSegmentBytes };
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
       return null;

@@ -21,10 +21,8 @@ import {
 } from "../../platform/base/big_endian.ts";
 import { crc32c } from "../../platform/base/crc32c.ts";
 
-/** Where an entry has the offset of its marker. */
-export const LAST_OFFSET_POSITION = 18;
 /** Size of one entry, in bytes. */
-export const TRANSACTION_ENTRY_BYTES = 34;
+const TRANSACTION_ENTRY_BYTES = 34;
 const VERSION = 0;
 
 /** A transaction that a `read_committed` consumer must skip. */
@@ -213,7 +211,7 @@ function encodeAbortedTransaction(
   writeInt16(bytes, 0, VERSION);
   writeInt64(bytes, 2, entry.producerId);
   writeInt64(bytes, 10, entry.firstOffset);
-  writeInt64(bytes, LAST_OFFSET_POSITION, entry.lastOffset);
+  writeInt64(bytes, 18, entry.lastOffset);
   writeInt64(bytes, 26, entry.lastStableOffset);
   return bytes;
 }
@@ -236,7 +234,7 @@ export function decodeTransactionIndex(
     const entry = {
       producerId: readInt64(bytes, at + 2),
       firstOffset: readInt64(bytes, at + 10),
-      lastOffset: readInt64(bytes, at + LAST_OFFSET_POSITION),
+      lastOffset: readInt64(bytes, at + 18),
       lastStableOffset: readInt64(bytes, at + 26),
     };
     const isPossible = view.getInt16(at) === VERSION &&

@@ -5,7 +5,7 @@
 //   *.cleaned               an unfinished compaction: removed, and with it
 //                           the *.swap files from its offset on
 //   *.swap                  a finished compaction: replaces the
-//                           segments that it covers, or the tail of one
+//                           segments that it covers
 //   indexes without a .log  removed
 //
 // Source: Kafka documentation, "Log Compaction"; reliability: rules 26 and 27.
@@ -24,7 +24,6 @@ import {
   SWAP_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
 } from "../segment/segment.ts";
-import { finishSplit } from "./finish_split.ts";
 
 /** Whether startup removes a file with this name, or swaps it in for another. */
 export function isLeftOver(name: string): boolean {
@@ -96,15 +95,6 @@ function finishSwaps(
   for (const name of names) {
     const base = parseFileOffset(name, LOG_SUFFIX + SWAP_SUFFIX);
     if (base === null) continue;
-    const replacesNone = !names.some((other) =>
-      other !== name && other.startsWith(offsetName(base) + LOG_SUFFIX)
-    );
-    const head = names.findLast((other) =>
-      (parseFileOffset(other) ?? base) < base
-    );
-    if (replacesNone && head !== undefined) {
-      finishSplit(disk, path, offsetOf(head), base);
-    }
     const end = endOffsetOf(disk, `${path}/${name}`, base);
     remove((other) =>
       [LOG_SUFFIX, ...INDEX_SUFFIXES].some((suffix) => {

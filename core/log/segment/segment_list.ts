@@ -120,17 +120,6 @@ export class SegmentList {
     );
   }
 
-  /** Adds a segment that has taken over the last batches of a closed one. */
-  insert(segment: Segment): void {
-    const index = this.floorIndex(segment.baseOffset);
-    assert(
-      index >= 0 && index < this.count - 1 &&
-        this.at(index)!.baseOffset < segment.baseOffset,
-      `Segment ${segment.baseOffset} is not within a closed segment`,
-    );
-    this.#splice(index + 1, 0, segment);
-  }
-
   /** Removes `count` segments from the front. */
   removeFirst(count: number): Segment[] {
     assert(count < this.count, "The active segment is never removed");

@@ -100,6 +100,11 @@ export class SegmentWriter {
     if (active.sizeBytes > config["segment.bytes"] - sizeBytes) return true;
     if (!active.fits(batches[batches.length - 1].lastOffset)) return true;
     if (active.sizeBytes === 0) return false;
+    const compactedBytes = this.#environment.freeSpace?.compactedSegmentBytes;
+    if (
+      active.sizeBytes + sizeBytes > (compactedBytes ?? Infinity) &&
+      config["cleanup.policy"].includes("compact")
+    ) return true;
     let maxTimestampMs: Int64 = NO_TIMESTAMP;
     for (const batch of batches) {
       maxTimestampMs = maxInt64(maxTimestampMs, batch.maxTimestampMs);

@@ -84,7 +84,7 @@ export function cleanNow(
   }).finally(() => worker.close());
 }
 
-/** Makes the cleaner split every larger segment in a log's directory, as on a tight disk. */
+/** Makes the cleaner keep its groups of segments within this size, as on a tight disk. */
 export function limitWorkSpace(
   log: PartitionLog,
   preferredBytes: number,

@@ -12,12 +12,7 @@ import {
   setBaseOffset,
   setPartitionLeaderEpoch,
 } from "../../platform/record/record_batch.ts";
-import {
-  allRecords,
-  cleanNow,
-  limitWorkSpace,
-  readCommitted,
-} from "./compaction_model.ts";
+import { allRecords, cleanNow, readCommitted } from "./compaction_model.ts";
 import {
   openTestLogs,
   testTopicConfig,
@@ -55,7 +50,6 @@ class Written implements Step {
   step = "create";
   readonly records: Appended[] = [];
   durableEnd = 0;
-  wasStartInterrupted = false;
   #count = 0;
   #sequence = 0;
 
@@ -160,11 +154,7 @@ class Written implements Step {
 }
 
 /** Two runs over a log with transactions and tombstones, the second with less to do. */
-async function live(
-  host: Host,
-  written: Written,
-  workBytes: number,
-): Promise<void> {
+async function live(host: Host, written: Written): Promise<void> {
   const dirs = await openTestLogs(host, { topicConfig: CONFIG });
   try {
     const log = dirs.createLog({
@@ -173,7 +163,6 @@ async function live(
       topicId: TOPIC_ID,
       config: CONFIG,
     });
-    limitWorkSpace(log, workBytes);
     written.step = "append and roll";
     written.append(log, ["a", "b", "c"]);
     written.append(log, ["a", "d!", "e"]);
@@ -272,11 +261,7 @@ async function checkNextLife(host: Host, written: Written): Promise<void> {
   await sleep(host.clock, 100);
   strictEqual(await dirs.close(), true);
   const folder = `${DIRECTORY}/t-0`;
-  // An interrupted start can leave a torn snapshot of an old segment, which a load discards.
-  const findings = verifyPartition(host.disk, folder).filter(({ path }) =>
-    !(written.wasStartInterrupted && path.endsWith(".snapshot"))
-  );
-  deepEqual(findings, []);
+  deepEqual(verifyPartition(host.disk, folder), []);
   const left = host.disk.list(folder).filter((name) =>
     /\.(cleaned|swap|deleted|tmp)$/.test(name)
   );
@@ -284,30 +269,20 @@ async function checkNextLife(host: Host, written: Written): Promise<void> {
 }
 
 /** Compaction: clean, swap, stop. */
-export const compactionWorkload: SweepWorkload = workloadOf(
-  "compacted",
-  Infinity,
-);
-/** The same on a tight disk, where segments are split first. */
-export const splitWorkload: SweepWorkload = workloadOf("split", 380);
-
-function workloadOf(name: string, workBytes: number): SweepWorkload {
-  const begin = (sim: SimHost): SweepLife => {
+export const compactionWorkload: SweepWorkload = {
+  name: "compacted",
+  begin: (sim: SimHost): SweepLife => {
     const written = new Written();
     return {
       get step() {
         return written.step;
       },
-      live: () => live(sim.host, written, workBytes),
-      recover: () => {
-        written.wasStartInterrupted = true;
-        return openAndClose(sim.host);
-      },
+      live: () => live(sim.host, written),
+      recover: () => openAndClose(sim.host),
       check: () => checkNextLife(sim.host, written),
     };
-  };
-  return { name, begin };
-}
+  },
+};
 
 function append(log: PartitionLog, bytes: Uint8Array): void {
   log.append(bytes, { leaderEpoch: 0, nowMs: 2_000_000, origin: "replica" });

@@ -1,7 +1,7 @@
 // All disk operations of a log, as sweep workloads. Each step is tried both as the last
 // one before a crash and as the one that fails.
 
-import { compactionWorkload, splitWorkload } from "./compaction_sweep.ts";
+import { compactionWorkload } from "./compaction_sweep.ts";
 import { directoriesWorkload } from "./directories_sweep.ts";
 import type { SweepWorkload } from "./disk_sweep.ts";
 import { rolledWorkload, smallWorkload } from "./log_sweep.ts";
@@ -20,7 +20,6 @@ export const DISK_WORKLOADS: readonly SweepWorkload[] = [
   smallWorkload,
   retentionWorkload,
   compactionWorkload,
-  splitWorkload,
   directoriesWorkload,
   moveWorkload,
   movesWorkload,
@@ -29,7 +28,6 @@ export const DISK_WORKLOADS: readonly SweepWorkload[] = [
   deferredAppendsWorkload,
   ...[rolledWorkload, compactionWorkload].map(onSlowDisk),
   ...[
-    splitWorkload,
     retentionWorkload,
     directoriesWorkload,
     moveWorkload,
