@@ -736,7 +736,8 @@ export const brokerRowsUsed = {
     min: 14,
     importance: "high",
     dynamic: "cluster-wide",
-    doc: "Size of a segment file.",
+    doc:
+      "Size of a segment file. In a compacted topic, segments may be smaller, so that the space that `log.dirs.min.free.bytes` reserves is enough to compact them.",
   },
   "log.segment.delete.delay.ms": {
     type: "long",

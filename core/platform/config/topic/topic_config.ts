@@ -345,7 +345,8 @@ export const topicConfig = configTable({
     importance: "medium",
     dynamic: "cluster-wide",
     synonyms: ["log.segment.bytes"],
-    doc: "Size of a segment file.",
+    doc:
+      "Size of a segment file. In a compacted topic, segments may be smaller, so that the space that `log.dirs.min.free.bytes` reserves is enough to compact them.",
   },
   "segment.index.bytes": {
     type: "int",
