@@ -145,6 +145,11 @@ async function add(client: ZooKeeperClient, member: Member): Promise<unknown> {
 
 function memberOf(text: string): Member {
   const separator = text.indexOf("=");
+  if (separator < 1) {
+    throw new UsageError(
+      `--server: expected N=HOST:PORT:PORT, got ${JSON.stringify(text)}`,
+    );
+  }
   try {
     return parseMember(text.slice(0, separator), text.slice(separator + 1));
   } catch (error) {

@@ -2,6 +2,7 @@
 // --ensemble it runs a whole ensemble on this machine.
 
 import { STATUS, WARN } from "../../core/platform/base/logger.ts";
+import { asError } from "../../core/client/client_error.ts";
 import { buildInfo } from "../../core/tools/cli/build_info.ts";
 import { command, type CommandContext } from "../../core/tools/cli/command.ts";
 import { ExitCode } from "../../core/tools/cli/exit_code.ts";
@@ -183,17 +184,18 @@ async function runServer(
     path: absolutePath(context, settings.file),
     remark: context.note,
   });
-  const levelsNow = () => load(command, settings, false).config["log.level"];
+  const reload = (): LoadedCoordinatorConfig => load(command, settings, false);
   const log = coordinatorLog(
     context,
     loaded.config["log.level"],
-    settings.file === undefined ? null : levelsNow,
+    settings.file === undefined ? null : () => reload().config["log.level"],
   );
   try {
     const server = await start(
       { ...context, note: log.logger },
       loaded,
       membership,
+      reload,
     );
     for (const line of server.open) context.note(line, WARN);
     const failure = await serve(context, await serviceManager(context), {
@@ -340,10 +342,30 @@ function remarks(
   return lines;
 }
 
+/** Whether the configuration, as its files are now, has a line for a server. */
+function isListed(
+  { note }: ServerContext,
+  reload: () => LoadedCoordinatorConfig,
+  id: number,
+): boolean {
+  try {
+    return reload().servers.some((server) => Number(server.id) === id);
+  } catch (error) {
+    note(
+      `Cannot look for server.${id} in the configuration: ${
+        asError(error).message
+      }`,
+      WARN,
+    );
+    return false;
+  }
+}
+
 async function start(
-  context: CommandContext,
+  context: ServerContext,
   { config, texts }: LoadedCoordinatorConfig,
   membership: Membership | null,
+  reload: () => LoadedCoordinatorConfig,
 ): Promise<RunningCoordinator> {
   const { host } = context;
   try {
@@ -351,7 +373,7 @@ async function start(
       host,
       config,
       membership,
-      admitsJoiners: true,
+      isListed: (id) => isListed(context, reload, id),
       logins: coordinatorLogins(context, texts),
       quorumLogins: quorumLogins(context, config),
       release: buildInfo().version,

@@ -54,11 +54,8 @@ export interface CoordinatorOptions {
   readonly membership?: Membership | null;
   /** See `PeerOptions.foundsWithAllVoters`. */
   readonly foundsWithAllVoters?: boolean;
-  /**
-   * Whether a server that is no member may follow even without `reconfigEnabled`, as in ZooKeeper.
-   * Growing by a rolling restart depends on that.
-   */
-  readonly admitsJoiners?: boolean;
+  /** See `ConfigurationsOptions.isListed`. Growing by a rolling restart depends on it. */
+  readonly isListed?: (id: number) => boolean;
   /** See `StoreOptions.reservesSpace`. */
   readonly reservesSpace?: boolean;
   /** The users that may authenticate with SASL; none if omitted. */
@@ -330,9 +327,9 @@ class Starting {
 
   /** The configuration to start with, and how it may change. */
   #changes({ selfId, members, joiner, path = null }: Membership) {
-    const { host, config, logger, admitsJoiners } = this.#options;
+    const { host, config, logger, isListed } = this.#options;
     const isChangeable = config.reconfigEnabled;
-    if (!isChangeable) return { active: members, changes: { admitsJoiners } };
+    if (!isChangeable) return { active: members, changes: { isListed } };
     const keeper = new ConfigFiles({
       disk: host.disk,
       path: path ?? `${config.dataDir}/zoo.cfg`,

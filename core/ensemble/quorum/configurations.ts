@@ -27,11 +27,16 @@ export interface ConfigurationsOptions {
   readonly lastSeen?: QuorumConfig | null;
   /** Whether reconfiguration is allowed: `reconfigEnabled`. */
   readonly isChangeable?: boolean;
-  /** Whether a server that is no member may follow, without a vote. By default, only if `isChangeable`. */
-  readonly admitsJoiners?: boolean;
+  /** Whether the operator has listed a server as a member since this one started. */
+  readonly isListed?: (id: number) => boolean;
   readonly keeper?: ConfigKeeper;
   /** This server, while it is not a member of `active`. */
   readonly joiner?: Member;
+}
+
+/** Why a server that `Configurations.admits` rejects was disconnected, for the log. */
+export function notAdmittedText(id: number): string {
+  return `it calls itself server ${id}, which is not in the configuration; if it is a new member, add server.${id} to this server's zoo.cfg`;
 }
 
 /**
@@ -41,8 +46,7 @@ export interface ConfigurationsOptions {
 export class Configurations {
   /** Whether reconfiguration is allowed. */
   readonly isChangeable: boolean;
-  /** Whether a server that is no member may follow, without a vote. */
-  readonly admitsJoiners: boolean;
+  readonly #isListed: (id: number) => boolean;
   readonly #selfId: number;
   readonly #keeper: ConfigKeeper | null;
   #active: QuorumConfig;
@@ -56,7 +60,7 @@ export class Configurations {
     const { active, selfId } = options;
     this.#selfId = selfId;
     this.isChangeable = options.isChangeable ?? false;
-    this.admitsJoiners = options.admitsJoiners ?? this.isChangeable;
+    this.#isListed = options.isListed ?? (() => false);
     this.#keeper = options.keeper ?? null;
     this.#active = active;
     const { lastSeen } = options;
@@ -117,6 +121,11 @@ export class Configurations {
   member(id: number): Member | null {
     return this.#active.members.get(id) ?? this.#lastSeen.members.get(id) ??
       null;
+  }
+
+  /** Whether a server may follow and receive the tree. One that is about to join does so without a vote. */
+  admits(id: number): boolean {
+    return this.isChangeable || this.member(id) !== null || this.#isListed(id);
   }
 
   /** This server as it was configured last, though it may have been removed. */

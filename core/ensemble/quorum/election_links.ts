@@ -21,7 +21,7 @@ import { Reader } from "../../platform/wire/reader.ts";
 import { Writer } from "../../platform/wire/writer.ts";
 import { utf8Size } from "../../platform/wire/writer.ts";
 import { readExactly } from "./read_exactly.ts";
-import type { Configurations } from "./configurations.ts";
+import { type Configurations, notAdmittedText } from "./configurations.ts";
 import { parseMember } from "./quorum_config.ts";
 import { NOTIFICATION_BYTES_MAX } from "./vote.ts";
 import {
@@ -167,7 +167,7 @@ export class ElectionLinks {
       io = await admitServer(io, this.#options);
       if (!this.#isWelcome(id, address)) {
         logger(
-          `Refused ${io.peer} on the election port: it calls itself server ${id}, which is not in the configuration`,
+          `Refused ${io.peer} on the election port: ${notAdmittedText(id)}`,
           WARN,
         );
         io.close();
@@ -218,7 +218,7 @@ export class ElectionLinks {
     const { selfId, configs } = this.#options;
     if (id === selfId) return false;
     if (configs.member(id) !== null) return true;
-    if (!configs.admitsJoiners || address === null) return false;
+    if (address === null || !configs.admits(id)) return false;
     const isKnown = this.#strangers.has(id);
     if (!isKnown && this.#strangers.size >= STRANGERS_MAX) return false;
     this.#strangers.set(id, address);

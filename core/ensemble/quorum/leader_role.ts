@@ -302,7 +302,7 @@ export class LeaderRole implements Replica {
   }
 
   async #hear(link: LearnerLink): Promise<QuorumPacket> {
-    return this.#heard(link, await link.receive());
+    return this.#heard(link, await link.stream.receive());
   }
 
   #heard(link: LearnerLink, packet: QuorumPacket): QuorumPacket {

@@ -6,13 +6,9 @@ import type { Clock } from "../../platform/host/host.ts";
 import { concatBytes } from "../../platform/base/bytes.ts";
 import type { Proposal } from "../proposal.ts";
 import type { ZnodeStore } from "../storage/znode_store.ts";
-import type { Configurations } from "./configurations.ts";
+import { type Configurations, notAdmittedText } from "./configurations.ts";
 import { encodeLong, type LearnerInfo } from "./packet_data.ts";
-import {
-  type PacketStream,
-  PacketType,
-  type QuorumPacket,
-} from "./packet_stream.ts";
+import { type PacketStream, PacketType } from "./packet_stream.ts";
 import { sendSnapshot } from "./snapshot_transfer.ts";
 
 interface HeldPacket {
@@ -78,10 +74,6 @@ export class LearnerLink {
 
   pingReturned(): void {
     this.confirmedRound = this.#pingRounds.shift() ?? this.confirmedRound;
-  }
-
-  receive(): QuorumPacket | Promise<QuorumPacket> {
-    return this.stream.takeNow() ?? this.stream.receive();
   }
 
   /** Sends a tree; packets that are sent meanwhile follow it. */
@@ -151,12 +143,10 @@ export function problemOf(
 ): string | null {
   const isInfo = packetType === PacketType.followerInfo ||
     packetType === PacketType.observerInfo;
-  // A server that is about to join first follows without a vote.
-  const isKnown = serverId !== selfId &&
-    (configs.admitsJoiners || configs.member(serverId) !== null);
-  if (!isKnown || !isInfo) {
-    return `it calls itself server ${serverId}, which is not in the configuration`;
+  if (!isInfo || serverId === selfId) {
+    return `it calls itself server ${serverId}, but is not a follower or an observer of this server`;
   }
+  if (!configs.admits(serverId)) return notAdmittedText(serverId);
   if (configs.isChangeable && configVersion > configs.active.version) {
     return `server ${serverId} knows a newer configuration, ${
       configVersion.toString(16)

@@ -5,8 +5,10 @@
 // that joins or leaves is running: the bridge. It also supplies the vote that the larger ensemble
 // needs while a server restarts. A second voter can join after the round, or leave before it:
 //
-//   3 → 5   start 4; restart 1, 2 and 3; start 5
-//   5 → 3   stop 5; restart 1, 2 and 3; stop 4
+//   3 → 5   edit the files; start 4; restart 1, 2 and 3; start 5
+//   5 → 3   stop 5; edit the files; restart 1, 2 and 3; stop 4
+//
+// The files come first because a running kq server lets the bridge follow only if its zoo.cfg lists it.
 //
 // A server ignores votes for a server that it does not know, so an election in the middle of a round
 // may not end. The leader must therefore be a server that stays, and must restart last.
@@ -50,6 +52,7 @@ export class StaticPlan {
         [...members.values(), ...bridges, ...later],
         0n,
       );
+      this.#configure(next);
       for (const bridge of bridges) {
         // One voter is no majority of the new members, so the bridge cannot follow it yet.
         if (voterCount === 1) this.#steps.allowEmptyVote(bridge);
@@ -89,9 +92,18 @@ export class StaticPlan {
       );
       for (const id of first) this.#stop(id);
       for (const id of bridges) this.#takeLeadershipFrom(members.get(id)!);
+      this.#configure(next);
       this.#restartAll(next);
       for (const id of bridges) this.#stop(id);
     } while (voters.length > 0);
+  }
+
+  #configure(next: QuorumConfig): void {
+    // A single server line would otherwise start a standalone server, which ignores that line's client port.
+    this.#steps.configure(next, [
+      ...this.#settings,
+      ...next.voterCount === 1 ? ["standaloneEnabled=false"] : [],
+    ]);
   }
 
   #start(member: Member, members: QuorumConfig): void {
@@ -131,11 +143,6 @@ export class StaticPlan {
       this.#holdsWithout(id, before) && this.#holdsWithout(id, next)
     );
     if (!holds) this.#requireRunning(staying);
-    // A single server line would otherwise start a standalone server, which ignores that line's client port.
-    this.#steps.configure(next, [
-      ...this.#settings,
-      ...next.voterCount === 1 ? ["standaloneEnabled=false"] : [],
-    ]);
     for (const id of order) {
       const mayLead = this.#leaderId === null && id !== order.at(-1);
       const effect = !holds ? "outage" : mayLead ? "outageIfLeader" : "none";

@@ -301,3 +301,40 @@ test(
     await checkTolerance(machines, 5);
   },
 );
+
+test(
+  "a server that is no member follows only once the members' files list it",
+  {
+    size: 3,
+    isDynamic: false,
+    isSecured: false,
+  },
+  async (machines) => {
+    const listed = [...machines.readConfig(1), `server.${lineOf(4)}`];
+    const staysOut = async (logged: RegExp): Promise<void> => {
+      const wait = [
+        "wait",
+        "coordinator",
+        "zk4:2181",
+        "--only",
+        "--for",
+        "10s",
+      ];
+      notEqual((await machines.kq(wait)).exitCode, 0);
+      match(machines.logs, logged);
+    };
+    machines.writeConfig(4, listed);
+    machines.writeDataFile(4, "myid", "4");
+    await machines.start(4);
+    await staysOut(/Refused .* add server\.4 to this server's zoo\.cfg/);
+    for (const id of [1, 2, 3]) {
+      machines.writeConfig(id, [
+        ...listed,
+        "tickTime=x",
+      ]);
+    }
+    await staysOut(/Cannot look for server\.4 .*tickTime/);
+    for (const id of [1, 2, 3]) machines.writeConfig(id, listed);
+    await machines.untilServing();
+  },
+);
