@@ -223,6 +223,36 @@ Deno.test("zk secure protects the cluster's root, so that top-level znodes canno
     await succeeds(kq, "zk create /kafka/kafka-acl");
   }));
 
+Deno.test("zk secure and its undo leave a root that is shared, or has an ACL of its own", () =>
+  withServer(async (kq, connect) => {
+    await succeeds(kq, "zk create /shared/app -p");
+    for (const root of ["shared", "own"]) {
+      await succeeds(kq, `zk create /${root}/brokers -p`);
+    }
+    const flags = (root: string): string =>
+      `-z ${connect}/${root} --auth kafka:pw`;
+    const { stderr } = await kq(`zk secure ${flags("shared")}`);
+    await succeeds(kq, "zk create /shared/other");
+    const [, remedy] = /also holds \/app; to protect it, run kq (.*) \(/.exec(
+      stderr,
+    )!;
+    await succeeds(kq, `${remedy} ${flags("shared")}`);
+    await succeeds(
+      kq,
+      `zk acl / --set auth::cdrwa --set world:anyone:r --set ip:10.0.0.1:cd ${
+        flags("own")
+      }`,
+    );
+    await succeeds(kq, `zk secure ${flags("own")}`);
+    for (const root of ["shared", "own"]) {
+      const undo = await kq(`zk secure --undo ${flags(root)}`);
+      equal(undo.exitCode, 0);
+      match(undo.stderr, /warning: the root keeps its ACL/);
+      await fails(kq, `zk create /${root}/new`, 1, /NO_AUTH/);
+      await succeeds(kq, `zk create /${root}/brokers/new`);
+    }
+  }));
+
 Deno.test("a chroot that a broker creates has the ACL of its other znodes", () =>
   withServer(async (kq, connect) => {
     const znodes = await connectZnodes({

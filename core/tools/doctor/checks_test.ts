@@ -660,6 +660,9 @@ Deno.test("open-coordinators reports open znodes until kq zk secure has run", as
     () => found("zookeeper.set.acl=true"),
     /znodes are open despite .*\/brokers\/topics.* => kq zk secure -z /,
   );
+  const ensemble = connect.replace("zookeeper.connect=", "");
+  await scene.kq(`zk acl / --set world:anyone:cdrwa -z ${ensemble}`);
+  strictEqual(await found("zookeeper.set.acl=true"), "");
 });
 
 Deno.test("offset-retention does not mistake compacted records for old ones", async () => {

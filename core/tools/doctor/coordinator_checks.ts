@@ -174,10 +174,20 @@ async function unsecuredZnodes(host: Host, texts: Texts): Promise<Findings> {
   })
     .then((client) => openZnodes(client).finally(() => client.close()))
     .catch(() => []);
+  const mend = `kq zk secure -z ${connect}`;
+  if (paths.some((path) => path !== "/")) {
+    return [{
+      what: `znodes are open despite zookeeper.set.acl=true: ${
+        paths.join(", ")
+      }`,
+      why:
+        "the setting applies only to new znodes, so any client can change these",
+      mend,
+    }];
+  }
+  // Only a note, because the root may have to stay open for other users of the ensemble.
   return paths.length === 0 ? [] : [{
-    what: `znodes are open despite zookeeper.set.acl=true: ${paths.join(", ")}`,
-    why:
-      "the setting applies only to new znodes, so any client can change these",
-    mend: `kq zk secure -z ${connect}`,
+    note:
+      `the cluster's root znode is open despite zookeeper.set.acl=true; any client can create and delete top-level znodes. Fix: ${mend}`,
   }];
 }
