@@ -166,6 +166,15 @@ Deno.test("promote names the clients that have not stopped, and --strict promote
     await Promise.all(readers);
   }));
 
+Deno.test("the mirror warns if the target cannot place the source's replicas", () =>
+  withSites({ brokerCount: 2 }, async (world) => {
+    await world.a.kq("topic create t");
+    await world.b.brokers[1].stop();
+    const mirror = world.start();
+    await mirror.says(/replication factor of 1 instead of 2/);
+    await mirror.stop();
+  }));
+
 Deno.test("promote warns about topics with fewer replicas than the target's default", () =>
   withSites({ brokerCount: 2 }, async (world) => {
     await world.a.kq("topic create single --replication-factor 1");

@@ -21,19 +21,28 @@ import { NO_SETTINGS, type Settings } from "../inventory/settings.ts";
 import type { Stage } from "./direction.ts";
 import { orThrow } from "../inventory/read_errors.ts";
 
-/** A topic with the partitions and settings of another, at a link's target. */
-export function newCopy(
+export function replicaCountOf({ partitions }: Described): number {
+  return partitions[0].replicas.length;
+}
+
+/** The replication factor for `newCopy`; `undefined` for the target's default. */
+export function copyReplicas(
   { target, flow }: Link,
   name: string,
+  original: Described,
+): Promise<number | undefined> {
+  const asked = flow.config["replication.factor"];
+  return replicasAt(target, name, asked, replicaCountOf(original));
+}
+
+/** A topic with the partitions and settings of another, at a link's target. */
+export function newCopy(
+  { flow }: Link,
+  { name, replicationFactor }: Pick<NewTopic, "name" | "replicationFactor">,
   original: Described,
   usual: Settings,
   mark: Mark,
 ): NewTopic {
-  const replicationFactor = replicasAt(
-    target,
-    flow.config["replication.factor"],
-    original.partitions[0].replicas.length,
-  );
   const changes = settingChanges(flow, original.settings, {
     settings: usual,
     replicationFactor: replicationFactor ?? 1,

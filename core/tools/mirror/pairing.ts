@@ -13,7 +13,13 @@ import {
   sourceOf,
   sourceText,
 } from "./sink/mirror_calls.ts";
-import { newCopy, syncSettings, targetDefaults } from "./described.ts";
+import {
+  copyReplicas,
+  newCopy,
+  replicaCountOf,
+  syncSettings,
+  targetDefaults,
+} from "./described.ts";
 import { intervalMs } from "./flow_config.ts";
 import type { FlowLog } from "./flow_log.ts";
 import { Ledger } from "./offsets/ledger.ts";
@@ -134,6 +140,24 @@ export class Pairing {
       : loop("source and target are one cluster");
   }
 
+  /** The replication factors of new mirror topics, by those of their source topics. */
+  async #replicationFactors(
+    originals: readonly Described[],
+  ): Promise<Map<number, number | undefined>> {
+    const { names, config } = this.#link.flow;
+    const factors = new Map<number, number | undefined>();
+    for (const [count, [first]] of Map.groupBy(originals, replicaCountOf)) {
+      const name = names.copyOf(first.name);
+      const factor = await copyReplicas(this.#link, name, first);
+      factors.set(count, factor);
+      if (factor === count || config["replication.factor"] !== null) continue;
+      this.#log.sayOnce(
+        `new mirror topics get a replication factor of ${factor} instead of ${count}, because the target accepts no more now; if a broker is offline, raise it later with kq topic alter --replication-factor`,
+      );
+    }
+    return factors;
+  }
+
   /** @returns The errors, by mirror topic name. */
   async #makeMissing(
     originals: readonly Described[],
@@ -146,10 +170,14 @@ export class Pairing {
     if (missing.length === 0) return failures;
     const usual = await targetDefaults(this.#link);
     const keeps = await this.#keepsOffsets();
+    const factors = await this.#replicationFactors(missing);
     const wanted = missing.map((original) =>
       newCopy(
         this.#link,
-        names.copyOf(original.name),
+        {
+          name: names.copyOf(original.name),
+          replicationFactor: factors.get(replicaCountOf(original)),
+        },
         original,
         usual,
         keeps ? this.#markFor(original) : NO_MARK,

@@ -46,21 +46,23 @@ export async function planCreation(
   options: TopicOptions,
 ): Promise<TopicCreation> {
   const { name, source } = topic;
-  const replicationFactor = replicasAt(
-    admin,
-    options.replicationFactor ?? null,
-    source.replicationFactor,
-  )!;
-  if (replicationFactor !== source.replicationFactor) {
-    job.note(
-      `${name}: the replication factor is ${replicationFactor}, and was ${source.replicationFactor}`,
-    );
-  }
   // Brokers validate nothing for a name that is taken.
   const exists = topic.action !== "create" || topic.replacedId !== undefined;
   const checked = exists
     ? `${name.slice(0, CHECKED_NAME_LENGTH_MAX)}-restore-check`
     : name;
+  const replicationFactor = (await retrying(job, () =>
+    replicasAt(
+      admin,
+      checked,
+      options.replicationFactor ?? null,
+      source.replicationFactor,
+    )))!;
+  if (replicationFactor !== source.replicationFactor) {
+    job.note(
+      `${name}: the replication factor is ${replicationFactor}, and was ${source.replicationFactor}`,
+    );
+  }
   const validate = (configs: Settings) =>
     requestCreation(job, admin, { name: checked, source }, {
       replicationFactor,

@@ -5,7 +5,7 @@ import { intervalMs } from "../flow_config.ts";
 import type { Missing } from "../offsets/lag.ts";
 import type { Link } from "../link.ts";
 import type { RateLimit } from "../rate_limit.ts";
-import { newCopy, stageOf, syncSettings } from "../described.ts";
+import { copyReplicas, newCopy, stageOf, syncSettings } from "../described.ts";
 import type { Mirrored } from "../flow_status.ts";
 import { maxBatchBytes, returnedSettings } from "../topic_settings.ts";
 import type { Pair } from "../source/track.ts";
@@ -61,9 +61,16 @@ export async function pairBack(
 ): Promise<Pair> {
   const home = back.target, partitionCount = copy!.partitions.length;
   if (original === null) {
+    const replicationFactor = await copyReplicas(back, topic, copy!);
     throwFirst(
       await createInternalTopics(home, [
-        newCopy(back, topic, copy!, NO_SETTINGS, mark),
+        newCopy(
+          back,
+          { name: topic, replicationFactor },
+          copy!,
+          NO_SETTINGS,
+          mark,
+        ),
       ]),
     );
   } else if (original.partitions.length < partitionCount) {

@@ -78,7 +78,7 @@ export async function ensureTopic(
   const [{ error }] = await createInternalTopics(admin, [{
     name,
     partitionCount,
-    replicationFactor: replicasAt(admin, replicas, OWN_REPLICAS),
+    replicationFactor: await replicasAt(admin, name, replicas, OWN_REPLICAS),
     configs: OWN_TOPIC_SETTINGS,
   }]);
   if (error !== null && error.errorName !== "TOPIC_ALREADY_EXISTS") {
@@ -89,16 +89,25 @@ export async function ensureTopic(
 }
 
 /**
- * The replication factor of a new topic: the requested one, or else the usual one, capped
- * at the number of brokers.
+ * The replication factor of a new topic: the requested one, or else the usual one, capped at
+ * what the cluster can place. Only its controller knows whether offline brokers count for that.
  */
-export function replicasAt(
-  { cluster }: Admin,
+export async function replicasAt(
+  admin: Admin,
+  name: string,
   asked: number | null,
   usual: number,
-): number | undefined {
-  if (asked === -1) return undefined;
-  return asked ?? Math.max(1, Math.min(usual, cluster.metadata.nodes.size));
+): Promise<number | undefined> {
+  if (asked !== null) return asked === -1 ? undefined : asked;
+  let factor = Math.max(1, usual);
+  for (; factor > Math.max(1, admin.cluster.metadata.nodes.size); factor--) {
+    const [{ error }] = await admin.createTopics(
+      [{ name, partitionCount: 1, replicationFactor: factor }],
+      { validateOnly: true },
+    );
+    if (error === null) break;
+  }
+  return factor;
 }
 
 /** Writes to one of MirrorMaker 2's topics. */
