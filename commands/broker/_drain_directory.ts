@@ -3,7 +3,9 @@
 import type { Admin } from "../../core/client/admin.ts";
 import {
   type ConfigChange,
+  type ConfigEntry,
   ConfigResourceType,
+  ConfigSource,
   type LogDirDescription,
 } from "../../core/client/admin/types.ts";
 import { partitionKey } from "../../core/client/metadata.ts";
@@ -35,10 +37,7 @@ import {
 import type { Reassignment } from "../../core/tools/reassignment/reassignment_file.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
 import { readPlacement } from "../../core/tools/reassignment/placement.ts";
-import {
-  ThrottleConfigs,
-  warnIfUncleared,
-} from "../../core/tools/reassignment/throttle_configs.ts";
+import { DIRECTORY_RATE_KEY } from "../../core/replication/controller/reassignment/decide_throttle.ts";
 import type { PlanFlags } from "./_plan.ts";
 import { errorsOf } from "../../core/tools/change/effects.ts";
 
@@ -72,6 +71,7 @@ export async function drainDirectory(
   if (error !== null) throw error;
   const settings = new Map(entries.map(({ name, value }) => [name, value]));
   const changes = cordonChanges(settings, disks.source);
+  const unthrottle = `kq config unset broker ${brokerId} ${DIRECTORY_RATE_KEY}`;
   await requireAlterCluster(admin);
   return await runChange(context, admin, flags, {
     undo: async () =>
@@ -125,12 +125,12 @@ export async function drainDirectory(
           bytesPerSecond: null,
           directoryBytesPerSecond: flags.rate,
           isDetached: flags.detach,
+          unthrottle,
         });
         if (exitCode !== ExitCode.DONE || flags.detach) return exitCode;
-      } else if (flags.rate !== null) {
-        await warnIfUncleared(
-          context,
-          new ThrottleConfigs(context, admin).clearDirectories([brokerId], []),
+      } else if (entries.some(isDirectoryThrottle)) {
+        context.note(
+          `warning: broker ${brokerId} has a throttle between its log directories; if an earlier run left it, ${unthrottle} removes it`,
         );
       }
       return reportResult(
@@ -140,6 +140,10 @@ export async function drainDirectory(
       );
     },
   });
+}
+
+function isDirectoryThrottle({ name, source }: ConfigEntry): boolean {
+  return name === DIRECTORY_RATE_KEY && source === ConfigSource.dynamicBroker;
 }
 
 /** @throws {ExitError} If the directory does not exist, or is offline. */

@@ -19,6 +19,7 @@ import {
 import { requireAlterCluster } from "../../core/tools/access/permissions.ts";
 import { joinUndos, type Undo } from "../../core/tools/change/undo.ts";
 import { reassignmentUndo } from "../../core/tools/reassignment/reassignment_undo.ts";
+import { errorText } from "../../core/tools/cli/item_errors.ts";
 import { configUndo } from "../../core/tools/configs/config_undo.ts";
 import {
   cordonableBrokers,
@@ -26,8 +27,8 @@ import {
   cordonOf,
 } from "../../core/tools/reassignment/cordoned_brokers.ts";
 import {
+  clearingFailures,
   ThrottleConfigs,
-  warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { spaceWarnings } from "../../core/tools/reassignment/disk_space.ts";
 import type { Effects } from "../../core/tools/change/effects.ts";
@@ -139,7 +140,7 @@ export async function planUndo(
   return joinUndos([
     await configUndo(admin, await cordonableBrokers(admin, brokers.ids), [
       cordonChange(brokers.isOpen),
-    ], ({ name }) => cordonOf(name)),
+    ], { subjectOf: ({ name }) => cordonOf(name) }),
     await reassignmentUndo(admin, moves, paceOf(flags)),
   ]);
 }
@@ -150,8 +151,8 @@ export async function clearEarlierThrottles(
   admin: Admin,
   ids: readonly number[],
 ): Promise<void> {
-  await warnIfUncleared(
-    context,
-    new ThrottleConfigs(context, admin).clearCompleted(ids),
-  );
+  const clearing = new ThrottleConfigs(context, admin).clearCompleted(ids);
+  for (const { name, error } of await clearingFailures(clearing)) {
+    context.note(`warning: ${name}: ${errorText(error)}`);
+  }
 }

@@ -40,7 +40,6 @@ import {
 import {
   clearingFailures,
   ThrottleConfigs,
-  warnIfUncleared,
 } from "../../core/tools/reassignment/throttle_configs.ts";
 import { brokersArgument, existingBrokers } from "./_node_brokers.ts";
 
@@ -52,8 +51,8 @@ export default command({
   details: `
     Shows the progress of a replaced or restarted broker, until its replicas are in sync. Run it
     before the broker starts to throttle from the beginning. When the command ends, also by Ctrl-C
-    or a hangup, it restores the earlier throttle settings. If it was killed, the next run removes
-    its throttle. Partitions that are being reassigned are left to kq reassign status.`,
+    or a hangup, it restores the earlier throttle settings. If it was killed, the next run warns
+    of its throttle. Partitions that are being reassigned are left to kq reassign status.`,
   args: [brokersArgument],
   flags: {
     ...throttleFlag(
@@ -119,14 +118,12 @@ export default command({
         configured = liveBrokers;
       };
       let exitCode: number;
-      let isInSync = false;
       try {
         await follow(context, admin, {
           ids,
           forMs: flags.for ?? Infinity,
           throttle,
         });
-        isInSync = true;
         context.note(`broker ${ids.join(", ")}: in sync`);
       } finally {
         exitCode = reportItems(
@@ -135,15 +132,11 @@ export default command({
             throttles.clear([...throttled.values()], "own"),
           ),
         );
-        // A run that only watches must not lift the throttle of another one early.
-        if (isInSync || rate !== null) {
-          await warnIfUncleared(
-            context,
-            throttles.clearLeftovers(({ brokerId }) => ids.includes(brokerId)),
-          );
-        }
         throttles.noteReplacedRates();
       }
+      // A user who may only watch cannot read the settings.
+      await throttles.warnOfLeftovers(({ brokerId }) => ids.includes(brokerId))
+        .catch(() => {});
       return exitCode;
     });
   },

@@ -1,8 +1,10 @@
 // Maintenance of brokers and disks, and what it must not leave behind.
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { withThreeNodes } from "../../core/testing/fixtures/three_nodes.ts";
 import { CHECKS } from "../../core/tools/doctor/checks.ts";
+import { kafkaScripts } from "../kafka_scripts/mod.ts";
 
 const RECORDS = `${"x".repeat(500_000)}\n`.repeat(8);
 
@@ -80,10 +82,13 @@ Deno.test("a drained log directory stays empty, and can be removed", () =>
     deepEqual(counts(), [2, 2]);
     await kq("broker drain 2 --log-dir /data/b --throttle 1MB/s --detach");
     await settled("t");
-    match(
-      (await kq("broker drain 2 --log-dir /data/b --throttle 1MB/s")).stderr,
-      /removed replica.alter[^]*no replicas left/,
-    );
+    const again = "broker drain 2 --log-dir /data/b --throttle 1MB/s";
+    const { stderr } = await kq(again);
+    match(stderr, /no replicas left/);
+    match((await kq("config get broker 2")).stdout, /replica\.alter/);
+    await kq(/left it, kq (.*) removes it/.exec(stderr)![1]);
+    await settled("t");
+    doesNotMatch((await kq(again)).stderr, /throttle/);
     await kq("topic create new --partitions 2");
     await settled("new");
     deepEqual(counts(), [6, 0]);
@@ -97,35 +102,36 @@ Deno.test("a drained log directory stays empty, and can be removed", () =>
     await kq("cluster health");
   }));
 
-Deno.test("a throttle that was left is reported, and removed by the remedy or the next catch-up", () =>
+Deno.test("a throttle that may be the operator's is reported, and only its remedy removes it", () =>
   withThreeNodes(async ({ kq, settled }) => {
     await kq("topic create t");
-    for (const usesRemedy of [true, false]) {
-      await kq(
-        "config set topic t leader.replication.throttled.replicas=0:1 follower.replication.throttled.replicas=0:2",
+    await kq(
+      "config set topic t leader.replication.throttled.replicas=0:1 follower.replication.throttled.replicas=0:2",
+    );
+    await kq("config set broker 2 follower.replication.throttled.rate=9000");
+    await settled("t");
+    for (const flags of ["", " --throttle 1MB/s"]) {
+      match(
+        (await kq(`broker catch-up 2${flags}`)).stderr,
+        /throttle remains on t-0; .* kq doctor --only throttles/,
       );
-      await kq("config set broker 2 follower.replication.throttled.rate=9000");
-      await settled("t");
-      const { stdout } = await kq("doctor --only throttles", { exitCode: 1 });
-      const skips = CHECKS.filter(({ name }) => name !== "throttles")
-        .map(({ name }) => `--skip ${name}`).join(" ");
-      equal((await kq(`doctor ${skips}`)).stdout, stdout);
-      const remedies = stdout.match(/config unset .*/g)!;
-      equal(remedies.length, 2);
-      if (usesRemedy) {
-        for (const line of remedies) await kq(line);
-      } else {match(
-          (await kq("broker catch-up 2")).stderr,
-          /an earlier run left on t-0/,
-        );}
-      await settled("t");
-      await kq("doctor --only throttles");
     }
+    await kq("topic alter t --replication-factor 3 --throttle 1MB/s");
+    await settled("t");
+    const { stdout } = await kq("doctor --only throttles", { exitCode: 1 });
+    const skips = CHECKS.filter(({ name }) => name !== "throttles")
+      .map(({ name }) => `--skip ${name}`).join(" ");
+    equal((await kq(`doctor ${skips}`)).stdout, stdout);
+    const remedies = stdout.match(/config unset .*/g)!;
+    equal(remedies.length, 2);
+    for (const line of remedies) await kq(line);
+    await settled("t");
+    await kq("doctor --only throttles");
     await kq(
       "config set topic t leader.replication.throttled.replicas=* follower.replication.throttled.replicas=*",
     );
     await kq("config set broker 2 follower.replication.throttled.rate=9000");
-    doesNotMatch((await kq("broker catch-up 2")).stderr, /removed/);
+    doesNotMatch((await kq("broker catch-up 2")).stderr, /throttle/);
     await kq("doctor --only throttles");
   }));
 
@@ -152,3 +158,27 @@ Deno.test("a reassignment that cannot fit warns, and its status names the disk",
       /the disk of \/data\/. on broker 3 is full/,
     );
   }, () => ({ "log.dirs.min.free.bytes": 2_000_000 })));
+
+Deno.test("a restore counts an offline broker for the replicas, until that broker is unregistered", () =>
+  withThreeNodes(async ({ world, kq, settled }) => {
+    await kq("topic create t");
+    await kq("produce t", { stdin: "a\n" });
+    await kq("backup create --to /backup");
+    await world.stop(3);
+    await settled("t");
+    const restore = async (name: string): Promise<[number, string]> => {
+      const { stderr } = await kq(
+        `backup restore --from /backup -t t --rename t=${name}`,
+      );
+      return [(await settled(name))[0].replicas.length, stderr];
+    };
+    equal((await restore("offline"))[0], 3);
+    const unregistered = await runCommand(
+      "kafka-cluster.sh unregister --id 3 -b n1:9092".split(" "),
+      { host: world.host, table: kafkaScripts },
+    );
+    equal(unregistered.exitCode, 0, unregistered.stderr);
+    const [count, stderr] = await restore("gone");
+    equal(count, 2);
+    match(stderr, /the replication factor is 2, and was 3/);
+  }));

@@ -10,7 +10,7 @@ import { loadLazyModules } from "../../core/testing/lazy_modules.ts";
 await loadLazyModules();
 
 /** Runs a command, and lets its reassignments complete. Returns both output streams. */
-type Kq = (line: string, stdin?: string) => Promise<string>;
+type Kq = (line: string, stdin?: string, exitCode?: number) => Promise<string>;
 
 function test(name: string, body: (kq: Kq) => Promise<void>): void {
   Deno.test(name, () =>
@@ -29,14 +29,14 @@ function test(name: string, body: (kq: Kq) => Promise<void>): void {
         await world.broker(id).stop();
         await world.start(id);
       }
-      await body(async (line, stdin) => {
+      await body(async (line, stdin, expected = 0) => {
         await sleep(host.clock, 4000);
         const { exitCode, stdout, stderr } = await runCommand([
           ...line.split(" "),
           "-b",
           world.bootstrap,
         ], { host, stdin });
-        equal(exitCode, 0, `${line}: ${stderr}`);
+        equal(exitCode, expected, `${line}: ${stderr}`);
         return stdout + stderr;
       });
     }));
@@ -81,7 +81,7 @@ test("drain and add remove the throttles of their detached call", async (kq) => 
   }
 });
 
-test("topic alter prints the command that removes its throttles", async (kq) => {
+test("topic alter prints how to remove its throttles", async (kq) => {
   await kq("topic create t --replica-assignment 1");
   const settings = async (): Promise<string> =>
     await kq("config get topic t") + await kq("config get broker 2");
@@ -89,22 +89,9 @@ test("topic alter prints the command that removes its throttles", async (kq) => 
     "topic alter t --replication-factor 2 --throttle 1MB/s",
   );
   match(await settings(), /throttled/);
-  await kq(/after completion, kq (.*) removes them/.exec(output)![1]);
+  const doctor = /after completion, kq (.*) prints/.exec(output)![1];
+  for (const line of (await kq(doctor, "", 1)).match(/config unset .*/g)!) {
+    await kq(line);
+  }
   doesNotMatch(await settings(), /throttled/);
-});
-
-test("the commands that remove the throttles of apply keep each topic's factor", async (kq) => {
-  await kq("topic create a --replica-assignment 1:2");
-  await kq("topic create b --replica-assignment 1");
-  const file = JSON.stringify({
-    topics: [{ name: "a", replicationFactor: 1 }, {
-      name: "b",
-      replicationFactor: 2,
-    }],
-  });
-  const output = await kq("apply - --throttle 1MB/s", file);
-  const [, lines] = /after completion, kq (.*) removes them/.exec(output)!;
-  for (const line of lines.split(" && kq ")) await kq(line);
-  match(await kq("apply - --dry-run", file), /no changes/);
-  doesNotMatch(await kq("config get topic b"), /throttled/);
 });

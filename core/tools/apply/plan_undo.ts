@@ -57,9 +57,9 @@ function changeUndo(
     case "configureGroup": {
       const type =
         ConfigResourceType[step.type === "configure" ? "topic" : "group"];
-      return configUndo(admin, [{ type, name }], step.changes).then(
-        skippingMissing,
-      );
+      return configUndo(admin, [{ type, name }], step.changes, {
+        skipsMissing: true,
+      });
     }
     case "setUser":
     case "deleteUser":
@@ -82,15 +82,4 @@ function changeUndo(
     case "deleteTopic":
       return undoBy();
   }
-}
-
-/** A topic that is deleted later must not stop the other steps. */
-function skippingMissing({ steps, losses }: Undo): Undo {
-  return {
-    losses,
-    steps: steps.map((step) => ({
-      ...step,
-      flags: { ...step.flags, "skip-missing": true },
-    })),
-  };
 }

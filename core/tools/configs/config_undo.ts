@@ -31,12 +31,19 @@ export function settingsOf(resource: ConfigResource): string {
   return `the settings of ${entityName(resource)}`;
 }
 
+interface ConfigUndoOptions {
+  readonly subjectOf?: (resource: ConfigResource) => string;
+  /** Whether an entity that is deleted later must not stop other steps. By default, if there are several. */
+  readonly skipsMissing?: boolean;
+}
+
 /** Restores the entities' own values, and unsets the settings that they inherit now. */
 export async function configUndo(
   admin: Admin,
   resources: readonly ConfigResource[],
   changes: readonly ConfigChange[],
-  subjectOf: (resource: ConfigResource) => string = settingsOf,
+  { subjectOf = settingsOf, skipsMissing = resources.length > 1 }:
+    ConfigUndoOptions = {},
 ): Promise<Undo> {
   if (resources.length === 0 || changes.length === 0) return undoBy();
   const described = await admin.describeConfigs(resources, {
@@ -50,7 +57,7 @@ export async function configUndo(
         entityUndo(
           each,
           changes,
-          resources.length > 1 ? { "skip-missing": true } : {},
+          skipsMissing ? { "skip-missing": true } : {},
         ),
       )
     ),

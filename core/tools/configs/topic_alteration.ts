@@ -23,11 +23,6 @@ import {
 } from "../reassignment/factor_plan.ts";
 import { requireAlterCluster } from "../access/permissions.ts";
 import { hasName } from "../inventory/read_errors.ts";
-import { THROTTLES } from "../reassignment/move_effects.ts";
-import {
-  ThrottleConfigs,
-  warnIfUncleared,
-} from "../reassignment/throttle_configs.ts";
 
 /** What the user has asked for. */
 export interface Alteration {
@@ -228,16 +223,6 @@ export async function applyAlteration(
   const wanted = plan.replicas.wanted.filter(({ topic }) => !failed.has(topic));
   if (plan.partitionCount !== undefined) {
     wanted.push(...await movesOfAddedPartitions(admin, plan.replicas, names));
-  }
-  if (wanted.length === 0 && plan.bytesPerSecond !== null) {
-    // An earlier call may have left its throttles on Apache Kafka.
-    effects.mayHaveChanged(THROTTLES);
-    await warnIfUncleared(
-      context,
-      new ThrottleConfigs(context, admin).clearLeftovers(({ topic }) =>
-        names.includes(topic)
-      ),
-    );
   }
   return new Map([
     ...failed,

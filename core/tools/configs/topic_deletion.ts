@@ -95,7 +95,7 @@ export async function deletionUndo(
         operation: "delete",
         value: null,
       })),
-      entityName,
+      { subjectOf: entityName },
     )
       .catch((error) =>
         cannotRestore(`any replication throttles: ${asError(error).message}`)

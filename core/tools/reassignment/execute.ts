@@ -75,6 +75,8 @@ interface MoveRunOptions {
   readonly output: OutputFormat;
   /** This command without its flags, for messages. */
   readonly again: string;
+  /** The command that removes the throttles afterwards, if `again` does not. */
+  readonly unthrottle?: string;
 }
 
 /**
@@ -292,7 +294,9 @@ function statusCommand(
     : "kq reassign status";
 }
 
-function throttleStays({ again }: MoveRunOptions): string {
+function throttleStays({ again, unthrottle }: MoveRunOptions): string {
   return "this cluster does not remove these throttles automatically: after " +
-    `completion, ${again.replace("execute", "verify")} removes them`;
+    `completion, ${
+      unthrottle ?? again.replace("execute", "verify")
+    } removes them`;
 }

@@ -2,7 +2,6 @@
 
 import type { Admin } from "../../client/admin.ts";
 import { partitionKey } from "../../client/metadata.ts";
-import { commandLine } from "../../platform/base/command_call.ts";
 import type { Effects } from "../change/effects.ts";
 import type { CommandContext } from "../cli/command.ts";
 import { ExitCode } from "../cli/exit_code.ts";
@@ -11,6 +10,7 @@ import { checkedPlan } from "./execute.ts";
 import { planFactor } from "./replication_factor.ts";
 import { ReassignmentStart, type WantedMove } from "./start.ts";
 import { summaryOf } from "./summary.ts";
+import { THROTTLE_REMEDY } from "./throttle_configs.ts";
 import { throttleWarnings } from "./throttle_warnings.ts";
 import { spaceWarnings } from "./disk_space.ts";
 
@@ -110,19 +110,8 @@ export async function startFactorPlan(
   const errors = await start.begin(wanted, true).finally(() => {
     start.throttles.noteReplacedRates();
     if (!start.hasOwnThrottles) return;
-    const byFactor = Map.groupBy(wanted, ({ replicas }) => replicas.length);
-    const line = [...byFactor].map(([factor, moves]) =>
-      commandLine({
-        command: "topic alter",
-        args: [...new Set(moves.map(({ topic }) => topic))],
-        flags: {
-          "replication-factor": `${factor}`,
-          throttle: `${bytesPerSecond}`,
-        },
-      })
-    ).join(" && ");
     context.note(
-      `this cluster does not remove these throttles automatically: after completion, ${line} removes them (add the same connection flags)`,
+      `this cluster does not remove the throttle automatically: after completion, ${THROTTLE_REMEDY}`,
     );
   });
   if (

@@ -41,10 +41,14 @@ import {
 import type { ThrottledMove } from "./throttle.ts";
 import { ReplacedRates, withEarlierRate } from "./replaced_rates.ts";
 import { assignedReplicas } from "./replica_directories.ts";
-import { errorText, nameList } from "../cli/item_errors.ts";
+import { nameList } from "../cli/item_errors.ts";
 
 const LIST_KEYS = SIDES.map(replicasKey);
 const RATE_KEYS = [...SIDES.map(rateKey), DIRECTORY_RATE_KEY];
+
+/** How to remove throttles whose origin kq cannot know. */
+export const THROTTLE_REMEDY =
+  "kq doctor --only throttles prints the commands that remove it";
 
 export class ThrottleConfigs {
   readonly #replaced = new ReplacedRates();
@@ -165,37 +169,28 @@ export class ThrottleConfigs {
   }
 
   /**
-   * Removes what a killed or detached command has left on partitions that are not being
-   * reassigned. A standing throttle, which lists each leader as a follower too, stays.
+   * Warns of throttled followers whose partitions are not being reassigned. It removes nothing,
+   * because the operator's own throttle looks the same as one that a killed command has left.
    *
-   * @param isOwn Whether the command would have throttled this follower.
+   * @param isRelevant Whether the command would have throttled this follower.
    */
-  async clearLeftovers(
-    isOwn: (follower: ThrottledReplica) => boolean,
+  async warnOfLeftovers(
+    isRelevant: (follower: ThrottledReplica) => boolean,
   ): Promise<void> {
-    const left = [
-      ...Map.groupBy(await this.#listedReplicas([]), partitionKey).values(),
-    ].filter((entries) => {
-      const { leader = [], follower = [] } = Object.groupBy(
-        entries,
-        ({ side }) => side,
-      );
-      return follower.length > 0 && follower.every(isOwn) &&
-        leader.some(({ brokerId }) =>
-          follower.every((each) => each.brokerId !== brokerId)
-        );
-    }).map(([entry]) => entry);
-    if (left.length === 0) return;
-    const moving = new Set(
-      (await this.#admin.listPartitionReassignments()).map(partitionKey),
+    const listed = (await this.#listedReplicas([])).filter((each) =>
+      each.side === "follower" && isRelevant(each)
     );
-    const idle = left.filter((each) => !moving.has(partitionKey(each)));
-    if (idle.length === 0) return;
-    await this.clear(idle, "used");
+    if (listed.length === 0) return;
+    const idle = new Set(listed.map(partitionKey)).difference(
+      new Set(
+        (await this.#admin.listPartitionReassignments()).map(partitionKey),
+      ),
+    );
+    if (idle.size === 0) return;
     this.#context.note(
-      `removed the throttle that an earlier run left on ${
-        nameList(idle.map(partitionKey))
-      }`,
+      `warning: a replication throttle remains on ${
+        nameList([...idle])
+      }; if an earlier run left it, ${THROTTLE_REMEDY}`,
     );
   }
 
@@ -206,12 +201,11 @@ export class ThrottleConfigs {
    * @param rates With `if-listed`, the rates stay unless a topic still lists one of these
    *   partitions as throttled, because kq's controller has restored the earlier rates.
    *   With `own`, only the list entries and rates that this command has set are removed.
-   *   With `used`, only the rates that these partitions have used are removed.
    * @returns The brokers that are known to have no replication rate now.
    */
   async clear(
     partitions: readonly TopicPartition[],
-    rates: "always" | "if-listed" | "own" | "used",
+    rates: "always" | "if-listed" | "own",
   ): Promise<number[]> {
     if (partitions.length === 0) return [];
     const admin = this.#admin;
@@ -230,11 +224,7 @@ export class ThrottleConfigs {
         (rates !== "own" || this.#added.has(keyOf(each)))
       );
       const removable = note.rates.filter(({ brokerId, side }) =>
-        rates === "used"
-          ? ended.some((each) =>
-            each.brokerId === brokerId && each.side === side
-          )
-          : rates !== "own" || this.#replaced.has(brokerId, rateKey(side))
+        rates !== "own" || this.#replaced.has(brokerId, rateKey(side))
       );
       return endThrottle({ ...note, rates: removable }, ended, configs).configs;
     };
@@ -448,16 +438,6 @@ export function clearingFailures(
       `*.replication.throttled.* and ${DIRECTORY_RATE_KEY} settings`,
     error: asError(error),
   }]);
-}
-
-/** For the throttles of an earlier command, whose removal must not fail this one. */
-export async function warnIfUncleared(
-  { note }: CommandContext,
-  clearing: Promise<unknown>,
-): Promise<void> {
-  for (const { name, error } of await clearingFailures(clearing)) {
-    note(`warning: ${name}: ${errorText(error)}`);
-  }
 }
 
 /** The throttled followers, by topic: `P:B` each, or `*`. */
