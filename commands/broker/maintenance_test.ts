@@ -1,6 +1,7 @@
 // Maintenance of brokers and disks, and what it must not leave behind.
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { sleep } from "../../core/platform/host/host.ts";
 import { runCommand } from "../../core/testing/fixtures/command_world.ts";
 import { withThreeNodes } from "../../core/testing/fixtures/three_nodes.ts";
 import { CHECKS } from "../../core/tools/doctor/checks.ts";
@@ -181,4 +182,22 @@ Deno.test("a restore counts an offline broker for the replicas, until that broke
     const [count, stderr] = await restore("gone");
     equal(count, 2);
     match(stderr, /the replication factor is 2, and was 3/);
+  }));
+
+Deno.test("clients are not sent to a controller that has stopped and still flushes its logs", () =>
+  withThreeNodes(async ({ world, kq, settled }) => {
+    await kq("topic create t");
+    await settled("t");
+    const { controllerId } = world.broker(1).cluster.image;
+    const other = world.broker(controllerId === 1 ? 2 : 1).cluster;
+    const { logDirs } = world.broker(controllerId);
+    const close = logDirs.close.bind(logDirs);
+    let wasListed: boolean | null = null;
+    logDirs.close = async (options) => {
+      await sleep(world.host.clock, 200);
+      wasListed = other.image.brokers.has(controllerId);
+      return await close(options);
+    };
+    await world.stop(controllerId);
+    equal(wasListed, false);
   }));

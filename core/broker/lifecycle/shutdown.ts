@@ -1,5 +1,5 @@
 // The shutdown of a broker: hand over leaderships, accept no new work, finish in-flight
-// requests, close the logs and mark them clean, end the session.
+// requests, deregister, close the logs and mark them clean, end the session.
 
 import { stackOf } from "../../platform/base/logger.ts";
 import type { BrokerInstance, Serving } from "./broker_instance.ts";
@@ -68,13 +68,16 @@ async function stop(
   else if (!instance.isRestarting) {
     saveTails(broker.host.disk, broker.partitions);
   }
-  const isClean = !instance.hasFailed &&
-    await logDirs.close({ brokerEpoch: cluster.brokerEpoch });
-  await quietly(
+  // Clients are sent to a broker while it is registered, and flushing its logs can take seconds.
+  const deregistered = quietly(
     instance,
     "leave the cluster",
     () => deregister(instance, cluster),
   );
+  await withDeadline(broker.host.clock, STOP_GRACE_MS, deregistered, () => {});
+  const isClean = !instance.hasFailed &&
+    await logDirs.close({ brokerEpoch: cluster.brokerEpoch });
+  await deregistered;
   await quietly(instance, "end the session", () => znodes.close());
   instance.http.close();
   return isClean;
