@@ -7,9 +7,12 @@ import type { Layout } from "./site.ts";
 const TOO_FEW_BROKERS =
   /^\S+ create: .*(invalid.?replication.?factor|replication-factor is invalid)/i;
 
-/** These clients pass on the failure of a connection to a broker that stops. */
+/**
+ * These clients send CreateTopics to the controller in their last metadata, and do not look for another
+ * if that broker has stopped since. librdkafka keeps connecting to it until its timeout.
+ */
 const CONNECTION_LOST = [
-  /^librdkafka create: .*code=_TRANSPORT/,
+  /^librdkafka create: .*(code=_TRANSPORT|Failed while waiting for controller)/,
   /^kafkajs create: KafkaJSConnection(Closed)?Error/,
   /^aiokafka create: (KafkaConnectionError|NodeNotReadyError)/,
   /^franz-go create: .*unable to dial/,

@@ -13,8 +13,8 @@ from aiokafka.errors import for_code
 bootstrap, name = sys.argv[1:]
 
 
-def subscribe(topic: str) -> AIOKafkaConsumer:
-    return AIOKafkaConsumer(topic, bootstrap_servers=bootstrap, group_id=topic, auto_offset_reset="earliest")
+def subscribe(topic: str, **settings: object) -> AIOKafkaConsumer:
+    return AIOKafkaConsumer(topic, bootstrap_servers=bootstrap, group_id=topic, auto_offset_reset="earliest", **settings)
 
 
 async def write(producer: AIOKafkaProducer, number: int) -> None:
@@ -36,8 +36,10 @@ async def create(producer: AIOKafkaProducer, number: int) -> None:
     if code:
         raise for_code(code)(*message)
     await producer.send_and_wait(topic, b"first")
-    async with subscribe(topic) as consumer:
+    # A closing consumer does not look for a coordinator that has moved, so its last automatic commit would retry forever.
+    async with subscribe(topic, enable_auto_commit=False) as consumer:
         await consumer.getone()
+        await consumer.commit()
     print(f"created {number}")
 
 
