@@ -62,11 +62,15 @@ export async function electLeader(
   const compared = options.election === "unclean" && recovery
     ? await recovery.compareNow(topic, index)
     : null;
-  /** @returns The change, if its handover is not prepared yet. */
-  const tryToElect = async (controllerEpoch: ControllerEpoch) => {
+  /** @returns What to wait for before another try, if one is needed. */
+  const tryToElect = async (
+    controllerEpoch: ControllerEpoch,
+  ): Promise<(() => Promise<void>) | null> => {
     const { state, partitionEpoch } = decide(image(), options, compared);
     const change = { index, state };
-    if (!handovers.isReady(topic, change)) return change;
+    if (!handovers.isReady(topic, change)) {
+      return () => handovers.untilReady(topic, [change]);
+    }
     const data = encodeState({
       ...state,
       controllerEpoch: controllerEpoch.epoch,
@@ -83,11 +87,18 @@ export async function electLeader(
       const isOthers = isZkError(error, "BAD_VERSION", "NO_NODE") &&
         error.operationIndex !== 0;
       if (!isOthers) throw error;
-      throw new KafkaError(
+      const conflict = new KafkaError(
         "LEADER_NOT_AVAILABLE",
         `Partition ${topic}-${index} is being modified concurrently; try ` +
           "again.",
       );
+      if (options.election !== "preferred") throw conflict;
+      // The automatic balancing may just have made the same change, which the image lacks so far.
+      return async () => {
+        const isNewer = (later: ClusterImage): boolean =>
+          partitionOf(later, topic, index)?.partitionEpoch !== partitionEpoch;
+        if (!await waitFor(isNewer, Math.max(0, timeoutMs))) throw conflict;
+      };
     }
     leaderEpoch = state.leaderEpoch;
     if (typeof options.election === "object") {
@@ -98,8 +109,8 @@ export async function electLeader(
   };
   // A handover can expire while the elections of many partitions wait in the queue.
   for (let tries = 1;; tries++) {
-    const deferred = await asController(tryToElect);
-    if (deferred === null) break;
+    const untilReady = await asController(tryToElect);
+    if (untilReady === null) break;
     if (tries === HANDOVER_TRIES_MAX) {
       throw new KafkaError(
         "REQUEST_TIMED_OUT",
@@ -107,7 +118,7 @@ export async function electLeader(
       );
     }
     // Outside the controller's queue, so that no failover waits behind it.
-    await handovers.untilReady(topic, [deferred]);
+    await untilReady();
   }
   const isDone = await waitFor(
     (later) =>

@@ -120,13 +120,19 @@ Deno.test("electLeader() prefers a live in-sync replica to any other", async () 
 
 Deno.test("electLeader() does not overwrite a concurrent change", async () => {
   await withTwoBrokers(async (cluster, _other, setState, znodes) => {
+    for (
+      const [leader, isr, errorName] of [
+        [1, [1], "PREFERRED_LEADER_NOT_AVAILABLE"],
+        [2, [1, 2], "ELECTION_NOT_NEEDED"],
+      ] as const
+    ) {
+      await setState(1, [1, 2]);
+      const changed = setState(leader, isr);
+      await rejects(cluster.electLeader(PREFERRED), { errorName });
+      await changed;
+      equal(partitionOf(cluster.image, "t", 0)?.leader, leader);
+    }
     await setState(1, [1, 2]);
-    const changed = setState(1, [2, 1]);
-    await rejects(cluster.electLeader(PREFERRED), {
-      errorName: "LEADER_NOT_AVAILABLE",
-    });
-    await changed;
-    equal(partitionOf(cluster.image, "t", 0)?.leader, 1);
     // Nor does a broker that is no longer the controller.
     const data = encodeController(2, 0);
     const replaced = znodes.multi([
