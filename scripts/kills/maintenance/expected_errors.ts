@@ -12,7 +12,7 @@ const TOO_FEW_BROKERS =
  * if that broker has stopped since. librdkafka keeps connecting to it until its timeout.
  */
 const CONNECTION_LOST = [
-  /^librdkafka create: .*(code=_TRANSPORT|Failed while waiting for controller)/,
+  /^librdkafka create: .*(code=_TRANSPORT|waiting for controller)/,
   /^kafkajs create: KafkaJSConnection(Closed)?Error/,
   /^aiokafka create: (KafkaConnectionError|NodeNotReadyError)/,
   /^franz-go create: .*unable to dial/,
