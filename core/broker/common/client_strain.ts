@@ -13,6 +13,7 @@ import {
 import type { BrokerConfig } from "../../platform/config/broker/broker_config.ts";
 import type { Clock } from "../../platform/host/host.ts";
 import type { ServerConnection } from "../../platform/rpc/server_connection.ts";
+import { remedyFor, type Resource } from "./strain_remedies.ts";
 import {
   type ClientAmount,
   type ClientName,
@@ -20,21 +21,7 @@ import {
 } from "./top_clients.ts";
 
 type Sampled = "memory" | "connections";
-type Counted = "producer-ids" | "groups" | "rebalances";
-type Resource = Sampled | Counted;
-
-const REMEDIES: Readonly<Record<Resource, string>> = {
-  memory: "limit it with a producer_byte_rate or consumer_byte_rate quota " +
-    "(kq quota set), or give the node more memory",
-  connections: "close its unused connections, or limit its host with " +
-    "max.connections.per.ip.overrides",
-  "producer-ids": "reuse its producers; producer.id.expiration.ms and " +
-    "producer.id.max.count limit the ids that are kept",
-  groups: "give it a fixed group.id, and ACLs for that group only; " +
-    "offsets.retention.minutes limits how long empty groups are kept",
-  rebalances: "raise its max.poll.interval.ms, or give its members a " +
-    "group.instance.id; group.max.size and group.consumer.max.size limit a group",
-};
+type Counted = Exclude<Resource, Sampled>;
 
 /** A client that causes `countMin` within one period is reported. */
 const COUNTED = {
@@ -54,7 +41,7 @@ const COUNTED = {
 const REPORTED_CLIENTS = 5;
 const LOG_INTERVAL_MS = 5 * MINUTE_MS;
 const REPORT_KEPT_MS = 24 * HOUR_MS;
-/** Samples that are closer than this belong to one burst, whose peak is reported. */
+/** Samples of memory that are closer than this belong to one burst, whose peak is reported. */
 const BURST_GAP_MS = 10 * SECOND_MS;
 
 export interface StrainReport {
@@ -129,7 +116,8 @@ export class ClientStrain {
     }
     const most = (of: TopClients) => of.top(1)[0]?.amount ?? 0;
     if (
-      last !== undefined && atMs - last.atMs < BURST_GAP_MS &&
+      resource === "memory" && last !== undefined &&
+      atMs - last.atMs < BURST_GAP_MS &&
       most(last.clients) > most(clients)
     ) clients = last.clients;
     if (most(clients) > 0) this.#note(resource, { atMs, what, clients });
@@ -165,7 +153,7 @@ export class ClientStrain {
       resource,
       ageMs: Math.round(this.#options.clock.monotonicMs() - strain.atMs),
       problem: `${strain.what}; the top client is ${who}, with ${used}`,
-      remedy: REMEDIES[resource],
+      remedy: remedyFor(resource, clients[0]),
       clients,
     };
   }

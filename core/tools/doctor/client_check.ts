@@ -19,7 +19,7 @@ export const clientCheck: Check = {
           return rejectsClients(strain)
             ? {
               what,
-              why: "the broker rejects new clients",
+              why: "the broker rejects connections beyond that limit",
               mend: strain.remedy,
             }
             : { note: `${what}: ${strain.remedy}` };

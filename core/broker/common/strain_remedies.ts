@@ -1,0 +1,47 @@
+// What an operator can do about the client that strains a broker.
+
+import { commandLine } from "../../platform/base/command_call.ts";
+import type { ClientName } from "./top_clients.ts";
+
+export type Resource =
+  | "memory"
+  | "connections"
+  | "producer-ids"
+  | "groups"
+  | "rebalances";
+
+/** @param client Its id has a `*` if it stands for several ids. */
+export function remedyFor(resource: Resource, client: ClientName): string {
+  switch (resource) {
+    case "memory":
+      return `give the node more memory, or ${quotaRemedy(client)}`;
+    case "connections":
+      return "restart it, or make it close its unused connections; " +
+        "max.connections.per.ip.overrides limits only the new connections of its host";
+    case "producer-ids":
+      return "reuse its producers; producer.id.expiration.ms and " +
+        "producer.id.max.count limit the ids that are kept";
+    case "groups":
+      return "give it a fixed group.id, and ACLs for that group only; " +
+        "offsets.retention.minutes limits how long empty groups are kept";
+    case "rebalances":
+      return "raise its max.poll.interval.ms, or give its members a " +
+        "group.instance.id; group.max.size and group.consumer.max.size limit a group";
+  }
+}
+
+function quotaRemedy({ principal, clientId }: ClientName): string {
+  // A quota for the anonymous user would limit every client.
+  const user = principal.replace(/^User:(ANONYMOUS$)?/, "");
+  const client = clientId.includes("*") ? "" : clientId;
+  if (user === "" && client === "") {
+    return "give all its instances one client.id, and limit that id with kq quota set --client";
+  }
+  return `limit it with a quota, such as ${
+    commandLine({
+      command: "quota set",
+      args: ["produce=10MB/s", "consume=20MB/s"],
+      flags: { user, client },
+    })
+  }`;
+}
