@@ -50,8 +50,6 @@ export interface AppendOptions {
   readonly verification?: VerificationGuard | null;
   /** The result of validating the records ahead of the append. */
   readonly inspected?: InspectedAppend;
-  /** Producers may continue with their sequence numbers from a deleted topic of this name. */
-  readonly isRecreated?: boolean;
   /** Notified of a producer id that the log does not know yet. */
   readonly onNewProducer?: (producerId: number) => void;
 }

@@ -66,16 +66,16 @@ export function judgeAppend(
 function checkProducer(
   batch: BatchSummary,
   { producers, segments }: JudgingLog,
-  { origin, verification, isRecreated }: AppendOptions,
+  { origin, verification }: AppendOptions,
 ): AppendedSequence | null {
   try {
-    return producers.check(batch, origin, verification, isRecreated);
+    return producers.check(batch, origin, verification);
   } catch (error) {
     // It may repeat one that only the log still has.
     const isRecalled = isOutOfOrder(error) &&
       recallBatches(producers, segments, batch.producerId);
     if (!isRecalled) throw error;
-    return producers.check(batch, origin, verification, isRecreated);
+    return producers.check(batch, origin, verification);
   }
 }
 

@@ -19,6 +19,7 @@ import { isInternalTopic } from "../../replication/metadata/topic_name.ts";
 import type { Partition } from "../../replication/replicas/partition.ts";
 import type { Partitions } from "../../replication/replicas/partitions.ts";
 import { type Authorizer, type ClientIdentity } from "../auth/authorizer.ts";
+import { RejectedBatches } from "./rejected_batches.ts";
 
 /** A feature's condition for an append. */
 export interface AppendCheck {
@@ -87,6 +88,8 @@ interface TopicRecords {
 }
 
 export class Admission {
+  /** Those of Produce requests, whose producers have several batches in flight. */
+  readonly rejected: RejectedBatches = new RejectedBatches();
   readonly #partitions: Partitions;
   readonly #checks: AppendCheck[] = [];
 

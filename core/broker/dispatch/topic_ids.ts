@@ -49,6 +49,13 @@ const MISSING_TOPIC: readonly number[] = [
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
 ];
 
+/** The name of a topic in a handler's request, or its id if that is unknown. */
+export function nameOrId(name: string): string {
+  return name.startsWith(UNKNOWN_PREFIX)
+    ? name.slice(UNKNOWN_PREFIX.length)
+    : name;
+}
+
 function addNames(topics: readonly Topic[], image: ClusterImage): void {
   for (const topic of topics) {
     topic.name = image.topicsById.get(topic.topicId)?.name ??
@@ -62,7 +69,7 @@ function addId(
   image: ClusterImage,
 ): void {
   const known = image.topics.get(topic.name);
-  topic.topicId = known?.topicId ?? topic.name.slice(UNKNOWN_PREFIX.length);
+  topic.topicId = known?.topicId ?? nameOrId(topic.name);
   if (known !== undefined) return;
   for (const partition of partitions) {
     if (!MISSING_TOPIC.includes(partition.errorCode)) continue;

@@ -27,6 +27,7 @@ import {
 } from "../../platform/wire/kafka/messages/produce.ts";
 import type { InferInput } from "../../platform/wire/kafka/schema.ts";
 import { type HandlerContext, serve } from "../api/context.ts";
+import { nameOrId } from "../dispatch/topic_ids.ts";
 import { dropDuplicatePartitions } from "./produce_duplicates.ts";
 import { CurrentLeaders } from "../fetch/current_leaders.ts";
 import { failureOf, rejectionOf } from "../common/error_response.ts";
@@ -122,6 +123,11 @@ export const produce = serve(produceRequest, produceResponse, {
   },
   failure: (failure, request, context) => {
     if (request === null || request.acks === ACKS_NONE) return null;
+    for (const { name, partitionData } of request.topicData) {
+      for (const { index, records } of partitionData) {
+        context.broker.admission.rejected.add(nameOrId(name), index, records);
+      }
+    }
     const error = KafkaError.ofCode(failure.errorCode, failure.errorMessage);
     return respond(context, rejectAll(request, error));
   },
@@ -382,6 +388,7 @@ function appendOne(
   const { transaction, context: { broker } } = options;
   try {
     const partition = broker.admission.admit(topic, index, records, options);
+    broker.admission.rejected.checkOrder(partition, records);
     const inspected = options.inspections?.get(records ?? NO_RECORDS);
     const appended = partition.append(
       records ?? NO_RECORDS,
@@ -406,6 +413,7 @@ function appendOne(
     countAppended(broker.metrics, topic, records ?? NO_RECORDS, appended);
     return { kind: "appended", partition, appended };
   } catch (error) {
+    broker.admission.rejected.add(nameOrId(topic), index, records);
     if (broker.partitions.find(topic, index) !== undefined) {
       countRejected(broker.metrics, topic, records ?? NO_RECORDS, error);
     }

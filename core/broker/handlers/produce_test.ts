@@ -505,20 +505,38 @@ Deno.test("max.decompressed.message.bytes limits each record of a compressed bat
   }, { "max.decompressed.message.bytes": 100 });
 });
 
-Deno.test("Produce lets an idempotent producer continue in a recreated topic", async () => {
+function sequenced(baseSequence: number): Uint8Array {
+  return batchOf(["a"], { producerId: 7, producerEpoch: 0, baseSequence });
+}
+
+Deno.test("Produce does not let a producer's later batches overtake a rejected one", async () => {
   await withBroker(async ({ broker, client }) => {
-    const send = async (baseSequence: number): Promise<number> => {
-      const batch = batchOf(["a"], {
-        producerId: 7,
-        producerEpoch: 0,
-        baseSequence,
-      });
-      return (await produceOne(client, "t", batch)).errorCode;
-    };
-    strictEqual(await send(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    strictEqual(await send(0), ErrorCode.NONE);
-    await broker.broker.cluster.deleteTopic({ name: "t" });
-    await broker.createTopic("t");
-    strictEqual(await send(1), ErrorCode.NONE);
+    const send = async (sequence: number): Promise<number> =>
+      (await produceOne(client, "new", sequenced(sequence))).errorCode;
+    strictEqual(await send(0), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    await broker.createTopic("new");
+    strictEqual(await send(1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    strictEqual(await send(2), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    deepStrictEqual([
+      await send(0),
+      await send(1),
+      await send(2),
+      await send(3),
+    ], [0, 0, 0, 0]);
+  });
+});
+
+Deno.test("Produce accepts the retry of a batch whose predecessor the producer has given up", async () => {
+  await withBroker(async ({ broker, client }) => {
+    await produceOne(client, "new", sequenced(0));
+    await broker.createTopic("new");
+    await produceOne(client, "new", sequenced(1));
+    strictEqual((await produceOne(client, "new", sequenced(1))).baseOffset, 0);
+  });
+});
+
+Deno.test("Produce lets a producer continue in an empty partition, as after its topic was recreated", async () => {
+  await withBroker(async ({ client }) => {
+    strictEqual((await produceOne(client, "t", sequenced(41))).baseOffset, 0);
   });
 });

@@ -41,7 +41,6 @@ export const KEEP_EVERYTHING: ReadonlyMap<string, string> = new Map([
 
 /** The maximum number of logs that are named individually. */
 const NAMED_MAX = 5;
-const DELETED_NAMES_MAX = 10_000;
 
 function ofNoTopic(logs: readonly PartitionLog[]): string {
   const named = logs.slice(0, NAMED_MAX).map(({ name }) => name).join(", ");
@@ -63,8 +62,6 @@ export class MetadataPublisher {
   readonly #obsolete = new Map<string, PartitionLog[]>();
   /** Partitions that were reassigned to or from this broker, whose logs are created or deleted in a later turn. */
   readonly #reassigned = new Set<Partition>();
-  /** The topics that were deleted last, oldest first. */
-  readonly #deletedNames = new Set<string>();
   readonly #deferral: LogDeferral;
   readonly #logs: ReplicaLogs;
 
@@ -204,7 +201,6 @@ export class MetadataPublisher {
       topicId: topic.topicId,
       partition: image.index,
       brokerId: cluster.brokerId,
-      isRecreated: this.#deletedNames.has(topic.name),
       isFenced: this.#isFenced,
       assertReady: this.#assertReady,
       context,
@@ -336,16 +332,7 @@ export class MetadataPublisher {
     this.#addTopic(topic);
   }
 
-  #noteDeleted(name: string): void {
-    const names = this.#deletedNames;
-    names.delete(name);
-    names.add(name);
-    const [oldest] = names;
-    if (names.size > DELETED_NAMES_MAX) names.delete(oldest);
-  }
-
   #removeTopic(topic: TopicImage): void {
-    this.#noteDeleted(topic.name);
     const { clock, logDirs, partitions } = this.#options;
     const turn = new JobTurn(clock);
     for (const partition of partitions.removeTopic(topic.name)) {

@@ -105,18 +105,3 @@ export function checkSequence(
     `Producer ${batch.producerId} at epoch ${batch.producerEpoch} sent sequence number ${first} to ${name}, expected ${expected}.`,
   );
 }
-
-/**
- * An unknown producer may start at any sequence number, because its state may have expired.
- * In a log that never held a record it cannot have: the batch has overtaken an earlier one,
- * whose retries would all fail (KAFKA-15591).
- *
- * @throws {KafkaError} OUT_OF_ORDER_SEQUENCE_NUMBER.
- */
-export function checkFirstSequence(batch: ProducerBatch, name: string): void {
-  if (batch.baseOffset > 0 || batch.baseSequence <= 0) return;
-  throw new KafkaError(
-    "OUT_OF_ORDER_SEQUENCE_NUMBER",
-    `Producer ${batch.producerId} at epoch ${batch.producerEpoch} sent sequence number ${batch.baseSequence} to the new partition ${name}, expected 0.`,
-  );
-}

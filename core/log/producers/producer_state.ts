@@ -13,7 +13,6 @@ import { KafkaError } from "../../platform/wire/kafka/errors.ts";
 import {
   checkCoordinatorEpoch,
   checkEpoch,
-  checkFirstSequence,
   checkSequence,
   lastSequenceOf,
   needsMarker,
@@ -189,7 +188,6 @@ export class ProducerState {
    * @param verification Proof that the coordinator knows of the transaction; `null` if
    * the batch has to belong to one that is open here, omitted if no verification is
    * required.
-   * @param isRecreated As in `AppendOptions`.
    * @returns The batch that this one repeats; `null` for a new one.
    * @throws {KafkaError} INVALID_PRODUCER_EPOCH if a newer epoch was seen,
    * OUT_OF_ORDER_SEQUENCE_NUMBER if it is neither the next batch nor one of the last
@@ -201,7 +199,6 @@ export class ProducerState {
     batch: ProducerBatch,
     origin: AppendOrigin,
     verification?: VerificationGuard | null,
-    isRecreated: boolean = false,
   ): AppendedSequence | null {
     if (origin === "replica") return null;
     const entry = this.#entries.get(batch.producerId);
@@ -209,9 +206,6 @@ export class ProducerState {
     if (entry === undefined) {
       if (batch.isTransactional && verification !== undefined) {
         this.#checkVerified(entry, batch, verification);
-      }
-      if (origin === "client" && !isRecreated) {
-        checkFirstSequence(batch, this.#name);
       }
       return null;
     }

@@ -84,29 +84,14 @@ Deno.test("a batch that was never in the log is out of order after a shutdown to
   await sim.run(async () => {
     const before = await openTestLogs(sim.host);
     const first = before.createLog({ ...IDENTITY, config });
-    send(first, 2, 0);
-    // A producer whose state has expired continues with its next sequence number.
+    // A producer whose broker was lost continues with its next sequence number.
     send(first, 1, 50);
     send(first, 1, 51);
     strictEqual(await before.close(), true);
     const after = await openTestLogs(sim.host);
     const log = after.log("t", 0)!;
     throws(() => send(log, 1, 49), isOutOfOrder);
-    deepStrictEqual(send(log, 1, 50), [true, 2]);
+    deepStrictEqual(send(log, 1, 50), [true, 0]);
     strictEqual(await after.close(), true);
-  });
-});
-
-Deno.test("a producer's second batch does not overtake its first in a new partition", async () => {
-  const sim = simHost(792);
-  await sim.run(async () => {
-    const logs = await openTestLogs(sim.host);
-    const log = logs.createLog({ ...IDENTITY, config: testTopicConfig() });
-    throws(() => send(log, 1, 1), isOutOfOrder);
-    deepStrictEqual([send(log, 1, 0), send(log, 1, 1)], [[false, 0], [
-      false,
-      2,
-    ]]);
-    await logs.close();
   });
 });

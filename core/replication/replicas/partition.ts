@@ -85,8 +85,6 @@ interface PartitionIdentity {
   readonly topicId: string;
   readonly partition: number;
   readonly brokerId: number;
-  /** Whether this broker has seen the deletion of an earlier topic with this name. */
-  readonly isRecreated?: boolean;
   /** Whether this broker must not lead any partition; never if omitted. */
   readonly isFenced?: () => boolean;
   readonly assertReady?: LeaderCheck;
@@ -111,7 +109,6 @@ export class Partition {
   readonly acks: Acknowledgements = new Acknowledgements(this);
   readonly disk: ReplicaDisk;
   readonly #brokerId: number;
-  readonly #isRecreated: boolean;
   readonly #isFenced: () => boolean;
   readonly #assertReady: LeaderCheck | undefined;
   readonly #context: LeaderContext;
@@ -140,7 +137,6 @@ export class Partition {
     this.topicId = identity.topicId;
     this.partition = identity.partition;
     this.#brokerId = identity.brokerId;
-    this.#isRecreated = identity.isRecreated ?? false;
     this.#isFenced = identity.isFenced ?? (() => false);
     this.#context = identity.context;
     this.#assertReady = identity.assertReady;
@@ -416,7 +412,6 @@ export class Partition {
         inspected: options.inspected,
         onNewProducer: options.onNewProducer,
         isOwnWork: options.isOwnWork,
-        isRecreated: this.#isRecreated,
         verification: options.verification,
         // A mirror appends several parts in a row, and relies on their offsets.
         mayDefer: origin !== "replica",
