@@ -1,5 +1,6 @@
 // Runs a node with process.roles=controller, which has no broker.
 
+import { denoMemory } from "../../core/platform/host/deno/memory.ts";
 import type { NamedBrokerConfig } from "../../core/tools/servers/broker_config.ts";
 import { openNode } from "../../core/broker/adoption/open_node.ts";
 import { STATUS, WARN } from "../../core/platform/base/logger.ts";
@@ -41,6 +42,7 @@ export async function runController(
     settings,
     jaas,
     logger: note,
+    systemBytes: denoMemory.limitBytes(),
     signal,
   });
   const controller = node.controller!;

@@ -1,6 +1,7 @@
 // Where a starting broker gets its metadata: from its embedded coordinator, from the
 // ensemble at zookeeper.connect, or from the controller quorum of a KRaft-style node.
 
+import { denoMemory } from "../../core/platform/host/deno/memory.ts";
 import type { Logger } from "../../core/platform/base/logger.ts";
 import { adoptZookeeperData } from "../../core/broker/adoption/zookeeper_changes.ts";
 import type { MetadataQuorum } from "../../core/broker/common/metadata_quorum.ts";
@@ -53,6 +54,7 @@ export async function brokerCoordinator(
       settings,
       jaas,
       logger: note,
+      systemBytes: denoMemory.limitBytes(),
       signal: interrupted,
     });
   }

@@ -70,9 +70,43 @@ export function requestReader(
 ): Reader {
   // Every element takes at least one byte.
   if (frame.length <= TENANT_ELEMENTS) return new Reader(frame);
+  return limitedReader(
+    apiKey,
+    frame,
+    authorizer,
+    () => ownCount(apiKey, authorizer, broker),
+  );
+}
+
+/**
+ * The same limits on a controller listener, which knows the topics only by name.
+ *
+ * @throws {FrameError} If the request is too large.
+ */
+export function controllerRequestReader(
+  apiKey: number,
+  frame: Uint8Array,
+  authorizer: Pick<Authorizer, "sees">,
+  topicNames: Iterable<string>,
+): Reader {
+  if (frame.length <= TENANT_ELEMENTS) return new Reader(frame);
+  return limitedReader(apiKey, frame, authorizer, () => {
+    const count = [...topicNames].filter((name) =>
+      authorizer.sees("Describe", "Topic", name)
+    ).length;
+    return count * (SETTINGS_APIS.has(apiKey) ? 1 + SETTINGS_PER_TOPIC : 1);
+  });
+}
+
+function limitedReader(
+  apiKey: number,
+  frame: Uint8Array,
+  authorizer: Pick<Authorizer, "sees">,
+  countOwn: () => number,
+): Reader {
   // Counting takes time, so only a request that needs it does.
   let counted: number | undefined;
-  const own = () => counted ??= ownCount(apiKey, authorizer, broker);
+  const own = () => counted ??= countOwn();
   const notRaised = new Set(["elements", "numbers"]);
   const allowMore: AllowMore = (count) => notRaised.delete(count) ? own() : 0;
   if (apiKey === apiKeys.ShareFetch || apiKey === apiKeys.ShareAcknowledge) {

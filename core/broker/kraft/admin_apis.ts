@@ -1,6 +1,7 @@
 // The ACL, config and reassignment APIs of a controller listener. A broker serves them (see
 // relay_protocol.ts), except for what only a controller without a broker knows of itself:
-// its settings and its loggers.
+// its settings and its loggers. Relaying writes a znode, so the controller first checks the
+// permissions itself.
 //
 // Source: KIP-919.
 
@@ -16,6 +17,7 @@ import { actorOf } from "../auth/authorizer.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import {
   type ConfigResource,
+  needConfigRight,
   rejectRepeated,
   resourceKey,
   ResourceType,
@@ -67,6 +69,7 @@ async function relay(
       `Controller ${nodeId} is waiting for the quorum's leader.`,
     );
   }
+  api.checkPermissions(request, client!.authorizer);
   const rank = (id: number) => [nodeId, namedId].lastIndexOf(id);
   const brokerIds = [...view!.store.tree.get(BROKER_IDS)?.children ?? []].map(
     Number,
@@ -91,9 +94,9 @@ async function describe(
 ): Promise<unknown> {
   const { log, listeners } = call.controller;
   const results = await byNode(request.resources, call, {
+    operation: "DescribeConfigs",
     ownTypes: [ResourceType.BROKER, ResourceType.BROKER_LOGGER],
     serveOwn: (resource) => {
-      authorize(call, "DescribeConfigs");
       const keys = resource.configurationKeys;
       const entries = resource.resourceType === ResourceType.BROKER
         ? describeBrokerConfig(listeners.configuration.layers)
@@ -120,9 +123,9 @@ async function alter(
 ): Promise<unknown> {
   const { log, context: { logger } } = call.controller;
   const responses = await byNode(request.resources, call, {
+    operation: "AlterConfigs",
     ownTypes: [ResourceType.BROKER_LOGGER],
     serveOwn: (resource) => {
-      authorize(call, "AlterConfigs");
       const { resourceType, resourceName } = resource;
       const before = Object.fromEntries(log.levels);
       changeLoggers(
@@ -161,40 +164,55 @@ async function alter(
 /** Has each resource served by the node that it names, if that runs, and all others by any broker. */
 async function byNode<R extends ConfigResource>(
   resources: readonly R[],
-  { controller: { context, view } }: ControllerCall,
+  call: ControllerCall,
   serving: {
+    readonly operation: "DescribeConfigs" | "AlterConfigs";
     /** The types that a controller without a broker serves itself, for its own id. */
     readonly ownTypes: readonly number[];
     serveOwn(resource: R): object;
     relay(resources: R[], brokerId?: number): Promise<object[]>;
   },
 ): Promise<object[]> {
+  const { controller: { context, view }, client } = call;
   const { nodeId, isBroker } = context.settings;
+  const isOwn = ({ resourceType, resourceName }: R): boolean =>
+    !isBroker && resourceName === String(nodeId) &&
+    serving.ownTypes.includes(resourceType);
+  const rejected = (group: readonly R[], error: unknown): object[] => {
+    const failure = rejectionOf(error, context, "serve a config request");
+    return group.map(({ resourceType, resourceName }) => ({
+      ...failure,
+      resourceType,
+      resourceName,
+    }));
+  };
+  const denied: object[] = [];
+  const allowed = resources.filter((resource) => {
+    try {
+      if (isOwn(resource)) authorize(call, serving.operation);
+      else needConfigRight(client!.authorizer, serving.operation, resource);
+      return true;
+    } catch (error) {
+      denied.push(...rejected([resource], error));
+      return false;
+    }
+  });
   const running = new Set(view?.store.tree.get(BROKER_IDS)?.children);
-  const groups = Map.groupBy(
-    resources,
-    ({ resourceType: type, resourceName: name }) => {
-      if (
-        !isBroker && name === String(nodeId) && serving.ownTypes.includes(type)
-      ) return nodeId;
-      const namesBroker = type === ResourceType.BROKER ||
-        type === ResourceType.BROKER_LOGGER;
-      return namesBroker && running.has(name) ? Number(name) : undefined;
-    },
-  );
+  const groups = Map.groupBy(allowed, (resource) => {
+    if (isOwn(resource)) return "own";
+    const { resourceType: type, resourceName: name } = resource;
+    const namesBroker = type === ResourceType.BROKER ||
+      type === ResourceType.BROKER_LOGGER;
+    return namesBroker && running.has(name) ? Number(name) : undefined;
+  });
   const results = await Promise.all([...groups].map(async ([id, group]) => {
     try {
-      if (isBroker || id !== nodeId) return await serving.relay(group, id);
+      if (id !== "own") return await serving.relay(group, id);
       rejectRepeated("resource", group.map(resourceKey));
       return group.map(serving.serveOwn);
     } catch (error) {
-      const failure = rejectionOf(error, context, "serve a config request");
-      return group.map(({ resourceType, resourceName }) => ({
-        ...failure,
-        resourceType,
-        resourceName,
-      }));
+      return rejected(group, error);
     }
   }));
-  return results.flat();
+  return [...results.flat(), ...denied];
 }

@@ -100,6 +100,15 @@ export function controllerApi<Q extends KeyedSchema, R extends KeyedSchema>(
   };
 }
 
+/** Whether the client needs no ACL: authorization is off, or it is a super user. */
+export function isUnrestricted(
+  { context: { config } }: ControllerState,
+  { identity }: ControllerClient,
+): boolean {
+  return config["authorizer.class.name"].trim() === "" ||
+    superUsersOf(config["super.users"]).has(identity.principal);
+}
+
 /**
  * The ACLs are stored in the quorum, so only super users are admitted until they are
  * loaded, as in Kafka. ClusterAction includes every other operation here: it opens a
@@ -107,10 +116,8 @@ export function controllerApi<Q extends KeyedSchema, R extends KeyedSchema>(
  */
 export function authorize(call: ControllerCall, operation: Operation): void {
   const { controller, client } = call;
-  const { config } = controller.context;
-  if (client === null || config["authorizer.class.name"].trim() === "") return;
+  if (client === null || isUnrestricted(controller, client)) return;
   const { identity: { principal }, authorizer } = client;
-  if (superUsersOf(config["super.users"]).has(principal)) return;
   if (controller.access === null) {
     throw new KafkaError(
       "COORDINATOR_LOAD_IN_PROGRESS",

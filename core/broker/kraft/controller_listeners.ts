@@ -15,6 +15,7 @@ import {
 import { Configuration } from "../config/configuration.ts";
 import { BrokerLimits } from "../config/limits.ts";
 import { respondBare } from "../dispatch/dispatch.ts";
+import { controllerRequestReader } from "../dispatch/request_limits.ts";
 import { rejectionOf } from "../common/error_response.ts";
 import type { Voter } from "../../platform/config/broker/kraft_settings.ts";
 import { BrokerMetrics } from "../../platform/metrics/broker_metrics.ts";
@@ -35,12 +36,14 @@ import {
   type ControllerApi,
   type ControllerClient,
   type ControllerState,
+  isUnrestricted,
 } from "./controller_api.ts";
 import { controllerApis, unsupportedApiVersions } from "./controller_apis.ts";
 import { followZnode } from "../common/follow_znode.ts";
 import {
   configPath,
   parseConfig,
+  TOPICS,
 } from "../../replication/metadata/znode_layout.ts";
 import { auditControllerRequest } from "../features/audit/audited_api.ts";
 
@@ -51,7 +54,7 @@ const WILDCARD_HOSTS = ["", "0.0.0.0", "::"];
 export class ControllerListeners {
   /** In the order of `listeners`. */
   bound: readonly BoundListener[] = [];
-  /** The source of the connection limits. */
+  /** The source of the connection and memory limits. */
   readonly configuration: Configuration;
   readonly #controller: ControllerState;
   readonly #server: RpcServer;
@@ -68,7 +71,11 @@ export class ControllerListeners {
     const { host, config, texts, settings, jaas, logger } = controller.context;
     const metrics = new BrokerMetrics();
     this.#controller = controller;
-    this.configuration = new Configuration(texts, config);
+    this.configuration = new Configuration(
+      texts,
+      config,
+      controller.context.systemBytes,
+    );
     this.#tls = options.tls;
     this.#sasl = new SaslListeners({
       host,
@@ -130,7 +137,11 @@ export class ControllerListeners {
     return this.bound.find(({ listener }) => listener === name)!;
   }
 
-  /** Applies the dynamic settings of this node's id, until the controller closes its session. */
+  /**
+   * Applies the dynamic settings of this node's id, until the controller closes its session.
+   * Cluster-wide defaults are ignored: a connection limit that is meant for clients could
+   * lock the brokers out of the quorum, and without a broker it cannot be changed again.
+   */
   followSettings(): void {
     const { znodes, context: { settings: { nodeId }, logger } } =
       this.#controller;
@@ -198,7 +209,11 @@ export class ControllerListeners {
       }
       throw new FrameError(`${api.request.name} has no version ${version}`);
     }
-    const request = decodeRequest(api, version, frame);
+    const request = decodeRequest(
+      api,
+      version,
+      this.#readerOf(api, frame, client),
+    );
     const controller = this.#controller;
     const audited = (response: unknown) => {
       auditControllerRequest(controller.context.logger, client.identity, {
@@ -221,6 +236,26 @@ export class ControllerListeners {
       const failure = rejectionOf(error, controller.context, action);
       return encode(version, audited(api.failure(failure, request)));
     }
+  }
+
+  /** @throws {FrameError} If the request exceeds the limits that a broker has for this client. */
+  #readerOf(
+    api: ControllerApi,
+    frame: Uint8Array,
+    client: ControllerClient,
+  ): Reader {
+    const controller = this.#controller;
+    // Until the ACLs are loaded, the client's authorizer would allow everything.
+    const authorizer = controller.access === null
+      ? { sees: () => isUnrestricted(controller, client) }
+      : client.authorizer;
+    const topicNames = controller.view?.store.tree.get(TOPICS)?.children ?? [];
+    return controllerRequestReader(
+      api.request.key,
+      frame,
+      authorizer,
+      topicNames,
+    );
   }
 
   #clientOf(connection: ServerConnection): ControllerClient {
@@ -246,10 +281,9 @@ export class ControllerListeners {
 function decodeRequest(
   api: ControllerApi,
   version: number,
-  frame: Uint8Array,
+  reader: Reader,
 ): unknown {
   try {
-    const reader = new Reader(frame);
     decodeRequestHeader(reader);
     return codecFor(api.request, version).decode(reader);
   } catch (error) {

@@ -19,6 +19,8 @@ export interface NodeContext {
   /** The sections of the JAAS file. */
   readonly jaas: JaasSections;
   readonly logger: Logger;
+  /** The memory that the system allows the node. */
+  readonly systemBytes?: number;
   /** Ends a start that still waits for the quorum. */
   readonly signal: AbortSignal;
   /** Without it, a controller rejects storage on which Apache Kafka has run. */
